@@ -61,6 +61,9 @@ type ReviewChanged struct {
 type ChecksChanged struct {
 	Repo   Repo
 	Commit string
+	// Pipeline: a GitLab pipeline changed; it may be a pull request's new head pipeline.
+	Pipeline bool `json:",omitempty"`
+	Number   int  `json:",omitempty"` // its pull request, 0 if the delivery names none
 }
 
 // TagChanged: a tag was pushed or deleted; Name is without refs/tags/.

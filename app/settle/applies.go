@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -26,7 +27,7 @@ func (s *Settler) settleApplies(ctx context.Context, site *usecase.Site, branch 
 				return err
 			}
 		}
-		if err := s.showGreen(ctx, site, at); err != nil {
+		if err := s.showGreen(ctx, site, at, commit, due); err != nil {
 			return err
 		}
 	}
@@ -144,11 +145,14 @@ func (s *Settler) gateOpened(ctx context.Context, site *usecase.Site, a *usecase
 }
 
 // showGreen says on the green commit itself how its apply stands.
-func (s *Settler) showGreen(ctx context.Context, site *usecase.Site, at usecase.StatusPlace) error {
+func (s *Settler) showGreen(ctx context.Context, site *usecase.Site, at usecase.StatusPlace, target string, due bool) error {
 	run, found, err := s.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
 	if err != nil || !found {
 		return err
 	}
 	state, description := applyStatus(run)
+	if due && target == run.Apply.Report.Head && run.stopped() {
+		state, description = note.Pending, startingWords(target)
+	}
 	return s.say(ctx, site, run.Apply.Report.Head, project.StageApply, at, state, description, s.runURL(run.ID))
 }

@@ -345,30 +345,6 @@ func (c *Commander) unlockGroup(ctx context.Context, site *usecase.Site, comment
 	return answer{rule: "unlock of the group " + mark}, nil
 }
 
-// explain says where the pull request stands and why.
-func (c *Commander) explain(ctx context.Context, site *usecase.Site, comment forges.Comment, cmd command.Command) (answer, error) {
-	found, err := c.candidates(ctx, site, comment.Ref)
-	if err != nil {
-		return answer{}, err
-	}
-	reply := ""
-	for _, g := range found.gates {
-		reply += note.Explain(note.Input{Report: g.report, Forge: site.Repo.Instance,
-			Ask: note.Ask{Review: g.policy.ReviewRules, Approvers: g.policy.Env.Approvers, Unenforced: g.policy.Refuse}}, cmd.Member) + "\n"
-	}
-	if found.change.State == engine.Merged {
-		waits, err := c.explainMerge(ctx, site, found.change)
-		if err != nil {
-			return answer{}, err
-		}
-		reply += waits
-	}
-	if reply == "" {
-		reply = "No gate waits here.\n"
-	}
-	return answer{reply: reply, rule: "explain"}, nil
-}
-
 // stampOf is when a comment was made by the forge's clock, at the forge's
 // resolution of a second.
 func stampOf(c forges.Comment) time.Time { return c.CreatedAt.UTC().Truncate(time.Second) }

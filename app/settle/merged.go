@@ -26,30 +26,69 @@ func (s *Settler) settleMerged(ctx context.Context, site *usecase.Site, change e
 	if err != nil {
 		return !errors.Is(err, usecase.ErrGone), unlessGone(err)
 	}
+	views, err := s.mergedViews(ctx, site, change, tip)
+	if err := s.show(ctx, site, change, views, err); err != nil {
+		return true, err
+	}
+	if !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
+		return false, nil
+	}
+	return true, s.Next.Raise(ctx, site.Repo, BranchOf(change.BaseBranch))
+}
+
+// mergedViews derives the state of a merged pull request. With an error it returns the
+// views that could be derived.
+func (s *Settler) mergedViews(ctx context.Context, site *usecase.Site, change engine.Change, tip string) ([]view, error) {
 	b, err := site.BoundAt(ctx, tip)
 	if problem := usecase.ForPeople(err); problem != nil {
-		return s.unreadable(ctx, site, change.Head, problem)
+		return s.unreadableViews(ctx, site.Repo, change.Number, problem)
 	}
 	if err != nil {
-		return true, err
+		return nil, err
 	}
 	places := b.Places(change.BaseBranch, s.DefaultEnv)
 	snap, err := site.Snapshot(ctx)
 	if err != nil {
-		return true, s.ledgerUnusable(ctx, site, change.Head, places, err)
+		return ledgerViews(places, err), err
 	}
+	var views []view
 	var failed []error
 	for _, at := range places {
 		m := merged{Settler: s, site: site, change: change, policy: usecase.PolicyOf(b.Declaration, at.Env), at: at, bound: b, tip: tip, snap: snap}
-		done, err := m.settle(ctx)
-		failed = append(failed, err)
-		open = open || !done
+		v, err := m.derive(ctx)
+		if err == nil && v.runID == 0 {
+			v, err = m.addPlan(ctx, v)
+		}
+		if failed = append(failed, err); err == nil {
+			views = append(views, v)
+		}
 	}
-	if err := errors.Join(failed...); err != nil || !open {
-		return open, err
-	}
-	return true, s.Next.Raise(ctx, site.Repo, BranchOf(change.BaseBranch))
+	return views, errors.Join(failed...)
 }
+
+// unreadableViews reports an invalid declaration in the places that the pull request had.
+func (s *Settler) unreadableViews(ctx context.Context, repo engine.Repo, number int, problem error) ([]view, error) {
+	if errors.Is(problem, project.ErrNoDeclaration) {
+		return nil, nil
+	}
+	states, err := PullStates(ctx, s.Poster.Posts, repo, number)
+	var places []usecase.StatusPlace
+	for _, state := range states {
+		if !state.Former {
+			places = append(places, state.place())
+		}
+	}
+	if len(places) == 0 {
+		places = usecase.Undeclared().Places("", s.DefaultEnv)
+	}
+	return progressViews(places, project.StageApply, note.Failure, unreadableWords(problem)), err
+}
+
+func unreadableWords(problem error) string {
+	return note.Description("nothing is applied: " + problem.Error())
+}
+
+const nothingToApply = "nothing to apply"
 
 // unreadable says on a commit that the branch's declaration does not read, so
 // that nothing can be done on the branch. A branch without one is none of ours.
@@ -60,7 +99,7 @@ func (s *Settler) unreadable(ctx context.Context, site *usecase.Site, sha string
 		return false, nil
 	}
 	return true, s.sayEverywhere(ctx, site, sha, project.StageApply, usecase.Undeclared().Places("", s.DefaultEnv), forges.StatusFailure,
-		note.Description("nothing is applied: "+problem.Error()))
+		unreadableWords(problem))
 }
 
 // merged is one env and project of a merged pull request.
@@ -75,64 +114,72 @@ type merged struct {
 	snap   *ledger.Snapshot
 }
 
-// settle reports done when nothing more will happen to the pull request here.
-func (m merged) settle(ctx context.Context) (done bool, err error) {
+// derive finds the state of the merge in this place.
+func (m merged) derive(ctx context.Context) (view, error) {
 	data, recorded, err := m.snap.Read(record.MergePath(project.LedgerPrefix(m.at.Member), m.policy.Env.Name, m.change.MergeCommit))
 	if err != nil {
-		return false, err
+		return view{}, err
 	}
 	if !recorded {
 		return m.unrecorded(ctx)
 	}
 	rec, err := record.ParseMerge(data)
 	if err != nil {
-		return false, err
+		return view{}, err
 	}
 	if rec.Status == string(report.Nothing) {
-		return true, m.say(ctx, note.Success, "nothing to apply", "")
+		return m.progress(true, note.Success, nothingToApply), nil
 	}
 	if !m.policy.Env.ApplyOnMerge && rec.Status != string(report.PlanFailed) {
-		return true, m.say(ctx, note.Success, "recorded; a merge deploys nothing here", "")
+		return m.progress(true, note.Success, "recorded; a merge deploys nothing here"), nil
 	}
 	run, found, err := m.Facts.RunCarrying(ctx, m.site.Repo, m.policy.Env.Name, m.at.Member, m.change.MergeCommit)
 	if err != nil {
-		return false, err
+		return view{}, err
 	}
 	// A run that is not over says by itself how it ended.
 	if !found || run.Status == RunEnded && !run.applied() {
 		applied, err := m.site.AppliedWith(ctx, m.snap, m.change.BaseBranch, m.at.Member, m.policy.Env.Name, m.change.MergeCommit)
 		if err != nil {
-			return false, err
+			return view{}, err
 		}
 		if applied != nil {
-			return true, m.say(ctx, note.Success, "applied with "+project.Short(applied.Commit), "")
+			return m.progress(true, note.Success, "applied with "+project.Short(applied.Commit)), nil
 		}
 	}
 	switch {
 	case found:
-		return m.showRun(ctx, run)
+		return m.unlessStarting(ctx, run)
 	case rec.Status == string(report.PlanFailed):
-		return !m.policy.Env.ApplyOnMerge, m.say(ctx, note.Failure, planFailedWords(rec), "")
+		return m.progress(!m.policy.Env.ApplyOnMerge, note.Failure, planFailedWords(rec)), nil
+	}
+	return m.beforeRun(ctx)
+}
+
+// beforeRun is the state of a recorded merge that no stored run includes.
+func (m merged) beforeRun(ctx context.Context) (view, error) {
+	if starting, err := m.starting(ctx); err != nil || starting != "" {
+		return m.progress(false, note.Pending, starting), err
 	}
 	state, description, err := m.awaiting(ctx)
 	if err != nil {
-		return false, err
+		return view{}, err
 	}
-	return false, m.say(ctx, state, description, "")
+	return m.progress(false, state, description), nil
 }
 
 // unrecorded says whether the record of the merge is still to come. It is not
 // where recording began above it, or where the branch was pushed over it.
-func (m merged) unrecorded(ctx context.Context) (done bool, err error) {
+func (m merged) unrecorded(ctx context.Context) (view, error) {
 	due, err := usecase.RecordInput{Site: m.site, Branch: m.change.BaseBranch, Tip: m.tip}.Unrecorded(ctx, m.bound, m.policy.Env)
 	if err != nil {
-		return false, err
+		return view{}, err
 	}
 	toCome := slices.ContainsFunc(due, func(c git.Commit) bool { return c.SHA == m.change.MergeCommit })
 	if _, err := m.site.Clone.Resolve(ctx, m.change.MergeCommit+"^{commit}"); err != nil || toCome {
-		return false, m.say(ctx, note.Pending, "merged; its plan is being recorded", "")
+		return m.progress(false, note.Pending, "merged; its plan is being recorded"), nil
 	}
-	return true, m.say(ctx, note.Success, "not recorded here: merged before, or beside, what is recorded", "")
+	return m.progress(true, note.Success, "not recorded here: merged before, or beside, what is recorded"), nil
 }
 
 // planFailedWords says of a merge that was recorded without a plan why.
@@ -143,22 +190,70 @@ func planFailedWords(m record.Merge) string {
 	return note.Description("the merge did not plan: " + m.Message)
 }
 
-func (m merged) say(ctx context.Context, state, description, url string) error {
-	return m.Settler.say(ctx, m.site, m.change.Head, project.StageApply, m.at, state, description, url)
+func (m merged) progress(done bool, state, description string) view {
+	v := progressView(m.at, project.StageApply, state, description)
+	v.done = done
+	return v
 }
 
-// showRun turns the note and the status into the apply's.
-func (m merged) showRun(ctx context.Context, run KeptRun) (done bool, err error) {
-	in := m.applyNote(m.policy, run)
-	in.Forge = m.site.Repo.Instance
-	state, description := applyStatus(run)
-	failed := errors.Join(m.tell(ctx, m.site, m.change, m.at, in, func() error {
-		return m.say(ctx, state, description, in.RunURL)
-	}))
-	if failed == nil {
-		failed = m.callFor(ctx, m.site, m.change.Number, in)
+// addPlan keeps the pull request's plan in the note until a run replaces it.
+func (m merged) addPlan(ctx context.Context, v view) (view, error) {
+	plans, err := m.Facts.Planned(ctx, m.site.Repo, m.change.Number, m.change.Head, m.change.BaseBranch)
+	plan, found := planAt(plans, m.at)
+	if err != nil || !found {
+		return v, err
 	}
-	return run.applied(), failed
+	in, err := m.planNote(ctx, m.site, m.change, m.policy, m.snap, plan)
+	in.Again = ""
+	return v.withPlan(plan, in), err
+}
+
+// starting describes an apply of the merge that is queued or planning, "" when there is
+// none. A run is stored only once it has planned.
+func (m merged) starting(ctx context.Context) (string, error) {
+	if green, err := m.site.GreenSince(ctx, m.change.BaseBranch, m.change.MergeCommit); err != nil || !green {
+		return "", err
+	}
+	commit, due, err := m.applyDue(ctx, m.site, m.change.BaseBranch, m.policy.Env.Name, m.at.Member)
+	if err != nil || !due {
+		return "", err
+	}
+	return startingWords(commit), nil
+}
+
+func startingWords(commit string) string {
+	return project.Short(commit) + " is green; its apply is starting"
+}
+
+// unlessStarting is the state of a run, or of the next one when that is already due.
+func (m merged) unlessStarting(ctx context.Context, run KeptRun) (view, error) {
+	if run.stopped() {
+		if starting, err := m.starting(ctx); err != nil || starting != "" {
+			return m.progress(false, note.Pending, starting), err
+		}
+	}
+	return m.runView(m.site, m.at, m.policy, run), nil
+}
+
+func (s *Settler) runView(site *usecase.Site, at usecase.StatusPlace, p usecase.Policy, run KeptRun) view {
+	state, description := applyStatus(run)
+	v := view{at: at, note: s.applyNote(p, run), runID: run.ID, done: run.applied(), statuses: []status{{project.StageApply, state, description}}}
+	v.note.Forge = site.Repo.Instance
+	if run.Status == RunRunning {
+		v.note.Progress = description
+	}
+	return v
+}
+
+// stopped reports that the run of a green commit ended with work left.
+func (k KeptRun) stopped() bool {
+	return k.Status == RunEnded && !k.applied() && k.Apply.Report.Refusal != report.NotGreen
+}
+
+// Verdict is the run's state in one line, as in its commit status.
+func (k KeptRun) Verdict() string {
+	_, description := applyStatus(k)
+	return description
 }
 
 // applied tells that the run is over and nothing of it is left to do.

@@ -99,13 +99,9 @@ func (s *Settler) awaitPlan(ctx context.Context, site *usecase.Site, read readin
 			return ahead(func() error { return site.FetchHead(ctx, change.Number, change.Head) })()
 		},
 		func() error {
-			state, description := note.PendingStatus("plan", nil)
 			why, err := s.notPlanned(ctx, site, change, base.Declaration)
 			if err != nil {
 				return err
-			}
-			if why != "" {
-				description = why
 			}
 			if why == "" && len(places) > 0 {
 				s.toPlan.give(site.Repo, change.Number, toPlan{reading: read, head: fetched}, s.Now())
@@ -117,7 +113,8 @@ func (s *Settler) awaitPlan(ctx context.Context, site *usecase.Site, read readin
 			case <-fetched:
 			case <-time.After(handedFor):
 			}
-			return s.sayEverywhere(ctx, site, change.Head, project.StagePlan, places, forges.StatusState(state), description)
+			views, err := s.unplannedViews(ctx, site.Repo, change, places, why)
+			return s.show(ctx, site, change, views, err)
 		},
 	)
 }
@@ -183,6 +180,7 @@ func (s *Settler) PlanChange(ctx context.Context, site *usecase.Site, wish PlanW
 	if err := site.FetchHead(ctx, change.Number, change.Head); err != nil {
 		return nil, err
 	}
+	defer s.announcePlan(ctx, site.Repo, change)()
 	done := &PlannedChange{BaseTip: tip, seen: &seen{reading: read}}
 	in := usecase.PullInput{
 		Site: site, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir,
@@ -242,12 +240,12 @@ func (s *Settler) nothingPlanned(ctx context.Context, in usecase.PullInput) (use
 	return usecase.PullPlan{Policy: p, Report: r}, err
 }
 
-// closeRest ends the statuses a head was promised before it was planned and that
+// restViews ends the statuses a head was promised before it was planned and that
 // no plan of it took up: its own workspace has no such project or env.
-func (s *Settler) closeRest(ctx context.Context, site *usecase.Site, change engine.Change, baseTip string, plans []KeptPlan, shown map[string]bool) error {
+func (s *Settler) restViews(ctx context.Context, site *usecase.Site, change engine.Change, baseTip string, plans []KeptPlan, shown map[string]bool) ([]view, error) {
 	base, err := site.Bound(ctx, baseTip)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	description := "nothing to plan: the change has no such project"
 	for _, p := range plans {
@@ -258,8 +256,9 @@ func (s *Settler) closeRest(ctx context.Context, site *usecase.Site, change engi
 	rest := slices.DeleteFunc(base.Places(change.BaseBranch, s.DefaultEnv), func(p usecase.StatusPlace) bool {
 		return shown[p.Context(project.StagePlan)]
 	})
-	if err := s.sayEverywhere(ctx, site, change.Head, project.StagePlan, rest, forges.StatusSuccess, description); err != nil {
-		return err
+	views := progressViews(rest, project.StagePlan, note.Success, note.Description(description))
+	for i := range views {
+		views[i].statuses = append(views[i].statuses, status{project.StageApply, note.Success, nothingToApply})
 	}
-	return s.sayEverywhere(ctx, site, change.Head, project.StageApply, rest, forges.StatusSuccess, "nothing to apply")
+	return views, nil
 }

@@ -37,8 +37,10 @@ func (s *Settler) ledgerUnusable(ctx context.Context, site *usecase.Site, sha st
 		return cause
 	}
 	return errors.Join(cause, s.sayEverywhere(ctx, site, sha, project.StageApply, places, forges.StatusFailure,
-		trouble+": no gate is read until `chant ledger accept`"))
+		trouble+ledgerHint))
 }
+
+const ledgerHint = ": no gate is read until `chant ledger accept`"
 
 // warnOfStatuses names, in the note, the statuses the forge does not take (cases,
 // atlantis 2601).

@@ -157,7 +157,8 @@ func (s *Settler) SettlePull(ctx context.Context, site *usecase.Site, number int
 	case engine.Merged:
 		return s.settleMerged(ctx, site, change)
 	}
-	return false, nil
+	views, err := s.closedViews(ctx, site, change)
+	return false, s.show(ctx, site, change, views, err)
 }
 
 // settleOpen plans the head once, then shows the plan and how its gate stands.
@@ -175,16 +176,24 @@ func (s *Settler) settleOpen(ctx context.Context, site *usecase.Site, read readi
 	if len(plans) == 0 {
 		return true, s.awaitPlan(ctx, site, read, baseTip)
 	}
+	views, err := s.openViews(ctx, site, change, baseTip, plans)
+	return true, s.show(ctx, site, change, views, err)
+}
+
+// openViews derives the state of an open pull request whose head is planned. With an error
+// it returns the views that could be derived.
+func (s *Settler) openViews(ctx context.Context, site *usecase.Site, change engine.Change, baseTip string, plans []KeptPlan) ([]view, error) {
 	binding, err := site.BoundFor(ctx, baseTip, change)
 	if err != nil {
-		return true, err
+		return nil, err
 	}
 	withEnv := project.SharedBranch(binding.EnvsOf(change.BaseBranch, s.DefaultEnv))
 	snap, err := site.Snapshot(ctx)
 	if err != nil {
-		return true, s.ledgerUnusable(ctx, site, change.Head, binding.Places(change.BaseBranch, s.DefaultEnv), err)
+		return ledgerViews(binding.Places(change.BaseBranch, s.DefaultEnv), err), err
 	}
 	shown := map[string]bool{}
+	var views []view
 	var failed []error
 	for _, plan := range plans {
 		p, ok := s.policyFor(binding.Declaration, change.BaseBranch, plan.Env)
@@ -193,10 +202,13 @@ func (s *Settler) settleOpen(ctx context.Context, site *usecase.Site, read readi
 		}
 		at := usecase.StatusPlace{Env: p.Env, Member: plan.Member, WithEnv: withEnv}
 		shown[at.Context(project.StagePlan)] = true
-		failed = append(failed, s.showPlan(ctx, site, change, baseTip, snap, plan, p, at))
+		v, err := s.planView(ctx, site, change, baseTip, snap, plan, p, at)
+		if failed = append(failed, err); err == nil {
+			views = append(views, v)
+		}
 	}
-	failed = append(failed, s.closeRest(ctx, site, change, baseTip, plans, shown))
-	return true, errors.Join(failed...)
+	rest, err := s.restViews(ctx, site, change, baseTip, plans, shown)
+	return append(views, rest...), errors.Join(append(failed, err)...)
 }
 
 // unlessGone is no error where the branch is gone.
@@ -216,18 +228,17 @@ func (s *Settler) sayEverywhere(ctx context.Context, site *usecase.Site, sha, st
 	return errors.Join(failed...)
 }
 
-// showPlan reads the gate of one plan and says how it stands: in the note
-// and in the statuses.
-func (s *Settler) showPlan(ctx context.Context, site *usecase.Site, change engine.Change, baseTip string, snap *ledger.Snapshot, plan KeptPlan, p usecase.Policy, at usecase.StatusPlace) error {
+// planView reads the gate of one plan and derives its state.
+func (s *Settler) planView(ctx context.Context, site *usecase.Site, change engine.Change, baseTip string, snap *ledger.Snapshot, plan KeptPlan, p usecase.Policy, at usecase.StatusPlace) (view, error) {
 	in, err := s.planNote(ctx, site, change, p, snap, plan)
 	if err != nil {
-		return err
+		return view{}, err
 	}
 	if baseTip != plan.BaseTip {
 		in.BaseMoved = baseTip
 	}
 	if in.Earlier, err = s.earlier(ctx, site, change, plan); err != nil {
-		return err
+		return view{}, err
 	}
 	state, description := note.Status(in.Report)
 	if p.Env.BlockMerge {
@@ -239,21 +250,14 @@ func (s *Settler) showPlan(ctx context.Context, site *usecase.Site, change engin
 	if in.Report.Status == report.PlanFailed {
 		description = note.WithHint(description, "push, or comment `"+planLine(change)+"`")
 	}
-	noted, said := s.tell(ctx, site, change, at, in, func() error {
-		return errors.Join(
-			s.say(ctx, site, change.Head, project.StagePlan, at, state, description, in.RunURL),
-			s.say(ctx, site, change.Head, project.StageApply, at, note.Success, beforeMerge(in.Report), in.RunURL),
-		)
-	})
-	if noted == nil {
-		noted = s.callFor(ctx, site, change.Number, in)
-	}
-	return errors.Join(said, noted)
+	return view{at: at, note: in, policy: p, plan: plan, statuses: []status{
+		{project.StagePlan, state, description}, {project.StageApply, note.Success, beforeMerge(in.Report)},
+	}}, nil
 }
 
 func beforeMerge(r report.Report) string {
 	if r.Status == report.Nothing {
-		return "nothing to apply"
+		return nothingToApply
 	}
 	return "nothing is applied before the merge"
 }
@@ -292,11 +296,8 @@ func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engin
 		}
 		r.Approval = usecase.ApprovalOf(d)
 	}
-	in := note.Input{
-		Report: r, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt,
-		RunURL: s.planURL(plan.ID), BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, Forge: site.Repo.Instance,
-		Ask: ask, NothingDue: plan.NothingDue, ApplyOnMerge: p.Env.ApplyOnMerge, NotIsolated: s.NotIsolated,
-	}
+	in := s.storedNote(site, change, plan)
+	in.Report, in.Ask, in.ApplyOnMerge = r, ask, p.Env.ApplyOnMerge
 	if r.Status == report.PlanFailed {
 		in.Again = "Push what mends it, or comment `" + planLine(change) + "` to plan again."
 	}
@@ -304,6 +305,17 @@ func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engin
 		in.TrustChanged = []string{"identity, security or x-bot of the declaration"}
 	}
 	return in, nil
+}
+
+// storedNote is the note of a plan before its gate is read.
+func (s *Settler) storedNote(site *usecase.Site, change engine.Change, plan KeptPlan) note.Input {
+	r := plan.Report
+	r.Approval = report.Approval{Status: report.Pending}
+	return note.Input{
+		Report: r, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt,
+		RunURL: s.planURL(plan.ID), BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, Forge: site.Repo.Instance,
+		NothingDue: plan.NothingDue, NotIsolated: s.NotIsolated,
+	}
 }
 
 // planLine has a pull request planned again; of a fork's it names the head that

@@ -1,7 +1,6 @@
 package note
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,6 +79,9 @@ func Help(app string) string {
 func Explain(in Input, member string) string {
 	in = in.local()
 	r := in.Report
+	if in.Progress != "" && len(r.Members) == 0 {
+		return heading(in) + ".\n"
+	}
 	if member != "" {
 		for _, m := range r.Members {
 			if m.Member == member || m.Component == member {
@@ -90,12 +92,15 @@ func Explain(in Input, member string) string {
 	}
 	var b strings.Builder
 	b.WriteString(heading(in) + ".\n\n")
+	for _, n := range notices(in) {
+		b.WriteString("> " + n + "\n\n")
+	}
 	for i, wave := range r.Selection.Waves[:min(len(r.Selection.Waves), 30)] {
 		fmt.Fprintf(&b, "- wave %d: %s\n", i+1, nameList(wave, 20))
 	}
 	fmt.Fprintf(&b, "- changed: %s\n- because they depend on these: %s\n", listOrNone(r.Selection.Changed), listOrNone(r.Selection.Dependents))
-	if needsApproval(in) {
-		b.WriteString("- " + cmp.Or(in.Ask.shut(), needs(in.Ask)) + "\n")
+	if _, _, _, asks := AskedFor(in); asks {
+		b.WriteString("- " + needs(in.Ask) + "\n")
 	}
 	return b.String() + "\n" + unclaimed(r)
 }

@@ -37,7 +37,7 @@ func needsApproval(in Input) bool {
 	r := in.Report
 	switch r.Status {
 	case report.Planned:
-		return !in.NothingDue && missing(in) > 0
+		return in.Progress == "" && !in.NothingDue && missing(in) > 0
 	case report.Refused:
 		return r.Refusal == report.NotApproved || r.Refusal == report.PlanChanged || r.Refusal == report.NotAReviewer
 	}
@@ -62,7 +62,7 @@ func approveBlock(in Input) string {
 	} else if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned {
 		fmt.Fprintf(&b, "Approved by %s. To take it back, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace("chant revoke "+r.Op+" "+r.Gate)))
 	}
-	if r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
+	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
 		b.WriteString("\n" + follows(in) + "\n")
 	}
 	if b.Len() > 0 {

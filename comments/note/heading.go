@@ -50,7 +50,18 @@ func stageWord(s report.Stage) string {
 	return "plan"
 }
 
+// Verdict is the state that the note's heading gives, as plain text.
+func Verdict(in Input) string {
+	if in.Progress != "" {
+		return in.Progress
+	}
+	return strings.ReplaceAll(verdict(in.local()), "`", "")
+}
+
 func verdict(in Input) string {
+	if in.Progress != "" {
+		return Text(in.Progress)
+	}
 	r := in.Report
 	switch r.Status {
 	case report.Planned:
@@ -279,6 +290,9 @@ func waits(members int) string {
 
 func placeLine(in Input) string {
 	r := in.Report
+	if r.Head == "" {
+		return ""
+	}
 	var b strings.Builder
 	if r.Stage == report.Apply && r.Green != nil {
 		fmt.Fprintf(&b, "Green commit %s, with all that came since %s", sha(r.Head), sha(r.Base))

@@ -24,6 +24,10 @@ type Input struct {
 	At     time.Time // when it was planned or applied; zero leaves it out
 	RunURL string    // run page; "" when there is none
 
+	// Progress replaces the report's verdict, as in "plan is running". Such a note asks for
+	// no approval, and its report may be empty but for the stage, environment and member.
+	Progress string
+
 	BaseBranch string
 	BaseTip    string // the tip the head was merged into, plan stage
 	BaseMoved  string // the tip the base branch has since; "" when it did not move

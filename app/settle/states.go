@@ -1,0 +1,118 @@
+package settle
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// PullState is the last published state of a pull request in one environment and project.
+// It is stored so that pages need not call the forge.
+type PullState struct {
+	Env        string `json:"env"`
+	Member     string `json:"member,omitempty"`
+	WithEnv    bool   `json:"withEnv,omitempty"`
+	Head       string `json:"head"`
+	BaseBranch string `json:"baseBranch"`
+	Verdict    string `json:"verdict"`          // the note's heading, as plain text
+	Status     string `json:"status,omitempty"` // the commit status's description
+	PlanID     int64  `json:"planId,omitempty"`
+	RunID      int64  `json:"runId,omitempty"`
+	Done       bool   `json:"done,omitempty"`
+	Former     bool   `json:"former,omitempty"`
+}
+
+func (p PullState) place() usecase.StatusPlace {
+	return usecase.StatusPlace{Env: project.Env{Name: p.Env}, Member: p.Member, WithEnv: p.WithEnv}
+}
+
+func statesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
+
+// PullStates reads the last published states of a pull request.
+func PullStates(ctx context.Context, posts Posts, repo engine.Repo, number int) ([]PullState, error) {
+	return loadPost[[]PullState](ctx, posts, repo, statesTarget(number))
+}
+
+// StateAt finds the state of one environment and project.
+func StateAt(states []PullState, env, member string) (PullState, bool) {
+	for _, s := range states {
+		if s.Env == env && s.Member == member {
+			return s, true
+		}
+	}
+	return PullState{}, false
+}
+
+func (s *Settler) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []view, before []PullState) error {
+	states := make([]PullState, 0, len(views))
+	for _, v := range views {
+		state := PullState{
+			Env: v.at.Env.Name, Member: v.at.Member, WithEnv: v.at.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
+			Verdict: note.Verdict(v.note), PlanID: v.plan.ID, RunID: v.runID, Done: v.done, Former: v.former,
+		}
+		if len(v.statuses) > 0 {
+			state.Status = v.statuses[0].description
+		}
+		states = append(states, state)
+	}
+	for _, old := range before {
+		if _, found := StateAt(states, old.Env, old.Member); !found {
+			states = append(states, old)
+		}
+	}
+	if slices.Equal(states, before) {
+		return nil
+	}
+	return savePost(ctx, s.Poster.Posts, repo, statesTarget(change.Number), states)
+}
+
+// withFormer adds a view for each place that the pull request no longer concerns, such as
+// after a change of its base branch. A status cannot be deleted, so it is replaced once.
+func withFormer(views []view, before []PullState, change engine.Change) []view {
+	all := slices.Clone(views)
+	for _, old := range before {
+		if slices.ContainsFunc(views, func(v view) bool { return v.at.Env.Name == old.Env && v.at.Member == old.Member }) {
+			continue
+		}
+		state := note.Success // a place that was removed must not block the merge
+		if old.BaseBranch != change.BaseBranch {
+			state = note.Pending
+		}
+		v := progressView(old.place(), project.StagePlan, state, note.Description("not planned for pull requests into "+change.BaseBranch))
+		v.former, v.done = true, true
+		reused := slices.ContainsFunc(views, func(other view) bool {
+			return other.at.Context(project.StagePlan) == v.at.Context(project.StagePlan)
+		})
+		if reused || old.Former || old.Head != change.Head {
+			v.statuses = nil
+		}
+		all = append(all, v)
+	}
+	return all
+}
+
+// loadPost reads a JSON value stored with the posts; the zero value when there is none.
+func loadPost[T any](ctx context.Context, posts Posts, repo engine.Repo, target string) (value T, err error) {
+	post, found, err := posts.Post(ctx, repo, target)
+	if err != nil || !found {
+		return value, err
+	}
+	if err := json.Unmarshal([]byte(post.Hash), &value); err != nil {
+		return value, fmt.Errorf("reading %s: %w", target, err)
+	}
+	return value, nil
+}
+
+func savePost[T any](ctx context.Context, posts Posts, repo engine.Repo, target string, value T) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return fmt.Errorf("storing %s: %w", target, err)
+	}
+	return posts.SavePost(ctx, repo, target, Post{Hash: string(data)})
+}
