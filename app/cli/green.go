@@ -38,21 +38,30 @@ type tickTag struct {
 // Tick judges the commits of the green branch by their checks and pushes the
 // tags due. The declaration at the branch's tip is the one judged by.
 func Tick(ctx context.Context, h *Host, o TickOptions) error {
-	c, err := h.openWith(ctx, o.Forge)
+	c, err := h.open(ctx, o.Forge)
+	if err == nil {
+		err = c.shallow
+	}
 	if err != nil {
 		return err
 	}
-	g, err := c.green(ctx)
+	d, err := c.green(ctx)
 	if err != nil {
 		return err
+	}
+	g := *d.Green
+	if !g.OnMerge {
+		if c.site.Forge, c.site.Repo, err = h.connect(ctx, c.job); err != nil {
+			return err
+		}
 	}
 	stage := &usecase.Stage{Version: h.Version, Now: h.Now}
-	made, err := stage.Tick(ctx, usecase.TickInput{Site: c.site, Green: g, DryRun: o.DryRun})
+	made, err := stage.Tick(ctx, usecase.TickInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
 	result := tickResult{Branch: g.Branch, DryRun: o.DryRun, Tags: []tickTag{}}
 	for _, t := range made {
 		result.Tags = append(result.Tags, tickTag{Name: t.Name, Commit: t.Commit})
 	}
-	if printed := h.printTick(o, result); printed != nil {
+	if printed := h.printTick(o, result, err != nil); printed != nil {
 		return errors.Join(err, printed)
 	}
 	return withTokenHint(err)
@@ -62,13 +71,13 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 // changes workflows, which a job's own token may not push (pr-loop §4.3).
 func withTokenHint(err error) error {
 	var rejected *git.Rejected
-	if errors.As(err, &rejected) && strings.Contains(rejected.Reason, "workflows") {
+	if errors.As(err, &rejected) && strings.Contains(err.Error(), "workflows") {
 		return fmt.Errorf("%w; check out with a personal or an app token that may write workflows", err)
 	}
 	return err
 }
 
-func (h *Host) printTick(o TickOptions, r tickResult) error {
+func (h *Host) printTick(o TickOptions, r tickResult, failed bool) error {
 	if o.JSON {
 		return h.json(r)
 	}
@@ -76,7 +85,7 @@ func (h *Host) printTick(o TickOptions, r tickResult) error {
 		h.sayf("%s", t.Name)
 	}
 	switch {
-	case len(r.Tags) == 0:
+	case len(r.Tags) == 0 && !failed:
 		h.progress("no tag is due on " + r.Branch)
 	case o.DryRun:
 		h.progress("dry run: no tag was made")
@@ -84,31 +93,31 @@ func (h *Host) printTick(o TickOptions, r tickResult) error {
 	return nil
 }
 
-// green fetches the branch that HEAD's declaration names and reads ci.green at
-// its tip.
-func (c *checkout) green(ctx context.Context) (project.Green, error) {
+// green fetches the branch that HEAD's declaration names and reads the declaration
+// at its tip, which has ci.green.
+func (c *checkout) green(ctx context.Context) (*project.Declaration, error) {
 	here, err := c.site.Declaration(ctx, "HEAD")
 	if err != nil {
-		return project.Green{}, err
+		return nil, err
 	}
 	if here.Green == nil {
-		return project.Green{}, undeclared(here.File)
+		return nil, undeclared(here.File)
 	}
 	if err := c.site.FetchBranch(ctx, here.Green.Branch); err != nil {
-		return project.Green{}, err
+		return nil, err
 	}
 	tip, err := c.site.Clone.Resolve(ctx, c.trackedRef(here.Green.Branch))
 	if err != nil {
-		return project.Green{}, branchUnknown(here.Green.Branch)
+		return nil, branchUnknown(here.Green.Branch)
 	}
 	d, err := c.site.Declaration(ctx, tip)
 	if err != nil {
-		return project.Green{}, err
+		return nil, err
 	}
 	if d.Green == nil || d.Green.Branch != here.Green.Branch {
-		return project.Green{}, fmt.Errorf("%s on branch %s names another green branch than the one checked out; check %s out", d.File, here.Green.Branch, here.Green.Branch)
+		return nil, fmt.Errorf("%s on branch %s names another green branch than the one checked out; check %s out", d.File, here.Green.Branch, here.Green.Branch)
 	}
-	return *d.Green, nil
+	return d, nil
 }
 
 // trackedRef is where the branch stands as the remote was last seen.
@@ -125,7 +134,7 @@ type coded struct{ code, message string }
 func (e *coded) Error() string { return e.message }
 
 func undeclared(file string) error {
-	return &coded{code: "ci-green-undeclared", message: file + " declares no ci.green; declare which checks make a commit green"}
+	return &coded{code: "ci-green-undeclared", message: file + " declares no ci.green; declare which checks make a commit green, or set x-bot.greenOnMerge"}
 }
 
 func branchUnknown(branch string) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -160,6 +161,9 @@ func (j *Jobs) broken(job *rivertype.JobRow, err error, tell func(reference stri
 
 // brokenAt is broken of a stage, which says so on a commit, where one is known.
 func (j *Jobs) brokenAt(ctx context.Context, site *usecase.Site, job *rivertype.JobRow, sha, branch, stage string, err error) error {
+	if rejected, ok := git.Forbidden(err); ok {
+		return errors.Join(err, j.Settler.PushRejected(ctx, site, sha, branch, stage, rejected))
+	}
 	return j.broken(job, err, func(reference string) error {
 		if sha == "" {
 			return nil
@@ -266,14 +270,13 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	if err != nil {
 		return w.later(err)
 	}
-	made, err := w.Stage.TickBranch(ctx, site, a.Branch)
-	if err != nil {
-		return w.later(err)
+	judged, err := w.Stage.JudgeBranch(ctx, site, a.Branch)
+	for _, j := range judged {
+		if j.Rejected != nil { // the next tick tries again
+			w.Log.WarnContext(ctx, "a tag was rejected", "error", j.Rejected)
+		}
 	}
-	if len(made) == 0 {
-		return nil
-	}
-	return w.Raise(ctx, site.Repo, settle.BranchOf(a.Branch))
+	return w.later(errors.Join(err, w.Settler.Ticked(ctx, site, a.Branch, judged)))
 }
 
 // commandWorker reads comments.
@@ -297,6 +300,9 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 		return w.later(err)
 	}
 	result, err := usecase.Survive(func() (settle.Outcome, error) { return w.Commander.Handle(ctx, site, a.Ref, a.Delivery) })
+	if rejected, ok := git.Forbidden(err); ok {
+		return errors.Join(err, w.Commander.ReplyRejected(ctx, site, a.Ref, rejected))
+	}
 	if err != nil {
 		return w.broken(job.JobRow, err, func(reference string) error { return w.Commander.Broken(ctx, site, a.Ref, reference) })
 	}

@@ -4,45 +4,112 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// blocked says why a merge cannot be applied yet. The zero value means that nothing blocks it.
+type blocked struct {
+	State       string // note.Pending while checks run, otherwise note.Failure
+	Description string // for a status
+	Details     string // Markdown for the note and for chant explain
+}
+
+// whyBlocked says why a merge is in no green commit, or which rejected push holds it up.
+// It reads git and what the last tick stored, not the forge's API.
+func (s *Settler) whyBlocked(ctx context.Context, site *usecase.Site, change engine.Change) (blocked, error) {
+	tip, err := site.TipOf(ctx, change.BaseBranch)
+	if err != nil {
+		return blocked{}, unlessGone(err)
+	}
+	if rejected, err := s.rejectedWrite(ctx, site, change.BaseBranch); err != nil || rejected != nil {
+		return blockedByPush(rejected), err
+	}
+	d, err := site.Declaration(ctx, tip)
+	if err != nil || d.Green == nil || d.Green.Branch != change.BaseBranch {
+		return blocked{}, err
+	}
+	line, tags, err := site.Carriers(ctx, change.BaseBranch, change.MergeCommit)
+	if err != nil {
+		return blocked{}, err
+	}
+	var last obstacle
+	if i := slices.IndexFunc(line, func(c git.Commit) bool { return tags.Green[c.SHA] }); i >= 0 {
+		if last, err = s.obstacleAt(ctx, site, tickTarget(line[i].SHA)); err != nil || len(last.Failed) == 0 {
+			return blocked{}, err
+		}
+		return blockedByPush(last.Rejected), nil // of the tag that would revoke it
+	}
+	for _, c := range line {
+		if last, err = s.obstacleAt(ctx, site, tickTarget(c.SHA)); err != nil || last.Rejected != nil {
+			return blockedByPush(last.Rejected), err
+		}
+	}
+	return blockedByChecks(*d.Green, change.MergeCommit, tags.Revoked[change.MergeCommit], last.Failed), nil
+}
+
+func blockedByChecks(g project.Green, commit string, revoked bool, failed []string) blocked {
+	short, names := project.Short(commit), strings.Join(failed[:min(len(failed), 10)], ", ")
+	merge := "The merge, " + note.Inline(short) + ", "
+	switch {
+	case revoked:
+		return blocked{note.Failure, short + " was revoked and is not green; the next green commit includes this change",
+			merge + "was revoked: it is not green, and re-running its checks does not change that. The next green commit includes this change.\n"}
+	case len(failed) > 0:
+		return blocked{note.Failure, note.Description(short + " is not green: " + names + " failed"),
+			merge + "is not green: " + note.Inline(names) + " failed. Re-run the check, or merge a fix.\n"}
+	case g.OnMerge:
+		return blocked{note.Pending, waitsForGreen(commit), merge + "waits for its green tag.\n"}
+	}
+	var required []string
+	for _, phase := range g.Require {
+		required = append(required, g.Phases[phase].Runs...)
+	}
+	return blocked{note.Pending, waitsForGreen(commit), merge + "waits for its required checks: " + note.Inline(strings.Join(required, ", ")) + ".\n"}
+}
+
+func waitsForGreen(commit string) string {
+	return fmt.Sprintf("waits for %s to go green", project.Short(commit))
+}
+
 // awaiting says what a recorded merge that no apply carries waits for: to go
 // green, or where it is, why its green commit is not applied (soundness I8).
 func (m merged) awaiting(ctx context.Context) (state, description string, err error) {
-	waits := fmt.Sprintf("waits for %s to go green", project.Short(m.change.MergeCommit))
-	if carried, err := m.site.GreenSince(ctx, m.change.BaseBranch, m.change.MergeCommit); err != nil || !carried {
-		return note.Pending, waits, err
+	if b, err := m.whyBlocked(ctx, m.site, m.change); err != nil || b.State != "" {
+		return b.State, b.Description, err
 	}
 	_, err = m.GreenTarget(ctx, usecase.ApplyInput{Site: m.site, Branch: m.change.BaseBranch, Env: m.policy.Env.Name, Member: m.at.Member})
 	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
 		return note.Failure, note.Description(refusal.Message), nil
 	}
-	return note.Pending, waits, err
+	return note.Pending, waitsForGreen(m.change.MergeCommit), err
 }
 
-// explainMerge says which checks a merge waits for that is in no green commit
-// yet, "" where it waits for none.
-func (c *Commander) explainMerge(ctx context.Context, site *usecase.Site, change engine.Change) (string, error) {
-	tip, err := site.TipOf(ctx, change.BaseBranch)
-	if err != nil {
-		return "", unlessGone(err)
-	}
-	b, err := site.Bound(ctx, tip)
-	if err != nil || b.Green == nil || b.Green.Branch != change.BaseBranch {
+// explainMerge is whyBlocked for chant explain, with the current state of each check.
+func (s *Settler) explainMerge(ctx context.Context, site *usecase.Site, change engine.Change) (string, error) {
+	why, err := s.whyBlocked(ctx, site, change)
+	if err != nil || why.State == "" {
 		return "", err
 	}
-	if carried, err := site.GreenSince(ctx, change.BaseBranch, change.MergeCommit); err != nil || carried {
-		return "", err
+	b, _, err := site.BoundNow(ctx, change.BaseBranch)
+	if err != nil || b.Green == nil || b.Green.OnMerge {
+		return why.Details, err
 	}
 	runs, err := site.Forge.CheckRuns(ctx, site.Repo, change.MergeCommit)
 	if err != nil {
 		return "", err
 	}
-	return note.NotGreen(change.MergeCommit, green.WaitsFor(*b.Green, runs)), nil
+	checks := note.NotGreen(change.MergeCommit, green.WaitsFor(*b.Green, runs))
+	if why.State == note.Pending && checks != "" {
+		return checks, nil
+	}
+	_, list, _ := strings.Cut(checks, "\n") // Details replaces the first line
+	return why.Details + list, nil
 }

@@ -84,6 +84,10 @@ func (p *Poster) Status(ctx context.Context, site *usecase.Site, sha string, s f
 	s.Context = note.Context(s.Context)
 	target := statusTarget(sha, s.Context)
 	hash := hashOf(string(s.State), s.Description, s.TargetURL)
+	if site.Pipeline != 0 && s.State != forges.StatusSuccess {
+		// Only a status in the current head pipeline blocks the merge.
+		hash = fmt.Sprintf("%s@%d", hash, site.Pipeline)
+	}
 	last, found, err := p.Posts.Post(ctx, site.Repo, target)
 	if err != nil || found && last.Hash == hash {
 		return err

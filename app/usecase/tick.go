@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/green"
@@ -17,14 +19,47 @@ type TickInput struct {
 	Site   *Site
 	Green  project.Green
 	DryRun bool
+	// SkipCI asks GitLab to start no pipeline for the tags.
+	SkipCI bool
+
+	// applied holds the commit last applied to each environment. Nil judges the whole window.
+	applied map[string]bool
+}
+
+// Judged is what a tick found for one commit.
+type Judged struct {
+	Commit   string
+	Failed   []string      // required checks that failed
+	Tag      *green.TagDue // the tag that was pushed, if any
+	Rejected *git.Rejected // why the remote refused the tag that is due
+	Revoked  bool
+
+	passed bool
 }
 
 // Tick judges the first-parent commits of the branch's window by their checks
 // and makes the tags due, pushed one at a time (pr-loop §4.3). Tags are never
 // moved, and a tick that finds nothing new writes nothing. It returns the tags
 // it made, or on a dry run would have made. The caller has fetched the branch
-// and its ci tags.
+// and its ci tags. A rejected tag is an error, but the other tags are still pushed.
 func (st *Stage) Tick(ctx context.Context, in TickInput) ([]green.TagDue, error) {
+	return tagsOf(st.tick(ctx, in))
+}
+
+func tagsOf(judged []Judged, err error) ([]green.TagDue, error) {
+	var made []green.TagDue
+	for _, j := range judged {
+		if j.Tag != nil {
+			made = append(made, *j.Tag)
+		}
+		if j.Rejected != nil {
+			err = errors.Join(err, j.Rejected)
+		}
+	}
+	return made, err
+}
+
+func (st *Stage) tick(ctx context.Context, in TickInput) ([]Judged, error) {
 	now := st.Now()
 	tip, err := in.Site.Clone.Resolve(ctx, in.Site.branchRef(in.Green.Branch))
 	if err != nil {
@@ -34,45 +69,67 @@ func (st *Stage) Tick(ctx context.Context, in TickInput) ([]green.TagDue, error)
 	if err != nil {
 		return nil, err
 	}
+	if len(commits) == 0 && in.Green.OnMerge { // a fast-forward merge keeps its old date
+		commits = []git.Commit{{SHA: tip}}
+	}
 	tags, err := in.Site.greenTags(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var made []green.TagDue
+	var judged []Judged
 	for _, c := range commits {
-		due, err := in.judge(ctx, c.SHA, tags, now)
+		j, err := in.judge(ctx, c.SHA, tags, now)
 		if err != nil {
-			return made, err
+			return judged, err
 		}
-		if due == nil {
-			continue
+		judged = append(judged, j)
+		delete(in.applied, c.SHA)
+		if in.applied != nil && len(in.applied) == 0 && j.passed {
+			break // older commits can neither be applied nor be the last green one
 		}
-		if !in.DryRun {
-			err = in.Site.Clone.PushTag(ctx, due.Name, due.Commit, due.Message, now)
-		}
-		if errors.Is(err, git.ErrTagExists) {
-			continue // made elsewhere since the branch was fetched
-		}
-		if err != nil {
-			return made, err
-		}
-		made = append(made, *due)
 	}
-	return made, nil
+	return judged, nil
 }
 
-// judge asks the forge about one commit unless a revocation already settled it.
-func (in TickInput) judge(ctx context.Context, sha string, tags []green.Tag, now time.Time) (*green.TagDue, error) {
-	for _, t := range tags {
-		if t.Name == green.RevokedPrefix+sha {
-			return nil, nil
+// judge reads the checks of one commit, unless it is revoked, and pushes the tag that is due.
+func (in TickInput) judge(ctx context.Context, sha string, tags []green.Tag, now time.Time) (j Judged, err error) {
+	j = Judged{Commit: sha, Revoked: slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Name == green.RevokedPrefix+sha })}
+	if j.Revoked {
+		return j, nil
+	}
+	var runs []green.CheckRun
+	if !in.Green.OnMerge {
+		if runs, err = in.Site.Forge.CheckRuns(ctx, in.Site.Repo, sha); err != nil {
+			return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
 		}
 	}
-	runs, err := in.Site.Forge.CheckRuns(ctx, in.Site.Repo, sha)
-	if err != nil {
-		return nil, fmt.Errorf("reading the checks of %s: %w", sha, err)
+	verdict := green.Judge(in.Green, runs)
+	j.Failed, j.passed = green.WaitsFor(in.Green, runs).Failed, verdict.State == green.Pass
+	due := green.Due(in.Green, sha, in.Green.Branch, tags, verdict, now)
+	if due == nil {
+		return j, nil
 	}
-	return green.Due(in.Green, sha, in.Green.Branch, tags, green.Judge(in.Green, runs), now), nil
+	err = in.push(ctx, due, now)
+	switch rejected, forbidden := git.Forbidden(err); {
+	case forbidden:
+		j.Rejected = rejected
+	case err == nil:
+		j.Tag, j.Revoked = due, !j.passed
+	case !errors.Is(err, git.ErrTagExists): // else made elsewhere since the branch was fetched
+		return j, err
+	}
+	return j, nil
+}
+
+func (in TickInput) push(ctx context.Context, tag *green.TagDue, now time.Time) error {
+	if in.DryRun {
+		return nil
+	}
+	option := ""
+	if in.SkipCI {
+		option = "ci.skip"
+	}
+	return in.Site.Clone.PushTagOption(ctx, tag.Name, tag.Commit, tag.Message, now, option)
 }
 
 // greenTags are the ci tags of the clone, as the green package reads them.
@@ -186,6 +243,12 @@ func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
 
 // TickBranch fetches a branch and ticks it where it is the one ci.green names.
 func (st *Stage) TickBranch(ctx context.Context, site *Site, branch string) ([]green.TagDue, error) {
+	return tagsOf(st.JudgeBranch(ctx, site, branch))
+}
+
+// JudgeBranch is TickBranch with a result for each commit, newest first. Rejected tags are
+// results, not errors. It skips commits older than what every environment has applied.
+func (st *Stage) JudgeBranch(ctx context.Context, site *Site, branch string) ([]Judged, error) {
 	tip, err := site.TipOf(ctx, branch)
 	if errors.Is(err, ErrGone) {
 		return nil, nil
@@ -200,5 +263,43 @@ func (st *Stage) TickBranch(ctx context.Context, site *Site, branch string) ([]g
 		}
 		return nil, err
 	}
-	return st.Tick(ctx, TickInput{Site: site, Green: *d.Green})
+	return st.tick(ctx, TickInput{
+		Site: site, Green: *d.Green, applied: st.lastApplied(ctx, site, branch, tip),
+		SkipCI: site.Repo.Instance.Kind == engine.GitLab && !d.TagPipelines(true),
+	})
+}
+
+// lastApplied returns the commits last applied to the branch's environments, or nil if
+// one is unknown. It only saves requests, so the ledger as last fetched is sufficient.
+func (st *Stage) lastApplied(ctx context.Context, site *Site, branch, tip string) map[string]bool {
+	b, err := site.BoundAt(ctx, tip)
+	if err != nil {
+		return nil
+	}
+	places := b.Places(branch, st.DefaultEnv)
+	snap, err := site.Ledger.Fetched(ctx)
+	if err != nil || len(places) == 0 {
+		return nil
+	}
+	commits := map[string]bool{}
+	for _, at := range places {
+		_, applied, err := readProgress(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		if err != nil || applied == nil {
+			return nil
+		}
+		commits[applied.Commit] = true
+	}
+	return commits
+}
+
+// Carriers lists the commits of a fetched branch that contain a merge, newest first and
+// ending with the merge, and tells which are green. It is empty if the merge is not there.
+func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit, green.Counting, error) {
+	_, line, err := s.lineOf(ctx, branch)
+	if err != nil {
+		return nil, green.Counting{}, err
+	}
+	line = line[:slices.Index(shas(line), merge)+1]
+	tags, err := s.greenTags(ctx)
+	return line, green.Count(tags, shas(line)), err
 }

@@ -36,6 +36,8 @@ type Site struct {
 	// SharedAccount: we write as a person's own account, a token in place of an
 	// app, so who wrote a comment does not tell ours from theirs.
 	SharedAccount bool
+	// Pipeline is the GitLab head pipeline of the open pull request being settled, or 0.
+	Pipeline int64
 
 	fetched   map[string]bool
 	Bare      map[string]bool // markers of notes that nobody has written, when last looked

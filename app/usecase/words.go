@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
 // Words is what people read of an error: what was meant for them, or else only
@@ -13,6 +14,9 @@ import (
 func (st *Stage) Words(ctx context.Context, err error) string {
 	if told, ok := errors.AsType[*engine.Told](err); ok {
 		return told.Error()
+	}
+	if rejected, ok := git.Forbidden(err); ok {
+		return rejected.Error()
 	}
 	if meant := ForPeople(err); meant != nil {
 		return meant.Error()

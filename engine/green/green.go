@@ -20,6 +20,12 @@ type CheckRun struct {
 	Conclusion string // "success", "skipped", "failure" ...; empty while running
 	URL        string // page for people
 	Source     string // who says so, where the forge tells who speaks for CI
+	Workflow   string // distinguishes checks that have the same name and source
+	Ref        string // short name of the branch or tag that started the run, if known
+	Scheduled  bool   // started by a schedule
+	// PushID is set if a push of an unknown ref started the run. It is the lowest ID
+	// in the same workflow run.
+	PushID int64
 }
 
 // State is the verdict on a run, a phase or a commit.
@@ -45,11 +51,15 @@ type Verdict struct {
 // Judge reads the runs of one commit (pr-loop §4.2). Only the latest attempt of
 // a name counts, of each source: whoever may write a status under the name of a
 // check cannot hide that the check failed (forge-facts 1.4). A declaration that requires nothing never passes: no phase
-// could have failed.
+// could have failed. The exception is greenOnMerge.
 func Judge(g project.Green, runs []CheckRun) Verdict {
+	return judge(g, withoutTagRuns(g, runs))
+}
+
+func judge(g project.Green, runs []CheckRun) Verdict {
 	latest := latestByName(runs)
 	v := Verdict{State: Pass, Phases: make(map[string][]CheckRun, len(g.Require))}
-	if len(g.Require) == 0 {
+	if len(g.Require) == 0 && !g.OnMerge {
 		v.State = Pending
 	}
 	for _, name := range g.Require {
@@ -66,9 +76,12 @@ func Judge(g project.Green, runs []CheckRun) Verdict {
 }
 
 // checkKey is what attempts of one check have in common.
-type checkKey struct{ name, source string }
+type checkKey struct {
+	name, source, workflow string
+	scheduled              bool
+}
 
-func keyOf(r CheckRun) checkKey { return checkKey{r.Name, r.Source} }
+func keyOf(r CheckRun) checkKey { return checkKey{r.Name, r.Source, r.Workflow, r.Scheduled} }
 
 // latestByName keeps the run with the largest id of each name and source, sorted
 // by name. Of two with one id, which cannot be told apart, it keeps one that does not
@@ -84,7 +97,9 @@ func latestByName(runs []CheckRun) []CheckRun {
 	for _, r := range byName {
 		out = append(out, r)
 	}
-	slices.SortFunc(out, func(a, b CheckRun) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Source, b.Source)) })
+	slices.SortFunc(out, func(a, b CheckRun) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Workflow, b.Workflow), cmp.Compare(a.ID, b.ID))
+	})
 	return out
 }
 
@@ -100,10 +115,7 @@ func judgePhase(p project.Phase, latest []CheckRun) (State, []CheckRun, *CheckRu
 	seen := make(map[checkKey]bool)
 	for _, pattern := range p.Runs {
 		met := false
-		for _, r := range latest {
-			if !matches(pattern, r.Name) {
-				continue
-			}
+		for _, r := range matching(pattern, latest) {
 			met = true
 			if seen[keyOf(r)] {
 				continue

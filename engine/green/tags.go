@@ -64,6 +64,9 @@ func recordOf(r CheckRun) runRecord {
 
 func greenMessage(g project.Green, commit, branch string, v Verdict, at time.Time) string {
 	subject := "green: every required phase passed: " + strings.Join(g.Require, ", ")
+	if g.OnMerge {
+		subject = "green: x-bot.greenOnMerge is set"
+	}
 	return annotation(subject, struct {
 		Schema int           `json:"schema"`
 		Tag    string        `json:"tag"`
@@ -145,6 +148,7 @@ func (p orderedPhases) MarshalJSON() ([]byte, error) {
 // Counting is which commits are green by their tags.
 type Counting struct {
 	Green    map[string]bool
+	Revoked  map[string]bool
 	Problems []string // one sentence each, for people
 }
 
@@ -181,6 +185,7 @@ func Count(tags []Tag, firstParent []string) Counting {
 	for sha := range revoked {
 		delete(c.Green, sha)
 	}
+	c.Revoked = revoked
 	return c
 }
 

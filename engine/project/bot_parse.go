@@ -22,11 +22,15 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components")
+	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines")
 	if !ok {
 		return nil
 	}
 	b := &Bot{Tick: o.boolean("tick", true), Plan: r.planPolicy(o), Components: defaultComponents()}
+	b.GreenOnMerge = o.boolean("greenOnMerge", false)
+	if o.has("gitlabTagPipelines") {
+		b.GitLabTagPipelines = new(o.boolean("gitlabTagPipelines", false))
+	}
 	if o.has("components") {
 		o.nonEmpty("components", "list the globs of component files or leave the field out")
 		b.Components = o.words("components", badGlob)
@@ -99,7 +103,10 @@ func (r *reader) judged(o object, e Env, green *Green) {
 	switch {
 	case !e.ApplyOnMerge:
 	case green == nil:
-		o.fail("applyOnMerge", "declare ci.green: its branch, phases and require", "needs ci.green, since only green commits apply")
+		o.fail("applyOnMerge", "declare ci.green: its branch, phases and require; without CI, set x-bot.greenOnMerge", "needs ci.green, since only green commits apply")
+	case green.OnMerge && green.Branch != "" && e.Branch != green.Branch:
+		o.fail("applyOnMerge", fmt.Sprintf("use branch %q or record only", green.Branch),
+			"x-bot.greenOnMerge covers one branch, so nothing of branch %q ever applies", e.Branch)
 	case green.Branch != "" && e.Branch != green.Branch:
 		o.fail("applyOnMerge", fmt.Sprintf("use branch %q or record only", green.Branch),
 			"branch %q is not the one ci.green judges, so nothing of it ever applies", e.Branch)

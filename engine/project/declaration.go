@@ -42,6 +42,8 @@ type Green struct {
 	Window  time.Duration
 	Phases  map[string]Phase
 	Require []string // phase names, each declared, in order
+	// OnMerge is x-bot.greenOnMerge: every commit of Branch is green, and there are no phases.
+	OnMerge bool
 }
 
 // Phase is a set of check-run name patterns that pass together. A pattern
@@ -67,6 +69,10 @@ type Bot struct {
 	Tick       bool
 	Plan       PlanPolicy
 	Components []string // globs relative to the workspace
+	// GreenOnMerge makes every merge green, for repositories without CI.
+	GreenOnMerge bool
+	// GitLabTagPipelines says whether ci tags start pipelines on GitLab. Nil means not declared.
+	GitLabTagPipelines *bool
 }
 
 // PlanPolicy says which pull requests are planned without being asked.

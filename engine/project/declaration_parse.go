@@ -46,7 +46,9 @@ func ParseDeclaration(n *Node) (*Declaration, error) {
 	}
 	r.is(o.node.Get("checks"), Object, "checks")
 	d.Members = r.members(o)
-	d.Green = r.green(o)
+	if d.Green = r.green(o); d.Green == nil && greenOnMerge(n) {
+		d.Green = r.impliedGreen(n.Get("x-bot"))
+	}
 	d.Identity = r.identity(o)
 	d.ReviewRules = r.security(o)
 	d.Bot = r.bot(o.node.Get("x-bot"), d.Green)
@@ -179,6 +181,10 @@ func (r *reader) green(top object) *Green {
 	var fine bool
 	if g.Window, fine = parseWindow(window); !fine {
 		o.fail("window", "write a number and m, h or d, such as 24h", "%q is not allowed", window)
+	}
+	if g.OnMerge = greenOnMerge(top.node); g.OnMerge {
+		rejectChecks(o)
+		return g
 	}
 	r.phases(o, g)
 	o.required("require", "list the phases that must pass")

@@ -66,9 +66,6 @@ func (e Env) Unenforced(d *Declaration, gate string) []string {
 	if e.Execution != "server" && e.Execution != "" {
 		names = append(names, "execution: "+e.Execution)
 	}
-	if e.ApproveOnReview {
-		names = append(names, "approveOnReview: true")
-	}
 	slices.Sort(names)
 	return names
 }

@@ -47,7 +47,8 @@ func sameBot(a, b *Bot) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.Tick == b.Tick && a.Plan.Drafts == b.Plan.Drafts && a.Plan.Forks == b.Plan.Forks &&
+	return a.GreenOnMerge == b.GreenOnMerge && reflect.DeepEqual(a.GitLabTagPipelines, b.GitLabTagPipelines) &&
+		a.Tick == b.Tick && a.Plan.Drafts == b.Plan.Drafts && a.Plan.Forks == b.Plan.Forks &&
 		sameWords(a.Plan.Paths, b.Plan.Paths) && sameWords(a.Components, b.Components) &&
 		slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
 }

@@ -28,6 +28,7 @@ type Clone struct {
 	fetches *fetchQueue
 	listed  *remoteRefs
 	ident   func() (Person, error)
+	account atomic.Pointer[Person] // the result of auth.Account
 
 	submodules sync.Map // a *sync.Mutex for each cache directory
 }

@@ -2,6 +2,7 @@ package git
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"os"
 	"slices"
@@ -102,6 +103,9 @@ func environ() []string {
 	return os.Environ() //nolint:forbidigo // git's own configuration is part of it
 }
 
+// minTokenLength prevents a short password from masking parts of git's own output.
+const minTokenLength = 16
+
 // remoteEnv is the environment of one command that talks to the remote, and the
 // values its output must not show.
 func (c *Clone) remoteEnv(ctx context.Context) (env, secrets []string, err error) {
@@ -121,6 +125,11 @@ func (c *Clone) remoteEnv(ctx context.Context) (env, secrets []string, err error
 	secrets = []string{strings.TrimSpace(value)}
 	if fields := strings.Fields(value); len(fields) > 1 {
 		secrets = append(secrets, fields[len(fields)-1])
+		if basic, err := base64.StdEncoding.DecodeString(fields[len(fields)-1]); err == nil {
+			if _, password, _ := strings.Cut(string(basic), ":"); len(password) >= minTokenLength {
+				secrets = append(secrets, password)
+			}
+		}
 	}
 	return env, secrets, nil
 }

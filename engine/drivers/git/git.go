@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 )
 
@@ -41,10 +42,16 @@ type Rejected struct {
 	// Stale says that the remote ref was not what the lease expected: fetch,
 	// decide again, and try again. Otherwise the remote forbids the push.
 	Stale bool
+	// Remote holds the remote's own messages, one per line, without credentials.
+	Remote string
 }
 
 func (r *Rejected) Error() string {
-	return fmt.Sprintf("push of %s was rejected: %s", r.Ref, r.Reason)
+	text := fmt.Sprintf("push of %s was rejected: %s", r.Ref, r.Reason)
+	if r.Remote != "" {
+		text += "; remote: " + strings.ReplaceAll(r.Remote, "\n", " ")
+	}
+	return text
 }
 
 // Auth gives the credentials of a remote. The zero value has none.
@@ -55,6 +62,8 @@ type Auth struct {
 	// Allowed returns the source of a submodule or LFS address that may be fetched with
 	// credentials. Other addresses, and all of them if it is nil, are fetched anonymously.
 	Allowed func(ctx context.Context, address *url.URL) (Source, bool, error)
+	// Account returns the name and address of the account that pushes. It may be nil.
+	Account func(ctx context.Context) (Person, error)
 }
 
 // Person is an author, committer, tagger or co-author as the commit spells it.

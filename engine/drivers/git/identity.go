@@ -31,6 +31,20 @@ func committerVars(environ []string) map[string]string {
 // written to the configuration.
 func (c *Clone) Committer() (Person, error) { return c.ident() }
 
+// Identity is Committer with the pushing account as the default, which is what push
+// rules expect. An API outage must not stop a ledger write, so it falls back to Committer.
+func (c *Clone) Identity(ctx context.Context) (Person, error) {
+	if c.account.Load() == nil && c.auth.Account != nil {
+		if account, err := c.auth.Account(ctx); err == nil {
+			c.account.Store(&account)
+		}
+	}
+	if account := c.account.Load(); account != nil {
+		return c.identity(map[string]string{"user.name": account.Name, "user.email": account.Email}), nil
+	}
+	return c.Committer()
+}
+
 func (c *Clone) readIdentity(ctx context.Context) (Person, error) {
 	configured, err := c.config(ctx)
 	if err != nil {

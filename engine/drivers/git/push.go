@@ -13,15 +13,22 @@ import (
 // ErrUnreachable when there was no answer: then the push may have landed.
 // Pushing what the remote holds already is no error.
 func (c *Clone) PushRef(ctx context.Context, sha, ref, expected string) error {
+	return c.push(ctx, sha, ref, expected, "")
+}
+
+// push is PushRef with a push option, which is dropped if the remote accepts none.
+func (c *Clone) push(ctx context.Context, sha, ref, expected, option string) error {
 	if c.remote == "" {
 		return fmt.Errorf("pushing %s: the repository has no remote", ref)
 	}
 	c.listed.forget()
 	defer c.listed.forget()
-	res, err := c.run(ctx, call{remote: true, args: []string{
-		"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no",
-		"--force-with-lease=" + ref + ":" + expected, "--", c.remote, sha + ":" + ref,
-	}})
+	args := []string{"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no"}
+	if option != "" {
+		args = append(args, "--push-option="+option)
+	}
+	args = append(args, "--force-with-lease="+ref+":"+expected, "--", c.remote, sha+":"+ref)
+	res, err := c.run(ctx, call{remote: true, args: args})
 	if err != nil {
 		return fmt.Errorf("pushing %s: %w", ref, err)
 	}
@@ -29,10 +36,17 @@ func (c *Clone) PushRef(ctx context.Context, sha, ref, expected string) error {
 	if err == nil {
 		return nil
 	}
+	stderr := string(res.Stderr)
 	if reason, refused := rejection(string(res.Stdout)); refused {
-		return &Rejected{Ref: ref, Reason: reason, Stale: isStale(reason)}
+		return &Rejected{Ref: ref, Reason: printable(reason), Stale: isStale(reason), Remote: remoteLines(stderr)}
 	}
-	if sha == "" && strings.Contains(string(res.Stderr), "remote ref does not exist") {
+	if strings.Contains(stderr, "unable to access") && strings.Contains(stderr, "returned error: 403") {
+		return &Rejected{Ref: ref, Reason: "no permission to push (HTTP 403)", Remote: remoteLines(stderr)}
+	}
+	if option != "" && strings.Contains(stderr, "does not support push options") {
+		return c.push(ctx, sha, ref, expected, "")
+	}
+	if sha == "" && strings.Contains(stderr, "remote ref does not exist") {
 		return nil
 	}
 	if errors.Is(err, ErrStaleLock) || errors.Is(err, ErrUnreachable) {

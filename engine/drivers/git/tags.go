@@ -101,12 +101,17 @@ func signatureTime(signature string) time.Time {
 // refuse. A name that is taken is ErrTagExists: nothing is ever moved or forced
 // (pr-loop §4.3).
 func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at time.Time) error {
+	return c.PushTagOption(ctx, name, commit, message, at, "")
+}
+
+// PushTagOption is PushTag with a push option, such as GitLab's ci.skip.
+func (c *Clone) PushTagOption(ctx context.Context, name, commit, message string, at time.Time, option string) error {
 	oid, err := c.tagObject(ctx, name, commit, message, at)
 	if err != nil {
 		return fmt.Errorf("tagging %s: %w", name, err)
 	}
 	ref := "refs/tags/" + name
-	err = c.PushRef(ctx, oid, ref, "")
+	err = c.push(ctx, oid, ref, "", option)
 	if refused, ok := errors.AsType[*Rejected](err); ok && refused.Stale {
 		return fmt.Errorf("tagging %s: %w", name, ErrTagExists)
 	}
@@ -129,7 +134,7 @@ func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at 
 	if _, err := c.git(ctx, "check-ref-format", "refs/tags/"+name); err != nil {
 		return "", fmt.Errorf("not a tag name: %w", err)
 	}
-	who, err := c.Committer()
+	who, err := c.Identity(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -185,7 +185,7 @@ func (l *Ledger) write(ctx context.Context, at state, base *Snapshot, files map[
 	if tree == base.tree {
 		return Written{Tip: at.tip, Pushed: at.remote != "" && at.remote == at.tip}, nil
 	}
-	who, err := l.clone.Committer()
+	who, err := l.clone.Identity(ctx)
 	if err != nil {
 		return Written{}, err
 	}

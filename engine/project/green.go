@@ -1,0 +1,61 @@
+package project
+
+import (
+	"slices"
+	"time"
+)
+
+func isTrue(n *Node) bool { return n != nil && n.Kind == Bool && n.Bool }
+
+// greenOnMerge looks ahead at x-bot, which is validated after ci.green.
+func greenOnMerge(declaration *Node) bool {
+	return isTrue(declaration.Get("x-bot").Get("greenOnMerge"))
+}
+
+// rejectChecks reports the fields of ci.green that greenOnMerge would ignore.
+func rejectChecks(green object) {
+	for _, field := range []string{"phases", "require"} {
+		if green.has(field) {
+			green.fail(field, "remove it, or remove x-bot.greenOnMerge", "contradicts x-bot.greenOnMerge, which reads no checks")
+		}
+	}
+}
+
+// impliedGreen replaces a missing ci.green. The branch is that of the first
+// environment that applies on merge, or else the only one that environments name.
+func (r *reader) impliedGreen(bot *Node) *Green {
+	g := &Green{Window: 24 * time.Hour, OnMerge: true}
+	var envs []*Node
+	if list := bot.Get("envs"); list != nil {
+		envs = list.Items
+	}
+	if i := slices.IndexFunc(envs, func(env *Node) bool { return isTrue(env.Get("applyOnMerge")) }); i >= 0 {
+		envs = envs[i : i+1]
+	}
+	branches := make([]string, len(envs))
+	for i, env := range envs {
+		if branch := env.Get("branch"); branch != nil {
+			branches[i] = branch.Text
+		}
+	}
+	if branches = slices.Compact(branches); len(branches) == 1 {
+		g.Branch = branches[0]
+	}
+	if g.Branch == "" {
+		r.fail(bot.Get("greenOnMerge").Line, "x-bot.greenOnMerge",
+			`set "branch" in the environment, or ci.green.branch`, "needs the one branch whose merges are green")
+	}
+	return g
+}
+
+// TagPipelines reports whether ci tags should start pipelines on GitLab. Unless declared,
+// they do where CI may apply: on the command line, or with an environment executed in CI.
+func (d *Declaration) TagPipelines(server bool) bool {
+	switch {
+	case d.Bot == nil:
+		return !server
+	case d.Bot.GitLabTagPipelines != nil:
+		return *d.Bot.GitLabTagPipelines
+	}
+	return !server || slices.ContainsFunc(d.Bot.Envs, func(e Env) bool { return e.Execution == "ci" })
+}
