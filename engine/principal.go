@@ -1,6 +1,9 @@
 package engine
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // Login is the account a principal names on this instance; ours is false for a
 // principal of another instance or of none.
@@ -25,18 +28,26 @@ func (i Instance) Team(entry string) (org, team string, ok bool) {
 	return org, team, ok && org != "" && team != ""
 }
 
-// LoginOfEmail resolves the addresses a forge makes up for accounts, such as
-// 49699333+alice@users.noreply.github.com. Any other address names nobody for
-// sure.
+// noreply captures the login and the host in each forge's private commit address.
+var noreply = map[ForgeKind]*regexp.Regexp{
+	GitHub:  regexp.MustCompile(`^(?:\d+\+)?([^@+]+)@users\.noreply\.(.+)$`),
+	GitLab:  regexp.MustCompile(`^\d+-([^@]+)@users\.noreply\.(.+)$`),
+	Forgejo: regexp.MustCompile(`^(?:\d+\+)?([^@+]+)@(?:users\.)?noreply\.(.+)$`),
+}
+
+// LoginOfEmail returns the login in one of this instance's private commit addresses, such as
+// 42+alice@users.noreply.github.com or 42-alice@users.noreply.gitlab.com.
 func (i Instance) LoginOfEmail(email string) (login string, ok bool) {
-	local, found := strings.CutSuffix(strings.ToLower(email), "@users.noreply."+i.Host)
-	if !found {
+	pattern, ok := noreply[i.Kind]
+	if !ok {
 		return "", false
 	}
-	if _, after, numbered := strings.Cut(local, "+"); numbered {
-		local = after
+	match := pattern.FindStringSubmatch(strings.ToLower(email))
+	hostname, _, _ := strings.Cut(i.Host, ":")
+	if match == nil || match[2] != hostname && match[2] != i.Host {
+		return "", false
 	}
-	return local, local != ""
+	return match[1], true
 }
 
 // MachineEmail reports an address the forge itself commits with when somebody

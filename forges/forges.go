@@ -60,7 +60,7 @@ type Changes interface {
 	ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string) ([]engine.Change, error)
 	// FirstTimer says whether the author of a pull request that Change read is new
 	// here: may not write, and nothing of theirs was merged. It costs no request
-	// where the forge said so with the pull request.
+	// where the pull request shows that the author is known.
 	FirstTimer(ctx context.Context, change engine.Change) (bool, error)
 }
 
@@ -111,7 +111,8 @@ type Reviews interface {
 // Authors of a pull request's commits.
 type Authors struct {
 	Logins     []string
-	Unresolved []string // e-mails the forge maps to no account
+	Unresolved []string          // e-mails the forge maps to no account
+	ByEmail    map[string]string // logins by lower-case address
 }
 
 // Checks reads what CI says of a commit: every run, latest attempts and older

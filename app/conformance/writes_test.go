@@ -12,7 +12,7 @@ import (
 // api matches requests of the case's repository.
 func (w *world) api(method, rest string) forgetest.Match {
 	base := map[engine.ForgeKind]string{
-		engine.GitHub:  fmt.Sprintf("/repositories/%d", w.repo.ID),
+		engine.GitHub:  "/repos/" + w.repo.FullName(),
 		engine.GitLab:  fmt.Sprintf("/projects/%d", w.repo.ID),
 		engine.Forgejo: "/repos/" + w.repo.FullName(),
 	}[w.kind]

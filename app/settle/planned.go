@@ -52,7 +52,7 @@ func whoIsPlanned(change engine.Change, base *project.Declaration) (asking, stri
 // stage both ask here.
 func (s *Settler) notPlanned(ctx context.Context, site *usecase.Site, change engine.Change, base *project.Declaration) (string, error) {
 	how, why := whoIsPlanned(change, base)
-	if how == unasked && site.Forge != nil {
+	if (how == unasked || change.FirstTimer && !change.Fork) && site.Forge != nil {
 		var err error
 		if change.FirstTimer, err = site.Forge.FirstTimer(ctx, change); err != nil {
 			return "", fmt.Errorf("reading whether the author of #%d is new here: %w", change.Number, err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
@@ -224,35 +225,60 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 	if err != nil {
 		return nil, err
 	}
-	seen := map[string]bool{s.Repo.Instance.Principal(change.Author.Login): true}
-	for _, login := range known.Logins {
-		seen[s.Repo.Instance.Principal(login)] = true
-	}
-	for _, email := range known.Unresolved {
-		s.addAuthor(seen, email)
-	}
 	for _, c := range commits {
+		unknown := func(p git.Person) bool { return known.ByEmail[strings.ToLower(p.Email)] == "" }
+		if !slices.ContainsFunc(c.CoAuthors, unknown) {
+			continue
+		}
 		for _, p := range c.CoAuthors {
-			s.addAuthor(seen, p.Email)
+			known.Add(p.Email, "")
+		}
+		// A commit that the forge cannot show leaves its co-authors unresolved.
+		found, err := s.commitAccounts(ctx, c.SHA)
+		if err != nil && !errors.Is(err, forges.ErrNotFound) && !errors.Is(err, forges.ErrNotSupported) {
+			return nil, err
+		}
+		for email, login := range found.ByEmail {
+			known.Add(email, login)
 		}
 	}
-	out := make([]string, 0, len(seen))
-	for a := range seen {
-		out = append(out, a)
-	}
-	slices.Sort(out)
-	return out, nil
+	known.Logins = append(known.Logins, change.Author.Login)
+	return s.principals(known), nil
 }
 
-// addAuthor resolves an e-mail where its form names the account.
-func (s *Site) addAuthor(seen map[string]bool, email string) {
-	email = strings.ToLower(strings.TrimSpace(email))
-	if email == "" || s.Repo.Instance.MachineEmail(email) {
-		return
+// CommitAuthors lists the author, committer and co-authors of one commit in the form that
+// Authors uses. It returns forges.ErrNotSupported without a forge that can tell.
+func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) {
+	found, err := s.commitAccounts(ctx, sha)
+	if err != nil {
+		return nil, err
 	}
-	if login, ok := s.Repo.Instance.LoginOfEmail(email); ok {
-		seen[s.Repo.Instance.Principal(login)] = true
-		return
+	return s.principals(found), nil
+}
+
+func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {
+	forge, ok := s.Forge.(forges.CommitAuthors)
+	if !ok {
+		return forges.Authors{}, fmt.Errorf("reading the authors of %s: %w", sha, forges.ErrNotSupported)
 	}
-	seen[unresolvedAuthor+email] = true
+	return forge.CommitAuthors(ctx, s.Repo, sha)
+}
+
+// principals sorts authors and marks the addresses that name no account.
+func (s *Site) principals(authors forges.Authors) []string {
+	instance := s.Repo.Instance
+	out := []string{}
+	for _, login := range authors.Logins {
+		out = append(out, instance.Principal(login))
+	}
+	for _, email := range authors.Unresolved {
+		email = strings.ToLower(strings.TrimSpace(email))
+		if login, ok := instance.LoginOfEmail(email); ok {
+			out = append(out, instance.Principal(login))
+		} else if email != "" && !instance.MachineEmail(email) {
+			out = append(out, unresolvedAuthor+email)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
 }

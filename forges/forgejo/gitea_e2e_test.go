@@ -73,6 +73,7 @@ func TestARealGiteaIsReadAndToldAsTheFakeOneIs(t *testing.T) {
 	w.number = s.open(t, "alice", "topic", "WIP: Change topic")
 	t.Run("a repository without a commit", w.empty)
 	t.Run("the change", w.change)
+	t.Run("co-authors", w.coAuthors)
 	t.Run("strangers", w.strangers)
 	t.Run("reviews", w.reviews)
 	t.Run("comments", w.comments)
@@ -112,8 +113,25 @@ func (w journey) change(t *testing.T) {
 		t.Fatalf("%+v", open)
 	}
 	authors := must(w.conn.Authors(t.Context(), w.repo, w.number))(t)
-	if diff := cmp.Diff(forges.Authors{Logins: []string{"alice"}}, authors); diff != "" {
-		t.Fatal(diff)
+	if diff := cmp.Diff([]string{"alice"}, authors.Logins); diff != "" || len(authors.Unresolved) > 0 {
+		t.Fatal(diff, authors.Unresolved)
+	}
+}
+
+func (w journey) coAuthors(t *testing.T) {
+	w.Do(t, "bob", "PATCH", "user/settings", object{"hide_email": false}, nil)
+	w.Do(t, "erin", "PATCH", "user/settings", object{"hide_email": true}, nil)
+	message := "Pair\n\nCo-authored-by: N <nobody@example.com>\n"
+	for _, login := range []string{"bob", "erin"} {
+		var user struct{ Email string }
+		w.Do(t, "alice", "GET", "users/"+login, nil, &user)
+		message += "Co-authored-by: " + login + " <" + user.Email + ">\n"
+	}
+	var made struct{ Commit struct{ SHA string } }
+	w.Do(t, "alice", "POST", "repos/acme/infra/contents/pair.tf", object{"branch": "main", "new_branch": "pair", "message": message, "content": "eAo="}, &made)
+	got := must(w.conn.CommitAuthors(t.Context(), w.repo, made.Commit.SHA))(t)
+	if !cmp.Equal(got.Logins, []string{"alice", "bob", "erin"}) || !cmp.Equal(got.Unresolved, []string{"nobody@example.com"}) {
+		t.Fatalf("%+v", got)
 	}
 }
 

@@ -3,7 +3,6 @@ package forgejo
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"code.gitea.io/sdk/gitea"
@@ -60,24 +59,14 @@ func (c *Conn) Authors(ctx context.Context, repo engine.Repo, number int) (forge
 	if err != nil {
 		return forges.Authors{}, err
 	}
-	logins, unresolved := map[string]bool{}, map[string]bool{}
-	add := func(account *gitea.User, signature *gitea.CommitUser) {
-		switch who := actor(account); {
-		case who.ID > 0:
-			logins[who.Login] = true
-		case signature != nil:
-			unresolved[signature.Email] = true
-		default:
-			unresolved[""] = true
-		}
-	}
+	var authors forges.Authors
 	for _, commit := range commits {
 		var author, committer *gitea.CommitUser
 		if commit.RepoCommit != nil {
 			author, committer = commit.RepoCommit.Author, commit.RepoCommit.Committer
 		}
-		add(commit.Author, author)
-		add(commit.Committer, committer)
+		addAuthor(&authors, commit.Author, author)
+		addAuthor(&authors, commit.Committer, committer)
 	}
-	return forges.Authors{Logins: slices.Sorted(maps.Keys(logins)), Unresolved: slices.Sorted(maps.Keys(unresolved))}, nil
+	return authors, nil
 }

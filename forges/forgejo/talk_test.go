@@ -123,6 +123,7 @@ func TestAuthorsAreTheAccountsOfTheCommits(t *testing.T) {
 			stranger := forgetest.Person{Name: "Nobody", Email: "nobody@example.com"}
 			must(w.repo.CommitAs("topic", map[string]string{"d.tf": "d\n"}, w.alice, stranger, w.bob.Person(), "Take a patch"))(t)
 			want := forges.Authors{Logins: []string{"alice", "bob"}, Unresolved: []string{"nobody@example.com"}}
+			want.ByEmail = map[string]string{w.alice.Person().Email: "alice", w.bob.Person().Email: "bob"}
 			if diff := cmp.Diff(want, must(w.conn.Authors(t.Context(), w.key, p.Number))(t)); diff != "" {
 				t.Fatal(diff)
 			}

@@ -18,8 +18,9 @@ type User struct {
 	Login string
 	Type  string // "User", "Bot" or "Organization"
 
-	f    *Forge
-	gone bool
+	f           *Forge
+	gone        bool
+	publicEmail string
 }
 
 // Person is who a commit names.

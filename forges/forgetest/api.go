@@ -161,8 +161,11 @@ func (c *call) run(rt route) (int, any, *APIError) {
 	if rt.unlocked {
 		c.f.mu.Unlock()
 		defer c.f.mu.Lock()
+		return rt.handle(c)
 	}
-	return rt.handle(c)
+	status, body, err := rt.handle(c)
+	c.versioned(body)
+	return status, body, err
 }
 
 // findRepo resolves the repository. What the caller does not see is 404.

@@ -2,6 +2,7 @@ package forgetest
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strings"
@@ -107,6 +108,17 @@ func (x *Faults) SecondaryLimit(m Match, status int, retryAfter string, times in
 		}
 		message := "You have exceeded a secondary rate limit. Please wait a few minutes before you try again."
 		x.dialect.refuse(w, &APIError{Status: status, Message: message})
+	}})
+}
+
+// GraphQLLimit answers GraphQL queries with status 200 and a rate limit error of a type, as
+// GitHub does. An empty retryAfter leaves the header out.
+func (x *Faults) GraphQLLimit(errorType, retryAfter string, times int) {
+	x.add(&requestFault{Match: Match{Path: "/graphql"}, left: times, answer: func(w http.ResponseWriter, _ *http.Request) {
+		if retryAfter != "" {
+			w.Header().Set("Retry-After", retryAfter)
+		}
+		_ = json.NewEncoder(w).Encode(object{"errors": []object{{"type": errorType, "message": "API rate limit exceeded"}}})
 	}})
 }
 

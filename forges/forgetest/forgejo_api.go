@@ -67,6 +67,8 @@ func (d forgejo) peopleRoutes() []route {
 			return 200, d.renderUser(c.grant.user), nil
 		}},
 		{method: "GET", path: "/collaborators/{login}/permission", repo: true, needs: "repository", handle: d.permission},
+		{method: "GET", path: "/users/search", needs: "user", handle: d.userSearch},
+		{method: "GET", path: "/git/commits/{sha}", repo: true, needs: "repository", handle: d.singleCommit},
 		{method: "GET", path: "/orgs/{org}/teams", needs: "organization", handle: d.orgTeams},
 		{method: "GET", path: "/teams/{team}/members/{login}", needs: "organization", handle: d.teamMember},
 	}

@@ -1,6 +1,7 @@
 package forgetest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,7 +18,7 @@ const noTime = "0001-01-01T00:00:00Z"
 func (d forgejo) renderUser(u *User) object {
 	id, login, email := int64(-1), "Ghost", ""
 	if u != nil && !u.gone {
-		id, login, email = u.ID, u.Login, u.Person().Email
+		id, login, email = u.ID, u.Login, cmp.Or(u.publicEmail, u.Person().Email)
 	}
 	return object{
 		"id": id, "login": login, "login_name": "", "source_id": 0, "full_name": "", "email": email,

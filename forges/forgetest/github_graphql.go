@@ -6,18 +6,24 @@ import (
 	"strings"
 )
 
-// graphql answers the one query the fake knows: nodes(ids: $ids) with
+// graphql answers two queries: a commit's authors, and nodes(ids: $ids) with
 // lastEditedAt, on anything that is a comment. What the caller does not see is
 // null with an error beside it.
 func (d github) graphql(c *call) (int, any, *APIError) {
 	var ask struct {
 		Query     string `json:"query"`
 		Variables struct {
-			IDs []string `json:"ids"`
+			IDs   []string `json:"ids"`
+			Owner string   `json:"owner"`
+			Name  string   `json:"name"`
+			OID   string   `json:"oid"`
 		} `json:"variables"`
 	}
 	if err := c.decode(&ask); err != nil {
 		return 0, nil, err
+	}
+	if v := ask.Variables; strings.Contains(ask.Query, "authors(first:") {
+		return 200, object{"data": object{"repository": object{"object": d.commitAuthors(c, d.names[lower(v.Owner, v.Name)], v.OID)}}}, nil
 	}
 	if !strings.Contains(ask.Query, "nodes(ids:") || !strings.Contains(ask.Query, "lastEditedAt") {
 		return 200, object{"errors": []object{{"message": "the fake knows no such query"}}}, nil

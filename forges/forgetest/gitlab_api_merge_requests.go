@@ -69,10 +69,9 @@ func (r *Repo) mergeBase(ctx context.Context, a, b string) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// firstContribution of somebody who is no member and had nothing merged here.
+// firstContribution is true until something of the author is merged, whatever their role.
 func (d gitlab) firstContribution(p *Pull) bool {
-	return d.memberLevel(p.Repo, p.author) == 0 &&
-		len(d.pulls(p.Repo, func(o *Pull) bool { return o != p && o.author == p.author && !o.mergedAt.IsZero() })) == 0
+	return len(d.pulls(p.Repo, func(o *Pull) bool { return o != p && o.author == p.author && !o.mergedAt.IsZero() })) == 0
 }
 
 func (d gitlab) pullState(p *Pull) string {

@@ -11,6 +11,7 @@ func (d gitlab) peopleRoutes() []route {
 		{method: "GET", path: "/user", handle: d.currentUser},
 		{method: "GET", path: "/users", handle: d.listUsers},
 		{method: "GET", path: "/users/{user}", handle: d.getUser},
+		{method: "GET", path: "/repository/commits/{sha}", repo: true, handle: d.singleCommit},
 		{method: "GET", path: "/projects", handle: d.listProjects},
 		{method: "GET", path: "/", repo: true, handle: d.getProject},
 		{method: "GET", path: "/members/all/{user}", repo: true, handle: d.getMember},
@@ -24,6 +25,9 @@ func (d gitlab) currentUser(c *call) (int, any, *APIError) {
 
 func (d gitlab) listUsers(c *call) (int, any, *APIError) {
 	var found []*User
+	if text := c.r.URL.Query().Get("search"); text != "" {
+		found = d.searchUsers(text)
+	}
 	if u := d.accounts[lower(c.r.URL.Query().Get("username"))]; u != nil && u.Type != typeOrg {
 		found = append(found, u)
 	}
@@ -63,7 +67,7 @@ func (d gitlab) renderUser(u *User) object {
 // renderFullUser is an account read alone: only there stands whether it is a bot.
 func (d gitlab) renderFullUser(u *User) object {
 	o := d.renderUser(u)
-	o["bot"], o["created_at"], o["public_email"] = u.Type == typeBot, stamp(d.now()), ""
+	o["bot"], o["created_at"], o["public_email"] = u.Type == typeBot, stamp(d.now()), u.publicEmail
 	return o
 }
 

@@ -8,7 +8,7 @@ import (
 
 // notePattern and mergeRequestPattern find the fields the fake's GraphQL knows.
 var (
-	notePattern = regexp.MustCompile(`(\w+): note\(id: "gid://gitlab/Note/(\d+)"\) \{ lastEditedAt \}`)
+	notePattern = regexp.MustCompile(`(\w+): note\(id: "gid://gitlab/Note/(\d+)"\) \{ (lastEditedAt|lastEditedBy)`)
 	globalID    = regexp.MustCompile(`^gid://gitlab/MergeRequest/(\d+)$`)
 )
 
@@ -27,7 +27,10 @@ func (d gitlab) graphql(c *call) (int, any, *APIError) {
 	}
 	data := object{}
 	for _, m := range notePattern.FindAllStringSubmatch(ask.Query, -1) {
-		data[m[1]] = d.noteByID(c, m[2])
+		data[m[1]] = d.noteByID(c, m[2], m[3])
+	}
+	if path, ok := ask.Variables["path"].(string); ok {
+		data["project"] = d.lastCommit(c, path, fmt.Sprint(ask.Variables["ref"]))
 	}
 	id, _ := ask.Variables["id"].(string)
 	if m := globalID.FindStringSubmatch(id); m != nil {
@@ -44,17 +47,20 @@ func (d gitlab) graphql(c *call) (int, any, *APIError) {
 	return 200, object{"data": data}, nil
 }
 
-func (d gitlab) noteByID(c *call, text string) any {
+func (d gitlab) noteByID(c *call, text, field string) any {
 	id, _ := strconv.ParseInt(text, 10, 64) // the pattern has digits only
 	for _, r := range d.sortedRepos() {
 		n := r.comments[id]
 		if n == nil || !c.sees(r) {
 			continue
 		}
-		if n.edited {
-			return object{"lastEditedAt": stamp(n.updated)}
+		switch {
+		case field == "lastEditedAt": // never null: it falls back to the time of the last update
+			return object{field: stamp(n.updated)}
+		case n.edited:
+			return object{field: object{"id": fmt.Sprintf("gid://gitlab/User/%d", n.author.ID)}}
 		}
-		return object{"lastEditedAt": nil}
+		return object{field: nil}
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ type Repo struct {
 	defaultBranch string
 	created       time.Time
 	gone          bool
+	apiVersion    string           // overrides the one a client asks for
 	access        map[int64]string // account id to role
 	teamAccess    map[*Team]string
 	refs          map[string]ref // as last seen, for events

@@ -62,7 +62,7 @@ func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (
 	if !loginPattern.MatchString(login) {
 		return forges.NoAccess, fmt.Errorf("github: %q is no login", login)
 	}
-	path, err := c.path(repo, "/collaborators/%s/permission", url.PathEscape(login))
+	path, err := c.route(ctx, repo, "/collaborators/%s/permission", url.PathEscape(login))
 	if err != nil {
 		return forges.NoAccess, err
 	}

@@ -8,6 +8,7 @@ import (
 	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 const pullsRead = "pull_requests:read"
@@ -18,34 +19,42 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 	if err != nil {
 		return engine.Change{}, err
 	}
-	return c.change(pull), nil
+	return c.change(pull), checkMerged(pull)
 }
 
 func (c *Conn) pull(ctx context.Context, repo engine.Repo, number int) (*gogithub.PullRequest, error) {
 	if err := checkNumber(number); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/pulls/%d", number)
-	if err != nil {
-		return nil, err
-	}
-	var pull gogithub.PullRequest
+	var pull *gogithub.PullRequest
 	what := fmt.Sprintf("reading %s#%d", repo.FullName(), number)
-	if err := c.get(ctx, what, pullsRead, path, &pull); err != nil {
-		return nil, err
-	}
-	return &pull, nil
+	err := c.selfVerifying(ctx, repo, func(base string) error {
+		pull = new(gogithub.PullRequest)
+		if err := c.get(ctx, what, pullsRead, fmt.Sprintf("%s/pulls/%d", base, number), pull); err != nil {
+			return err
+		}
+		return c.verify(repo, pull.GetBase().GetRepo())
+	})
+	return pull, err
 }
 
-// FirstTimer is what GitHub said with the change.
-func (c *Conn) FirstTimer(_ context.Context, change engine.Change) (bool, error) {
-	return change.FirstTimer, nil
+// checkMerged rejects a merged pull request without a commit, whose merge would look like a direct push.
+func checkMerged(p *gogithub.PullRequest) error {
+	if p.MergedAt != nil && p.GetMergeCommitSHA() == "" {
+		return fmt.Errorf("github: merged pull request #%d has no merge_commit_sha; the server must support API version %s", p.GetNumber(), apiVersion)
+	}
+	return nil
+}
+
+// FirstTimer also checks write permission: GitHub shows private members of an organization as strangers.
+func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, error) {
+	return people.FirstTimer(ctx, c, change)
 }
 
 // OpenChanges lists the open pull requests, oldest first. Oldest first because
 // one that closes while the list is read then moves no other page forward.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
-	path, err := c.path(repo, "/pulls")
+	path, err := c.route(ctx, repo, "/pulls")
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +68,7 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 	if err := checkSHA(sha); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/commits/%s/pulls", sha)
+	path, err := c.route(ctx, repo, "/commits/%s/pulls", sha)
 	if err != nil {
 		return nil, err
 	}
@@ -74,6 +83,9 @@ func (c *Conn) changes(ctx context.Context, what, path string, query url.Values)
 	seen := map[int64]bool{} // a list that moves while it is read repeats items
 	var changes []engine.Change
 	for _, p := range pulls {
+		if err := checkMerged(p); err != nil {
+			return nil, err
+		}
 		if !seen[p.GetID()] {
 			seen[p.GetID()] = true
 			changes = append(changes, c.change(p))

@@ -78,7 +78,7 @@ func (c *Conn) rawComment(ctx context.Context, repo engine.Repo, ref engine.Comm
 		if err := checkNumber(ref.Number); err != nil {
 			return raw, err
 		}
-		path, err := c.path(repo, "/pulls/%d/reviews/%d", ref.Number, ref.ID)
+		path, err := c.route(ctx, repo, "/pulls/%d/reviews/%d", ref.Number, ref.ID)
 		if err != nil {
 			return raw, err
 		}
@@ -88,7 +88,7 @@ func (c *Conn) rawComment(ctx context.Context, repo engine.Repo, ref engine.Comm
 	if err != nil {
 		return raw, err
 	}
-	path, err := c.path(repo, format, ref.ID)
+	path, err := c.route(ctx, repo, format, ref.ID)
 	if err != nil {
 		return raw, err
 	}
@@ -132,7 +132,7 @@ func (c *Conn) issueComments(ctx context.Context, repo engine.Repo, number int) 
 	if err := checkNumber(number); err != nil { // number 0 lists the whole repository
 		return nil, err
 	}
-	path, err := c.path(repo, "/issues/%d/comments", number)
+	path, err := c.route(ctx, repo, "/issues/%d/comments", number)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (c *Conn) inlineComments(ctx context.Context, repo engine.Repo, number int)
 	if err := checkNumber(number); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/pulls/%d/comments", number)
+	path, err := c.route(ctx, repo, "/pulls/%d/comments", number)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (c *Conn) commitComments(ctx context.Context, repo engine.Repo, sha string)
 	if err := checkSHA(sha); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/commits/%s/comments", sha)
+	path, err := c.route(ctx, repo, "/commits/%s/comments", sha)
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +224,7 @@ func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 	if err != nil {
 		return err
 	}
-	path, err := c.path(repo, format+"/reactions", ref.ID)
+	path, err := c.route(ctx, repo, format+"/reactions", ref.ID)
 	if err != nil {
 		return err
 	}
@@ -252,7 +252,7 @@ func (c *Conn) Reply(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 		if err := checkSHA(ref.Commit); err != nil {
 			return forges.Note{}, err
 		}
-		path, err := c.path(repo, "/commits/%s/comments", ref.Commit)
+		path, err := c.route(ctx, repo, "/commits/%s/comments", ref.Commit)
 		if err != nil {
 			return forges.Note{}, err
 		}
@@ -294,7 +294,7 @@ func (c *Conn) replyInline(ctx context.Context, repo engine.Repo, ref engine.Com
 	if err != nil {
 		return forges.Note{}, err
 	}
-	path, err := c.path(repo, "/pulls/%d/comments/%d/replies", ref.Number, cmp.Or(raw.InReplyTo, raw.ID))
+	path, err := c.route(ctx, repo, "/pulls/%d/comments/%d/replies", ref.Number, cmp.Or(raw.InReplyTo, raw.ID))
 	if err != nil {
 		return forges.Note{}, err
 	}

@@ -18,7 +18,7 @@ func (c *Conn) compare(ctx context.Context, repo engine.Repo, what, base, head s
 			return nil, err
 		}
 	}
-	path, err := c.path(repo, "/compare/%s...%s", base, head)
+	path, err := c.route(ctx, repo, "/compare/%s...%s", base, head)
 	if err != nil {
 		return nil, err
 	}

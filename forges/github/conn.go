@@ -28,6 +28,9 @@ type Conn struct {
 	self   engine.Actor
 	access string // contents permission of the installation
 	git    map[int64]tokenSource
+
+	namesMu sync.Mutex
+	names   map[int64]verifiedName // by repository ID
 }
 
 var _ forges.Forge = (*Conn)(nil)
@@ -36,7 +39,9 @@ var _ forges.Forge = (*Conn)(nil)
 func (c *Conn) Instance() engine.Instance { return c.all.config.Instance }
 
 const (
-	perPage = 100
+	// apiVersion is pinned because version 2026-03-10 drops merge_commit_sha.
+	apiVersion = "2022-11-28"
+	perPage    = 100
 	// maxPages bounds a list; a longer one is an error, never cut.
 	maxPages = 100
 )
@@ -50,7 +55,7 @@ type request struct {
 }
 
 func (c *Conn) do(ctx context.Context, r request, out any) (*gogithub.Response, error) {
-	req, err := c.client.NewRequest(r.method, r.path, r.body)
+	req, err := c.client.NewRequest(r.method, r.path, r.body, gogithub.WithVersion(apiVersion))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.what, err)
 	}
@@ -124,10 +129,10 @@ var (
 	shaPattern   = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 )
 
-// repoPath addresses a repository by ID, or by its names when it has none yet.
+// repoPath addresses a repository by its name.
 func repoPath(repo engine.Repo) (string, error) {
-	if repo.ID > 0 {
-		return fmt.Sprintf("repositories/%d", repo.ID), nil
+	if repo.ID > 0 && repo.Name == "" {
+		return "", fmt.Errorf("github: the name of %s is unknown: %w", repo.Key(), forges.ErrNotFound)
 	}
 	if !ownerPattern.MatchString(repo.Owner) || !namePattern.MatchString(repo.Name) || repo.Name == "." || repo.Name == ".." {
 		return "", fmt.Errorf("github: %q is no repository name", repo.FullName())

@@ -3,9 +3,8 @@
 // chant's vocabulary and every refusal to the typed errors of forges, and
 // decides nothing. It never retries a write.
 //
-// Requests go to /repositories/{id} whenever the ID is known, the address
-// GitHub itself redirects and pages to: a renamed repository is still found,
-// and one that took an old name is never written to.
+// GitHub documents its routes by repository name, and another repository can take
+// over a name. A name is therefore checked against the ID before it is used.
 package github
 
 import (
@@ -80,6 +79,7 @@ type Connections struct {
 // a transfer moves a repository to another one without a word to the app.
 type served struct {
 	id    int64
+	owner string
 	until time.Time
 }
 
@@ -165,7 +165,7 @@ func (all *Connections) For(ctx context.Context, repo engine.Repo) (forges.Forge
 		return nil, fmt.Errorf("finding the installation for %s: %w", repo.FullName(), forges.ErrNotFound)
 	}
 	if repo.ID > 0 {
-		all.remember(repo.Key(), found.GetID())
+		all.remember(repo.Key(), &found)
 	}
 	return all.Installation(found.GetID()), nil
 }
@@ -179,10 +179,20 @@ func (all *Connections) known(key string) int64 {
 	return 0
 }
 
-func (all *Connections) remember(key string, id int64) {
+func (all *Connections) remember(key string, in *gogithub.Installation) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.installs[key] = served{id, all.config.Now().Add(servedFor)}
+	all.installs[key] = served{in.GetID(), in.GetAccount().GetLogin(), all.config.Now().Add(servedFor)}
+}
+
+// confirm extends what is known of a repository's installation while its owner is unchanged.
+func (all *Connections) confirm(repo engine.Repo) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if in, ok := all.installs[repo.Key()]; ok && in.owner == repo.Owner {
+		in.until = all.config.Now().Add(servedFor)
+		all.installs[repo.Key()] = in
+	}
 }
 
 // Installation returns the connection of one installation without asking
@@ -248,5 +258,6 @@ func (all *Connections) newConn(id int64, tr http.RoundTripper, source tokenSour
 	client.UserAgent = "chant"
 	return &Conn{
 		all: all, id: id, client: client, source: source, pace: newPacer(gapFor(all.api.Host)), git: map[int64]tokenSource{},
+		names: map[int64]verifiedName{},
 	}
 }

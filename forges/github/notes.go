@@ -48,7 +48,7 @@ func (c *Conn) CreateNote(ctx context.Context, repo engine.Repo, number int, bod
 	if err := checkNumber(number); err != nil {
 		return forges.Note{}, err
 	}
-	path, err := c.path(repo, "/issues/%d/comments", number)
+	path, err := c.route(ctx, repo, "/issues/%d/comments", number)
 	if err != nil {
 		return forges.Note{}, err
 	}
@@ -58,7 +58,7 @@ func (c *Conn) CreateNote(ctx context.Context, repo engine.Repo, number int, bod
 
 // EditNote replaces the body of a note.
 func (c *Conn) EditNote(ctx context.Context, repo engine.Repo, number int, id int64, body string) (forges.Note, error) {
-	path, err := c.path(repo, "/issues/comments/%d", id)
+	path, err := c.route(ctx, repo, "/issues/comments/%d", id)
 	if err != nil {
 		return forges.Note{}, err
 	}

@@ -14,19 +14,15 @@ import (
 
 // Repository reads a repository as it is named now.
 func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, forges.RepoInfo, error) {
-	path, err := c.path(repo, "")
+	found, err := c.locate(ctx, repo)
 	if err != nil {
 		return engine.Repo{}, forges.RepoInfo{}, err
 	}
-	var found gogithub.Repository
-	if err := c.get(ctx, "reading "+repo.Key(), "metadata:read", path, &found); err != nil {
-		return engine.Repo{}, forges.RepoInfo{}, err
-	}
 	clone, err := url.Parse(found.GetCloneURL())
-	if err != nil || found.GetID() <= 0 || clone.User != nil {
+	if err != nil || clone.User != nil {
 		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the answer names no repository", repo.Key())
 	}
-	return c.repo(&found), forges.RepoInfo{
+	return c.repo(found), forges.RepoInfo{
 		DefaultBranch: found.GetDefaultBranch(), CloneURL: found.GetCloneURL(), HTMLURL: found.GetHTMLURL(),
 	}, nil
 }

@@ -3,7 +3,6 @@ package github
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -38,7 +37,7 @@ func (c *Conn) rawReviews(ctx context.Context, repo engine.Repo, number int) ([]
 	if err := checkNumber(number); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/pulls/%d/reviews", number)
+	path, err := c.route(ctx, repo, "/pulls/%d/reviews", number)
 	if err != nil {
 		return nil, err
 	}
@@ -53,20 +52,12 @@ func (c *Conn) Authors(ctx context.Context, repo engine.Repo, number int) (forge
 	if err != nil {
 		return forges.Authors{}, err
 	}
-	logins, unresolved := map[string]bool{}, map[string]bool{}
-	add := func(account *gogithub.User, signature *gogithub.CommitAuthor) {
-		switch {
-		case account.GetLogin() != "":
-			logins[account.GetLogin()] = true
-		default:
-			unresolved[signature.GetEmail()] = true
-		}
-	}
+	var authors forges.Authors
 	for _, commit := range commits {
-		add(commit.Author, commit.GetCommit().GetAuthor())
-		add(commit.Committer, commit.GetCommit().GetCommitter())
+		authors.Add(commit.GetCommit().GetAuthor().GetEmail(), commit.Author.GetLogin())
+		authors.Add(commit.GetCommit().GetCommitter().GetEmail(), commit.Committer.GetLogin())
 	}
-	return forges.Authors{Logins: slices.Sorted(maps.Keys(logins)), Unresolved: slices.Sorted(maps.Keys(unresolved))}, nil
+	return authors, nil
 }
 
 // pullCommits lists all commits of a pull request. The list of a pull request
@@ -75,7 +66,7 @@ func (c *Conn) pullCommits(ctx context.Context, repo engine.Repo, number int) ([
 	if err := checkNumber(number); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/pulls/%d/commits", number)
+	path, err := c.route(ctx, repo, "/pulls/%d/commits", number)
 	if err != nil {
 		return nil, err
 	}

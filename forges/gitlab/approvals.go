@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 // Reviews are the approvals that stand now, one a person: approved_by alone says
@@ -57,7 +55,7 @@ func noApprovals(what string) error {
 
 // Authors are the accounts behind a merge request's commits. GitLab joins a
 // commit's author with an account, never its committer: who committed has the
-// account of a commit they are the author of, by the address, else none.
+// account of a commit they are the author of, by the address, or is looked up.
 func (c *Conn) Authors(ctx context.Context, repo engine.Repo, number int) (forges.Authors, error) {
 	mr, err := c.read(ctx, repo, number)
 	if err != nil {
@@ -75,14 +73,10 @@ func (c *Conn) Authors(ctx context.Context, repo engine.Repo, number int) (forge
 	if err != nil {
 		return forges.Authors{}, err
 	}
-	logins, byEmail, emails := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	var authors forges.Authors
 	for _, commit := range commits {
-		emails[strings.ToLower(commit.AuthorEmail)] = true
-		emails[strings.ToLower(commit.CommitterEmail)] = true
-		if login := accounts[commit.ID]; login != "" {
-			logins[login], byEmail[strings.ToLower(commit.AuthorEmail)] = true, true
-		}
+		authors.Add(commit.AuthorEmail, accounts[commit.ID])
+		authors.Add(commit.CommitterEmail, "")
 	}
-	maps.DeleteFunc(emails, func(email string, _ bool) bool { return byEmail[email] })
-	return forges.Authors{Logins: slices.Sorted(maps.Keys(logins)), Unresolved: slices.Sorted(maps.Keys(emails))}, nil
+	return people.Resolve(ctx, authors, c.loginOf)
 }

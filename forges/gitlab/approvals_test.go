@@ -98,14 +98,17 @@ func TestAuthorsAreAccountsAndWhoHasNoneIsNamed(t *testing.T) {
 }
 
 // GitLab joins no committer with an account: one who never was an author here is
-// unresolved even when an account has the address, and that refuses.
+// unresolved even when an account has the address as a private one, and that refuses.
 func TestACommitterWhoIsNoAuthorIsUnresolved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	must(w.repo.CommitAs("topic", map[string]string{"x": "x\n"}, w.alice, w.alice.Person(), w.bob.Person(), "change"))(t)
+	bob := forgetest.Person{Name: "bob", Email: "Bob@example.com"}
+	w.bob.AddEmail(bob.Email)
+	w.User("jimbob").PublishEmail("jimbob@example.com") // the search finds this one
+	must(w.repo.CommitAs("topic", map[string]string{"x": "x\n"}, w.alice, w.alice.Person(), bob, "change"))(t)
 	p := must(w.repo.OpenPullRequest(w.alice, "topic", "main", "x"))(t)
 	got := must(w.forge.Authors(t.Context(), w.key, p.Number))(t)
-	if len(got.Unresolved) != 1 || got.Unresolved[0] != strings.ToLower(w.bob.Person().Email) {
+	if len(got.Unresolved) != 1 || got.Unresolved[0] != strings.ToLower(bob.Email) {
 		t.Fatalf("%+v", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	gogitlab "gitlab.com/gitlab-org/api/client-go"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 // Change reads one merge request.
@@ -23,9 +24,10 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 	return change, err
 }
 
-// FirstTimer is what GitLab said with the change.
-func (c *Conn) FirstTimer(_ context.Context, change engine.Change) (bool, error) {
-	return change.FirstTimer, nil
+// FirstTimer also checks write permission: GitLab marks even an owner's first merge request.
+func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, error) {
+	c.saw(&gogitlab.BasicUser{ID: change.Author.ID, Username: change.Author.Login})
+	return people.FirstTimer(ctx, c, change)
 }
 
 func (c *Conn) read(ctx context.Context, repo engine.Repo, number int) (*gogitlab.MergeRequest, error) {

@@ -86,7 +86,7 @@ func TestAMergeRequestIsReadAsItStands(t *testing.T) {
 	got := must(w.forge.Change(t.Context(), w.key, p.Number))(t)
 	want := engine.Change{
 		Repo: w.key, Number: 1, Head: p.Head(),
-		BaseBranch: "main", State: engine.Open,
+		BaseBranch: "main", State: engine.Open, FirstTimer: true,
 		Author: engine.Actor{ID: w.alice.ID, Login: "alice"},
 	}
 	if got != want {

@@ -38,18 +38,18 @@ func graphql[T any](ctx context.Context, c *Conn, what, query string, variables 
 const maxNotes = 50
 
 // editedNotes tells which notes were edited. REST does not: its time of update
-// moves with a reaction too, our own among them. A note that cannot be read is
+// moves with a reaction too, and lastEditedAt falls back to it. A note that cannot be read is
 // an error: who asks must not count what may have been changed.
 func (c *Conn) editedNotes(ctx context.Context, ids []int64) (map[int64]bool, error) {
 	const what = "reading when comments were edited"
 	var query strings.Builder
 	query.WriteString("query {")
 	for _, id := range ids {
-		fmt.Fprintf(&query, " n%d: note(id: \"gid://gitlab/Note/%d\") { lastEditedAt }", id, id)
+		fmt.Fprintf(&query, " n%d: note(id: \"gid://gitlab/Note/%d\") { lastEditedBy { id } }", id, id)
 	}
 	query.WriteString(" }")
 	notes, err := graphql[map[string]*struct {
-		LastEditedAt *string `json:"lastEditedAt"`
+		LastEditedBy *struct{} `json:"lastEditedBy"`
 	}](ctx, c, what, query.String(), nil)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (c *Conn) editedNotes(ctx context.Context, ids []int64) (map[int64]bool, er
 		if note == nil {
 			return nil, fmt.Errorf("%s: GitLab does not show note %d", what, id)
 		}
-		edited[id] = note.LastEditedAt != nil
+		edited[id] = note.LastEditedBy != nil
 	}
 	return edited, nil
 }

@@ -55,8 +55,7 @@ func (c *Conn) isBot(ctx context.Context, id int64) (bool, error) {
 	if known {
 		return bot, nil
 	}
-	user, err := answered[*gogitlab.User](fmt.Sprintf("reading account %d", id), needsRead)(
-		c.client.Users.GetUser(id, gogitlab.GetUsersOptions{}, with(ctx)))
+	user, err := c.userByID(ctx, id)
 	switch {
 	case errors.Is(err, forges.ErrNotFound):
 		return true, nil

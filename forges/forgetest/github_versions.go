@@ -1,0 +1,25 @@
+package forgetest
+
+import "cmp"
+
+// ForceAPIVersion makes GitHub answer for this repository in one API version, whatever the
+// client asks for. An empty version ends that.
+func (r *Repo) ForceAPIVersion(version string) {
+	r.f.mu.Lock()
+	defer r.f.mu.Unlock()
+	r.apiVersion = version
+}
+
+// versioned removes the fields that the request's version of GitHub's API lacks.
+func (c *call) versioned(body any) {
+	if c.repo == nil || cmp.Or(c.repo.apiVersion, c.r.Header.Get("X-Github-Api-Version")) < "2026-03-10" {
+		return
+	}
+	items, _ := body.([]object)
+	if one, ok := body.(object); ok {
+		items = append(items, one)
+	}
+	for _, item := range items {
+		delete(item, "merge_commit_sha")
+	}
+}
