@@ -159,6 +159,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, stage *usecase.Stage,
 		Stage: stage, Facts: kept, Next: j, Poster: &settle.Poster{Posts: kept, Warn: s.notTaken},
 		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated,
 	}
+	kept.Started = j.Settler.ApplyStarted
 	j.Commander = &settle.Commander{
 		Settler: j.Settler, Requests: j, Audit: kept,
 	}

@@ -8,7 +8,7 @@ import (
 
 // journeys are the loop as it is meant to go, in each of its ways.
 func journeys() []conform {
-	return []conform{
+	return append([]conform{
 		{name: "a comment approves, a merge commit lands, and terraform applies it once it is green", policy: policy{real: true}, run: func(w *world) {
 			seed := w.propose("seed")
 			w.status(seed.Head(), "chant/plan", "success", "1 member")
@@ -66,5 +66,5 @@ func journeys() []conform {
 			w.says(w.alice, pr, w.line(pr, greenOp(sha)))
 			w.applied(pr, "second")
 		}},
-	}
+	}, states()...)
 }

@@ -21,6 +21,7 @@ if [ -e '` + realMarker + `' ]; then exec 'REAL' "$@"; fi
 state() { sed -n 's/.*"path":"\([^"]*\)".*/\1/p' .terraform/terraform.tfstate; }
 quoted() { sed -n 's/^  input = \(".*"\)$/\1/p' main.tf; }
 value() { printf '{"id":"6f1c","input":%s,"output":%s,"triggers_replace":null}' "$1" "$1"; }
+paused() { while [ -e "$1" ]; do sleep 0.1; done; }
 
 command=$1
 for last; do
@@ -37,12 +38,15 @@ init)
 	printf '{"version":3,"backend":{"type":"local","config":{"path":"%s"},"hash":1}}' "$path" >.terraform/terraform.tfstate
 	;;
 plan)
-	from=$(cat "$(state)") to=$(quoted)
+	file=$(state)
+	paused "$file.plan"
+	from=$(cat "$file") to=$(quoted)
 	if [ -z "$to" ]; then echo 'Error: main.tf sets no input' >&2; exit 1; fi
 	printf '%s\n%s\n' "$from" "$to" >"$out"
 	if [ "$from" != "$to" ]; then exit 2; fi # terraform's code for changes
 	;;
 apply)
+	paused "$(state).apply"
 	{ read -r from; read -r to; } <"$last"
 	if [ "$(cat "$(state)")" != "$from" ]; then echo 'Error: Saved plan is stale' >&2; exit 1; fi
 	printf '%s' "$to" >"$(state)"

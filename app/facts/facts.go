@@ -29,6 +29,8 @@ type Facts struct {
 	Settings store.Settings
 	Subjects store.Subjects
 	Now      func() time.Time
+	// Started is called when an apply is first stored as running; it may be nil.
+	Started func(context.Context, engine.Repo, *usecase.Apply)
 }
 
 // New gathers the stores of a database.

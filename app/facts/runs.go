@@ -80,6 +80,7 @@ func keptRun(row store.Run) (settle.KeptRun, error) {
 // Journal keeps one apply as a run row. It implements usecase.Journal.
 type Journal struct {
 	facts  *Facts
+	repo   engine.Repo
 	target store.RunTarget
 
 	mu sync.Mutex
@@ -95,7 +96,7 @@ type kept struct {
 
 // NewJournal keeps an apply that is about to start.
 func (f *Facts) NewJournal(repo engine.Repo, env, member string) *Journal {
-	return &Journal{facts: f, target: store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}}
+	return &Journal{facts: f, repo: repo, target: store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}}
 }
 
 // Reopen goes on keeping an apply that is stored.
@@ -131,8 +132,12 @@ func (j *Journal) Save(ctx context.Context, a *usecase.Apply) error {
 	err := j.facts.DB.InTx(ctx, func(tx *sql.Tx) error { return j.save(ctx, tx, a) })
 	if err != nil {
 		j.kept = before // the rows went back with the transaction
+		return err
 	}
-	return err
+	if before.id == 0 && j.facts.Started != nil {
+		j.facts.Started(ctx, j.repo, a)
+	}
+	return nil
 }
 
 // SaveTx is Save inside a transaction, and the last one.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -29,8 +28,7 @@ const running = "running"
 // Summary is that of a kept apply.
 func Summary(k settle.KeptRun) RunSummary {
 	rep := k.Apply.Report
-	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status)}
-	_, s.Verdict = note.Status(rep)
+	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict()}
 	switch {
 	case k.Status == settle.RunRunning:
 		s.Status = running

@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -36,7 +37,8 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 	}
 	page.Query, page.Warnings = r.URL.Query().Get("q"), kept.Report.Warnings
 	page.Fill(kept.Document, kept.Report.Details)
-	return page, nil
+	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))
+	return page, err
 }
 
 // passPlan is the plan of one pass of a run: 0 the main one, the others in order.

@@ -22,7 +22,7 @@ type shownRun struct {
 
 // gate is the apply's own, as it waits.
 func (s shownRun) gate() web.Gate {
-	weight := web.WeightOf(s.rep.ChangeSet)
+	weight := web.WeightOf(s.a.Report.ChangeSet)
 	g := web.Gate{
 		Repo: s.repo.FullName(), RepoURL: s.repo.HTMLURL, Env: s.row.Env, Op: s.rep.Op, Name: s.rep.Gate, Digest: s.rep.Digest.String(),
 		Status: "waiting", Missing: 1, Since: s.row.Updated, Weight: &weight, RunURL: s.url, PlanURL: s.plan(0),

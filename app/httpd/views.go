@@ -12,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -36,6 +35,10 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	applied, err := s.Facts.Runs.LastApplied(r.Context())
+	if err != nil {
+		return nil, err
+	}
 	page := web.Home{Frame: s.frame("chant", "home"), Runs: lines}
 	problems := map[string]string{}
 	for _, l := range s.Listed() {
@@ -49,7 +52,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 		row := web.Repo{Name: repo.FullName(), URL: repo.HTMLURL, Problem: problems[repo.Key()]}
 		for _, run := range newest {
 			if run.RepoKey == repo.Key() {
-				row.Envs = append(row.Envs, envOf(run))
+				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget]))
 			}
 		}
 		page.Repos = append(page.Repos, row)
@@ -81,12 +84,13 @@ func (s *Server) newestRuns(r *http.Request) ([]facts.ListedRun, error) {
 
 func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 
-// envOf is an environment by its newest run.
-func envOf(n facts.ListedRun) web.Env {
+// envOf is an environment by its newest run and the last one that applied.
+func envOf(n facts.ListedRun, applied store.Run) web.Env {
 	e := web.Env{Name: n.Env, Branch: n.Branch, Green: n.Commit, Status: n.RunSummary.Status, RunURL: runURL(n.ID)}
 	if e.Status == string(report.Applied) {
-		e.Applied, e.AppliedAt = n.Commit, n.Updated
+		applied = n.Run // it may have been stored without a summary
 	}
+	e.Applied, e.AppliedAt = applied.Commit, applied.Updated
 	return e
 }
 
@@ -193,15 +197,14 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	a := kept.Apply
-	rep := a.Report
+	rep := a.Total()
 	if kept.Status == settle.RunRunning {
 		rep = a.SoFar()
 	}
-	_, verdict := note.Status(rep)
 	markRunning(rep, a.Passes())
 	page := web.Run{
 		Frame: s.frame("Apply of "+repo.FullName(), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
-		Env: row.Env, Member: row.Member, Stage: "apply", Status: facts.Summary(kept).Status, Verdict: verdict,
+		Env: row.Env, Member: row.Member, Stage: "apply", Status: facts.Summary(kept).Status, Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
 		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersOf(rep),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep),

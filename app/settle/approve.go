@@ -33,7 +33,6 @@ type gateAt struct {
 type place struct {
 	change engine.Change // zero for a commit comment
 	gates  []gateAt
-	under  []revocation // gates that the newest applies run or ran under
 }
 
 // candidates are the gates a comment can speak to: those of the open pull
@@ -56,9 +55,6 @@ func (c *Commander) candidates(ctx context.Context, site *usecase.Site, ref engi
 	}
 	for _, run := range runs {
 		a := run.Apply
-		for _, g := range a.Opened() {
-			at.under = append(at.under, revocation{prefix: a.Prefix, Act: gate.Act{Op: a.Op, Gate: g.Gate, Env: a.Policy.Env.Name}})
-		}
 		waits, pass, ok := a.Waiting()
 		if !ok {
 			continue

@@ -250,10 +250,11 @@ func (k KeptRun) stopped() bool {
 	return k.Status == RunEnded && !k.applied() && k.Apply.Report.Refusal != report.NotGreen
 }
 
-// Verdict is the run's state in one line, as in its commit status.
+// Verdict is the run's state in one line, as in its commit status. It omits the hint to
+// retry, which a later run makes wrong.
 func (k KeptRun) Verdict() string {
 	_, description := applyStatus(k)
-	return description
+	return strings.TrimSuffix(description, "; "+retryHint)
 }
 
 // applied tells that the run is over and nothing of it is left to do.
@@ -284,7 +285,7 @@ const shutHint = "no approval opens it, the note says why"
 const retryHint = "comment `chant apply` to try again"
 
 func (s *Settler) applyNote(p usecase.Policy, run KeptRun) note.Input {
-	r := run.Apply.Report
+	r := run.Apply.Total()
 	r.Message = run.Message()
 	return note.Input{
 		Report: r, Marker: project.NoteMarker(r.Env, r.Member), RunURL: s.runURL(run.ID),
@@ -301,7 +302,7 @@ func applyStatus(run KeptRun) (state, description string) {
 	if len(run.Apply.Open) > 0 {
 		return note.Failure, "not applied: an earlier apply of a group did not end, or a state is in no backend; the note says what to do"
 	}
-	state, description = note.Status(run.Apply.Report)
+	state, description = note.Status(run.Apply.Total())
 	switch {
 	case run.onCommand():
 		description = note.WithHint(description, retryHint)

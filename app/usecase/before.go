@@ -26,6 +26,8 @@ type Before struct {
 	// merges by their commit.
 	Gates    []Opened `json:"gates,omitempty"`
 	Covering []string `json:"covering,omitempty"`
+	// Plans are what they applied, for Total.
+	Plans []AppliedPlan `json:"plans,omitempty"`
 }
 
 // follow takes over where the apply before this one stopped. One of another commit,
@@ -45,6 +47,7 @@ func (a *Apply) follow(earlier *Apply) {
 		Gates: earlier.under(), Covering: slices.Clone(earlier.Before.Covering),
 	}
 	b.Covering = withNew(b.Covering, slices.Collect(maps.Keys(earlier.Covering)))
+	b.Plans = slices.Concat(earlier.Before.Plans, earlier.appliedPlans())
 	if b.Applied == nil {
 		b.Applied = map[string][]run.InputRead{}
 	}

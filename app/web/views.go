@@ -215,6 +215,8 @@ type Plan struct {
 	Members            []PlanMember
 	Warnings           []string
 	Failed             bool // a member did not plan, so Weight is incomplete
+	State              PullState
+	Earlier            []EarlierPlan
 }
 
 // Shown counts the changes on the page.

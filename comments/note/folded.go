@@ -208,7 +208,7 @@ func sinceLines(e Earlier, now *changeset.Document) string {
 	}
 	diffs := changes.Since(e.Document, now)
 	if len(diffs) == 0 {
-		return "- the same changes; what differs is hidden, computed, or in what the plan reads\n"
+		return "- " + sameChanges + "\n"
 	}
 	const shown = 40
 	var b strings.Builder
@@ -219,6 +219,21 @@ func sinceLines(e Earlier, now *changeset.Document) string {
 		fmt.Fprintf(&b, "- and %d more\n", rest)
 	}
 	return b.String()
+}
+
+const sameChanges = "the same changes; what differs is hidden, computed, or in what the plan reads"
+
+// Differences lists what changed between two plans, as plain text.
+func Differences(earlier, now *changeset.Document) []string {
+	diffs := changes.Since(earlier, now)
+	if len(diffs) == 0 {
+		return []string{sameChanges}
+	}
+	lines := make([]string, len(diffs))
+	for i, d := range diffs {
+		lines[i] = d.Name + " in " + d.Member + ": " + strings.ReplaceAll(became(d), "`", "")
+	}
+	return lines
 }
 
 func became(d changes.Difference) string {

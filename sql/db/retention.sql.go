@@ -89,6 +89,8 @@ SELECT r.id FROM runs r
 WHERE r.updated_at < $1 AND r.status = $2 AND EXISTS (
     SELECT 1 FROM runs n
     WHERE n.repo_key = r.repo_key AND n.env = r.env AND n.member = r.member AND n.id > r.id
+        AND (NOT (r.summary LIKE '%"status":"applied"%' OR r.summary LIKE '%"status":"nothing"%')
+            OR (n.summary LIKE '%"status":"applied"%' OR n.summary LIKE '%"status":"nothing"%'))
 )
 ORDER BY r.updated_at
 LIMIT $3
@@ -100,6 +102,7 @@ type OldRunsParams struct {
 	Count  int32
 }
 
+// The last run that applied stays too: the first page shows its commit.
 func (q *Queries) OldRuns(ctx context.Context, db DBTX, arg OldRunsParams) ([]int64, error) {
 	rows, err := db.QueryContext(ctx, oldRuns, arg.Before, arg.Ended, arg.Count)
 	if err != nil {

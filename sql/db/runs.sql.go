@@ -85,6 +85,54 @@ func (q *Queries) InsertRun(ctx context.Context, db DBTX, arg InsertRunParams) (
 	return id, err
 }
 
+const lastAppliedRuns = `-- name: LastAppliedRuns :many
+SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.updated_at FROM runs r
+WHERE r.id IN (
+    SELECT max(n.id) FROM runs n
+    WHERE (n.summary LIKE '%"status":"applied"%' OR n.summary LIKE '%"status":"nothing"%')
+    GROUP BY n.repo_key, n.env, n.member
+)
+`
+
+type LastAppliedRunsRow struct {
+	ID        int64
+	RepoKey   string
+	Env       string
+	Member    string
+	CommitSha string
+	UpdatedAt int64
+}
+
+func (q *Queries) LastAppliedRuns(ctx context.Context, db DBTX) ([]LastAppliedRunsRow, error) {
+	rows, err := db.QueryContext(ctx, lastAppliedRuns)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []LastAppliedRunsRow
+	for rows.Next() {
+		var i LastAppliedRunsRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.RepoKey,
+			&i.Env,
+			&i.Member,
+			&i.CommitSha,
+			&i.UpdatedAt,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const listRuns = `-- name: ListRuns :many
 SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.status, r.created_at, r.updated_at, r.summary, p.owner, p.name
 FROM runs r LEFT JOIN repos p ON p.key = r.repo_key

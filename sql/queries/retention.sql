@@ -16,10 +16,13 @@ DELETE FROM plans WHERE id IN (
 );
 
 -- name: OldRuns :many
+-- The last run that applied stays too: the first page shows its commit.
 SELECT r.id FROM runs r
 WHERE r.updated_at < sqlc.arg(before) AND r.status = sqlc.arg(ended) AND EXISTS (
     SELECT 1 FROM runs n
     WHERE n.repo_key = r.repo_key AND n.env = r.env AND n.member = r.member AND n.id > r.id
+        AND (NOT (r.summary LIKE '%"status":"applied"%' OR r.summary LIKE '%"status":"nothing"%')
+            OR (n.summary LIKE '%"status":"applied"%' OR n.summary LIKE '%"status":"nothing"%'))
 )
 ORDER BY r.updated_at
 LIMIT sqlc.arg(count);

@@ -45,3 +45,11 @@ ORDER BY commit_sha;
 -- name: RunStatus :one
 SELECT r.status, CAST((SELECT coalesce(max(e.seq), 0) FROM run_events e WHERE e.run_id = r.id) AS BIGINT) AS last_event
 FROM runs r WHERE r.id = $1;
+
+-- name: LastAppliedRuns :many
+SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.updated_at FROM runs r
+WHERE r.id IN (
+    SELECT max(n.id) FROM runs n
+    WHERE (n.summary LIKE '%"status":"applied"%' OR n.summary LIKE '%"status":"nothing"%')
+    GROUP BY n.repo_key, n.env, n.member
+);

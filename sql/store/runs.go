@@ -133,6 +133,21 @@ func (s Runs) NewestOfEach(ctx context.Context, limit int) ([]ListedRun, error) 
 	return listed(rows, err)
 }
 
+// LastApplied finds, for every target, the newest run whose summary has the status "applied"
+// or "nothing". The runs come without their state.
+func (s Runs) LastApplied(ctx context.Context) (map[RunTarget]Run, error) {
+	rows, err := new(db.Queries).LastAppliedRuns(ctx, s.db.Read)
+	if err != nil {
+		return nil, fmt.Errorf("listing the last applied runs: %w", err)
+	}
+	out := make(map[RunTarget]Run, len(rows))
+	for _, row := range rows {
+		target := RunTarget{RepoKey: row.RepoKey, Env: row.Env, Member: row.Member}
+		out[target] = Run{ID: row.ID, RunTarget: target, Commit: row.CommitSha, Updated: fromMillis(row.UpdatedAt)}
+	}
+	return out, nil
+}
+
 func listed(rows []db.ListRunsRow, err error) ([]ListedRun, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing runs: %w", err)

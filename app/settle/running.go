@@ -55,3 +55,17 @@ func (s *Settler) unplannedViews(ctx context.Context, repo engine.Repo, change e
 	}
 	return progressViews(places, project.StagePlan, state, description), nil
 }
+
+// ApplyStarted has a running apply shown on its commit and pull requests. A failure is only
+// logged: it must not stop the apply.
+func (s *Settler) ApplyStarted(ctx context.Context, repo engine.Repo, a *usecase.Apply) {
+	err := s.Next.Raise(ctx, repo, BranchOf(a.Branch))
+	for _, m := range a.Merges {
+		if m.PR != nil {
+			err = errors.Join(err, s.Next.Raise(ctx, repo, PullOf(*m.PR)))
+		}
+	}
+	if err != nil && ctx.Err() == nil {
+		s.Fault(ctx, fmt.Errorf("announcing the apply of %s: %w", project.Short(a.Report.Head), err))
+	}
+}

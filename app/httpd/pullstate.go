@@ -1,0 +1,44 @@
+package httpd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+)
+
+func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
+
+// addPullState adds the state that the note and the status show.
+func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan settle.KeptPlan) error {
+	states, err := settle.PullStates(ctx, s.Facts, repo, page.PR)
+	state, found := settle.StateAt(states, plan.Env, plan.Member)
+	if err != nil || !found {
+		return err
+	}
+	page.State = web.PullState{Verdict: state.Verdict, Status: state.Status, Replaced: state.PlanID != plan.ID}
+	if state.PlanID != 0 {
+		page.State.PlanURL = planURL(state.PlanID)
+	}
+	if state.RunID != 0 {
+		page.State.RunURL = runURL(state.RunID)
+	}
+	return nil
+}
+
+// addEarlier adds what changed since each earlier plan of the pull request.
+func (s *Server) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan settle.KeptPlan) error {
+	others, err := s.Facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Member, plan.Report.Digest)
+	for _, other := range others {
+		if other.ID < plan.ID {
+			page.Earlier = append(page.Earlier, web.EarlierPlan{
+				URL: planURL(other.ID), Digest: other.Report.Digest.String(), Head: other.Head,
+				Differences: note.Differences(other.Document, plan.Document),
+			})
+		}
+	}
+	return err
+}
