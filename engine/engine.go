@@ -7,6 +7,7 @@ package engine
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // ForgeKind names a family of forges that share one API.
@@ -121,4 +122,6 @@ type Change struct {
 	State       ChangeState
 	MergeCommit string // the merge, squash or last rebased commit; empty unless merged
 	MergedBy    Actor
+	Pipeline    int64     // GitLab's head pipeline, where Change read one
+	Updated     time.Time // last activity, by the forge's clock; only OpenChanges sets it
 }

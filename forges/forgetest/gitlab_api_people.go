@@ -20,7 +20,9 @@ func (d gitlab) peopleRoutes() []route {
 }
 
 func (d gitlab) currentUser(c *call) (int, any, *APIError) {
-	return 200, d.renderFullUser(c.grant.user), nil
+	o := d.renderFullUser(c.grant.user)
+	o["commit_email"] = c.grant.user.Person().Email
+	return 200, o, nil
 }
 
 func (d gitlab) listUsers(c *call) (int, any, *APIError) {

@@ -20,6 +20,9 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 	}
 	change := c.change(repo, &mr.BasicMergeRequest)
 	change.FirstTimer = mr.FirstContribution
+	if mr.HeadPipeline != nil {
+		change.Pipeline = mr.HeadPipeline.ID
+	}
 	change.Author.Bot, err = c.isBot(ctx, change.Author.ID)
 	return change, err
 }
