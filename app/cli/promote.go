@@ -20,7 +20,7 @@ type PromoteOptions struct {
 
 	Release  bool   `help:"Deploy what was merged since the last release. promote cannot do without it yet."`
 	Commit   string `arg:"" optional:"" placeholder:"COMMIT" help:"Green commit, or its ci/green tag, to deploy; it has to be checked out. Default: the newest green one."`
-	To       string `placeholder:"ENV" required:"" help:"Environment to deploy to."`
+	To       string `placeholder:"ENV" help:"Environment to deploy to. Default: the only one declared."`
 	Gate     string `placeholder:"GATE" help:"Gate that is asked once, for everything that is released, besides the gates that components have."`
 	WaveGate string `placeholder:"GATE" help:"Gate that is asked for everything before the first wave, as GATE-wave-1, and as GATE-wave-2 and so on for a later wave whose plan that does not cover."`
 	Wave     int    `placeholder:"N" help:"Deploy this wave only, from 1, after the promotes of the waves before it. Needs --wave-gate and --resume."`
@@ -85,6 +85,11 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 			return err
 		}
 	}
+	if o.To == "" {
+		if o.To, err = c.onlyEnv(ctx, in.Head); err != nil {
+			return err
+		}
+	}
 	where, err := h.target(ctx, c, CommonOptions{Env: o.To, Member: o.Member}, in.Head)
 	if err != nil {
 		return err
@@ -99,9 +104,16 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 		return err
 	}
 	defer remove()
-	f, err := h.followApply(ctx, c, &in.ApplyInput, o.FollowOptions, o.ResumeOptions, promoteRecord)
+	record, err := o.ofPromote(h, c, o.Output)
 	if err != nil {
 		return err
+	}
+	f, err := h.followApply(ctx, c, &in.ApplyInput, o.FollowOptions, record, promoteRecord)
+	if err != nil {
+		return err
+	}
+	if r := in.Resume; o.Resume == "" && r != nil && (r.Apply().Head != in.Head || r.Apply().Env != in.Env) {
+		in.Resume = nil // left by another release
 	}
 	var a *usecase.Apply
 	err = h.whenFree(ctx, func() (err error) { a, err = stage.Promote(ctx, in); return err })
@@ -111,6 +123,25 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 	}
 	f.end(a.Report)
 	return h.finishPromote(o, a, err)
+}
+
+// onlyEnv returns the environment to use without --to.
+func (c *checkout) onlyEnv(ctx context.Context, commit string) (string, error) {
+	d, err := c.site.Declaration(ctx, commit)
+	if err != nil {
+		return "", err
+	}
+	if d.Bot == nil || len(d.Bot.Envs) == 0 {
+		return "", Misuse("%s declares no environment; name one with --to", d.File)
+	}
+	var names []string
+	for _, env := range d.Bot.Envs {
+		names = append(names, env.Name)
+	}
+	if len(names) > 1 {
+		return "", Misuse("%s declares several environments; choose one with --to: %s", d.File, strings.Join(names, ", "))
+	}
+	return names[0], nil
 }
 
 // finishPromote says how a promote ended and turns it into an exit code.

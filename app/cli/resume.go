@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
@@ -29,6 +30,22 @@ func (o ResumeOptions) inJob(h *Host) ResumeOptions {
 		o.Resume = jobRecord
 	}
 	return o
+}
+
+// ofPromote gives a promote without --resume a record in its output directory. If no key is
+// configured, it generates one in the git directory, which no artifact or cache includes.
+func (o ResumeOptions) ofPromote(h *Host, c *checkout, output string) (ResumeOptions, error) {
+	if o.Resume != "" {
+		return o, nil
+	}
+	o.Resume = filepath.Join(output, "promote.json")
+	if o.ResumeKey != "" || h.env(resumeKey) != "" {
+		return o, nil
+	}
+	path := filepath.Join(c.state, "resume.key")
+	o.ResumeKey = "file:" + path
+	_, err := sealed.OwnKey(path)
+	return o, err
 }
 
 // What sealed resume records are told from other sealed files by.

@@ -182,13 +182,17 @@ func (st *Stage) carryOn(ctx context.Context, in ApplyInput, t Target, a *Apply,
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
 	}
-	a.Report.Resumed = &report.Resumed{Applied: r.Completed}
+	progress := "resuming: the earlier approval covers the remaining changes"
+	if len(r.Completed) > 0 {
+		a.Report.Resumed = &report.Resumed{Applied: r.Completed}
+		progress = fmt.Sprintf("carrying on: %s applied before, the rest applies under the approvals it had", strings.Join(r.Completed, ", "))
+	}
 	a.Report.Green.Cover = coverRows(covered)
 	if allNothing(covered) && !a.endsAtGate() {
 		return st.nothingToApply(ctx, in, t, a)
 	}
 	if in.Progress != nil {
-		in.Progress(fmt.Sprintf("carrying on: %s applied before, the rest applies under the approvals it had", strings.Join(r.Completed, ", ")))
+		in.Progress(progress)
 	}
 	var err error
 	if a.State, err = a.machine(a.Set, a.Report.Digest); err != nil {
@@ -302,6 +306,7 @@ func (a *Apply) endOf(component string) (whole, failed bool) {
 		applied = applied || m.Status == run.Applied
 		whole = whole && (m.Status == run.Applied || m.Status == run.NoChanges)
 		failed = failed || m.Status == run.Failed || m.Status == run.Unknown
+		failed = failed || m.Status == run.Running // the process may die before the next record
 	}
 	return whole && applied, failed
 }

@@ -16,9 +16,9 @@ type Place struct {
 	Promote                   bool
 }
 
-// Empty tells that nothing applied whole, so that there is nothing to carry over
-// and nothing to say.
-func (r Record) Empty() bool { return len(r.Completed) == 0 }
+// Empty reports that no component applied or failed, so there is nothing to resume.
+// A failed component may have made some of its changes.
+func (r Record) Empty() bool { return len(r.Completed) == 0 && len(r.Failed) == 0 }
 
 // Of is the reason why a record is not one of this apply, "" when it is. It is
 // the first look, before anything is asked of the ledger.
