@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/forges"
 )
 
 // gitAuth returns the forge's git credentials for one repository.
@@ -17,6 +18,12 @@ func (s *sites) gitAuth(repo engine.Repo) git.Auth {
 			return "", err
 		}
 		return forge.GitHeader(ctx, repo)
+	}, Account: func(ctx context.Context) (who git.Person, err error) {
+		forge, err := s.forges.For(ctx, repo)
+		if account, ok := forge.(forges.Committers); ok && err == nil {
+			who.Name, who.Email, err = account.Committer(ctx)
+		}
+		return who, err
 	}}
 }
 

@@ -2,6 +2,7 @@ package conformance_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
@@ -29,7 +30,7 @@ func (w *world) land() (*forgetest.Pull, string) {
 
 // greens are what CI says, in the words of each forge.
 func greens() []conform {
-	return []conform{
+	return slices.Concat(checkOrigins(), rejectedPushes(), []conform{
 		{name: "a commit without its required check is not green", run: func(w *world) {
 			pr, sha := w.land()
 			must(w.repo.SetCheck(sha, "lint", "completed", "success"))(w.t)
@@ -72,6 +73,8 @@ func greens() []conform {
 			line := w.line(pr, greenOp(sha))
 			w.check(sha, "completed", "failure")
 			w.awaitTag("revoked", sha)
+			w.status(pr.Head(), "chant/apply", "failure", "revoked")
+			w.noted(pr, "revoked")
 			w.says(w.alice, pr, line)
 			w.answered(pr, w.says(w.alice, pr, "chant help"), "chant")
 			w.holds("first")
@@ -114,7 +117,7 @@ func greens() []conform {
 				w.t.Errorf("%d plans were made", n)
 			}
 		}},
-	}
+	})
 }
 
 // queue puts a pull request into the forge's merge queue and gives the head that

@@ -99,10 +99,10 @@ func (s *Settler) explainMerge(ctx context.Context, site *usecase.Site, change e
 		return "", err
 	}
 	b, _, err := site.BoundNow(ctx, change.BaseBranch)
-	if err != nil || b.Green == nil || b.Green.OnMerge {
+	if err != nil || b.Green == nil {
 		return why.Details, err
 	}
-	runs, err := site.Forge.CheckRuns(ctx, site.Repo, change.MergeCommit)
+	runs, err := site.CheckRuns(ctx, *b.Green, change.MergeCommit)
 	if err != nil {
 		return "", err
 	}

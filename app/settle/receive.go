@@ -56,6 +56,11 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 		}
 		return "settles the branch", r.Subjects.Raise(ctx, e.Repo, BranchOf(e.Branch))
 	case engine.ChecksChanged:
+		if e.Pipeline {
+			if err := r.pipelineChanged(ctx, forge, e.Repo, e.Commit, e.Number); err != nil {
+				return "", err
+			}
+		}
 		return "settles the branches the commit can be on", r.branches(ctx, forge, e.Repo)
 	case engine.TagChanged:
 		return "settles the branches the tag can be on", r.branches(ctx, forge, e.Repo)

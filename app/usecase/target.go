@@ -119,7 +119,7 @@ func (st *Stage) judgeAgain(ctx context.Context, site *Site, commit string, d *p
 	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
 		return "", nil
 	}
-	runs, err := site.Forge.CheckRuns(ctx, site.Repo, commit)
+	runs, err := site.CheckRuns(ctx, *d.Green, commit)
 	if err != nil {
 		return "", fmt.Errorf("reading the checks of %s again: %w", commit, err)
 	}

@@ -97,11 +97,9 @@ func (in TickInput) judge(ctx context.Context, sha string, tags []green.Tag, now
 	if j.Revoked {
 		return j, nil
 	}
-	var runs []green.CheckRun
-	if !in.Green.OnMerge {
-		if runs, err = in.Site.Forge.CheckRuns(ctx, in.Site.Repo, sha); err != nil {
-			return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
-		}
+	runs, err := in.Site.CheckRuns(ctx, in.Green, sha)
+	if err != nil {
+		return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
 	}
 	verdict := green.Judge(in.Green, runs)
 	j.Failed, j.passed = green.WaitsFor(in.Green, runs).Failed, verdict.State == green.Pass
@@ -132,6 +130,19 @@ func (in TickInput) push(ctx context.Context, tag *green.TagDue, now time.Time) 
 	return in.Site.Clone.PushTagOption(ctx, tag.Name, tag.Commit, tag.Message, now, option)
 }
 
+// CheckRuns reads the checks that a commit is judged by.
+func (s *Site) CheckRuns(ctx context.Context, g project.Green, sha string) ([]green.CheckRun, error) {
+	if g.OnMerge {
+		return nil, nil
+	}
+	runs, err := s.Forge.CheckRuns(ctx, s.Repo, sha)
+	if err != nil || !slices.ContainsFunc(runs, func(r green.CheckRun) bool { return r.PushID != 0 }) {
+		return runs, err
+	}
+	tags, err := s.greenTags(ctx)
+	return green.BeforeTag(sha, tags, runs), err
+}
+
 // greenTags are the ci tags of the clone, as the green package reads them.
 func (s *Site) greenTags(ctx context.Context) ([]green.Tag, error) {
 	refs, err := s.Clone.CITags(ctx)
@@ -140,7 +151,7 @@ func (s *Site) greenTags(ctx context.Context) ([]green.Tag, error) {
 	}
 	tags := make([]green.Tag, 0, len(refs))
 	for _, r := range refs {
-		tags = append(tags, green.Tag{Name: r.Name, Commit: r.Commit})
+		tags = append(tags, green.Tag{Name: r.Name, Commit: r.Commit, Message: r.Message})
 	}
 	return tags, nil
 }

@@ -53,10 +53,6 @@ type Verdict struct {
 // check cannot hide that the check failed (forge-facts 1.4). A declaration that requires nothing never passes: no phase
 // could have failed. The exception is greenOnMerge.
 func Judge(g project.Green, runs []CheckRun) Verdict {
-	return judge(g, withoutTagRuns(g, runs))
-}
-
-func judge(g project.Green, runs []CheckRun) Verdict {
 	latest := latestByName(runs)
 	v := Verdict{State: Pass, Phases: make(map[string][]CheckRun, len(g.Require))}
 	if len(g.Require) == 0 && !g.OnMerge {
@@ -89,6 +85,9 @@ func keyOf(r CheckRun) checkKey { return checkKey{r.Name, r.Source, r.Workflow, 
 func latestByName(runs []CheckRun) []CheckRun {
 	byName := make(map[checkKey]CheckRun, len(runs))
 	for _, r := range runs {
+		if IsTag(r.Ref) {
+			continue // chant's own tag started it
+		}
 		if kept, seen := byName[keyOf(r)]; !seen || r.ID > kept.ID || r.ID == kept.ID && kept.Conclusion == "success" {
 			byName[keyOf(r)] = r
 		}

@@ -1,33 +1,35 @@
 package green
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
-
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // IsTag reports whether ref names a green or revoked tag.
 func IsTag(ref string) bool { return tagPattern.MatchString(strings.TrimPrefix(ref, "refs/tags/")) }
 
-// withoutTagRuns drops the runs that a green or revoked tag started. If the forge does
-// not name the ref, a push made after the commit passed is taken to be the tag's.
-func withoutTagRuns(g project.Green, runs []CheckRun) []CheckRun {
-	runs = slices.DeleteFunc(slices.Clone(runs), func(r CheckRun) bool { return IsTag(r.Ref) })
-	var pushes []int64
-	for _, r := range runs {
-		if r.PushID != 0 {
-			pushes = append(pushes, r.PushID)
+// BeforeTag drops the runs of pushes that followed a commit's green tag. Where the forge
+// does not name the pushed ref, that is the only sign that the tag started them.
+func BeforeTag(commit string, tags []Tag, runs []CheckRun) []CheckRun {
+	i := slices.IndexFunc(tags, func(t Tag) bool { return t.Name == GreenPrefix+commit })
+	if i < 0 {
+		return runs
+	}
+	var record struct {
+		Phases map[string][]runRecord `json:"phases"`
+	}
+	_, body, _ := strings.Cut(tags[i].Message, "\n\n")
+	if json.Unmarshal([]byte(body), &record) != nil {
+		return runs
+	}
+	var last int64
+	for _, phase := range record.Phases {
+		for _, r := range phase {
+			last = max(last, r.ID)
 		}
 	}
-	slices.Sort(pushes)
-	for _, push := range slices.Compact(pushes) {
-		before := slices.DeleteFunc(slices.Clone(runs), func(r CheckRun) bool { return r.ID >= push })
-		if judge(g, before).State == Pass {
-			return slices.DeleteFunc(runs, func(r CheckRun) bool { return r.PushID >= push })
-		}
-	}
-	return runs
+	return slices.DeleteFunc(slices.Clone(runs), func(r CheckRun) bool { return last > 0 && r.PushID > last })
 }
 
 // matching returns the runs that count for a pattern. Scheduled runs count only if

@@ -20,8 +20,9 @@ const (
 
 // Tag is one tag of the repository.
 type Tag struct {
-	Name   string // without refs/tags/
-	Commit string // the commit it peels to; empty when it peels to none
+	Name    string // without refs/tags/
+	Commit  string // the commit it peels to; empty when it peels to none
+	Message string // the annotation, if any
 }
 
 // TagDue is a tag to make and push. Existing tags are never moved.

@@ -18,7 +18,7 @@ type Waits struct {
 // WaitsFor reads the runs of one commit as Judge does.
 func WaitsFor(g project.Green, runs []CheckRun) Waits {
 	var w Waits
-	latest := latestByName(withoutTagRuns(g, runs))
+	latest := latestByName(runs)
 	required := map[checkKey]bool{}
 	for _, name := range g.Require {
 		phase := g.Phases[name]

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"code.gitea.io/sdk/gitea"
@@ -31,13 +33,32 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 	if err != nil {
 		return nil, err
 	}
+	first := map[string]int64{} // lowest status ID by workflow run
+	for _, s := range statuses {
+		if run := pushRun(s); run != "" && (first[run] == 0 || s.ID < first[run]) {
+			first[run] = s.ID
+		}
+	}
 	var runs []green.CheckRun
 	for _, s := range statuses {
 		if actor(s.Creator).ID != self.ID {
-			runs = append(runs, checkRun(s, c.absolute(s.TargetURL)))
+			run := checkRun(s, c.absolute(s.TargetURL))
+			run.PushID = first[pushRun(s)]
+			runs = append(runs, run)
 		}
 	}
 	return runs, nil
+}
+
+var runLink = regexp.MustCompile(`/actions/runs/\d+/`)
+
+// pushRun identifies the Actions run that a push started, or returns "" for other statuses.
+// A status does not say whether a branch or a tag was pushed.
+func pushRun(s *gitea.Status) string {
+	if actor(s.Creator).ID > 0 || !strings.HasSuffix(s.Context, " (push)") {
+		return ""
+	}
+	return runLink.FindString(s.TargetURL)
 }
 
 func (c *Conn) statuses(ctx context.Context, repo engine.Repo, sha string) ([]*gitea.Status, error) {

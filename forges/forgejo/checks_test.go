@@ -86,8 +86,8 @@ func TestWhatCISaysIsReadFromStatusesThatAreNotOurs(t *testing.T) {
 			want := []green.CheckRun{
 				{ID: 5, Name: "e2e", Status: "in_progress", URL: link, Source: actions},
 				{ID: 4, Name: "lint", Status: "completed", Conclusion: "failure", URL: link, Source: actions},
-				{ID: 3, Name: "unit / test (push)", Status: "completed", Conclusion: "success", URL: link, Source: actions},
-				{ID: 2, Name: "unit / test (push)", Status: "in_progress", URL: link, Source: actions},
+				{ID: 3, PushID: 2, Name: "unit / test (push)", Status: "completed", Conclusion: "success", URL: link, Source: actions},
+				{ID: 2, PushID: 2, Name: "unit / test (push)", Status: "in_progress", URL: link, Source: actions},
 			}
 			if diff := cmp.Diff(want, must(w.conn.CheckRuns(t.Context(), w.key, p.Head()))(t)); diff != "" {
 				t.Fatal(diff)

@@ -36,6 +36,7 @@ type checkRun struct {
 
 	sha       string
 	suite     int64
+	origin    Origin
 	started   time.Time
 	completed time.Time
 }
@@ -124,7 +125,7 @@ func (r *Repo) SetCheck(sha, name, state, conclusion string) (CheckRun, error) {
 
 func (r *Repo) unfinished(sha, name string) *checkRun {
 	for _, c := range r.checks {
-		if c.sha == sha && c.Name == name && c.Status != "completed" {
+		if c.sha == sha && c.Name == name && c.Status != "completed" && c.origin == (Origin{}) {
 			return c
 		}
 	}
@@ -133,10 +134,20 @@ func (r *Repo) unfinished(sha, name string) *checkRun {
 
 // newCheck adds a run to the suite of the commit and drops what GitHub would.
 func (r *Repo) newCheck(sha, name string) *checkRun {
-	if r.suites[sha] == 0 {
-		r.suites[sha] = r.f.nextID()
+	return r.newCheckFrom(Origin{}, sha, name)
+}
+
+// suiteOf numbers workflow runs: each has a check suite of its own.
+func (r *Repo) suiteOf(o Origin, sha string) int64 {
+	key := fmt.Sprint(sha, o)
+	if r.suites[key] == 0 {
+		r.suites[key] = r.f.nextID()
 	}
-	run := &checkRun{CheckRun: CheckRun{ID: r.f.nextID(), Name: name}, sha: sha, suite: r.suites[sha], started: r.f.now()}
+	return r.suites[key]
+}
+
+func (r *Repo) newCheckFrom(o Origin, sha, name string) *checkRun {
+	run := &checkRun{suite: r.suiteOf(o, sha), CheckRun: CheckRun{ID: r.f.nextID(), Name: name}, sha: sha, origin: o, started: r.f.now()}
 	r.checks = append(r.checks, run)
 	same := 0
 	for _, c := range slices.Backward(r.checks) {

@@ -43,7 +43,7 @@ func (f *Forge) initBare(ctx context.Context, dir string) error {
 	}
 	settings := []string{
 		"http.receivepack=true", "receive.hideRefs=refs/pull", "receive.hideRefs=refs/merge-requests", "uploadpack.allowAnySHA1InWant=true",
-		"gc.auto=0", "receive.autogc=false", "core.fsync=none",
+		"gc.auto=0", "receive.autogc=false", "core.fsync=none", "receive.advertisePushOptions=true",
 	}
 	var config strings.Builder
 	for _, s := range settings {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/cgi"
 	"os/exec"
+	"slices"
 	"strings"
 )
 
@@ -52,7 +53,7 @@ func (f *Forge) serveGit(w http.ResponseWriter, r *http.Request) {
 }
 
 // gitCaller authenticates and authorises; status 0 means go on.
-func (f *Forge) gitCaller(r *http.Request, owner, name string, write bool) (*Repo, *User, int) {
+func (f *Forge) gitCaller(r *http.Request, owner, name string, write bool) (*Repo, *grant, int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	_, password, ok := r.BasicAuth()
@@ -78,11 +79,11 @@ func (f *Forge) gitCaller(r *http.Request, owner, name string, write bool) (*Rep
 	case !c.may(need):
 		return nil, nil, http.StatusForbidden
 	}
-	return repo, g.user, 0
+	return repo, g, 0
 }
 
 // runGit hands the request to git and sends the events of what it changed.
-func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *User, rest string) {
+func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *grant, rest string) {
 	git, err := exec.LookPath("git")
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -99,7 +100,7 @@ func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *U
 	var stderr bytes.Buffer
 	backend := &cgi.Handler{
 		Path: git, Args: []string{"http-backend"}, Root: "/", Stderr: &stderr, InheritEnv: []string{"PATH"},
-		Env: append(f.gitBaseEnv(), "GIT_PROJECT_ROOT="+f.dir, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER="+by.Login),
+		Env: append(f.gitBaseEnv(), "GIT_PROJECT_ROOT="+f.dir, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER="+by.user.Login),
 	}
 	if rest != "git-receive-pack" {
 		backend.ServeHTTP(w, r)
@@ -108,20 +109,35 @@ func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *U
 	// The answer waits for the events, so that whoever pushed and then waits
 	// for quiet has not raced them.
 	answer := &bufferedAnswer{header: http.Header{}, status: http.StatusOK}
-	if err := f.receivePack(r, repo, by, backend, answer); err != nil {
+	if err := f.receivePack(r, repo, by, parsePush(body), backend, answer); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
 	answer.copyTo(w)
 }
 
-func (f *Forge) receivePack(r *http.Request, repo *Repo, by *User, backend http.Handler, answer *bufferedAnswer) error {
+func (f *Forge) receivePack(r *http.Request, repo *Repo, by *grant, push pushRequest, backend http.Handler, answer *bufferedAnswer) error {
 	repo.pushing.Lock()
 	defer repo.pushing.Unlock()
+	reason, message, err := repo.checkPush(r.Context(), by, push)
+	if err != nil {
+		return err
+	}
+	if reason != "" {
+		answer.header.Set("Content-Type", "application/x-git-receive-pack-result")
+		push.refuse(answer, reason, message)
+		return nil
+	}
 	backend.ServeHTTP(answer, r)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return repo.refsMoved(context.WithoutCancel(r.Context()), by)
+	err = repo.refsMoved(context.WithoutCancel(r.Context()), by.user)
+	for name, object := range push.refs {
+		if tag, ok := strings.CutPrefix(name, "refs/tags/"); ok && err == nil && repo.refs[name].object == object {
+			err = repo.tagPushed(by.user, tag, repo.refs[name].commit, slices.Contains(push.options, "ci.skip"))
+		}
+	}
+	return err
 }
 
 // bufferedAnswer keeps an answer until it may go out.

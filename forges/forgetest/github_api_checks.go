@@ -1,11 +1,19 @@
 package forgetest
 
+import (
+	"cmp"
+	"hash/crc32"
+	"slices"
+)
+
 func (d github) checkRoutes() []route {
 	return []route{
 		{method: "POST", path: "/statuses/{sha}", repo: true, needs: "statuses:write", handle: d.postStatus},
 		{method: "GET", path: "/commits/{ref}/statuses", repo: true, needs: "statuses:read", handle: d.listStatuses},
 		{method: "GET", path: "/commits/{ref}/status", repo: true, needs: "statuses:read", handle: d.combinedStatus},
 		{method: "GET", path: "/commits/{ref}/check-runs", repo: true, needs: "checks:read", handle: d.listChecks},
+		{method: "GET", path: "/commits/{ref}/check-suites", repo: true, needs: "checks:read", handle: d.listSuites},
+		{method: "GET", path: "/actions/runs", repo: true, needs: "actions:read", handle: d.listWorkflowRuns},
 	}
 }
 
@@ -74,4 +82,36 @@ func (d github) listChecks(c *call) (int, any, *APIError) {
 		"total_count": len(list),
 		"check_runs":  eachOf(c, list, func(run *checkRun) object { return d.renderCheck(c.repo, run, false) }),
 	}, nil
+}
+
+// suitesOf returns one run of each check suite of a commit.
+func (r *Repo) suitesOf(sha string) []*checkRun {
+	runs := r.checksOf(sha, false)
+	slices.SortFunc(runs, func(a, b *checkRun) int { return cmp.Compare(b.suite, a.suite) })
+	return slices.CompactFunc(runs, func(a, b *checkRun) bool { return a.suite == b.suite })
+}
+
+// listSuites gives a tag's name as head_branch, as GitHub does.
+func (d github) listSuites(c *call) (int, any, *APIError) {
+	sha, err := c.commitParam()
+	if err != nil {
+		return 0, nil, err
+	}
+	list := c.repo.suitesOf(sha)
+	return 200, object{"total_count": len(list), "check_suites": eachOf(c, list, func(run *checkRun) object {
+		suite := d.renderSuite(c.repo, run)
+		suite["head_branch"] = cmp.Or(run.origin.Ref, c.repo.defaultBranch)
+		return suite
+	})}, nil
+}
+
+func (d github) listWorkflowRuns(c *call) (int, any, *APIError) {
+	list := c.repo.suitesOf(c.r.URL.Query().Get("head_sha"))
+	return 200, object{"total_count": len(list), "workflow_runs": eachOf(c, list, func(run *checkRun) object {
+		name := cmp.Or(run.origin.Workflow, "ci")
+		return object{
+			"id": run.suite, "check_suite_id": run.suite, "name": name, "workflow_id": crc32.ChecksumIEEE([]byte(name)),
+			"event": run.origin.event(), "head_sha": run.sha, "head_branch": cmp.Or(run.origin.Ref, c.repo.defaultBranch),
+		}
+	})}, nil
 }

@@ -5,12 +5,17 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 )
 
 func (d gitlab) pipelineRoutes() []route {
 	return []route{
 		{method: "GET", path: "/repository/commits/{sha}/statuses", repo: true, needs: "read", handle: d.listStatuses},
 		{method: "POST", path: "/statuses/{sha}", repo: true, needs: "write", handle: d.postStatus},
+		{method: "GET", path: "/repository/commits/{sha}/refs", repo: true, needs: "read", handle: d.listBranchesWith},
+		{method: "GET", path: "/pipelines", repo: true, needs: "read", handle: d.listPipelines},
+		{method: "GET", path: "/pipelines/{pipeline}/jobs", repo: true, needs: "read", handle: d.listJobs(false)},
+		{method: "GET", path: "/pipelines/{pipeline}/bridges", repo: true, needs: "read", handle: d.listJobs(true)},
 	}
 }
 
@@ -21,7 +26,7 @@ func (d gitlab) listStatuses(c *call) (int, any, *APIError) {
 	}
 	query := c.r.URL.Query()
 	jobs := slices.DeleteFunc(d.jobsOf(c.repo, c.params["sha"]), func(j *job) bool {
-		return query.Get("all") != "true" && j.retried ||
+		return j.in.isChild() || query.Get("all") != "true" && j.retried ||
 			query.Get("name") != "" && query.Get("name") != j.name ||
 			query.Get("ref") != "" && query.Get("ref") != j.in.ref ||
 			query.Get("pipeline_id") != "" && query.Get("pipeline_id") != fmt.Sprint(j.in.id)
@@ -67,16 +72,57 @@ func (d gitlab) renderPipeline(p *pipeline) any {
 	}
 }
 
-// headPipeline is the pipeline of a merge request: one for its source branch or
-// for its own ref, in the source project.
+// headPipeline is a merge request's newest pipeline of its own, or else the newest
+// of its source branch.
 func (d gitlab) headPipeline(p *Pull) *pipeline {
 	if p.head.repo != p.Repo {
 		return nil
 	}
+	var ofBranch *pipeline
 	for _, found := range slices.Backward(d.state.pipelines[p.Repo]) {
-		if found.sha == p.head.sha && (found.ref == p.head.branch || found.ref == p.headRef()) {
+		switch {
+		case found.isChild():
+		case found.ref == p.mergeRef(), found.sha == p.head.sha && found.ref == p.headRef():
 			return found
+		case found.sha == p.head.sha && found.ref == p.head.branch:
+			ofBranch = cmp.Or(ofBranch, found)
 		}
 	}
-	return nil
+	return ofBranch
+}
+
+// listPipelines leaves out child pipelines, as GitLab does.
+func (d gitlab) listPipelines(c *call) (int, any, *APIError) {
+	list := slices.DeleteFunc(slices.Clone(d.state.pipelines[c.repo]), func(p *pipeline) bool {
+		return p.isChild() || p.sha != c.r.URL.Query().Get("sha")
+	})
+	slices.Reverse(list)
+	return 200, eachOf(c, list, func(p *pipeline) object { return d.renderPipeline(p).(object) }), nil
+}
+
+// listJobs lists either the trigger jobs of a pipeline or its other jobs.
+func (d gitlab) listJobs(triggers bool) func(*call) (int, any, *APIError) {
+	return func(c *call) (int, any, *APIError) {
+		all := d.state.pipelines[c.repo]
+		i := slices.IndexFunc(all, func(p *pipeline) bool { return p.id == c.id("pipeline") })
+		if i < 0 {
+			return 0, nil, notFoundAs("Pipeline")
+		}
+		jobs := slices.DeleteFunc(slices.Clone(all[i].jobs), func(j *job) bool { return j.external || j.retried || (j.child != nil) != triggers })
+		return 200, eachOf(c, jobs, func(j *job) object {
+			return object{
+				"id": j.id, "name": j.name, "status": j.state, "ref": j.in.ref,
+				"web_url": fmt.Sprintf("%s/-/jobs/%d", d.web(c.repo), j.id), "downstream_pipeline": d.renderPipeline(j.child),
+			}
+		}), nil
+	}
+}
+
+func (d gitlab) listBranchesWith(c *call) (int, any, *APIError) {
+	branches := slices.DeleteFunc(sortedKeys(c.repo.refs), func(name string) bool {
+		return isTag(name) || !c.repo.isAncestor(d.life, c.params["sha"], c.repo.refs[name].commit)
+	})
+	return 200, eachOf(c, branches, func(name string) object {
+		return object{"type": "branch", "name": strings.TrimPrefix(name, "refs/heads/")}
+	}), nil
 }

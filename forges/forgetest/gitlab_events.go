@@ -252,7 +252,7 @@ func (d gitlab) pipelineMessage(e event, p *pipeline) message {
 		"merge_request": nil, "builds": builds, "commit": object{"id": p.sha, "message": "", "title": ""},
 	}
 	for _, mr := range sortedPulls(p.repo) {
-		if p.ref == mr.headRef() {
+		if p.ref == mr.headRef() || p.ref == mr.mergeRef() {
 			payload["merge_request"] = object{
 				"id": mr.id, "iid": mr.Number, "title": mr.title, "source_branch": mr.head.branch, "target_branch": mr.base.branch,
 				"source_project_id": p.repo.ID, "target_project_id": p.repo.ID, "state": d.pullState(mr), "url": mr.htmlURL(),

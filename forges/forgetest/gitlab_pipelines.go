@@ -1,6 +1,7 @@
 package forgetest
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -13,7 +14,8 @@ type pipeline struct {
 	id, iid  int64
 	repo     *Repo
 	sha, ref string
-	source   string // "push", "merge_request_event", "external"
+	source   string // "push", "merge_request_event", "external", "schedule", "parent_pipeline"
+	origin   Origin
 	by       *User
 	created  time.Time
 	jobs     []*job // oldest first, retried ones too
@@ -30,6 +32,7 @@ type job struct {
 	created, started, ended  time.Time
 	mirror                   *status   // of an external one
 	run                      *checkRun // of CI's own
+	child                    *pipeline // of a trigger job
 }
 
 // StartPipeline makes a pipeline of CI for a commit, with no job yet. Ref is a
@@ -47,6 +50,57 @@ func (r *Repo) StartPipeline(by *User, sha, ref string) (int64, error) {
 	}
 	return d.newPipeline(r, by, sha, ref, source).id, nil
 }
+
+func (p *pipeline) isChild() bool { return p.source == "parent_pipeline" }
+
+// pipelineFrom finds or creates the pipeline of an origin.
+func (d gitlab) pipelineFrom(r *Repo, by *User, o Origin, sha string) *pipeline {
+	if o == (Origin{}) {
+		return d.ciPipeline(r, by, sha)
+	}
+	for _, p := range d.state.pipelines[r] {
+		if p.sha == sha && p.origin == o {
+			return p
+		}
+	}
+	p := d.newPipeline(r, by, sha, cmp.Or(o.Ref, r.defaultBranch), o.event())
+	p.origin = o
+	if o.Workflow != "" {
+		trigger := d.newJob(d.pipelineFrom(r, by, Origin{Ref: o.Ref, Scheduled: o.Scheduled}, sha), by, o.Workflow)
+		trigger.state, trigger.child, p.source = "success", p, "parent_pipeline"
+	}
+	return p
+}
+
+// HeadPipelineStatus is the status that GitLab's "Pipelines must succeed" reads, or "".
+func (p *Pull) HeadPipelineStatus() string {
+	p.Repo.f.mu.Lock()
+	defer p.Repo.f.mu.Unlock()
+	if head := gitlabOf(p.Repo).headPipeline(p); head != nil {
+		return head.status()
+	}
+	return ""
+}
+
+// StartMergedResults starts a merged results pipeline and returns its commit,
+// which is on no branch.
+func (p *Pull) StartMergedResults(by *User) (string, error) {
+	r := p.Repo
+	r.f.mu.Lock()
+	defer r.f.mu.Unlock()
+	base := r.refs["refs/heads/"+p.base.branch].commit
+	tree, _, err := r.mergeTree(r.f.life, base, p.head.sha)
+	if err != nil {
+		return "", err
+	}
+	sha, err := r.commitTree(r.f.life, tree, []string{base, p.head.sha}, by.Person(), by.Person(), r.f.now(), "Merged result")
+	if err == nil {
+		gitlabOf(r).newPipeline(r, by, sha, p.mergeRef(), "merge_request_event")
+	}
+	return sha, err
+}
+
+func (p *Pull) mergeRef() string { return fmt.Sprintf("refs/merge-requests/%d/merge", p.Number) }
 
 func (d gitlab) newPipeline(r *Repo, by *User, sha, ref, source string) *pipeline {
 	all := d.state.pipelines[r]
@@ -78,7 +132,7 @@ func (p *pipeline) status() string {
 // pipelineFor is the newest pipeline of a commit that a status fits in.
 func (d gitlab) pipelineFor(r *Repo, sha, ref string, id int64) *pipeline {
 	for _, p := range slices.Backward(d.state.pipelines[r]) {
-		if p.sha == sha && (ref == "" || p.ref == ref) && (id == 0 || p.id == id) {
+		if p.sha == sha && !p.isChild() && (ref == "" || p.ref == ref) && (id == 0 || p.id == id) {
 			return p
 		}
 	}
@@ -265,7 +319,7 @@ func (d gitlab) report(r *Repo, sha, name, state, conclusion string) (CheckRun, 
 
 func (d gitlab) ciPipeline(r *Repo, by *User, sha string) *pipeline {
 	for _, p := range slices.Backward(d.state.pipelines[r]) {
-		if p.sha == sha && p.source != "external" {
+		if p.sha == sha && p.source != "external" && p.origin == (Origin{}) {
 			return p
 		}
 	}

@@ -19,29 +19,68 @@ import (
 // maxCheckPages is where reading check runs gives up (pr-loop §4.2).
 const maxCheckPages = 50
 
-// CheckRuns lists every check run of a commit, older attempts too. Commit
-// statuses are not among them: on GitHub only check runs make a commit green.
+// ownPrefix starts the context of chant's statuses. The account cannot identify them:
+// in a CI job, chant shares it with every other workflow.
+const ownPrefix = "chant/"
+
+// CheckRuns lists the check runs and commit statuses of a commit, older attempts too.
 func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]green.CheckRun, error) {
 	if err := checkSHA(sha); err != nil {
 		return nil, err
 	}
-	path, err := c.path(repo, "/commits/%s/check-runs", sha)
+	path, err := c.route(ctx, repo, "/commits/%s/check-runs", sha)
 	if err != nil {
 		return nil, err
 	}
-	var runs []green.CheckRun
+	var listed []*gogithub.CheckRun
 	query := url.Values{"filter": {"all"}}
 	err = c.pages(ctx, "listing the check runs of "+sha, "checks:read", path, query, maxCheckPages, func(data json.RawMessage) error {
 		var page gogithub.ListCheckRunsResults
 		if err := json.Unmarshal(data, &page); err != nil {
 			return err
 		}
-		for _, r := range page.CheckRuns {
-			runs = append(runs, checkRun(r))
-		}
+		listed = append(listed, page.CheckRuns...)
 		return nil
 	})
-	return runs, err
+	if err != nil {
+		return nil, err
+	}
+	runs, err := c.withWorkflows(ctx, repo, sha, listed)
+	if err != nil {
+		return nil, err
+	}
+	statuses, err := c.statusChecks(ctx, repo, sha)
+	if err != nil {
+		return nil, err
+	}
+	return append(runs, statuses...), nil
+}
+
+// statusChecks lists commit statuses as checks. A token that may read only check runs sees none.
+func (c *Conn) statusChecks(ctx context.Context, repo engine.Repo, sha string) ([]green.CheckRun, error) {
+	path, err := c.route(ctx, repo, "/commits/%s/statuses", sha)
+	if err != nil {
+		return nil, err
+	}
+	statuses, err := list[*gogithub.RepoStatus](ctx, c, "listing the statuses of "+sha, "statuses:read", path, nil)
+	if err != nil && !notGranted(err) {
+		return nil, err
+	}
+	var runs []green.CheckRun
+	for _, s := range statuses {
+		if strings.HasPrefix(s.GetContext(), ownPrefix) {
+			continue
+		}
+		run := green.CheckRun{
+			ID: s.GetID(), Name: s.GetContext(), Status: "in_progress", URL: s.GetTargetURL(),
+			Source: fmt.Sprintf("status by %d", s.GetCreator().GetID()),
+		}
+		if s.GetState() != string(forges.StatusPending) {
+			run.Status, run.Conclusion = "completed", s.GetState()
+		}
+		runs = append(runs, run)
+	}
+	return runs, nil
 }
 
 func checkRun(r *gogithub.CheckRun) green.CheckRun {
@@ -56,7 +95,7 @@ func (c *Conn) SetStatus(ctx context.Context, repo engine.Repo, sha string, s fo
 	if err := checkSHA(sha); err != nil {
 		return err
 	}
-	path, err := c.path(repo, "/statuses/%s", sha)
+	path, err := c.route(ctx, repo, "/statuses/%s", sha)
 	if err != nil {
 		return err
 	}
@@ -80,7 +119,7 @@ func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (
 	if err := checkSHA(sha); err != nil {
 		return forges.Status{}, err
 	}
-	path, err := c.path(repo, "/commits/%s/status", sha)
+	path, err := c.route(ctx, repo, "/commits/%s/status", sha)
 	if err != nil {
 		return forges.Status{}, err
 	}

@@ -26,7 +26,7 @@ type Conn struct {
 
 	mu     sync.Mutex
 	self   engine.Actor
-	access string // contents permission of the installation
+	access *gogithub.InstallationPermissions // of git tokens
 	git    map[int64]tokenSource
 
 	namesMu sync.Mutex
@@ -138,15 +138,6 @@ func repoPath(repo engine.Repo) (string, error) {
 		return "", fmt.Errorf("github: %q is no repository name", repo.FullName())
 	}
 	return "repos/" + repo.Owner + "/" + repo.Name, nil
-}
-
-// path is a repository's address with something behind it.
-func (c *Conn) path(repo engine.Repo, format string, args ...any) (string, error) {
-	if repo.Instance != c.Instance() {
-		return "", fmt.Errorf("github: %s is not on %s", repo.Key(), c.Instance())
-	}
-	base, err := repoPath(repo)
-	return base + fmt.Sprintf(format, args...), err
 }
 
 func checkNumber(number int) error {

@@ -13,8 +13,8 @@ import (
 )
 
 // GitHeader is the header git sends for one repository. An app's token is
-// narrowed to that repository and to its contents, so that what runs beside
-// git cannot use it for anything else.
+// narrowed to that repository and to its contents and workflows, so that what
+// runs beside git cannot use it for anything else.
 func (c *Conn) GitHeader(ctx context.Context, repo engine.Repo) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.all.config.Timeout)
 	defer cancel()
@@ -39,7 +39,7 @@ func (c *Conn) gitSource(ctx context.Context, repo engine.Repo) (tokenSource, er
 	if repo.ID <= 0 {
 		return nil, errors.New("github: git access needs the repository's id")
 	}
-	level, err := c.contents(ctx)
+	granted, err := c.gitPermissions(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -49,33 +49,33 @@ func (c *Conn) gitSource(ctx context.Context, repo engine.Repo) (tokenSource, er
 	if !ok {
 		source = c.all.installationToken(c.id, &gogithub.InstallationTokenOptions{
 			RepositoryIDs: []int64{repo.ID},
-			Permissions:   &gogithub.InstallationPermissions{Contents: &level},
+			Permissions:   granted,
 		})
 		c.git[repo.ID] = source
 	}
 	return source, nil
 }
 
-// contents is the level the installation granted: a narrowed token cannot ask
-// for more, and where another key pushes, read is enough.
-func (c *Conn) contents(ctx context.Context) (string, error) {
+// gitPermissions returns what the installation granted, since a narrowed token cannot ask
+// for more. Tagging a commit whose workflow files are on no branch tip needs workflows.
+func (c *Conn) gitPermissions(ctx context.Context) (*gogithub.InstallationPermissions, error) {
 	c.mu.Lock()
 	known := c.access
 	c.mu.Unlock()
-	if known != "" {
+	if known != nil {
 		return known, nil
 	}
 	var in gogithub.Installation
 	path := fmt.Sprintf("app/installations/%d", c.id)
 	if err := c.all.app.get(ctx, "reading what the installation was granted", "", path, &in); err != nil {
-		return "", err
+		return nil, err
 	}
 	level := in.GetPermissions().GetContents()
 	if level == "" {
-		return "", &forges.Forbidden{Call: "git access", Permission: "contents:read"}
+		return nil, &forges.Forbidden{Call: "git access", Permission: "contents:read"}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.access = level
-	return level, nil
+	c.access = &gogithub.InstallationPermissions{Contents: &level, Workflows: in.GetPermissions().Workflows}
+	return c.access, nil
 }

@@ -223,14 +223,14 @@ func TestAuthorsBeyondTheCapOfCommitsAreRead(t *testing.T) {
 	}
 }
 
-func TestCheckRunsHoldOlderAttemptsAndNoStatuses(t *testing.T) {
+func TestCheckRunsHoldOlderAttemptsAndNoOwnStatuses(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	sha := must(w.repo.Head("main"))(t)
 	first := must(w.repo.SetCheck(sha, "unit", "completed", "failure"))(t)
 	second := must(w.repo.SetCheck(sha, "unit", "completed", "success"))(t)
 	third := must(w.repo.SetCheck(sha, "e2e", "in_progress", ""))(t)
-	if err := w.forge.SetStatus(t.Context(), w.key, sha, forges.Status{Context: "unit", State: forges.StatusFailure}); err != nil {
+	if err := w.forge.SetStatus(t.Context(), w.key, sha, forges.Status{Context: "chant/apply", State: forges.StatusFailure}); err != nil {
 		t.Fatal(err)
 	}
 	runs := must(w.forge.CheckRuns(t.Context(), w.key, sha))(t)

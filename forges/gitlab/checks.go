@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go"
@@ -16,7 +17,7 @@ import (
 const ownPrefix = "chant/"
 
 // CheckRuns lists the jobs and external statuses of a commit, over all of its
-// pipelines and older attempts too (pr-loop §4.2). Our own statuses are left
+// pipelines, their children and older attempts too. Our own statuses are left
 // out: a pattern that means every job must not wait for what waits for it.
 func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]green.CheckRun, error) {
 	statuses, err := c.statuses(ctx, repo, sha)
@@ -27,12 +28,19 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 	if err != nil {
 		return nil, err
 	}
-	var runs []green.CheckRun
+	statuses = slices.DeleteFunc(statuses, func(s *gogitlab.CommitStatus) bool {
+		return s.Author.ID == self.ID && strings.HasPrefix(s.Name, ownPrefix)
+	})
+	if len(statuses) == 0 {
+		return nil, nil
+	}
+	runs, scheduled, err := c.pipelines(ctx, repo, sha)
+	if err != nil {
+		return nil, err
+	}
 	for _, s := range statuses {
-		if s.Author.ID == self.ID && strings.HasPrefix(s.Name, ownPrefix) {
-			continue
-		}
 		run := checkRun(s)
+		run.Scheduled = scheduled[s.PipelineID]
 		if run.URL == "" { // a job's page has no address in this list
 			if run.URL, err = c.page(ctx, repo, "jobs/%d", s.ID); err != nil {
 				return nil, err
@@ -44,7 +52,7 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 }
 
 func checkRun(s *gogitlab.CommitStatus) green.CheckRun {
-	run := green.CheckRun{ID: s.ID, Name: s.Name, URL: s.TargetURL}
+	run := green.CheckRun{ID: s.ID, Name: s.Name, URL: s.TargetURL, Ref: s.Ref}
 	run.Status, run.Conclusion = conclusion(s.Status)
 	return run
 }

@@ -159,9 +159,7 @@ func TestAStatusOfAHeadGoesToItsMergeRequestsPipeline(t *testing.T) {
 	}
 }
 
-// A pipeline that starts later would else hold the answer to what the first one
-// waits for.
-func TestEveryStatusGoesToThePipelineOfTheFirst(t *testing.T) {
+func TestStatusesFollowTheHeadPipelineAndEndInTheFormerOne(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.pull(t, "topic")
@@ -171,15 +169,19 @@ func TestEveryStatusGoesToThePipelineOfTheFirst(t *testing.T) {
 		}
 	}
 	set(status(forges.StatusPending, "x"))
-	first := w.repo.PipelineOf(p.Head(), "chant/plan")
-	must(w.repo.StartPipeline(w.alice, p.Head(), "topic"))(t)
+	second := must(w.repo.StartPipeline(w.alice, p.Head(), "topic"))(t)
 	set(status(forges.StatusSuccess, "y"))
+	for _, s := range w.repo.AllStatuses(p.Head()) {
+		if s.State != "success" {
+			t.Errorf("left behind: %+v", s)
+		}
+	}
 	apply := status(forges.StatusPending, "z")
 	apply.Context = "chant/apply"
 	set(apply)
 	for _, name := range []string{"chant/plan", "chant/apply"} {
-		if got := w.repo.PipelineOf(p.Head(), name); got != first || first == 0 {
-			t.Errorf("%s went to pipeline %d, the first to %d", name, got, first)
+		if got := w.repo.PipelineOf(p.Head(), name); got != second {
+			t.Errorf("%s went to pipeline %d, want %d", name, got, second)
 		}
 	}
 }
@@ -313,22 +315,20 @@ func TestChecksAreReadOverPages(t *testing.T) {
 	}
 }
 
-// A pipeline for the merged result has another commit, and a status of the head
-// does not belong there.
-func TestAStatusOfAHeadStaysOffThePipelineOfTheMergedResult(t *testing.T) {
+func TestAStatusOfAHeadGoesToThePipelineOfTheMergedResult(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.pull(t, "topic")
-	merged := must(w.repo.StartPipeline(w.alice, must(w.repo.Head("main"))(t), "refs/merge-requests/1/merge"))(t)
-	shown := fmt.Sprintf(`{"id":1,"iid":1,"state":"opened","sha":%q,"source_project_id":%d,"source_branch":"topic",
-		"head_pipeline":{"id":%d,"project_id":%[2]d,"sha":%[4]q,"ref":"refs/merge-requests/1/merge"}}`,
-		p.Head(), w.repo.ID, merged, must(w.repo.Head("main"))(t))
-	forge := w.connect(t, w.token, answering("/merge_requests/1", 200, shown))
-	if err := forge.SetStatus(t.Context(), w.key, p.Head(), status(forges.StatusPending, "x")); err != nil {
+	must(p.StartMergedResults(w.alice))(t)
+	s := status(forges.StatusPending, "x")
+	if err := w.forge.SetStatus(t.Context(), w.key, p.Head(), s); err != nil {
 		t.Fatal(err)
 	}
-	if ref := w.repo.RefOfPipeline(w.repo.PipelineOf(p.Head(), "chant/plan")); ref != "topic" {
-		t.Fatalf("written under %q", ref)
+	if got := p.HeadPipelineStatus(); got != "running" {
+		t.Errorf("the head pipeline is %s", got)
+	}
+	if got := must(w.forge.Status(t.Context(), w.key, p.Head(), s.Context))(t); got != s {
+		t.Errorf("read back %+v", got)
 	}
 }
 

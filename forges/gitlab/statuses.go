@@ -15,9 +15,7 @@ import (
 )
 
 // SetStatus writes an external status: a job of a pipeline, in GitLab's eyes
-// (forge-facts 2.5). All of ours for one commit go to the pipeline that took the
-// first; a later pipeline of the same commit would else get the answer to a
-// status that another one waits for.
+// (forge-facts 2.5). See place for which pipeline gets it.
 //
 // GitLab takes no state twice and no new text for the one that stands, so what
 // stands is read first and the way there may take two writes.
@@ -26,20 +24,27 @@ func (c *Conn) SetStatus(ctx context.Context, repo engine.Repo, sha string, s fo
 	if err != nil {
 		return err
 	}
-	own, err := c.ownStatuses(ctx, repo, sha, s.Context)
+	at, own, err := c.place(ctx, repo, pid, sha, s.Context)
 	if err != nil {
 		return err
 	}
-	var at pipeline
-	if len(own) > 0 {
-		at = pipeline{own[0].PipelineID, own[0].Ref}
-	} else if at, err = c.pipelineOf(ctx, repo, pid, sha); err != nil {
+	if err := c.setIn(ctx, repo, pid, at, own, s); err != nil || s.State == forges.StatusPending {
 		return err
 	}
-	for _, state := range steps(newest(own, s.Context), s) {
-		err := c.postStatus(ctx, pid, sha, at, state, s)
+	// A pending status would keep a former head pipeline running forever.
+	for _, old := range own {
+		if old.Name == s.Context && !at.holds(old) && state(old.Status) == forges.StatusPending {
+			err = errors.Join(err, c.setIn(ctx, repo, pid, pipelineOf(old), own, s))
+		}
+	}
+	return err
+}
+
+func (c *Conn) setIn(ctx context.Context, repo engine.Repo, pid int64, at pipeline, own []*gogitlab.CommitStatus, s forges.Status) error {
+	for _, state := range steps(newest(own, at, s.Context), s) {
+		err := c.postStatus(ctx, pid, at, state, s)
 		if refused, ok := errors.AsType[*forges.Rejected](err); ok && strings.Contains(refused.Message, "Cannot transition status") {
-			return c.anotherWrote(ctx, repo, sha, s)
+			return c.anotherWrote(ctx, repo, at, s)
 		}
 		if err != nil {
 			return err
@@ -50,24 +55,28 @@ func (c *Conn) SetStatus(ctx context.Context, repo engine.Repo, sha string, s fo
 
 // anotherWrote tells what a write came to that another of ours was faster than: it
 // said the same, or something that the next try starts from.
-func (c *Conn) anotherWrote(ctx context.Context, repo engine.Repo, sha string, s forges.Status) error {
-	own, err := c.ownStatuses(ctx, repo, sha, s.Context)
+func (c *Conn) anotherWrote(ctx context.Context, repo engine.Repo, at pipeline, s forges.Status) error {
+	own, err := c.ownStatuses(ctx, repo, at.sha, s.Context)
 	if err != nil {
 		return err
 	}
-	if len(steps(newest(own, s.Context), s)) > 0 {
-		return fmt.Errorf("setting status %s on %s: another status was set at the same moment", s.Context, sha)
+	if len(steps(newest(own, at, s.Context), s)) > 0 {
+		return fmt.Errorf("setting status %s on %s: another status was set at the same moment", s.Context, at.sha)
 	}
 	return nil
 }
 
 // Status reads our newest status of one context.
 func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (forges.Status, error) {
-	own, err := c.ownStatuses(ctx, repo, sha, name)
+	pid, err := c.commit(ctx, repo, sha)
 	if err != nil {
 		return forges.Status{}, err
 	}
-	found := newest(own, name)
+	at, own, err := c.place(ctx, repo, pid, sha, name)
+	if err != nil {
+		return forges.Status{}, err
+	}
+	found := newest(own, at, name)
 	if found == nil {
 		return forges.Status{}, fmt.Errorf("reading the statuses of %s: none of %s: %w", sha, name, forges.ErrNotFound)
 	}
@@ -94,9 +103,9 @@ func (c *Conn) ownStatuses(ctx context.Context, repo engine.Repo, sha, name stri
 	return own, nil
 }
 
-func newest(own []*gogitlab.CommitStatus, name string) *gogitlab.CommitStatus {
+func newest(own []*gogitlab.CommitStatus, at pipeline, name string) *gogitlab.CommitStatus {
 	for _, s := range slices.Backward(own) {
-		if s.Name == name {
+		if s.Name == name && at.holds(s) {
 			return s
 		}
 	}
@@ -148,51 +157,7 @@ func unlessSaid(stands *gogitlab.CommitStatus, wanted forges.Status, as forges.S
 	return []gogitlab.BuildStateValue{next}
 }
 
-// pipeline is where a status goes: an id, or only the ref a new pipeline gets, or
-// neither, and GitLab chooses.
-type pipeline struct {
-	id  int64
-	ref string
-}
-
-// pipelineOf finds where the first status of a commit goes. For the head of an
-// open merge request that is its head pipeline, or one for its source branch,
-// which GitLab then shows there. Any other head is written under the merge
-// request's own ref: its branch may be gone, and a fork's may have the name of
-// a branch here.
-func (c *Conn) pipelineOf(ctx context.Context, repo engine.Repo, pid int64, sha string) (pipeline, error) {
-	related, err := c.mergeRequestsOf(ctx, pid, sha)
-	if err != nil {
-		return pipeline{}, err
-	}
-	heads := slices.DeleteFunc(related, func(mr *gogitlab.BasicMergeRequest) bool {
-		return mr.SHA != sha || landed(mr) == sha && mr.State == "merged"
-	})
-	for _, mr := range heads {
-		if mr.State == "opened" && mr.SourceProjectID == pid {
-			return c.headPipeline(ctx, repo, mr)
-		}
-	}
-	if len(heads) > 0 {
-		return pipeline{ref: fmt.Sprintf("refs/merge-requests/%d/head", heads[0].IID)}, nil
-	}
-	return pipeline{}, nil
-}
-
-// headPipeline is the pipeline GitLab shows on a merge request. One for the
-// merged result has another commit.
-func (c *Conn) headPipeline(ctx context.Context, repo engine.Repo, mr *gogitlab.BasicMergeRequest) (pipeline, error) {
-	full, err := c.read(ctx, repo, int(mr.IID))
-	if err != nil {
-		return pipeline{}, err
-	}
-	if head := full.HeadPipeline; head != nil && head.SHA == mr.SHA && head.ProjectID == mr.SourceProjectID {
-		return pipeline{head.ID, head.Ref}, nil
-	}
-	return pipeline{ref: mr.SourceBranch}, nil
-}
-
-func (c *Conn) postStatus(ctx context.Context, pid int64, sha string, at pipeline, state gogitlab.BuildStateValue, s forges.Status) error {
+func (c *Conn) postStatus(ctx context.Context, pid int64, at pipeline, state gogitlab.BuildStateValue, s forges.Status) error {
 	body := &gogitlab.SetCommitStatusOptions{State: state, Name: &s.Context, Description: &s.Description}
 	if s.TargetURL != "" {
 		body.TargetURL = &s.TargetURL
@@ -203,8 +168,8 @@ func (c *Conn) postStatus(ctx context.Context, pid int64, sha string, at pipelin
 	if at.id != 0 {
 		body.PipelineID = &at.id
 	}
-	what := fmt.Sprintf("setting status %s on %s", s.Context, sha)
-	made, err := answered[*gogitlab.CommitStatus](what, needsStatus)(c.client.Commits.SetCommitStatus(pid, sha, body, with(ctx)))
+	what := fmt.Sprintf("setting status %s on %s", s.Context, at.sha)
+	made, err := answered[*gogitlab.CommitStatus](what, needsStatus)(c.client.Commits.SetCommitStatus(pid, at.sha, body, with(ctx)))
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func Decode(instance engine.Instance, h http.Header, body []byte) (webhooks.Deli
 	if key := h.Get("Idempotency-Key"); key != "" && key != d.GUID {
 		return d, errors.New("headers webhook-id and Idempotency-Key name two deliveries; GitLab sends one id in both")
 	}
-	var p payload
+	p := payload{Pipeline: d.Event == "Pipeline Hook"}
 	used := hookOf(d.Event)
 	member := p.member
 	if used.toEvent == nil {

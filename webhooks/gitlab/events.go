@@ -78,7 +78,12 @@ func pipeline(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.Attributes.SHA == "" {
 		return nil, decode.Missing(d, "object_attributes.sha")
 	}
-	return checks(d, p.Attributes.Ref, p.Attributes.SHA, p.Attributes.Status)
+	event, err := checks(d, p.Attributes.Ref, p.Attributes.SHA, p.Attributes.Status)
+	if changed, ok := event.(engine.ChecksChanged); ok && !p.Attributes.Tag && p.Attributes.Source != "external" {
+		changed.Pipeline, changed.Number = true, p.Change
+		return changed, err
+	}
+	return event, err
 }
 
 func job(d webhooks.Delivery, p *payload) (engine.Event, error) {

@@ -12,6 +12,7 @@ import (
 // carry stays zero. Shas, texts and states in it only say where to look again.
 type payload struct {
 	Kind, Ref, Before, After string
+	Pipeline                 bool // set before decoding
 
 	ProjectID  int64
 	Project    project
@@ -39,7 +40,8 @@ type attributes struct {
 	IID                              int
 	Action, OldRev, CommitID, Target string
 	Ref, SHA, Status, LastCommit     string
-	Internal, System                 bool
+	Source                           string // of a pipeline
+	Internal, System, Tag            bool
 }
 
 // member is where a member of the body goes, nil for one we do not want.
@@ -57,13 +59,17 @@ func (p *payload) member(name string) any {
 		return &p.JobStatus
 	case "object_attributes":
 		a := &p.Attributes
-		return decode.Wanted{
+		wanted := decode.Wanted{
 			"id": &a.ID, "iid": &a.IID, "action": &a.Action, "author_id": &a.AuthorID,
 			"oldrev": &a.OldRev, "source_project_id": &a.SourceProject, "target_project_id": &a.TargetProject,
 			"last_commit":   decode.Wanted{"id": &a.LastCommit},
 			"noteable_type": &a.Target, "commit_id": &a.CommitID, "internal": &a.Internal, "system": &a.System, //nolint:misspell // GitLab's word
 			"ref": &a.Ref, "sha": &a.SHA, "status": &a.Status,
 		}
+		if p.Pipeline { // the source of a merge request is an object
+			wanted["source"], wanted["tag"] = &a.Source, &a.Tag
+		}
+		return wanted
 	case "merge_request":
 		return decode.Wanted{"iid": &p.Change}
 	case "changes":
