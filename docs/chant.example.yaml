@@ -153,7 +153,7 @@ reports:
   # shown on pages and decides nothing. Empty: no report is taken.
   token: ""
 
-# How often everything open is looked at again, in case a delivery was lost.
+# How often chant looks for changes whose webhook was lost.
 sweepInterval: 5m
 
 # debug, info, warn or error.

@@ -123,5 +123,5 @@ type Change struct {
 	MergeCommit string // the merge, squash or last rebased commit; empty unless merged
 	MergedBy    Actor
 	Pipeline    int64     // GitLab's head pipeline, where Change read one
-	Updated     time.Time // last activity, by the forge's clock; only OpenChanges sets it
+	Updated     time.Time // last activity, by the forge's clock; set only in lists, on GitHub and GitLab
 }

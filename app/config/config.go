@@ -42,7 +42,7 @@ type Config struct {
 	Deliveries     Deliveries      `yaml:"deliveries" help:"What is kept of webhook deliveries."`
 	Pages          Pages           `yaml:"pages" help:"The pages for people."`
 	Reports        Reports         `yaml:"reports" help:"Runs elsewhere that report here what they do."`
-	SweepInterval  Duration        `yaml:"sweepInterval" help:"How often everything open is looked at again, in case a delivery was lost."`
+	SweepInterval  Duration        `yaml:"sweepInterval" help:"How often chant looks for changes whose webhook was lost."`
 	LogLevel       string          `yaml:"logLevel" help:"debug, info, warn or error."`
 	allowed        map[string]bool // of repositories, by foldRepo
 

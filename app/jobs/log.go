@@ -44,6 +44,9 @@ func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 		l.jobs.Log.Log(ctx, level, "job waits", append(attrs, "for", snooze.Duration, "why", err)...)
 	case err != nil:
 		outcome = "failed"
+		if job.Attempt >= job.MaxAttempts { // only the sweep can queue it again
+			l.jobs.swept.invalidate(argsOf(job).repoKey())
+		}
 		l.jobs.Log.ErrorContext(ctx, "job failed", append(attrs, "error", err)...)
 	default:
 		l.jobs.Log.DebugContext(ctx, "job done", attrs...)
@@ -69,8 +72,7 @@ type named struct {
 // about is what a job is and what it is about. What its arguments don't say is
 // empty, and left out of its lines.
 func (j *Jobs) about(ctx context.Context, job *rivertype.JobRow) []slog.Attr {
-	var a named
-	_ = json.Unmarshal(job.EncodedArgs, &a) //nolint:musttag // as the queue encodes them; what does not read is not said
+	a := argsOf(job)
 	attrs := []slog.Attr{
 		slog.String("ref", fmt.Sprintf("job-%d", job.ID)), slog.String("kind", job.Kind),
 		slog.String(logs.Delivery, a.Delivery), slog.Any(logs.Repository, repoName{ctx, j.Repos, a.repoKey()}),
@@ -84,6 +86,12 @@ func (j *Jobs) about(ctx context.Context, job *rivertype.JobRow) []slog.Attr {
 		attrs = append(attrs, changeAttr(max(a.Number, a.Ref.Number)), slog.String("branch", a.Branch))
 	}
 	return append(attrs, slog.String("env", a.Env), slog.String("member", a.Member))
+}
+
+func argsOf(job *rivertype.JobRow) named {
+	var a named
+	_ = json.Unmarshal(job.EncodedArgs, &a) //nolint:musttag // as the queue encodes them; what does not read is not said
+	return a
 }
 
 func changeAttr(number int) slog.Attr { return slog.Int(logs.Change, number) }

@@ -77,6 +77,7 @@ type Jobs struct {
 
 	client  *river.Client[*sql.Tx]
 	replica *queue.Replica
+	swept   *sweepMemory
 }
 
 // Config is how many jobs run at once and how often the sweep comes.
@@ -87,6 +88,7 @@ type Config struct {
 
 // Open registers the workers. Nothing runs before Start.
 func (j *Jobs) Open(c Config) error {
+	j.swept = newSweepMemory()
 	workers := river.NewWorkers()
 	river.AddWorker(workers, &eventWorker{Jobs: j})
 	river.AddWorker(workers, &settleWorker{Jobs: j})

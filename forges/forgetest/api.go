@@ -65,6 +65,7 @@ func (f *Forge) handler() http.Handler {
 		case f.isPage(r.URL.Path):
 			pages.ServeHTTP(w, r)
 		default:
+			f.countGit()
 			f.serveGit(w, r)
 		}
 	})
@@ -147,7 +148,11 @@ func (f *Forge) serveRoute(w http.ResponseWriter, r *http.Request, rt route, par
 func (c *call) run(rt route) (int, any, *APIError) {
 	c.f.mu.Lock()
 	defer c.f.mu.Unlock()
+	c.w.Header().Set("Date", c.f.now().Format(http.TimeFormat))
 	if err := c.authenticate(rt.caller); err != nil {
+		return 0, nil, err
+	}
+	if err := c.charge(); err != nil {
 		return 0, nil, err
 	}
 	if rt.repo {

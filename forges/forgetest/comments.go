@@ -124,6 +124,14 @@ func (f *Forge) deleteComment(c *comment, by *User) {
 	f.tellComment("deleted", c, by, nil)
 }
 
+// touch moves a pull request's update time for a comment or review. GitLab does so at most
+// once a minute.
+func (f *Forge) touch(p *Pull) {
+	if _, throttled := f.dialect.(gitlab); p != nil && (!throttled || f.now().Sub(p.updated) > time.Minute) {
+		p.updated = f.now()
+	}
+}
+
 // react is idempotent: fresh says whether the reaction is new.
 func (f *Forge) react(c *comment, by *User, content string) (reaction, bool, *APIError) {
 	if !slices.Contains(f.dialect.habits().reactions, content) {

@@ -48,6 +48,9 @@ func (f *Forge) Writes() int {
 
 // ResetCounts starts counting anew.
 func (f *Forge) ResetCounts() {
+	f.mu.Lock()
+	f.budgets.usage = Usage{}
+	f.mu.Unlock()
 	f.counts.mu.Lock()
 	defer f.counts.mu.Unlock()
 	clear(f.counts.by)

@@ -149,10 +149,12 @@ func (f *Forge) tellPull(action string, p *Pull, by *User, from map[string]strin
 }
 
 func (f *Forge) tellReview(action string, v *review, by *User, from map[string]string) {
+	f.touch(v.pull)
 	f.tell(event{kind: reviewEvent, action: action, repo: v.pull.Repo, by: by, pull: v.pull, review: v, from: from})
 }
 
 func (f *Forge) tellComment(action string, c *comment, by *User, from map[string]string) {
+	f.touch(c.pull)
 	f.tell(event{kind: commentEvent, action: action, repo: c.repo, by: by, pull: c.pull, comment: c, from: from})
 }
 

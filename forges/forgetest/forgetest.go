@@ -77,6 +77,8 @@ type Forge struct {
 	mu       sync.Mutex
 	ahead    time.Duration
 	lastID   int64
+	budgets  budgets
+	linked   map[string]bool   // paths by repository ID that a redirect or Link header gave out
 	accounts map[string]*User  // by lower-case login
 	teams    map[string]*Team  // by "org/slug", lower case
 	emails   map[string]*User  // by lower-case e-mail
@@ -124,6 +126,7 @@ func start(o Options, speak func(*Forge) dialect) (*Forge, error) {
 		apps:     map[int64]*App{},
 		tokens:   map[string]*grant{},
 		installs: map[int64]*Installation{},
+		linked:   map[string]bool{},
 		served:   make(chan error, 1),
 		counts:   newCounter(),
 		lastID:   1000,

@@ -62,6 +62,7 @@ func (d github) place(path []string, params map[string]string) ([]string, bool) 
 func (d github) moved(c *call, to *Repo) *APIError {
 	prefix := d.habits().api + "/repos/" + c.params["owner"] + "/" + c.params["repo"]
 	target := d.APIURL() + "repositories/" + fmt.Sprint(to.ID) + strings.TrimPrefix(c.r.URL.EscapedPath(), prefix)
+	d.linked[strings.TrimPrefix(target, d.URL())] = true
 	if c.r.URL.RawQuery != "" {
 		target += "?" + c.r.URL.RawQuery
 	}
@@ -81,8 +82,12 @@ func (d github) token(r *http.Request) string {
 	return text
 }
 
-// allow checks the permission a route needs.
+// allow checks the permission a route needs. Routes by repository ID are undocumented, so
+// they work only where GitHub itself pointed to them.
 func (d github) allow(c *call, rt route) *APIError {
+	if c.params["repository"] != "" && !d.linked[c.r.URL.EscapedPath()] {
+		return notFound()
+	}
 	if rt.needs == "" || rt.caller == byApp {
 		return nil
 	}
@@ -128,8 +133,7 @@ func (d github) refuse(w http.ResponseWriter, e *APIError) {
 // answered: a read carries an ETag that differs for each credential, and a
 // matching If-None-Match gets a 304, which costs nothing.
 func (d github) answered(c *call, body []byte) bool {
-	points, h := 1, c.w.Header()
-	defer func() { d.spend(c, points) }()
+	h := c.w.Header()
 	if body == nil {
 		return true
 	}
@@ -137,25 +141,15 @@ func (d github) answered(c *call, body []byte) bool {
 	if c.r.Method != http.MethodGet {
 		return true
 	}
-	sum := sha256.Sum256(append([]byte(c.r.Header.Get("Authorization")+"\n"), body...))
+	sum := sha256.Sum256(append(fmt.Appendln(nil, c.r.Header.Get("Authorization"), d.budgets.passed.Truncate(time.Hour)), body...))
 	etag := fmt.Sprintf(`W/"%x"`, sum)
 	h.Set("ETag", etag)
 	h.Set("Vary", "Accept, Authorization, Cookie, X-GitHub-OTP,Accept-Encoding, Accept, X-Requested-With")
 	if c.r.Header.Get("If-None-Match") == etag {
-		points = 0
+		c.refund()
 		return false
 	}
 	return true
-}
-
-// spend takes from the caller's budget and says what is left.
-func (d github) spend(c *call, points int) {
-	if c.grant == nil {
-		limitHeaders(c.w.Header(), rateLimit, d.now().Add(time.Hour))
-		return
-	}
-	c.grant.spent += points
-	limitHeaders(c.w.Header(), max(1, rateLimit-c.grant.spent), d.now().Add(time.Hour))
 }
 
 // paging writes the Link header. The links name the repository by its id, as
@@ -168,6 +162,9 @@ func (d github) paging(c *call, total int) (int, int) {
 	if c.repo != nil && c.params["owner"] != "" {
 		prefix := d.habits().api + "/repos/" + c.params["owner"] + "/" + c.params["repo"]
 		path = d.habits().api + "/repositories/" + fmt.Sprint(c.repo.ID) + strings.TrimPrefix(path, prefix)
+	}
+	if total > size {
+		d.linked[path] = true
 	}
 	c.links(path, query, page, max(1, (total+size-1)/size))
 	from := min((page-1)*size, total)

@@ -54,12 +54,24 @@ func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, erro
 // OpenChanges lists the open pull requests, oldest first. Oldest first because
 // one that closes while the list is read then moves no other page forward.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
-	path, err := c.route(ctx, repo, "/pulls")
+	var pulls []*gogithub.PullRequest
+	query := url.Values{"state": {"open"}, "sort": {"created"}, "direction": {"asc"}}
+	err := c.selfVerifying(ctx, repo, func(base string) (err error) {
+		pulls, err = list[*gogithub.PullRequest](ctx, c, "listing the open pull requests of "+repo.FullName(), pullsRead, base+"/pulls", query)
+		if err != nil {
+			return err
+		}
+		if len(pulls) > 0 {
+			return c.verify(repo, pulls[0].GetBase().GetRepo())
+		}
+		last, _ := c.lastName(repo)
+		_, err = c.readRepo(ctx, last)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	query := url.Values{"state": {"open"}, "sort": {"created"}, "direction": {"asc"}}
-	return c.changes(ctx, "listing the open pull requests of "+repo.FullName(), path, query)
+	return c.changes(pulls)
 }
 
 // ChangesOfCommit lists the pull requests GitHub associates with a commit:
@@ -72,14 +84,14 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 	if err != nil {
 		return nil, err
 	}
-	return c.changes(ctx, "listing the pull requests of "+sha, path, nil)
-}
-
-func (c *Conn) changes(ctx context.Context, what, path string, query url.Values) ([]engine.Change, error) {
-	pulls, err := list[*gogithub.PullRequest](ctx, c, what, pullsRead, path, query)
+	pulls, err := list[*gogithub.PullRequest](ctx, c, "listing the pull requests of "+sha, pullsRead, path, nil)
 	if err != nil {
 		return nil, err
 	}
+	return c.changes(pulls)
+}
+
+func (c *Conn) changes(pulls []*gogithub.PullRequest) ([]engine.Change, error) {
 	seen := map[int64]bool{} // a list that moves while it is read repeats items
 	var changes []engine.Change
 	for _, p := range pulls {
@@ -88,7 +100,9 @@ func (c *Conn) changes(ctx context.Context, what, path string, query url.Values)
 		}
 		if !seen[p.GetID()] {
 			seen[p.GetID()] = true
-			changes = append(changes, c.change(p))
+			change := c.change(p)
+			change.Updated = p.GetUpdatedAt().Time
+			changes = append(changes, change)
 		}
 	}
 	return changes, nil

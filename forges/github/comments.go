@@ -99,6 +99,10 @@ func (c *Conn) rawComment(ctx context.Context, repo engine.Repo, ref engine.Comm
 // comments and review bodies, oldest first. Commit comments stand on commits
 // and are not among them.
 func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int) ([]forges.Comment, error) {
+	return c.onPull(ctx, repo, number, c.comments)
+}
+
+func (c *Conn) onPull(ctx context.Context, repo engine.Repo, number int, convert converter) ([]forges.Comment, error) {
 	issue, err := c.issueComments(ctx, repo, number)
 	if err != nil {
 		return nil, err
@@ -116,7 +120,7 @@ func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int)
 	for kind, raw := range map[engine.CommentKind][]rawComment{
 		engine.IssueComment: issue, engine.Review: reviews, engine.ReviewComment: inline,
 	} {
-		found, err := c.comments(ctx, kind, raw)
+		found, err := convert(ctx, kind, raw)
 		if err != nil {
 			return nil, err
 		}
@@ -154,6 +158,10 @@ func (c *Conn) inlineComments(ctx context.Context, repo engine.Repo, number int)
 
 // CommitComments lists the comments on one commit, oldest first.
 func (c *Conn) CommitComments(ctx context.Context, repo engine.Repo, sha string) ([]forges.Comment, error) {
+	return c.onCommit(ctx, repo, sha, c.comments)
+}
+
+func (c *Conn) onCommit(ctx context.Context, repo engine.Repo, sha string, convert converter) ([]forges.Comment, error) {
 	raw, err := c.commitComments(ctx, repo, sha)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil, nil
@@ -161,7 +169,7 @@ func (c *Conn) CommitComments(ctx context.Context, repo engine.Repo, sha string)
 	if err != nil {
 		return nil, err
 	}
-	return c.comments(ctx, engine.CommitComment, raw)
+	return convert(ctx, engine.CommitComment, raw)
 }
 
 func (c *Conn) commitComments(ctx context.Context, repo engine.Repo, sha string) ([]rawComment, error) {
@@ -181,6 +189,17 @@ func (c *Conn) comments(ctx context.Context, kind engine.CommentKind, raw []rawC
 	if err != nil {
 		return nil, err
 	}
+	return mapComments(kind, raw, edited), nil
+}
+
+type converter func(ctx context.Context, kind engine.CommentKind, raw []rawComment) ([]forges.Comment, error)
+
+// plainComments is the converter that sends no request.
+func plainComments(_ context.Context, kind engine.CommentKind, raw []rawComment) ([]forges.Comment, error) {
+	return mapComments(kind, raw, nil), nil
+}
+
+func mapComments(kind engine.CommentKind, raw []rawComment, edited map[string]bool) []forges.Comment {
 	var out []forges.Comment
 	for _, r := range raw {
 		comment := forges.Comment{
@@ -200,7 +219,7 @@ func (c *Conn) comments(ctx context.Context, kind engine.CommentKind, raw []rawC
 		}
 		out = append(out, comment)
 	}
-	return out, nil
+	return out
 }
 
 // number is the pull request a comment names in its links; 0 when it names

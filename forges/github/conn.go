@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/transport"
 )
 
 // Conn is one credential's connection. It has a client of its own, for
@@ -23,6 +24,7 @@ type Conn struct {
 	client *gogithub.Client
 	source tokenSource
 	pace   *pacer
+	meter  *transport.Meter // nil as the app
 
 	mu     sync.Mutex
 	self   engine.Actor

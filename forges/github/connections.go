@@ -244,10 +244,13 @@ func (all *Connections) connect(id int64, source tokenSource) *Conn {
 		token, err := source.token(ctx)
 		return "Bearer " + token, err
 	}
-	tr := dropOn401(transport.Authenticate(all.base, all.api, header), source)
+	meter := transport.NewMeter(all.base, all.config.Now)
+	tr := dropOn401(transport.Authenticate(meter, all.api, header), source)
 	tr = transport.RateLimits(tr, all.config.Now)
 	tr = all.cache.Conditional(tr, scope(id))
-	return all.newConn(id, tr, source)
+	conn := all.newConn(id, tr, source)
+	conn.meter = meter
+	return conn
 }
 
 func (all *Connections) newConn(id int64, tr http.RoundTripper, source tokenSource) *Conn {

@@ -88,7 +88,11 @@ func (c *Conn) changes(repo engine.Repo, found []*gogitlab.BasicMergeRequest) []
 	for _, mr := range found {
 		if !seen[mr.ID] {
 			seen[mr.ID] = true
-			changes = append(changes, c.change(repo, mr))
+			change := c.change(repo, mr)
+			if mr.UpdatedAt != nil {
+				change.Updated = *mr.UpdatedAt
+			}
+			changes = append(changes, change)
 		}
 	}
 	return changes

@@ -93,6 +93,10 @@ func (c *Conn) commitDiscussions(ctx context.Context, repo engine.Repo, sha stri
 // RecentComments lists the notes on a merge request, oldest first. Inline ones
 // are among them and of the same kind: all of one merge request have one address.
 func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int) ([]forges.Comment, error) {
+	return c.onPull(ctx, repo, number, c.comments)
+}
+
+func (c *Conn) onPull(ctx context.Context, repo engine.Repo, number int, convert converter) ([]forges.Comment, error) {
 	notes, err := c.notes(ctx, repo, number)
 	if err != nil {
 		return nil, err
@@ -101,7 +105,7 @@ func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int)
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.comments(ctx, notes, page)
+	all, err := convert(ctx, notes, page)
 	for i, n := range notes {
 		if err == nil {
 			all[i].Ref = engine.CommentRef{Kind: engine.IssueComment, ID: n.ID, Number: number}
@@ -112,6 +116,10 @@ func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int)
 
 // CommitComments lists the notes on one commit, oldest first.
 func (c *Conn) CommitComments(ctx context.Context, repo engine.Repo, sha string) ([]forges.Comment, error) {
+	return c.onCommit(ctx, repo, sha, c.comments)
+}
+
+func (c *Conn) onCommit(ctx context.Context, repo engine.Repo, sha string, convert converter) ([]forges.Comment, error) {
 	discussions, err := c.commitDiscussions(ctx, repo, sha)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil, nil
@@ -125,7 +133,7 @@ func (c *Conn) CommitComments(ctx context.Context, repo engine.Repo, sha string)
 	}
 	notes := notesIn(discussions)
 	slices.SortFunc(notes, func(a, b *gogitlab.Note) int { return cmp.Compare(a.ID, b.ID) })
-	all, err := c.comments(ctx, notes, page)
+	all, err := convert(ctx, notes, page)
 	for i, n := range notes {
 		if err == nil {
 			all[i].Ref = engine.CommentRef{Kind: engine.CommitComment, ID: n.ID, Commit: sha}
@@ -141,16 +149,23 @@ func (c *Conn) comments(ctx context.Context, notes []*gogitlab.Note, page string
 	if err != nil {
 		return nil, err
 	}
+	all, err := plainComments(ctx, notes, page)
+	for i, n := range notes {
+		if err == nil {
+			all[i].Edited = edited[n.ID]
+			all[i].Author.Bot, err = c.isBot(ctx, n.Author.ID)
+		}
+	}
+	return all, err
+}
+
+type converter func(ctx context.Context, notes []*gogitlab.Note, page string) ([]forges.Comment, error)
+
+// plainComments is the converter that sends no request.
+func plainComments(_ context.Context, notes []*gogitlab.Note, page string) ([]forges.Comment, error) {
 	all := make([]forges.Comment, len(notes))
 	for i, n := range notes {
-		bot, err := c.isBot(ctx, n.Author.ID)
-		if err != nil {
-			return nil, err
-		}
-		all[i] = forges.Comment{
-			Author: engine.Actor{ID: n.Author.ID, Login: n.Author.Username, Bot: bot},
-			Body:   n.Body, URL: noteURL(page, n.ID), Edited: edited[n.ID],
-		}
+		all[i] = forges.Comment{Author: engine.Actor{ID: n.Author.ID, Login: n.Author.Username}, Body: n.Body, URL: noteURL(page, n.ID)}
 		if n.CreatedAt != nil {
 			all[i].CreatedAt = *n.CreatedAt
 		}

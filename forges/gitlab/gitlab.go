@@ -57,6 +57,7 @@ type Conn struct {
 	config Config
 	root   *url.URL // of the instance's pages, with a trailing slash
 	client *gogitlab.Client
+	meter  *transport.Meter
 
 	mu   sync.Mutex
 	self engine.Actor
@@ -88,6 +89,8 @@ func New(c Config) (*Conn, error) {
 		c.Transport = http.DefaultTransport
 	}
 	conn := &Conn{config: c, root: root, bots: map[int64]bool{}, seen: map[string]seen{}}
+	conn.meter = transport.NewMeter(c.Transport, c.Now)
+	c.Transport = conn.meter
 	conn.client, err = gogitlab.NewAuthSourceClient(gogitlab.Unauthenticated{},
 		gogitlab.WithURLWarningLogger(slog.New(slog.DiscardHandler)),
 		gogitlab.WithBaseURL(strings.TrimSuffix(root.String(), "/")+apiPath),

@@ -1,0 +1,86 @@
+package conformance_test
+
+import (
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// sweeps are the cases about the sweep's use of the API.
+func sweeps() []conform {
+	unmetered := lacking{engine.Forgejo: "Forgejo has no API budget, so every sweep reads everything"}
+	often := &setup{sweep: 500 * time.Millisecond}
+	return []conform{
+		{name: "an idle sweep costs one request and still finds what was lost", lacking: unmetered, alone: often, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
+			w.begins()
+			pr := w.propose("second")
+			line := w.line(pr, opOf(pr))
+			w.relay.route(w.repo.ID, always(lost))
+			w.resting()
+			review := must(w.forge.As(w.alice).Review(pr, "APPROVE", ""))(w.t)
+			w.sweepsPass(2)
+			w.says(w.alice, pr, line) // within a minute, so GitLab's update time does not move
+			w.noted(pr, "Approved by")
+			w.resting()
+			if err := w.forge.As(w.alice).Dismiss(review); err != nil {
+				w.t.Fatal(err)
+			}
+			w.unapproved(pr)
+			w.resting()
+			sha := must(w.repo.Commit("main", map[string]string{"README.md": "Pushed.\n"}, w.alice))(w.t)
+			for range 3 {
+				w.forge.Pass(5 * time.Minute)
+				w.sweepsPass(2)
+			}
+			w.green(sha)
+			w.awaitTag("green", sha)
+		}},
+		{name: "a low API budget pauses the sweep and serves commands", lacking: unmetered, alone: often, run: func(w *world) {
+			pr := w.propose("second")
+			w.line(pr, opOf(pr))
+			w.forge.SetBudget(100)
+			w.eventually("the sweep to pause", func() bool { return w.about("sweep paused") != "" })
+			w.forge.ResetCounts()
+			w.approved(pr)
+			w.sweepsPass(2)
+			if n := w.listings(); n != 0 {
+				w.t.Errorf("the sweep listed the pull requests %d times", n)
+			}
+			w.forge.Pass(time.Hour)
+			w.handled(pr) // shows the server the new time
+			w.eventually("the sweep to resume", func() bool { return w.listings() > 0 })
+		}},
+	}
+}
+
+func (w *world) listings() int {
+	return w.forge.Count("GET", "/pulls") + w.forge.Count("GET", "/merge_requests")
+}
+
+// sweepsPass waits for n more sweeps to end.
+func (w *world) sweepsPass(n int) {
+	w.t.Helper()
+	count := func() int { return strings.Count(w.about("kind=sweep-repo"), `msg="job done"`) }
+	want := count() + n
+	w.eventually("the sweeps", func() bool { return count() >= want })
+}
+
+// resting lets time pass until sweeps only list the pull requests.
+func (w *world) resting() {
+	w.t.Helper()
+	for range 6 {
+		w.forge.Pass(3 * time.Minute)
+		w.sweepsPass(2)
+		w.idle()
+		w.forge.ResetCounts()
+		w.sweepsPass(2)
+		routes := w.forge.Requests()
+		maps.DeleteFunc(routes, func(route string, _ int) bool { return strings.HasPrefix(route, "GIT ") })
+		if len(routes) == 1 && w.listings() > 0 {
+			return
+		}
+	}
+	w.t.Fatalf("idle sweeps still request %v", w.forge.Requests())
+}

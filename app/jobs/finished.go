@@ -1,0 +1,48 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// finished reports whether a branch has nothing to do until a ref moves: its tip is recorded,
+// green and applied. A branch that cannot be read is unfinished, and its settle reports why.
+func (s *repoSweep) finished(ctx context.Context, branch string) bool {
+	tip, err := s.site.TipOf(ctx, branch)
+	if err != nil {
+		return errors.Is(err, usecase.ErrGone)
+	}
+	b, err := s.site.BoundAt(ctx, tip)
+	if err != nil {
+		return usecase.ForPeople(err) != nil // only a commit fixes the declaration
+	}
+	judged := b.Green != nil && b.Green.Branch == branch
+	if judged && s.refs[tags+green.GreenPrefix+tip] == "" {
+		return false
+	}
+	for _, at := range b.Places(branch, s.Stage.DefaultEnv) {
+		due, err := usecase.RecordInput{Site: s.site, Branch: branch, Tip: tip}.Unrecorded(ctx, b, at.Env)
+		if err != nil || len(due) > 0 || judged && at.Env.ApplyOnMerge && !s.applied(ctx, at, tip) {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *repoSweep) applied(ctx context.Context, at usecase.StatusPlace, commit string) bool {
+	snap, err := s.site.Snapshot(ctx)
+	if err != nil {
+		return false
+	}
+	data, found, err := snap.Read(record.GreenApplyPath(project.LedgerPrefix(at.Member), at.Env.Name))
+	if err != nil || !found {
+		return false
+	}
+	last, err := record.ParseApply(data)
+	return err == nil && last.Commit == commit
+}

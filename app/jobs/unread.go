@@ -1,0 +1,114 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// unreadWorker does for one pull request what the sweep does for all.
+type unreadWorker struct {
+	river.WorkerDefaults[UnreadArgs]
+	*Jobs
+}
+
+// Timeout implements river.Worker.
+func (*unreadWorker) Timeout(*river.Job[UnreadArgs]) time.Duration { return settleTimeout }
+
+// Work queues every comment on the pull request that has no outcome.
+func (w *unreadWorker) Work(ctx context.Context, job *river.Job[UnreadArgs]) error {
+	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	if err != nil {
+		return w.later(err)
+	}
+	return w.later(w.unreadOnPull(ctx, site, job.Args.Number, job.Args.Delivery))
+}
+
+// QueueUnread implements usecase.CommandQueue.
+func (g *gathering) QueueUnread(_ context.Context, repo engine.Repo, number int) error {
+	g.insert(UnreadArgs{RepoKey: repo.Key(), Number: number, Delivery: g.guid})
+	return nil
+}
+
+func (j *Jobs) unreadOnPull(ctx context.Context, site *usecase.Site, number int, delivery string) error {
+	list := site.Forge.RecentComments
+	if cheap, ok := site.Forge.(forges.CommentLister); ok {
+		list = cheap.ListComments
+	}
+	comments, err := list(ctx, site.Repo, number)
+	if errors.Is(err, forges.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return j.unread(ctx, site, comments, delivery)
+}
+
+// unreadOnCommits reads the comments on the commits of the newest runs, where gates are approved too.
+func (j *Jobs) unreadOnCommits(ctx context.Context, site *usecase.Site) error {
+	list := site.Forge.CommitComments
+	if cheap, ok := site.Forge.(forges.CommentLister); ok {
+		list = cheap.ListCommitComments
+	}
+	commits, err := j.Facts.NewestCommits(ctx, site.Repo)
+	if err != nil {
+		return err
+	}
+	for _, sha := range commits {
+		comments, err := list(ctx, site.Repo, sha)
+		if err != nil {
+			return err
+		}
+		if err := j.unread(ctx, site, comments, ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayBeCommand rules out our own notes and comments that do not mention us. Handling one costs requests.
+func mayBeCommand(c forges.Comment, self engine.Actor) bool {
+	if c.Author.ID == self.ID && strings.HasPrefix(c.Body, "<!-- chant-") {
+		return false
+	}
+	body, mention := strings.ToLower(c.Body), "@"+strings.ToLower(strings.TrimSuffix(self.Login, "[bot]"))
+	return strings.Contains(body, "chant") || strings.Contains(body, mention)
+}
+
+// unread queues the commands without an outcome that were written since the repository is
+// served. delivery is what hinted at them, "" for a sweep.
+func (j *Jobs) unread(ctx context.Context, site *usecase.Site, comments []forges.Comment, delivery string) error {
+	since, err := j.Facts.ServedSince(ctx, site.Repo)
+	if err != nil {
+		return err
+	}
+	self, err := site.Forge.Self(ctx)
+	if err != nil {
+		return err
+	}
+	for _, c := range comments {
+		if c.CreatedAt.Before(since) || !mayBeCommand(c, self) {
+			continue
+		}
+		outcome, _, err := j.Comments.Outcome(ctx, site.Repo.Key(), c.Ref)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+		if err == nil && outcome != store.CommentReceived {
+			continue
+		}
+		if err := j.QueueCommand(ctx, site.Repo, c.Ref, delivery); err != nil {
+			return err
+		}
+	}
+	return nil
+}
