@@ -96,8 +96,13 @@ func (r row) text() string {
 	return text
 }
 
-// number keeps three digits that count.
-func number(v float64) string { return fmt.Sprintf("%.3g", v) }
+// number keeps three digits that count, and all of a larger number.
+func number(v float64) string {
+	if v >= 100 {
+		return fmt.Sprintf("%.0f", v)
+	}
+	return fmt.Sprintf("%.3g", v)
+}
 
 // print writes the table.
 func (b *bench) print(out io.Writer) {

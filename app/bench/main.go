@@ -18,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
@@ -38,6 +39,8 @@ func bars() []bar {
 		{"aws4", "4 roots with the AWS provider: note, apply and downloads", aws(4)},
 		{"crash", "kill -9 with deliveries acknowledged", crash},
 		{"pushes", "a storm of pushes", pushes},
+		{"github", "API use of 100 idle repositories on GitHub, and lost webhooks", apiUse(engine.GitHub)},
+		{"gitlab", "the same on GitLab", apiUse(engine.GitLab)},
 	}
 }
 

@@ -45,10 +45,14 @@ type settings struct {
 // rootCode returns the files of a root that holds a value.
 type rootCode func(root, value string) map[string]string
 
+func dataRoot(_, value string) map[string]string {
+	return map[string]string{"main.tf": rootText(value)}
+}
+
 func newWorld(ctx context.Context, b *bench, s settings) (*world, error) {
 	w := &world{roots: s.roots, code: s.code, post: &postOffice{}}
 	if w.code == nil {
-		w.code = func(_, value string) map[string]string { return map[string]string{"main.tf": rootText(value)} }
+		w.code = dataRoot
 	}
 	if err := w.build(ctx, b, s); err != nil {
 		w.close()

@@ -11,7 +11,7 @@ import (
 // sweeps are the cases about the sweep's use of the API.
 func sweeps() []conform {
 	unmetered := lacking{engine.Forgejo: "Forgejo has no API budget, so every sweep reads everything"}
-	often := &setup{sweep: 500 * time.Millisecond}
+	often := &setup{sweep: 200 * time.Millisecond}
 	return []conform{
 		{name: "an idle sweep costs one request and still finds what was lost", lacking: unmetered, alone: often, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
 			w.begins()
