@@ -157,7 +157,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, stage *usecase.Stage,
 	}
 	j.Settler = &settle.Settler{
 		Stage: stage, Facts: kept, Next: j, Poster: &settle.Poster{Posts: kept, Warn: s.notTaken},
-		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated,
+		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Reviews: kept,
 	}
 	kept.Started = j.Settler.ApplyStarted
 	j.Commander = &settle.Commander{

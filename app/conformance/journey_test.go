@@ -1,6 +1,7 @@
 package conformance_test
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
@@ -8,7 +9,7 @@ import (
 
 // journeys are the loop as it is meant to go, in each of its ways.
 func journeys() []conform {
-	return append([]conform{
+	return slices.Concat([]conform{
 		{name: "a comment approves, a merge commit lands, and terraform applies it once it is green", policy: policy{real: true}, run: func(w *world) {
 			seed := w.propose("seed")
 			w.status(seed.Head(), "chant/plan", "success", "1 member")
@@ -66,5 +67,5 @@ func journeys() []conform {
 			w.says(w.alice, pr, w.line(pr, greenOp(sha)))
 			w.applied(pr, "second")
 		}},
-	}, states()...)
+	}, states(), reviewCases())
 }

@@ -12,12 +12,14 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
+const forgeIndependent = "it does not depend on the forge, and runs on GitLab"
+
+var gitLabOnly = lacking{engine.GitHub: forgeIndependent, engine.Forgejo: forgeIndependent}
+
 // states compare the note, the status, the plan page and `chant explain`.
 func states() []conform {
-	const same = "it does not depend on the forge, and runs on GitLab"
-	once := lacking{engine.GitHub: same, engine.Forgejo: same}
 	return []conform{
-		{name: "note, status, page and explain agree from the plan to the apply", lacking: once, run: walkStates},
+		{name: "note, status, page and explain agree from the plan to the apply", lacking: gitLabOnly, run: walkStates},
 		{name: "a retargeted or closed pull request is not shown as approved", run: func(w *world) {
 			must(w.repo.Commit("release", map[string]string{"x": "1"}, w.alice))(w.t)
 			pr := w.propose("second")
@@ -32,7 +34,7 @@ func states() []conform {
 			w.succeeds(pr.Close(w.bob))
 			v.verdictIs("closed without a merge")
 		}},
-		{name: "revoke works while the declaration is invalid", lacking: once, policy: policy{env: object{"gate": "ship"}}, run: func(w *world) {
+		{name: "revoke works while the declaration is invalid", lacking: gitLabOnly, policy: policy{env: object{"gate": "ship"}}, run: func(w *world) {
 			const declaration = "chant.workspace.json"
 			pr := w.propose("second")
 			w.approved(pr)
@@ -44,7 +46,7 @@ func states() []conform {
 			w.status(pr.Head(), "chant/apply", "pending", "not covered")
 			w.holds("first")
 		}},
-		{name: "a mailed copy of the note is no command, and a command above it counts", lacking: once, run: func(w *world) {
+		{name: "a mailed copy of the note is no command, and a command above it counts", lacking: gitLabOnly, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			copied := "\r\n\r\n-----Original Message-----\r\nFrom: chant\r\n\r\n" + regexp.MustCompile("<[^>]*>|[`#*]").ReplaceAllString(w.note(pr), "")
@@ -175,6 +177,6 @@ func (w *world) succeeds(err error) {
 func (w *world) hasApprovals(pr *forgetest.Pull, want int) {
 	w.t.Helper()
 	if got := w.approvals(opOf(pr)); got != want {
-		w.t.Errorf("%d approvals in the ledger, want %d", got, want)
+		w.t.Fatalf("%d approvals in the ledger, want %d", got, want)
 	}
 }

@@ -27,6 +27,8 @@ type gateAt struct {
 	shown    usecase.Shown
 	rule     *gate.ReviewRule
 	pageURL  string
+	// ledgerNote is written with the approval; "" for a comment's.
+	ledgerNote string
 }
 
 // place is where a comment stands.
@@ -98,15 +100,21 @@ func (c *Commander) pullGates(ctx context.Context, site *usecase.Site, change en
 		if !ok || plan.Report.Digest.IsZero() {
 			continue
 		}
-		g := gateAt{policy: policy, prefix: project.LedgerPrefix(plan.Member), report: plan.Report, document: plan.Document, shown: plan.Shown, pageURL: c.planURL(plan.ID)}
-		if policy.ReviewRules {
-			if g.rule, err = site.ReviewRule(ctx, change, plan.Report.Base); err != nil {
-				return nil, err
-			}
+		g, err := c.pullGate(ctx, site, change, policy, plan)
+		if err != nil {
+			return nil, err
 		}
 		gates = append(gates, g)
 	}
 	return gates, nil
+}
+
+func (s *Settler) pullGate(ctx context.Context, site *usecase.Site, change engine.Change, policy usecase.Policy, plan KeptPlan) (g gateAt, err error) {
+	g = gateAt{policy: policy, prefix: project.LedgerPrefix(plan.Member), report: plan.Report, document: plan.Document, shown: plan.Shown, pageURL: s.planURL(plan.ID)}
+	if policy.ReviewRules {
+		g.rule, err = site.ReviewRule(ctx, change, plan.Report.Base)
+	}
+	return g, err
 }
 
 // runsOf are the newest applies of the branch a comment belongs to: the base of
@@ -162,6 +170,11 @@ func (c *Commander) approve(ctx context.Context, site *usecase.Site, comment for
 		}
 		return refusal(refused.Kind, *refused), nil
 	}
+	return c.approveAt(ctx, site, at, g, comment, cmd)
+}
+
+// approveAt judges the approver and records the approval at one gate.
+func (c *Commander) approveAt(ctx context.Context, site *usecase.Site, at place, g *gateAt, comment forges.Comment, cmd command.Command) (answer, error) {
 	bare := note.Refused{Op: g.report.Op, Gate: g.report.Gate, Given: cmd.Digest, Now: g.report.Digest, RunURL: g.pageURL}
 	if len(g.policy.Refuse) > 0 {
 		bare.Names = g.policy.Refuse
@@ -324,7 +337,7 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 		line, err := gate.NewResolution(gate.Approval{
 			Act: gate.Act{
 				Op: g.report.Op, Gate: g.report.Gate, Env: g.policy.Env.Name,
-				By: principal, URL: comment.URL, Origin: "forge",
+				By: principal, URL: comment.URL, Origin: "forge", Note: g.ledgerNote,
 			},
 			Digest: d, Sources: sources,
 		}, lines, c.Now())

@@ -65,6 +65,13 @@ type answer struct {
 	digest  digest.Digest
 }
 
+func (a answer) result() string {
+	if a.refused != nil {
+		return string(Refused)
+	}
+	return "counted"
+}
+
 func refusal(kind note.Kind, r note.Refused) answer {
 	r.Kind = kind
 	return answer{refused: &r, rule: string(kind), digest: r.Given}
@@ -205,13 +212,13 @@ func (c *Commander) run(ctx context.Context, site *usecase.Site, at asked, cmd c
 
 // tell answers one command on the forge and leaves its audit row.
 func (c *Commander) tell(ctx context.Context, site *usecase.Site, at asked, cmd command.Command, a answer) error {
-	reaction, reply, result := forges.Counted, a.reply, "counted"
+	reaction, reply := forges.Counted, a.reply
 	if a.refused != nil {
-		reaction, reply, result = forges.Refused, note.Refusal(*a.refused), "refused"
+		reaction, reply = forges.Refused, note.Refusal(*a.refused)
 	}
 	row := AuditRow{
 		Actor: site.Repo.Instance.Principal(at.Author.Login), Delivery: at.delivery,
-		Action: "comment " + string(cmd.Verb), Digest: a.digest, Rule: a.rule, Result: result, Detail: at.URL,
+		Action: "comment " + string(cmd.Verb), Digest: a.digest, Rule: a.rule, Result: a.result(), Detail: at.URL,
 	}
 	if err := c.Audit.Audit(ctx, site.Repo, row); err != nil {
 		return err

@@ -85,7 +85,7 @@ func (r *Receiver) posted(ctx context.Context, e engine.CommandPosted) (string, 
 	if e.Comment.Kind != engine.Review {
 		return "reads the comment", nil
 	}
-	return "reads the review and settles the pull request", r.Subjects.Raise(ctx, e.Repo, PullOf(e.Comment.Number))
+	return "reads the review and settles the pull request", r.raiseReviewed(ctx, e.Repo, e.Comment.Number)
 }
 
 // reviewed settles the pull request, and has what came with the review read where
@@ -98,7 +98,16 @@ func (r *Receiver) reviewed(ctx context.Context, e engine.ReviewChanged) (string
 			return "", err
 		}
 	}
-	return outcome, r.Subjects.Raise(ctx, e.Repo, PullOf(e.Number))
+	return outcome, r.raiseReviewed(ctx, e.Repo, e.Number)
+}
+
+func (r *Receiver) raiseReviewed(ctx context.Context, repo engine.Repo, number int) error {
+	if noter, ok := r.Heads.(reviewNoter); ok {
+		if err := noter.noteReview(ctx, repo, number); err != nil {
+			return err
+		}
+	}
+	return r.Subjects.Raise(ctx, repo, PullOf(number))
 }
 
 // closed settles the pull request and, for a merge, the branch it came to. The

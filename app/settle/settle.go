@@ -121,6 +121,8 @@ type Settler struct {
 	Pages string
 	// NotIsolated puts the warning under every note (soundness, walls).
 	NotIsolated bool
+	// Reviews records the decisions on approving reviews; it may be nil.
+	Reviews Audit
 
 	expected handovers[string] // heads
 	toPlan   handovers[toPlan]
@@ -177,7 +179,10 @@ func (s *Settler) settleOpen(ctx context.Context, site *usecase.Site, read readi
 		return true, s.awaitPlan(ctx, site, read, baseTip)
 	}
 	views, err := s.openViews(ctx, site, change, baseTip, plans)
-	return true, s.show(ctx, site, change, views, err)
+	if err := s.show(ctx, site, change, views, err); err != nil {
+		return true, err
+	}
+	return true, errors.Join(s.takeReviews(ctx, site, change, views), s.hintAtReview(ctx, site, change, views))
 }
 
 // openViews derives the state of an open pull request whose head is planned. With an error

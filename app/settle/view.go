@@ -75,7 +75,14 @@ func (s *Settler) showView(ctx context.Context, site *usecase.Site, change engin
 	if wanted, err := s.wantsNote(ctx, site.Repo, change.Number, v, before); err != nil || !wanted {
 		return errors.Join(err, statuses())
 	}
-	noted, said := s.tell(ctx, site, change, v.at, v.note, statuses)
+	h, err := s.beforeNote(ctx, site, change.Number, v)
+	if err != nil {
+		return err
+	}
+	v.note.ByReview = v.showing() != "" && h.Digests[v.plan.Head] == v.plan.Report.Digest.Hex()
+	noted, said := s.tell(ctx, site, change, v.at, v.note, func() error {
+		return errors.Join(s.afterNote(ctx, site, change, v, h), statuses())
+	})
 	if noted == nil {
 		noted = s.callFor(ctx, site, change.Number, v.note)
 	}

@@ -81,7 +81,7 @@ func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Qu
 		return gate.Decision{}, nil, err
 	}
 	if who != nil {
-		q.Exclude = who.exclude(ctx)
+		q.Exclude = who.orWithdrawn(ctx, who.exclude(ctx))
 	}
 	d := gate.Evaluate(lines, q)
 	if who != nil && who.Err != nil {

@@ -83,6 +83,9 @@ func (in Input) toApprove(what, line string) string {
 	if in.Then != "" {
 		then = " " + Text(in.Then)
 	}
+	if in.ByReview {
+		then += " A new approving review also approves this plan."
+	}
 	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line) + "\n" + needs(in.Ask) + then + "\n"
 }
 

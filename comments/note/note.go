@@ -43,6 +43,8 @@ type Input struct {
 	Then string
 	// Again is how what did not plan is planned again: a sentence, "" for none.
 	Again string
+	// ByReview: an approving review given from now on approves the plan.
+	ByReview bool
 	// ApplyOnMerge tells what follows the merge.
 	ApplyOnMerge bool
 

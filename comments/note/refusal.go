@@ -141,6 +141,9 @@ func (p Problem) bullet() string {
 
 // line is the one to copy, for the kinds whose next step is a command.
 func (r Refused) line() string {
+	if reviewReasons[r.Kind] != "" {
+		return ApproveLine(r.Op, r.Gate, r.Now)
+	}
 	switch r.Kind {
 	case OlderPlan, UnknownPlan, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, NoReview, ClockAhead:
 		return ApproveLine(r.Op, r.Gate, r.Now)
@@ -225,6 +228,9 @@ func (r Refused) explainPerson() (what, next string) {
 		return "Not planned: planning a fork runs its code. Read it first; the command names the exact commit you read.", "If it is safe, comment:"
 	case ForksNever:
 		return "Not planned: pull requests from forks are not planned here.", "Push the branch to this repository."
+	}
+	if reason := reviewReasons[r.Kind]; reason != "" {
+		return "Not counted: " + reason, "Read the plan, and if it is right, comment:"
 	}
 	return "", ""
 }
