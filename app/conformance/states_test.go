@@ -85,6 +85,8 @@ func walkStates(w *world) {
 
 	sha := w.merges(pr, "merge")
 	v.allSay(apply, "pending", "waits for "+sha[:12]+" to go green")
+	w.check(sha, "completed", "failure")
+	v.allSay(apply, "failure", sha[:12]+" is not green: test failed")
 	resume = w.pause("apply")
 	w.green(sha)
 	v.allSay(apply, "pending", "applying "+sha[:12])

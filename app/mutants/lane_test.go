@@ -25,6 +25,12 @@ func TestEveryMutantNamesTestsOfItsLane(t *testing.T) {
 			if script == "" {
 				return
 			}
+			if _, name, ok := strings.Cut(script, "/cases/"); ok {
+				if !m.declares(t, regexp.MustCompile(`name: "`+strings.ReplaceAll(name, "_", " "))) {
+					t.Errorf("no conformance case is named %s", name)
+				}
+				return
+			}
 			lane := "script"
 			if m.slow {
 				lane = "slow"

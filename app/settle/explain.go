@@ -3,6 +3,7 @@ package settle
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/usecase"
@@ -48,7 +49,7 @@ func (c *Commander) explainPull(ctx context.Context, site *usecase.Site, ref eng
 	if views, err = c.viewsOf(ctx, site, change); err != nil {
 		return nil, "", unlessGone(err)
 	}
-	if change.State == engine.Merged {
+	if change.State == engine.Merged && slices.ContainsFunc(views, func(v view) bool { return v.note.Blocked != "" }) {
 		if more, err = c.explainMerge(ctx, site, change); err != nil {
 			return nil, "", err
 		}

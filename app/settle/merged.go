@@ -55,10 +55,7 @@ func (s *Settler) mergedViews(ctx context.Context, site *usecase.Site, change en
 	var failed []error
 	for _, at := range places {
 		m := merged{Settler: s, site: site, change: change, policy: usecase.PolicyOf(b.Declaration, at.Env), at: at, bound: b, tip: tip, snap: snap}
-		v, err := m.derive(ctx)
-		if err == nil && v.runID == 0 {
-			v, err = m.addPlan(ctx, v)
-		}
+		v, err := m.view(ctx)
 		if failed = append(failed, err); err == nil {
 			views = append(views, v)
 		}
@@ -112,6 +109,26 @@ type merged struct {
 	bound  usecase.Bound
 	tip    string
 	snap   *ledger.Snapshot
+}
+
+// view is the merge's state with its plan, and with what blocks it. A failed check or a
+// rejected push replaces any pending state.
+func (m merged) view(ctx context.Context) (view, error) {
+	v, err := m.derive(ctx)
+	if err == nil && v.runID == 0 {
+		v, err = m.addPlan(ctx, v)
+	}
+	if err != nil || v.done {
+		return v, err
+	}
+	b, err := m.whyBlocked(ctx, m.site, m.change)
+	if b.State == note.Failure && v.statuses[0].state == note.Pending {
+		v.statuses[0], v.note.Progress = status{project.StageApply, b.State, b.Description}, b.Description
+	}
+	if m.policy.Env.ApplyOnMerge || b.State == note.Failure {
+		v.note.Blocked = b.Details
+	}
+	return v, err
 }
 
 // derive finds the state of the merge in this place.

@@ -167,6 +167,7 @@ func (s *Settler) SettlePull(ctx context.Context, site *usecase.Site, number int
 // What could not be said of one plan keeps nothing of another from being said.
 func (s *Settler) settleOpen(ctx context.Context, site *usecase.Site, read reading) (open bool, err error) {
 	change := read.change
+	site.Pipeline = change.Pipeline
 	baseTip, err := site.TipOf(ctx, change.BaseBranch)
 	if err != nil {
 		return !errors.Is(err, usecase.ErrGone), unlessGone(err)

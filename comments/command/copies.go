@@ -4,6 +4,8 @@ import (
 	"math"
 	"regexp"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
 )
 
 // ownText matches how chant's notes and replies begin, and the words that introduce a line
@@ -44,10 +46,10 @@ func copyStart(all []line, quoted bool) int {
 func (p *Parsed) addAll(all []line, a address) {
 	unmarked, quoted := copyStart(all, false), copyStart(all, true)
 	var copied *line
-	for _, l := range all {
+	for i, l := range all {
 		switch {
 		case l.number < unmarked && (l.number < quoted || !l.quoted):
-			p.add(l, a)
+			p.add(unwrapped(l, all[i+1:]), a)
 		case a.resembles(l.text):
 			copied = &l
 		}
@@ -55,4 +57,16 @@ func (p *Parsed) addAll(all []line, a address) {
 	if copied != nil && len(p.Commands)+len(p.Near) == 0 {
 		p.near(*copied, "it is in or below a copy of chant's own text; write a command above the copy")
 	}
+}
+
+// unwrapped rejoins an approve line that a mail client wrapped before its digest.
+func unwrapped(l line, rest []line) line {
+	if len(rest) == 0 || rest[0].where != "" || rest[0].number != l.number+1 {
+		return l
+	}
+	first, next := strings.TrimSpace(l.text), strings.TrimSpace(rest[0].text)
+	if _, err := digest.Parse(next); err == nil && strings.HasSuffix(first, " --plan") {
+		l.text = first + " " + next
+	}
+	return l
 }

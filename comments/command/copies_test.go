@@ -59,3 +59,14 @@ func TestCopyOfOurTextIsNeverACommand(t *testing.T) {
 		}
 	}
 }
+
+func TestApproveLineWrappedByAMailClient(t *testing.T) {
+	t.Parallel()
+	plan := "jcs1-sha256:" + strings.Repeat("a", 64)
+	for between, joined := range map[string]bool{"\n": true, " \r\n": true, "\n\n": false, "\n> ": false, "\nnot ": false} {
+		p := Parse("chant approve pr-1 pr-apply --plan"+between+plan, "")
+		if len(p.Commands) != 1 || (p.Commands[0].Digest.String() == plan) != joined {
+			t.Errorf("with %q: %+v", between, p)
+		}
+	}
+}

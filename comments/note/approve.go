@@ -22,7 +22,7 @@ func ApproveLine(op, gate string, d digest.Digest) string {
 // waits; false for nothing, and where no approval would count.
 func AskedFor(in Input) (op, gate string, d digest.Digest, ok bool) {
 	r := in.Report
-	if in.Ask.shut() != "" {
+	if in.Progress != "" || in.Ask.shut() != "" {
 		return "", "", d, false
 	}
 	if needsApproval(in) {
@@ -34,10 +34,13 @@ func AskedFor(in Input) (op, gate string, d digest.Digest, ok bool) {
 
 // needsApproval reports whether the report's own digest is to be approved.
 func needsApproval(in Input) bool {
+	if in.Progress != "" {
+		return false
+	}
 	r := in.Report
 	switch r.Status {
 	case report.Planned:
-		return in.Progress == "" && !in.NothingDue && missing(in) > 0
+		return !in.NothingDue && missing(in) > 0
 	case report.Refused:
 		return r.Refusal == report.NotApproved || r.Refusal == report.PlanChanged || r.Refusal == report.NotAReviewer
 	}
@@ -76,7 +79,7 @@ const exactly = "exactly this plan"
 
 // toApprove is the line to copy, who may and what follows; nothing where nobody can.
 func (in Input) toApprove(what, line string) string {
-	if in.Ask.shut() != "" {
+	if in.Progress != "" || in.Ask.shut() != "" {
 		return ""
 	}
 	then := ""

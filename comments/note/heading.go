@@ -16,6 +16,9 @@ func head(in Input) string {
 	r := in.Report
 	var b strings.Builder
 	fmt.Fprintf(&b, "### %s\n\n%s%s\n", heading(in), weightLine(in), placeLine(in))
+	if in.Blocked != "" {
+		b.WriteString("\n" + in.Blocked)
+	}
 	for _, n := range notices(in) {
 		b.WriteString("\n> " + n + "\n")
 	}

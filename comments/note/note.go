@@ -27,6 +27,8 @@ type Input struct {
 	// Progress replaces the report's verdict, as in "plan is running". Such a note asks for
 	// no approval, and its report may be empty but for the stage, environment and member.
 	Progress string
+	// Blocked says why a merge cannot be applied yet, in Markdown that is already inert.
+	Blocked string
 
 	BaseBranch string
 	BaseTip    string // the tip the head was merged into, plan stage

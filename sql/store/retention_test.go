@@ -88,3 +88,19 @@ func TestWhatIsOldAndNeededByNothingIsForgotten(t *testing.T) {
 		}
 	})
 }
+
+func TestLastAppliedRunOutlivesRetention(t *testing.T) {
+	t.Parallel()
+	sqltest.Each(t, func(t *testing.T, d *store.DB) {
+		runs, prod := store.NewRuns(d), store.RunTarget{RepoKey: repoKey, Env: "prod"}
+		for i, status := range []string{"applied", "nothing", "failed", "waiting"} {
+			state := store.RunState{Status: "ended", Summary: `{"status":"` + status + `"}`}
+			must[int64](t)(runs.Create(t.Context(), d.Write, prod, strconv.Itoa(i), state, at(1)))
+		}
+		tx(t, d, func(tx *sql.Tx) error { return store.Retention{}.Runs(t.Context(), tx, "ended", at(5)) })
+		last := must[map[store.RunTarget]store.Run](t)(runs.LastApplied(t.Context()))
+		if left := must[[]store.ListedRun](t)(runs.List(t.Context(), 0, 10)); last[prod].Commit != "1" || len(left) != 2 {
+			t.Errorf("last applied %+v, left %+v", last, left)
+		}
+	})
+}
