@@ -73,6 +73,17 @@ func checkOrigins() []conform {
 			w.spoof(w.carol, sha, "test")
 			w.awaitTag("green", sha)
 		}},
+		{name: "commits older than the applied one are not judged", lacking: allBut(engine.GitHub, "the same on every forge"), run: func(w *world) {
+			older := must(w.repo.Head("main"))(w.t)
+			w.begins()
+			w.green(older)
+			sha := must(w.repo.Commit("main", map[string]string{"README.md": "x"}, w.alice))(w.t)
+			w.green(sha)
+			w.status(sha, "chant/apply", "success", "nothing to apply")
+			if w.tagged("green", older) {
+				w.t.Error("the older commit was judged")
+			}
+		}},
 		{name: "a child pipeline counts, and the green tag starts no pipeline", lacking: allBut(engine.GitLab, "only GitLab has pipelines"), run: func(w *world) {
 			sha := must(w.repo.Commit("main", map[string]string{"README.md": "x"}, w.alice))(w.t)
 			w.addCheck(forgetest.Origin{}, sha, "lint", "success")
