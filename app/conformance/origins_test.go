@@ -73,14 +73,16 @@ func checkOrigins() []conform {
 			w.spoof(w.carol, sha, "test")
 			w.awaitTag("green", sha)
 		}},
-		{name: "commits older than the applied one are not judged", lacking: allBut(engine.GitHub, "the same on every forge"), run: func(w *world) {
+		{name: "green commits older than the applied one are not read again", lacking: allBut(engine.GitHub, "the same on every forge"), run: func(w *world) {
 			older := must(w.repo.Head("main"))(w.t)
 			w.begins()
 			w.green(older)
+			w.awaitTag("green", older)
+			w.check(older, "completed", "failure")
 			sha := must(w.repo.Commit("main", map[string]string{"README.md": "x"}, w.alice))(w.t)
 			w.green(sha)
 			w.status(sha, "chant/apply", "success", "nothing to apply")
-			if w.tagged("green", older) {
+			if w.tagged("revoked", older) {
 				w.t.Error("the older commit was judged")
 			}
 		}},

@@ -77,7 +77,11 @@ func (st *Stage) tick(ctx context.Context, in TickInput) ([]Judged, error) {
 		return nil, err
 	}
 	var judged []Judged
+	isGreen, superseded := green.Count(tags, shas(commits)).Green, false
 	for _, c := range commits {
+		if superseded && isGreen[c.SHA] {
+			continue
+		}
 		j, err := in.judge(ctx, c.SHA, tags, now)
 		if err != nil {
 			return judged, err
@@ -85,7 +89,7 @@ func (st *Stage) tick(ctx context.Context, in TickInput) ([]Judged, error) {
 		judged = append(judged, j)
 		delete(in.applied, c.SHA)
 		if in.applied != nil && len(in.applied) == 0 && j.passed {
-			break // older commits can neither be applied nor be the last green one
+			superseded = true // older commits can neither be applied nor be the last green one
 		}
 	}
 	return judged, nil
@@ -258,7 +262,7 @@ func (st *Stage) TickBranch(ctx context.Context, site *Site, branch string) ([]g
 }
 
 // JudgeBranch is TickBranch with a result for each commit, newest first. Rejected tags are
-// results, not errors. It skips commits older than what every environment has applied.
+// results, not errors. It skips green commits older than what every environment has applied.
 func (st *Stage) JudgeBranch(ctx context.Context, site *Site, branch string) ([]Judged, error) {
 	tip, err := site.TipOf(ctx, branch)
 	if errors.Is(err, ErrGone) {
