@@ -62,6 +62,17 @@ func reviewCases() []conform {
 			w.hasApprovals(pr, 0)
 		}},
 		{name: "the approve button is refused after a later revoke or a lost history", lacking: gitLabOnly, policy: on, alone: &setup{}, run: staleReviews},
+		{name: "the approve button counts without its webhook", policy: on, alone: &setup{sweep: 2 * time.Second}, run: func(w *world) {
+			pr := w.propose("second")
+			w.planned(pr)
+			w.relay.route(w.repo.ID, always(lost))
+			sweeps := func() int { return strings.Count(w.about(" kind=sweep-repo "), "job done") }
+			before := sweeps()
+			w.eventually("a sweep", func() bool { return sweeps() > before })
+			w.clicks(w.alice, pr)
+			w.noted(pr, "Approved by")
+		}},
+		{name: "the approve button approves only the environments that allow it", lacking: gitLabOnly, policy: policy{env: object{"components": []string{"app"}}}, run: reviewInThreeEnvs},
 		{name: "a plain approving review gets one hint", run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
@@ -83,6 +94,22 @@ func reviewCases() []conform {
 			}
 		}},
 	}
+}
+
+func reviewInThreeEnvs(w *world) {
+	const file = "chant.workspace.json"
+	three := strings.Replace(must(w.repo.ReadFile("main", file))(w.t), `"envs": [`, `"envs": [
+		{"name": "dev", "branch": "main", "gate": "dev", "approveOnReview": true, "components": ["app"]},
+		{"name": "test", "branch": "main", "gate": "test", "approveOnReview": true, "components": ["app"]},`, 1)
+	must(w.repo.Commit("main", map[string]string{file: three}, w.alice))(w.t)
+	pr := w.propose("second")
+	for _, env := range []string{"dev", "test", "prod"} {
+		w.status(pr.Head(), "chant/plan@"+env, "success", "1 to change")
+	}
+	w.clicks(w.alice, pr)
+	w.reviewReply(pr, 1, "for `prod`", w.line(pr, opOf(pr)))
+	w.hasApprovals(pr, 2)
+	w.noted(pr, "waits for 1 approval")
 }
 
 func staleReviews(w *world) {
