@@ -71,7 +71,8 @@ func TestACommitRevokedWhileTheServerWasDownStartsNoStep(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.serve()()
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "was revoked")
+	w.awaitJobs("apply", "", 1)
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "was revoked")
 	w.holds("app", "service", "listens in 10.0.0.0/16")
 }
 
