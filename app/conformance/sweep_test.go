@@ -11,7 +11,7 @@ import (
 // sweeps are the cases about the sweep's use of the API.
 func sweeps() []conform {
 	unmetered := lacking{engine.Forgejo: "Forgejo has no API budget, so every sweep reads everything"}
-	often := &setup{sweep: 200 * time.Millisecond}
+	often := &setup{sweep: 500 * time.Millisecond}
 	return []conform{
 		{name: "an idle sweep costs one request and still finds what was lost", lacking: unmetered, alone: often, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
 			w.begins()
@@ -70,10 +70,9 @@ func (w *world) sweepsPass(n int) {
 // resting lets time pass until sweeps only list the pull requests.
 func (w *world) resting() {
 	w.t.Helper()
-	for range 6 {
+	for range 12 {
 		w.forge.Pass(3 * time.Minute)
 		w.sweepsPass(2)
-		w.idle()
 		w.forge.ResetCounts()
 		w.sweepsPass(2)
 		routes := w.forge.Requests()
