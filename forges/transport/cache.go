@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"compress/flate"
 	"fmt"
 	"io"
 	"math"
@@ -26,7 +27,8 @@ type Cache struct {
 type stored struct {
 	etag   string
 	header http.Header
-	body   []byte
+	packed []byte
+	length int64  // of the body before it was packed
 	used   uint64 // when it was last used, in uses
 }
 
@@ -95,7 +97,11 @@ func (c *Cache) keep(key string, resp *http.Response) (*http.Response, error) {
 		return nil, fmt.Errorf("reading %s: %w", resp.Request.URL.Path, err)
 	}
 	resp.Body = io.NopCloser(bytes.NewReader(body))
-	entry := &stored{etag: resp.Header.Get("ETag"), header: resp.Header.Clone(), body: body}
+	packed, err := pack(body)
+	if err != nil {
+		return nil, err
+	}
+	entry := &stored{etag: resp.Header.Get("ETag"), header: resp.Header.Clone(), packed: packed, length: int64(len(body))}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,7 +134,7 @@ func (c *Cache) oldest() string {
 func (c *Cache) remove(key string) {
 	if entry, ok := c.byKey[key]; ok {
 		delete(c.byKey, key)
-		c.size -= int64(len(entry.body))
+		c.size -= entry.length
 	}
 }
 
@@ -143,6 +149,6 @@ func (s *stored) replay(fresh *http.Response) *http.Response {
 		}
 	}
 	fresh.Status, fresh.StatusCode = "200 OK", http.StatusOK
-	fresh.Header, fresh.Body, fresh.ContentLength = header, io.NopCloser(bytes.NewReader(s.body)), int64(len(s.body))
+	fresh.Header, fresh.Body, fresh.ContentLength = header, flate.NewReader(bytes.NewReader(s.packed)), s.length
 	return fresh
 }

@@ -263,7 +263,7 @@ func TestTheCacheStaysWithinItsSize(t *testing.T) {
 			}
 			held := int64(0)
 			for _, e := range cache.byKey {
-				held += int64(len(e.body))
+				held += e.length
 			}
 			if held != cache.size || cache.size > 800 {
 				t.Fatalf("holds %d, says %d", held, cache.size)
