@@ -124,4 +124,8 @@ type Change struct {
 	MergedBy    Actor
 	Pipeline    int64     // GitLab's head pipeline, where Change read one
 	Updated     time.Time // last activity, by the forge's clock; set only in lists, on GitHub and GitLab
+	MergedAt    time.Time
+	// ForkPoint is a commit of the base branch that has none of a merged pull request's commits.
+	// Lists may leave it out.
+	ForkPoint string
 }

@@ -1,9 +1,11 @@
 package forgejo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"code.gitea.io/sdk/gitea"
 
@@ -106,6 +108,7 @@ func (c *Conn) change(p *gitea.PullRequest) engine.Change {
 	switch {
 	case p.HasMerged:
 		change.State, change.MergedBy = engine.Merged, actor(p.MergedBy)
+		change.MergedAt, change.ForkPoint = *cmp.Or(p.Merged, &time.Time{}), p.MergeBase
 		if p.MergedCommitID != nil {
 			change.MergeCommit = *p.MergedCommitID
 		}

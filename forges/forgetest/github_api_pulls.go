@@ -41,6 +41,9 @@ func (d github) listPulls(c *call) (int, any, *APIError) {
 			list = append(list, p)
 		}
 	}
+	if query.Get("sort") == "updated" {
+		slices.SortStableFunc(list, func(a, b *Pull) int { return a.updated.Compare(b.updated) })
+	}
 	if query.Get("direction") != "asc" { // newest first by default
 		slices.Reverse(list)
 	}
@@ -172,7 +175,7 @@ func (d github) commitPulls(c *call) (int, any, *APIError) {
 		if p == nil || !merged && (onDefault || p.state != "open") {
 			continue
 		}
-		if p.carries(c.r.Context(), sha) {
+		if p.linked() && p.carries(c.r.Context(), sha) {
 			list = append(list, p)
 		}
 	}

@@ -55,6 +55,9 @@ func (d gitlab) getMergeRequest(c *call) (int, any, *APIError) {
 	}
 	o := d.renderPull(p)
 	base, failed := c.repo.mergeBase(c.r.Context(), p.base.sha, p.head.sha)
+	if p.method == "rebase" && len(p.commits) > 0 { // the source branch was rebased first
+		base, failed = c.repo.mergeBase(c.r.Context(), p.commits[0]+"^", p.landed)
+	}
 	if failed != nil {
 		return 0, nil, fault500(failed)
 	}
@@ -120,6 +123,7 @@ func (d gitlab) renderLanded(p *Pull, o object) {
 		o["squash_commit_sha"], o["squash"] = p.landed, true
 	case "rebase":
 		o["sha"] = p.landed
+	case "train": // the rebased commits are named nowhere
 	default:
 		if p.landed != p.head.sha {
 			o["merge_commit_sha"] = p.landed

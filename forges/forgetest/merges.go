@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
+	"time"
 )
 
 // Merge merges the pull request for an account as the button would: method is
-// "merge", "squash" or "rebase". It returns the commit that landed.
+// "merge", "squash", "rebase" or GitLab's fast-forward "train". It returns the commit that landed.
 func (p *Pull) Merge(method string, by *User) (string, error) { return p.mergeAt(method, by, "") }
 
 // mergeAt merges when the head is still at sha (empty: whatever it is).
@@ -37,6 +39,27 @@ func (p *Pull) mergeAt(method string, by *User, sha string) (string, error) {
 	return p.MergeCommit(), nil
 }
 
+// BeginSquash moves the base branch and leaves the pull request open until finish is called.
+// Real forges take these two steps a moment apart.
+func (p *Pull) BeginSquash(by *User) (sha string, finish func() error, err error) {
+	err = p.Repo.changing(by, func(ctx context.Context) (err error) {
+		if sha, _, err = p.land(ctx, "squash", by); err != nil {
+			return err
+		}
+		return p.Repo.updateRef(ctx, "refs/heads/"+p.base.branch, sha)
+	})
+	return sha, func() error {
+		return p.Repo.changing(by, func(ctx context.Context) error {
+			p.method = "squash"
+			return p.merged(ctx, by, sha, []string{sha})
+		})
+	}, err
+}
+
+// linked is false for the first seconds after a merge, when GitHub does not yet list the
+// pull request for its commits.
+func (p *Pull) linked() bool { return p.f.now().Sub(p.mergedAt) >= 10*time.Second }
+
 func notMergeable() *APIError {
 	return &APIError{Status: http.StatusMethodNotAllowed, Message: "Pull Request is not mergeable"}
 }
@@ -47,7 +70,7 @@ func (p *Pull) land(ctx context.Context, method string, by *User) (string, []str
 	r := p.Repo
 	base := r.refs["refs/heads/"+p.base.branch].commit
 	presser := p.f.presser(by)
-	if method == "rebase" {
+	if method == "rebase" || method == "train" {
 		return p.rebase(ctx, base, presser)
 	}
 	tree, ok, err := r.mergeTree(ctx, base, p.head.sha)
@@ -103,10 +126,15 @@ func (p *Pull) rebase(ctx context.Context, base string, committer Person) (strin
 		if !ok {
 			return "", nil, notMergeable()
 		}
-		tip, err = r.commitTree(ctx, tree, []string{tip}, c.author, committer, p.f.now(), c.message+"\n")
+		env := []string{
+			"GIT_AUTHOR_NAME=" + c.author.Name, "GIT_AUTHOR_EMAIL=" + c.author.Email, "GIT_AUTHOR_DATE=" + c.authored,
+			"GIT_COMMITTER_NAME=" + committer.Name, "GIT_COMMITTER_EMAIL=" + committer.Email, fmt.Sprintf("GIT_COMMITTER_DATE=%d +0000", p.f.now().Unix()),
+		}
+		out, err := p.f.gitEnv(ctx, r.dir, strings.NewReader(c.message+"\n"), env, "commit-tree", tree, "-p", tip)
 		if err != nil {
 			return "", nil, err
 		}
+		tip = strings.TrimSpace(out)
 		commits = append(commits, tip)
 	}
 	return tip, commits, nil

@@ -1,7 +1,9 @@
 package github
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 
@@ -9,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/internal/people"
+	"github.com/chant-bot/chant/forges"
 )
 
 const pullsRead = "pull_requests:read"
@@ -85,8 +88,12 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 		return nil, err
 	}
 	pulls, err := list[*gogithub.PullRequest](ctx, c, "listing the pull requests of "+sha, pullsRead, path, nil)
-	if err != nil {
+	if _, unknown := errors.AsType[*forges.Rejected](err); err != nil && !unknown && !errors.Is(err, forges.ErrNotFound) {
 		return nil, err
+	}
+	pulls, failed := c.withJustMerged(ctx, repo, sha, pulls)
+	if len(pulls) == 0 {
+		return nil, cmp.Or(failed, err)
 	}
 	return c.changes(pulls)
 }
@@ -122,6 +129,7 @@ func (c *Conn) change(p *gogithub.PullRequest) engine.Change {
 	switch {
 	case p.MergedAt != nil:
 		change.State, change.MergeCommit, change.MergedBy = engine.Merged, p.GetMergeCommitSHA(), actor(p.MergedBy)
+		change.MergedAt, change.ForkPoint = p.MergedAt.Time, base.GetSHA()
 	case p.GetState() != "open":
 		change.State = engine.Closed
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go"
 
@@ -22,6 +23,9 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 	change.FirstTimer = mr.FirstContribution
 	if mr.HeadPipeline != nil {
 		change.Pipeline = mr.HeadPipeline.ID
+	}
+	if change.State == engine.Merged {
+		change.ForkPoint = mr.DiffRefs.BaseSha
 	}
 	change.Author.Bot, err = c.isBot(ctx, change.Author.ID)
 	return change, err
@@ -111,6 +115,7 @@ func (c *Conn) change(repo engine.Repo, mr *gogitlab.BasicMergeRequest) engine.C
 	case "merged":
 		change.State, change.MergeCommit = engine.Merged, landed(mr)
 		change.MergedBy = actor(mr.MergeUser)
+		change.MergedAt = *cmp.Or(mr.MergedAt, &time.Time{})
 	case "closed":
 		change.State = engine.Closed
 	} // "locked" is an open one that is being merged
