@@ -73,6 +73,9 @@ type Merge struct {
 	// hides older approvals of the members it planned, so that taking back an
 	// approval never covers more (soundness I14).
 	Revoked bool
+	// LostReliance is the op that approved other code in the merge's sources, if that
+	// approval is no longer valid. Revoked is then set too.
+	LostReliance string
 	Side
 }
 
@@ -121,6 +124,9 @@ func newestOf(merges []Merge) (newest map[string]*Merge, unread *Merge) {
 }
 
 func byMerge(m *Merge, fresh Side, member string) (Status, *Merge, string) {
+	if m.LostReliance != "" {
+		return Uncovered, nil, LostRelianceReason(m.PR, m.LostReliance)
+	}
 	if m.Revoked {
 		return Uncovered, nil, fmt.Sprintf("the approval of #%d, which planned it last, was revoked", m.PR)
 	}

@@ -52,7 +52,12 @@ type Record struct {
 	Seal               digest.Value
 	RelayedBy          string
 	Sources            string // hash of the sources shown with the document approved
+	// The approved plan of a pull request is that of Head merged into Base.
+	Head, Base string
 }
+
+// HeadOnly reports that an approval names the planned commits and stored no plan.
+func (r Record) HeadOnly() bool { return r.Sources == "" && r.Head != "" }
 
 // Approver is what a resolution says about who approved.
 type Approver struct {
@@ -139,6 +144,7 @@ func ParseLine(text []byte) (Record, error) {
 		RevokedBy: p.optional("revokedBy"), ActedAt: p.optional("actedAt"), Approval: v.Get("approval"),
 		ResolvedBy: p.optional("resolvedBy"), PolicyDecision: v.Get("policyDecision"), Seal: v.Get("seal"),
 		RelayedBy: p.optional("relayedBy"), Sources: p.optional("sources"), Approver: approverOf(v.Get("approver")),
+		Head: p.optional("head"), Base: p.optional("base"),
 	}
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
@@ -261,6 +267,8 @@ func (r Record) Line() []byte {
 	text("actedAt", r.ActedAt)
 	text("relayedBy", r.RelayedBy)
 	text("sources", r.Sources)
+	text("head", r.Head)
+	text("base", r.Base)
 	text("expiresAt", r.ExpiresAt)
 	// What a reader requires is written even when it is empty.
 	switch {

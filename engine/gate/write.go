@@ -70,6 +70,7 @@ type Approval struct {
 	Act
 	Digest          digest.Digest
 	Sources         string // cover.SourcesHash of the plan shown
+	Head, Base      string // the commits that a pull request was planned from
 	Agent           bool   // mcp and acp are agents whatever this says
 	Roles           []string
 	AllowSameOrigin bool
@@ -104,6 +105,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 		Version: 1, Op: a.Op, Gate: a.Gate, Environment: a.Env, Timestamp: Timestamp(at),
 		PlanDigest: a.Digest, ResolvedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin,
 		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, RelayedBy: a.RelayedBy, Sources: a.Sources,
+		Head: a.Head, Base: a.Base,
 	}, nil
 }
 

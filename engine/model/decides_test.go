@@ -100,8 +100,7 @@ func (w *world) carried(to int) []cover.Merge {
 		if !recorded || m.approved == nil {
 			continue
 		}
-		d := gate.Evaluate(w.lines[m.op], gate.Query{Op: m.op, Gate: gateOf, Env: prod, Digest: *m.approved, Now: w.now})
-		out = append(out, cover.Merge{PR: m.pr, Commit: w.line[i].sha, Op: m.op, Gate: gateOf, Digest: *m.approved, Revoked: !d.Satisfied, Side: m.side})
+		out = append(out, cover.Merge{PR: m.pr, Commit: w.line[i].sha, Op: m.op, Gate: gateOf, Digest: *m.approved, Revoked: !w.valid(m) || w.lostReliance(m), Side: m.side.WithSources(m.sources)})
 	}
 	return out
 }

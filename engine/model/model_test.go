@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 }
 
 // count is what was played in all runs.
-var count struct{ steps, begun, groups, rounds, waves, resumed atomic.Int64 } //nolint:gochecknoglobals // counts over every run of the property
+var count struct{ steps, begun, groups, rounds, waves, resumed, carried atomic.Int64 } //nolint:gochecknoglobals // counts over every run of the property
 
 func TestWhatWasApprovedIsWhatApplies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { play(t, "") })
@@ -37,7 +37,7 @@ func TestWhatWasApprovedIsWhatApplies(t *testing.T) {
 	if n := count.steps.Load(); n < leastSteps && !testing.Short() {
 		t.Errorf("%d steps were played, and %d are wanted", n, leastSteps)
 	}
-	for what, n := range map[string]*atomic.Int64{"group": &count.groups, "round": &count.rounds, "gated wave": &count.waves, "resume record": &count.resumed} {
+	for what, n := range map[string]*atomic.Int64{"group": &count.groups, "round": &count.rounds, "gated wave": &count.waves, "resume record": &count.resumed, "approval carried over other code": &count.carried} {
 		if n.Load() == 0 {
 			t.Errorf("no %s was played", what)
 		}
@@ -63,6 +63,13 @@ func (w *world) move() {
 		w.propose()
 		if rapid.Bool().Draw(w.t, "goes through") {
 			w.approve(w.pulls[len(w.pulls)-1].note)
+			if rapid.IntRange(0, 3).Draw(w.t, "is overtaken") == 3 {
+				w.propose()
+				if rapid.Bool().Draw(w.t, "by approved code") {
+					w.approve(w.pulls[len(w.pulls)-1].note)
+				}
+				w.merge(len(w.pulls) - 1)
+			}
 			w.merge(len(w.pulls) - 1)
 			w.tags = append(w.tags, green.Tag{Name: green.GreenPrefix + w.line[len(w.line)-1].sha, Commit: w.line[len(w.line)-1].sha})
 		}

@@ -16,11 +16,10 @@ import (
 // propose opens a pull request that changes members, shown or hidden, forward or
 // back, and shows its plan against the branch's tip.
 func (w *world) propose() {
-	p := &pull{number: len(w.merges) + len(w.pulls) + 1, change: tree{}}
+	p := &pull{number: len(w.merges) + len(w.pulls) + 1, change: tree{}, bases: map[string]int{}}
 	p.op = fmt.Sprintf("pr-%d-%d", p.number, w.steps)
-	tip := w.line[len(w.line)-1].tree
 	for _, name := range w.members {
-		s := tip[name]
+		var s source
 		switch rapid.IntRange(0, 4).Draw(w.t, "change of "+name) {
 		case 0:
 			s.shown = rapid.IntRange(1, 3).Draw(w.t, "shown")
@@ -37,8 +36,7 @@ func (w *world) propose() {
 
 // show plans a pull request as it would be merged now.
 func (w *world) show(p *pull) {
-	merge := maps.Clone(w.line[len(w.line)-1].tree)
-	maps.Copy(merge, p.change)
+	merge := p.onto(w.line[len(w.line)-1].tree)
 	var members []string
 	changed := map[string]bool{}
 	for _, name := range w.members {
@@ -55,6 +53,7 @@ func (w *world) show(p *pull) {
 		env = staging
 	}
 	p.note = w.plan(merge, members, p.op, gateOf, env)
+	p.bases[cover.SourcesHash(p.note.side.Sources)] = len(w.line) - 1
 	w.notes = append(w.notes, p.note)
 }
 
@@ -111,15 +110,15 @@ func (w *world) stamp() time.Time {
 func (w *world) merge(i int) {
 	p := w.pulls[i]
 	w.pulls = append(w.pulls[:i:i], w.pulls[i+1:]...)
-	to := maps.Clone(w.line[len(w.line)-1].tree)
-	maps.Copy(to, p.change)
+	to := p.onto(w.line[len(w.line)-1].tree)
 	c := commit{sha: sha(len(w.line)), tree: to}
 	w.line = append(w.line, c)
-	m := merged{pr: p.number, op: p.op}
+	m := merged{pr: p.number, op: p.op, change: p.change}
 	if n := p.note; n.env == prod && len(n.effects) > 0 {
 		d := gate.Evaluate(w.lines[p.op], gate.Query{Op: p.op, Gate: gateOf, Env: prod, Digest: n.digest, Now: w.now})
 		if d.Satisfied {
 			m.approved, m.side = &n.digest, w.documentOf(n.digest, d.Record)
+			w.carryOver(p, &m)
 		}
 	}
 	w.merges[c.sha] = m

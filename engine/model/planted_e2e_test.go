@@ -16,6 +16,8 @@ func TestEachInvariantIsBrokenByAPlantedFault(t *testing.T) {
 		{"coverage is not asked", "I1"},
 		{"approvals are not read again", "I1"},
 		{"a record is believed", "I1"},
+		{"unapproved commits are overlooked", "I1"},
+		{"other approvals are not read again", "I1"},
 		{"two at once", "I4"},
 		{"no fence", "I5"},
 		{"an attempt of another run counts", "decision 18"},

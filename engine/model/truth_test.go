@@ -106,6 +106,8 @@ func (w *world) seen(name string, e effect) bool {
 		if !there || a.revoked || a.note.env != prod {
 			continue
 		}
+		own := saw.source
+		saw.source = w.approvedSince(a.note, name, e.source)
 		if w.hides[name] && saw.source.hidden != e.source.hidden {
 			continue
 		}
@@ -116,6 +118,9 @@ func (w *world) seen(name string, e effect) bool {
 			all = all && (said == does || saw.source == e.source && said == write{does.before, unknown})
 		}
 		if all {
+			if w.hides[name] && own.hidden != e.source.hidden {
+				count.carried.Add(1)
+			}
 			return true
 		}
 	}

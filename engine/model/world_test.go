@@ -67,6 +67,7 @@ type pull struct {
 	change tree // of the members it touches
 	note   *note
 	op     string
+	bases  map[string]int // the commit that each of its plans was made on, by hash of sources
 }
 
 // note is a plan as people are shown it.
@@ -80,6 +81,7 @@ type note struct {
 	group         map[string]string // of the members planned with others, by member
 	stood         map[string]standing
 	id            int // of the plan
+	commits       int // on the branch when it was made
 }
 
 // effect is what applying a planned member does.
@@ -103,6 +105,9 @@ type merged struct {
 	op       string
 	approved *digest.Digest
 	side     cover.Side
+	change   tree
+	sources  map[string]string // that count as approved
+	reliesOn []string
 }
 
 // world is what is there, and the truth about it.
@@ -217,7 +222,7 @@ func (w *world) plan(of tree, members []string, op, gateName, env string) *note 
 	w.plans++
 	n := &note{
 		op: op, gate: gateName, env: env, effects: map[string]effect{}, inputs: map[string]string{}, reads: map[string][]resume.Read{},
-		group: w.grouping(members, op), stood: map[string]standing{}, id: w.plans,
+		group: w.grouping(members, op), stood: map[string]standing{}, id: w.plans, commits: len(w.line),
 	}
 	for !n.foresees(w, of, members) {
 		clear(n.effects)

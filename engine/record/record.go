@@ -48,6 +48,32 @@ type Merge struct {
 	Authors   []string                      `json:"authors"` // principals
 	MergedBy  string                        `json:"mergedBy"`
 	Timestamp string                        `json:"timestamp"`
+	// PartOf is the last commit of the rebase merge that added this one. Its record has the plan.
+	PartOf string `json:"partOf,omitempty"`
+	// ApprovedSources are the members' sources at this commit that count as approved. They
+	// differ from Sources only by the code whose approvals ReliesOn lists.
+	ApprovedSources map[string]string `json:"approvedSources,omitempty"`
+	ReliesOn        []Reliance        `json:"reliesOn,omitempty"`
+	// Uncovered says by member why the pull request's approval did not count.
+	Uncovered map[string]Uncovered `json:"uncovered,omitempty"`
+}
+
+// Direct reports that no pull request is known to have added the commit.
+func (m Merge) Direct() bool { return m.PR == nil && m.PartOf == "" }
+
+// Reliance is the approval of a commit that reached the base branch after a pull request was planned.
+type Reliance struct {
+	Commit string        `json:"commit"`
+	Op     string        `json:"op"`
+	Gate   string        `json:"gate"`
+	Digest digest.Digest `json:"digest"`
+}
+
+// Uncovered is a reason for people. If it names files, they differ between From and To.
+type Uncovered struct {
+	Reason string `json:"reason"`
+	From   string `json:"from,omitempty"`
+	To     string `json:"to,omitempty"`
 }
 
 // Approval is what the gate said.

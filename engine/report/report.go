@@ -105,6 +105,12 @@ type Approval struct {
 	// Approved is the other digest: when Changed, or where the rest of an apply runs
 	// under the approval of the whole.
 	Approved *digest.Digest `json:"approved,omitempty"`
+	// Uncovered lists the members of a pull request that its approval no longer covers.
+	Uncovered []Cover `json:"uncovered,omitempty"`
+	// Behind lists the members whose plan includes approved merges that have to apply first.
+	Behind []string `json:"behind,omitempty"`
+	// NotStored reports that the plan seems to show a secret, so the apply needs its own approval.
+	NotStored bool `json:"notStored,omitempty"`
 }
 
 // MemberStatus is how one member ended.
@@ -188,6 +194,7 @@ type Cover struct {
 	Status CoverStatus `json:"status"`
 	By     *CoverBy    `json:"by,omitempty"`
 	Reason string      `json:"reason,omitempty"` // why not, for people
+	Diff   string      `json:"diff,omitempty"`   // link to the changes that Reason names
 }
 
 // CoverBy names the approval that covers a member.
