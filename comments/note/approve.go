@@ -59,11 +59,10 @@ func approveBlock(in Input) string {
 		if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 {
 			fmt.Fprintf(&b, "Approved by %s; %s missing.\n", nameList(people(r.Approval.ApprovedBy), 10), plural(missing(in), "approval"))
 		}
-		if r.Approval.Status == report.Changed && r.Approval.Approved != nil {
-			fmt.Fprintf(&b, "Another plan was approved before: %s. That approval does not count for this one.\n", shortDigest(r.Approval.Approved.Short()))
-		}
+		b.WriteString(whyNotApproved(r))
 	} else if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned {
 		fmt.Fprintf(&b, "Approved by %s. To take it back, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace("chant revoke "+r.Op+" "+r.Gate)))
+		b.WriteString(approvalLimits(r))
 	}
 	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
 		b.WriteString("\n" + follows(in) + "\n")

@@ -334,8 +334,8 @@ func notices(in Input) []string {
 		out = append(out, shortenText(r.Message, 1500))
 	}
 	if in.BaseMoved != "" {
-		out = append(out, fmt.Sprintf("%s moved to %s since. This plan still counts; comment %s for a new one. The apply plans again in any case.",
-			Inline(in.BaseBranch), sha(in.BaseMoved), Inline("chant plan")))
+		out = append(out, fmt.Sprintf("This plan is outdated: %s, now at %s, changed its inputs or state. The next plan will show whether an approval still counts.",
+			Inline(in.BaseBranch), sha(in.BaseMoved)))
 	}
 	if len(in.TrustChanged) > 0 {
 		out = append(out, "This pull request changes who decides: "+nameList(in.TrustChanged, 20)+". It was planned and is approved under the rules of the base branch; the change counts once it merged.")

@@ -31,8 +31,9 @@ type Input struct {
 	Blocked string
 
 	BaseBranch string
-	BaseTip    string // the tip the head was merged into, plan stage
-	BaseMoved  string // the tip the base branch has since; "" when it did not move
+	BaseTip    string      // the tip the head was merged into, plan stage
+	BaseMoved  string      // the base branch's tip, if the plan is outdated
+	Shown      []ShownPlan // hidden, oldest first
 
 	// Forge is where the note stands: accounts of it are named without it. Zero names
 	// all in full but those of the forges everybody knows.
@@ -106,7 +107,7 @@ func Render(in Input, limit int) string {
 	if limit < minLimit {
 		return Short(in, limit)
 	}
-	in = in.local()
+	in = in.local().withShown()
 	names := namesOf(in.Report)
 	rows, idle := memberRows(in)
 	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report)
@@ -129,7 +130,7 @@ func Render(in Input, limit int) string {
 // Short is the note that always fits: verdict, counts, approve line and link. It
 // is what remains when a forge refuses the full one.
 func Short(in Input, limit int) string {
-	in = in.local()
+	in = in.local().withShown()
 	r := in.Report
 	approve := ""
 	if what, line := shortApproveLine(in); line != "" {

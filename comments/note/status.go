@@ -55,6 +55,9 @@ func PendingStatus(verb string, awaited []string) (state, description string) {
 func decide(r report.Report) (state, description string) {
 	switch r.Status {
 	case report.Planned:
+		if r.Approval.Status == report.Changed {
+			return Success, "planned: needs a new approval; " + weight(r)
+		}
 		return Success, "planned: " + weight(r)
 	case report.Nothing:
 		if r.Stage == report.Apply {

@@ -224,7 +224,7 @@ func coverRemark(r report.Report, c report.Cover) string {
 	case c.Status == report.NothingDue:
 		return "nothing to apply"
 	case c.Status == report.Uncovered:
-		return "not covered: " + shortenText(c.Reason, 800)
+		return "not covered: " + uncoveredReason(c)
 	case c.By == nil && len(r.Approval.ApprovedBy) > 0:
 		return Inline(r.Op) + ", " + nameList(people(r.Approval.ApprovedBy), 3)
 	case c.By == nil:

@@ -1,0 +1,67 @@
+package note
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// ShownPlan is a hidden line of a note. It lets a later job, or a reviewer's command line,
+// find the commits that a digest was shown for.
+type ShownPlan struct {
+	Digest     digest.Digest
+	Head, Base string
+	// After is the Unix time, by the forge's clock, of the last command written before the note
+	// showed this plan. It is Unordered in a server's note.
+	After int64
+}
+
+// Unordered marks a plan to which no comment can be matched afterwards.
+const Unordered = -1
+
+const (
+	shownFormat = "<!-- chant-shown %s %s %s %d -->"
+	maxShown    = 10
+)
+
+// withShown puts the hidden lines directly below the marker, where no foreign text can be.
+func (in Input) withShown() Input {
+	lines := []string{in.Marker}
+	for _, p := range in.Shown[max(0, len(in.Shown)-maxShown):] {
+		lines = append(lines, fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After))
+	}
+	in.Marker, in.Shown = strings.Join(lines, "\n"), nil
+	return in
+}
+
+// ParseShown reads the plans that a note has shown, oldest first.
+func ParseShown(body string) []ShownPlan {
+	var plans []ShownPlan
+	_, rest, _ := strings.Cut(body, "\n")
+	for line := range strings.Lines(rest) {
+		var p ShownPlan
+		var text string
+		_, err := fmt.Sscanf(line, shownFormat, &text, &p.Head, &p.Base, &p.After)
+		if err == nil {
+			p.Digest, err = digest.Parse(text)
+		}
+		if err != nil {
+			break
+		}
+		plans = append(plans, p)
+	}
+	return plans
+}
+
+// ShownAt returns the plan that the note showed when a comment was written.
+func ShownAt(plans []ShownPlan, written time.Time) (ShownPlan, bool) {
+	for _, p := range slices.Backward(plans) {
+		if p.After < written.Unix() {
+			return p, p.After != Unordered
+		}
+	}
+	return ShownPlan{}, false
+}

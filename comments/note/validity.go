@@ -1,0 +1,51 @@
+package note
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// whyNotApproved explains why an earlier approval does not count for the plan.
+func whyNotApproved(r report.Report) string {
+	const shown = 3
+	a := r.Approval
+	if a.Status != report.Changed || a.Approved == nil {
+		return ""
+	}
+	var b strings.Builder
+	if digest.Same(*a.Approved, r.Digest) {
+		b.WriteString("This digest was approved before, but for other sources. That approval does not count.\n")
+	} else {
+		fmt.Fprintf(&b, "Another plan was approved before: %s. That approval does not count for this one.\n", shortDigest(a.Approved.Short()))
+	}
+	for _, c := range a.Uncovered[:min(shown, len(a.Uncovered))] {
+		fmt.Fprintf(&b, "- %s: %s\n", Inline(c.Member), uncoveredReason(c))
+	}
+	if n := len(a.Uncovered) - shown; n > 0 {
+		fmt.Fprintf(&b, "- and %d more\n", n)
+	}
+	return b.String()
+}
+
+func uncoveredReason(c report.Cover) string {
+	if l := link("diff", c.Diff); l != "" {
+		return shortenText(c.Reason, 800) + " (" + l + ")"
+	}
+	return shortenText(c.Reason, 800)
+}
+
+// approvalLimits says how an approval relates to a plan that it covers.
+func approvalLimits(r report.Report) string {
+	switch a := r.Approval; {
+	case a.NotStored:
+		return "The plan seems to show a secret and is not stored, so the apply will ask for another approval. To avoid that, mark the value sensitive.\n"
+	case len(a.Behind) > 0:
+		return "The plan of " + nameList(a.Behind, 10) + " includes approved merges that are not applied yet. If they do not apply first, the apply will ask for another approval.\n"
+	case a.Approved != nil && r.Stage == report.Plan:
+		return "The approval is of plan " + shortDigest(a.Approved.Short()) + ", which covers this one.\n"
+	}
+	return ""
+}
