@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -105,9 +106,22 @@ type ApproveOptions struct {
 	Forge           string   `placeholder:"FORGE" help:"Forge to ask whether the approval would count, and to refuse it here if not: github, gitlab or forgejo. Without it only the gate tells, later."`
 	Plan            string   `placeholder:"DIGEST" help:"Full digest of the plan approved. Default: the one that waits at the gate."`
 	From            string   `placeholder:"DIR" default:".chant/pr" help:"Report directory of the plan approved, such as the plan job's artifact: what was shown is recorded with the approval. A gate at which an apply waits needs none."`
+	Head            string   `placeholder:"SHA" help:"Head of the pull request that was planned, as the plan printed it. Needed without a report, unless --forge finds it in the note."`
+	Base            string   `placeholder:"SHA" help:"Commit of the base branch that --head was planned on. Default: their merge base."`
 	Role            []string `placeholder:"ROLE" help:"Role the approver claims. May be repeated."`
 	Agent           bool     `help:"The approver is an agent; such an approval is recorded and opens no gate."`
 	AllowSameOrigin bool     `help:"Record despite the same-origin rule, marked as such."`
+}
+
+func (o ApproveOptions) checkCommits() error {
+	switch _, _, ofPull := project.PullOf(o.Op); {
+	case o.Head+o.Base == "":
+	case !ofPull:
+		return Misuse("--head and --base name the commits of a pull request's plan; leave them out for %s", o.Op)
+	case !git.IsCommitID(o.Head) || o.Base != "" && !git.IsCommitID(o.Base):
+		return Misuse("--head, and --base with it, take full commit IDs; copy them from the line that the plan printed")
+	}
+	return nil
 }
 
 // Approve appends an approval of exactly one plan to the ledger.
@@ -120,8 +134,11 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 		return err
 	}
 	in := usecase.HandApproval{Approval: gate.Approval{
-		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin,
-	}}
+		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin, Head: o.Head, Base: o.Base,
+	}, ReportNamed: o.From != ".chant/pr"}
+	if err := o.checkCommits(); err != nil {
+		return err
+	}
 	if o.Plan != "" {
 		if in.Approval.Digest, err = digest.Parse(o.Plan); err != nil {
 			return fmt.Errorf("--plan %q is not a full digest: want jcs1-sha256: and 64 hex digits, as the plan's note gives it", o.Plan)
@@ -154,6 +171,8 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	}
 	switch {
 	case done.WithDocument || !documented(act.Op, act.Gate):
+	case done.Line.HeadOnly():
+		h.sayf("it is for commit %s, and counts if the record job's plan of that commit has this digest", project.Short(done.Line.Head))
 	case done.Line.Sources != "":
 		h.warnf("the plan shows what looks like a secret, so it is not stored and the approval counts at this gate only; mark the value sensitive")
 	default:

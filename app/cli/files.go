@@ -33,6 +33,7 @@ type outcome struct {
 	shown    usecase.Shown
 	note     note.Input
 	forge    engine.ForgeKind // whose notes hold how much
+	envFlag  string           // of the approve line, where the gate does not imply the environment
 }
 
 // write leaves the files of an outcome in a directory.
@@ -100,6 +101,15 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	for _, w := range slices.Concat(out.report.Warnings, report.Problems(out.report.Details)) {
 		h.warnf("%s", w)
 	}
+	if d := p.trust.Declaration; !p.plan.Policy.OnlyEnv || o.Gate != "" || d == nil || d.Bot == nil || len(d.Bot.Envs) == 0 {
+		out.envFlag = " --env " + out.report.Env
+	}
+	if c.site.Forge != nil {
+		var err error
+		if out.note.Shown, err = c.site.PlansShown(ctx, o.PR, p.plan); err != nil {
+			h.warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
+		}
+	}
 	h.post(ctx, c, p.target, []int{o.PR}, out)
 	return h.conclude(o.CommonOptions, out)
 }
@@ -150,17 +160,15 @@ func (h *Host) summary(out outcome, dir string) {
 	h.passes(r, dir, unenforced)
 	h.sayGroups(r.Groups, r.Fallbacks)
 	if r.Green != nil && r.Status == report.Refused {
-		for _, row := range r.Green.Cover {
-			if row.Status == report.Uncovered {
-				h.sayf("  %s is not covered: %s", row.Member, row.Reason)
-			}
-		}
+		h.sayUncovered(r.Green.Cover)
 	}
 	if !r.Digest.IsZero() {
 		h.sayf("digest %s", r.Digest)
 		if len(r.Approval.ApprovedBy) > 0 {
 			as := ""
-			if other := r.Approval.Approved; other != nil {
+			if other := r.Approval.Approved; other != nil && r.Stage == report.Plan {
+				as = ", whose approval of " + other.String() + " covers it"
+			} else if other != nil {
 				as = ", as the rest of " + other.String()
 			}
 			h.sayf("approved by %s%s", strings.Join(r.Approval.ApprovedBy, ", "), as)
@@ -169,10 +177,19 @@ func (h *Host) summary(out outcome, dir string) {
 		case open && len(unenforced) > 0:
 			h.sayf("nothing can be approved here, since this version does not enforce: %s. Take the setting out, or use a version that enforces it.", strings.Join(unenforced, "; "))
 		case open:
-			h.sayf("to approve it: %s", report.CommandLine(r.Op, r.Gate, r.Digest, "", false))
+			h.sayUncovered(r.Approval.Uncovered)
+			h.sayf("to approve it: %s%s --head %s --base %s", report.CommandLine(r.Op, r.Gate, r.Digest, "", false), out.envFlag, r.Head, out.note.BaseTip)
 		}
 	}
 	h.sayf("report in %s", dir)
+}
+
+func (h *Host) sayUncovered(rows []report.Cover) {
+	for _, row := range rows {
+		if row.Status == report.Uncovered {
+			h.sayf("  %s is not covered: %s", row.Member, strings.TrimSpace(row.Reason+" "+row.Diff))
+		}
+	}
 }
 
 // printDetails names the changes that a member's counts leave out.

@@ -62,13 +62,21 @@ type PlanArgs struct {
 	BaseBranch string `json:"baseBranch"`
 	// Again plans though a plan exists.
 	Again bool `json:"again,omitempty"`
+	// Replaces is the ID of an outdated plan. Nobody is waiting for the new one.
+	Replaces int64 `json:"replaces,omitempty"`
 }
 
 // Kind implements river.JobArgs.
 func (PlanArgs) Kind() string { return "plan" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (PlanArgs) InsertOpts() river.InsertOpts { return once(queuePlan) }
+func (a PlanArgs) InsertOpts() river.InsertOpts {
+	opts := once(queuePlan)
+	if a.Replaces != 0 {
+		opts.Priority = lowestPriority
+	}
+	return opts
+}
 
 // RecordArgs records the merges of a branch up to its tip.
 type RecordArgs struct {

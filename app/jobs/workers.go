@@ -118,7 +118,7 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()
-	wish := settle.PlanWish{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again}
+	wish := settle.PlanWish{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
 	done, err := usecase.Survive(func() (*settle.PlannedChange, error) { return w.Settler.PlanChange(ctx, site, wish, dir) })
 	if err != nil {
 		return w.brokenAt(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)

@@ -27,7 +27,7 @@ type mutant struct {
 const root = "../.."
 
 func mutants() []mutant {
-	return slices.Concat(gates, reviewed, coverage, composed, grouped, decided, resumed, deployed, fences, drivers, played, scoped)
+	return slices.Concat(gates, reviewed, coverage, composed, grouped, decided, resumed, deployed, fences, drivers, played, carried, scoped)
 }
 
 // A line that was rewritten takes the mutant of it along: that is said here, at once,

@@ -140,6 +140,9 @@ func (s *Settler) gateOpened(ctx context.Context, site *usecase.Site, a *usecase
 	if err != nil {
 		return false, err
 	}
+	if relinked, err := a.Relinked(snap); err != nil || relinked {
+		return relinked, err
+	}
 	d, err := s.Ask(ctx, site, snap, a, at, pass.Set)
 	return err == nil && a.Opens(pass, d), err
 }

@@ -334,13 +334,13 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 		if err != nil {
 			return nil, err
 		}
-		line, err := gate.NewResolution(gate.Approval{
+		line, err := gate.NewResolution(g.shown.Bind(gate.Approval{
 			Act: gate.Act{
 				Op: g.report.Op, Gate: g.report.Gate, Env: g.policy.Env.Name,
 				By: principal, URL: comment.URL, Origin: "forge", Note: g.ledgerNote,
 			},
 			Digest: d, Sources: sources,
-		}, lines, c.Now())
+		}), lines, c.Now())
 		if errors.Is(err, gate.ErrSkew) {
 			kind = note.ClockAhead
 			return nil, nil

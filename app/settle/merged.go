@@ -27,7 +27,7 @@ func (s *Settler) settleMerged(ctx context.Context, site *usecase.Site, change e
 		return !errors.Is(err, usecase.ErrGone), unlessGone(err)
 	}
 	views, err := s.mergedViews(ctx, site, change, tip)
-	if err := s.show(ctx, site, change, views, err); err != nil {
+	if err := errors.Join(s.show(ctx, site, change, views, err), s.relink(ctx, site, change, tip, views)); err != nil {
 		return true, err
 	}
 	if !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
@@ -51,11 +51,15 @@ func (s *Settler) mergedViews(ctx context.Context, site *usecase.Site, change en
 	if err != nil {
 		return ledgerViews(places, err), err
 	}
+	if change.MergeCommit, err = site.MergeCommit(ctx, change); err != nil {
+		return nil, err
+	}
 	var views []view
 	var failed []error
 	for _, at := range places {
 		m := merged{Settler: s, site: site, change: change, policy: usecase.PolicyOf(b.Declaration, at.Env), at: at, bound: b, tip: tip, snap: snap}
 		v, err := m.view(ctx)
+		v.unlinked = usecase.RecordedAsDirect(snap, at, change.MergeCommit)
 		if failed = append(failed, err); err == nil {
 			views = append(views, v)
 		}
@@ -392,7 +396,7 @@ func (s *Settler) settleRecords(ctx context.Context, site *usecase.Site, branch,
 	if len(held) > 0 {
 		return held, s.Next.QueueRecord(ctx, site.Repo, branch, tip)
 	}
-	return held, s.troubleOver(ctx, site, branch, places, "")
+	return held, errors.Join(s.troubleOver(ctx, site, branch, places, ""), s.raiseOpenPulls(ctx, site, branch, tip, places))
 }
 
 // Unplanned says on a merge that it is not recorded yet, why, and how long that

@@ -157,7 +157,8 @@ type PlannedChange struct {
 type PlanWish struct {
 	Number           int
 	Head, BaseBranch string
-	Again            bool // though a plan of it stands
+	Again            bool  // though a plan of it stands
+	Replaces         int64 // the ID of an outdated plan
 }
 
 // PlanChange fetches what a pull request needs and plans it against the base
@@ -174,7 +175,7 @@ func (s *Settler) PlanChange(ctx context.Context, site *usecase.Site, wish PlanW
 	if err != nil {
 		return nil, unlessGone(err)
 	}
-	if kept, err := s.plansOf(ctx, site, change, tip); err != nil || len(kept) > 0 && !wish.Again {
+	if kept, err := s.plansOf(ctx, site, change, tip); err != nil || wish.satisfiedBy(kept) {
 		return nil, err
 	}
 	if err := site.FetchHead(ctx, change.Number, change.Head); err != nil {

@@ -38,6 +38,10 @@ type KeptPlan struct {
 	NothingDue bool
 }
 
+func (k KeptPlan) question(site *usecase.Site, change engine.Change, p usecase.Policy, who *usecase.Approvers) usecase.PullQuestion {
+	return usecase.PullQuestion{Site: site, Policy: p, Member: k.Member, Number: change.Number, Plan: k.StoredPlan, Who: who}
+}
+
 // KeptRun is the newest apply of an env and project, as the store has it.
 type KeptRun struct {
 	ID     int64
@@ -183,7 +187,7 @@ func (s *Settler) settleOpen(ctx context.Context, site *usecase.Site, read readi
 	if err := s.show(ctx, site, change, views, err); err != nil {
 		return true, err
 	}
-	return true, errors.Join(s.takeReviews(ctx, site, change, views), s.hintAtReview(ctx, site, change, views))
+	return true, errors.Join(s.takeReviews(ctx, site, change, views), s.hintAtReview(ctx, site, change, views), s.replan(ctx, site, change, views))
 }
 
 // openViews derives the state of an open pull request whose head is planned. With an error
@@ -240,7 +244,9 @@ func (s *Settler) planView(ctx context.Context, site *usecase.Site, change engin
 	if err != nil {
 		return view{}, err
 	}
-	if baseTip != plan.BaseTip {
+	if outdated, err := s.outdated(ctx, snap, plan.question(site, change, p, nil), plan, baseTip); err != nil {
+		return view{}, err
+	} else if outdated {
 		in.BaseMoved = baseTip
 	}
 	if in.Earlier, err = s.earlier(ctx, site, change, plan); err != nil {
@@ -296,16 +302,17 @@ func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engin
 		ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)
 	}
 	if r.Status == report.Planned {
-		d, _, err := usecase.Decide(ctx, snap, project.LedgerPrefix(plan.Member), s.Query(p, r.Op, r.Digest), who)
-		if err != nil {
+		if r.Approval, err = s.ApprovalOfPull(ctx, snap, plan.question(site, change, p, who)); err != nil {
 			return note.Input{}, err
 		}
-		r.Approval = usecase.ApprovalOf(d)
 	}
 	in := s.storedNote(site, change, plan)
 	in.Report, in.Ask, in.ApplyOnMerge = r, ask, p.Env.ApplyOnMerge
 	if r.Status == report.PlanFailed {
 		in.Again = "Push what mends it, or comment `" + planLine(change) + "` to plan again."
+	}
+	if r.Status == report.Planned {
+		in.Shown = []note.ShownPlan{{Digest: r.Digest, Head: plan.Head, Base: plan.BaseTip, After: note.Unordered}}
 	}
 	if plan.TrustChanged {
 		in.TrustChanged = []string{"identity, security or x-bot of the declaration"}

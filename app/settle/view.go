@@ -23,6 +23,7 @@ type view struct {
 	runID    int64
 	done     bool // nothing more will happen here
 	former   bool // the pull request no longer concerns this place
+	unlinked bool // its merge is recorded as a direct push
 }
 
 type status struct{ stage, state, description string }

@@ -32,6 +32,8 @@ type ApplyInput struct {
 	// the command line may; neither can loosen the declaration.
 	Gate          string
 	RequireReview bool
+	// ReadComments records approve and revoke comments first, where no server does.
+	ReadComments bool
 	// WaveGate has each wave after the first wait at a gate of its own, as the env's
 	// waveGate has. Wave is the only one to apply then, from 1; 0 for all.
 	WaveGate string
@@ -206,6 +208,9 @@ func (st *Stage) decideApply(ctx context.Context, in ApplyInput) (*Apply, *Check
 	if err != nil || a.Report.Status == report.PlanFailed {
 		return a, nil, err
 	}
+	if err := st.readApplyComments(ctx, in, t); err != nil {
+		return nil, nil, err
+	}
 	if err := st.decideCover(ctx, in, t, a); err != nil {
 		return nil, nil, err
 	}
@@ -332,6 +337,9 @@ func (st *Stage) decideCover(ctx context.Context, in ApplyInput, t Target, a *Ap
 			return err
 		case !inRound:
 			a.Warnings = append(a.Warnings, unused...)
+			if err := st.explainUncovered(ctx, in.Site, a, covered); err != nil {
+				return err
+			}
 			return st.decideGate(ctx, in, t, a, covered)
 		}
 		a.Report.Resumed = a.doneBefore()

@@ -7,7 +7,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -43,7 +42,7 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 func TestUnderTheReviewRuleNothingIsRecordedWithoutAForge(t *testing.T) {
 	t.Parallel()
 	st := &Stage{Dir: t.TempDir(), NewID: func() string { return "1" }}
-	_, err := st.planCommit(t.Context(), RecordInput{Site: &Site{}}, Bound{}, Policy{ReviewRules: true}, git.Commit{})
+	_, err := st.planCommit(t.Context(), RecordInput{Site: &Site{}}, Bound{}, Policy{ReviewRules: true}, landing{})
 	if !errors.Is(err, ErrNoReviews) {
 		t.Errorf("got %v", err)
 	}

@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/engine"
@@ -27,6 +28,8 @@ type HandApproval struct {
 	// for the plan that the waiting gate stored, if there is one.
 	Document *changeset.Document
 	Shown    Shown
+	// ReportNamed: the approver chose that report. Otherwise one with other sources is ignored.
+	ReportNamed bool
 }
 
 // HandApproved is an approval that was written.
@@ -47,6 +50,10 @@ func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApprov
 	prefix, seen := project.LedgerPrefix(in.Member), -1
 	written, err := in.Site.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		out = HandApproved{}
+		var err error
+		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
+			return nil, err
+		}
 		lines, err := GateLines(snap, prefix, in.Approval.Op)
 		if err != nil {
 			return nil, err
@@ -63,27 +70,24 @@ func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApprov
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
 			return nil, Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is right after all", approval.Op, approval.Gate, r.RevokedBy)
 		}
-		var files []ledger.File
-		in := in
-		if in.Document != nil && in.Document.Verify() && bindsDocument(in.Document, approval.Digest) {
-			files, approval.Sources, err = ApprovalFiles(prefix, in.Document, in.Shown)
-			out.WithDocument = len(files) > 1 // the document is left out where a secret shows in it
-		} else if in.Document = nil; approval.Sources == "" && !approval.Agent {
-			in.Document, approval.Sources, err = waitingFor(snap, prefix, approval)
-			out.WithDocument = in.Document != nil
-		}
+		plan, err := in.plan(snap, approval)
 		if err != nil {
 			return nil, err
 		}
+		in := in
+		in.Document, out.WithDocument = plan.document, plan.document != nil && Withheld(plan.document) == ""
 		out.Holes, out.Members = HolesOf(in.Document)
 		in.Site.snap = snap // what is read to judge the approver is read of this
 		if err := st.allowed(ctx, in, approval); err != nil {
 			return nil, err
 		}
+		if approval, err = in.bind(ctx, plan, lines); err != nil {
+			return nil, err
+		}
 		if out.Line, err = gate.NewResolution(approval, lines, st.Now()); err != nil {
 			return nil, &Refusal{Message: err.Error()}
 		}
-		return append(files, ledger.File{Path: gate.Path(prefix, approval.Op), Content: out.Line.Line(), Append: true}), nil
+		return append(plan.files, ledger.File{Path: gate.Path(prefix, approval.Op), Content: out.Line.Line(), Append: true}), nil
 	})
 	out.Written = written
 	return out, err
@@ -149,7 +153,8 @@ func (st *Stage) allowed(ctx context.Context, in HandApproval, a gate.Approval) 
 			return &Refusal{Message: report.NotEnforcedMessage(names)}
 		}
 		rule, err := st.handRule(ctx, in, e, a)
-		if err != nil || in.Site.Forge == nil {
+		// Only the forge knows who is in a team.
+		if err != nil || in.Site.Forge == nil && (a.Agent || strings.Contains(strings.Join(e.Approvers, ""), "/")) {
 			return err
 		}
 		who := in.Site.Approvers(e, rule)
@@ -183,12 +188,13 @@ func (st *Stage) PullApproval(ctx context.Context, site *Site, plan PullPlan, pu
 			return pending, err
 		}
 	}
-	who := site.Approvers(plan.Policy.Env, rule)
-	d, _, err := Decide(ctx, snap, project.LedgerPrefix(plan.Member), st.Query(plan.Policy, plan.Report.Op, plan.Report.Digest), who)
-	if err != nil {
-		return pending, err
+	if plan.Report.PR == nil || plan.Set == nil {
+		return pending, nil
 	}
-	return ApprovalOf(d), nil
+	return st.ApprovalOfPull(ctx, snap, PullQuestion{
+		Site: site, Policy: plan.Policy, Member: plan.Member, Number: *plan.Report.PR,
+		Plan: StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}, Who: site.Approvers(plan.Policy.Env, rule),
+	})
 }
 
 // Revoke appends a revocation. Doing it again with the same address writes

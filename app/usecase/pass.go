@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/run"
@@ -137,6 +138,9 @@ func (st *Stage) stillStand(ctx context.Context, site *Site, snap *ledger.Snapsh
 		}
 		if !stands {
 			return fmt.Sprintf("the approval of #%d no longer stands", *m.PR), nil
+		}
+		if lost, err := st.lostReliance(ctx, site, snap, a, m); err != nil || lost != "" {
+			return cover.LostRelianceReason(*m.PR, lost), err
 		}
 	}
 	return "", nil

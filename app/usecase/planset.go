@@ -40,6 +40,8 @@ type PlanSet struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Trees is the directory the plans ran in, "" where it was not kept.
 	Trees string `json:"trees"`
+
+	origin *Origin
 }
 
 // PlannedMember is one member of a PlanSet, JSON-serialisable so that an apply
@@ -85,7 +87,7 @@ func (p *PlanSet) Nothing() map[string]bool {
 // Shown is what a reviewer of this plan is shown beside the document.
 func (p *PlanSet) Shown() Shown {
 	side := p.Side()
-	return Shown{Sources: side.Sources, SourcesV1: side.SourcesV1, Code: side.Code}
+	return Shown{Sources: side.Sources, SourcesV1: side.SourcesV1, Code: side.Code, Origin: p.origin}
 }
 
 // NothingDue reports that every member is planned and has nothing to apply.

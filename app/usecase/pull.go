@@ -145,6 +145,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 
 func (st *Stage) planPullProject(ctx context.Context, in PullInput, p Policy, checkout *Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
 	plan := PullPlan{Policy: p, Member: proj.Member}
+	started := st.Now()
 	set, err := st.PlanMembers(ctx, PlanInput{
 		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
 		Base: mergeBase, Head: in.Head, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", safeName(p.Env.Name+"-"+proj.Member)),
@@ -158,6 +159,7 @@ func (st *Stage) planPullProject(ctx context.Context, in PullInput, p Policy, ch
 		plan.Report, err = in.FailedReport(p, proj.Member, mergeBase, problem)
 		return plan, err
 	}
+	set.setOrigin(in.BaseTip, in.Head, started)
 	plan.Set = set
 	if plan.Report, err = set.report(report.Plan); err != nil {
 		return PullPlan{}, err

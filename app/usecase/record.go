@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,10 +14,7 @@ import (
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -53,6 +51,10 @@ type RecordInput struct {
 	Plans  PullPlans
 	// Env keeps to one env, whose credentials the host has; "" is all of them.
 	Env string
+	// Gate overrides the environment's gate.
+	Gate string
+	// ReadComments records approve and revoke comments first, where no server does.
+	ReadComments bool
 	// Since is the commit before the first to record where none was recorded
 	// yet; "" begins with the newest commit.
 	Since string
@@ -81,7 +83,8 @@ func (st *Stage) Record(ctx context.Context, in RecordInput) ([]record.Merge, er
 		if in.Env != "" && env.Name != in.Env {
 			continue
 		}
-		due, err := in.Unrecorded(ctx, b, env)
+		env.Gate = cmp.Or(in.Gate, env.Gate)
+		due, err := in.landings(ctx, b, env)
 		if err != nil {
 			return written, err
 		}
@@ -98,13 +101,13 @@ func (st *Stage) Record(ctx context.Context, in RecordInput) ([]record.Merge, er
 
 // recordAll records the commits of one env, each when it is known whether it
 // plans, none before an older one.
-func (st *Stage) recordAll(ctx context.Context, in RecordInput, b Bound, p Policy, due []git.Commit) ([]record.Merge, error) {
+func (st *Stage) recordAll(ctx context.Context, in RecordInput, b Bound, p Policy, due []landing) ([]record.Merge, error) {
 	var written []record.Merge
 	var doubts doubts
-	for _, commit := range due {
-		next, err := st.planCommit(ctx, in, b, p, commit)
+	for _, l := range due {
+		next, err := st.planCommit(ctx, in, b, p, l)
 		if err != nil {
-			return written, fmt.Errorf("recording %s in %s: %w", commit.SHA, p.Env.Name, err)
+			return written, fmt.Errorf("recording %s in %s: %w", l.commit.SHA, p.Env.Name, err)
 		}
 		for _, r := range doubts.add(next, in.LastTry) {
 			records, err := r.write(ctx)
@@ -119,40 +122,48 @@ func (st *Stage) recordAll(ctx context.Context, in RecordInput, b Bound, p Polic
 
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
 // it merged.
-func (st *Stage) planCommit(ctx context.Context, in RecordInput, b Bound, p Policy, commit git.Commit) (*recording, error) {
+func (st *Stage) planCommit(ctx context.Context, in RecordInput, b Bound, p Policy, l landing) (*recording, error) {
 	if p.ReviewRules && in.Site.Forge == nil {
 		return nil, ErrNoReviews // a record that names no author would let them approve
 	}
-	change, merged, err := in.Site.mergedBy(ctx, commit.SHA, in.Branch)
-	if err != nil {
-		return nil, err
+	r := &recording{Stage: st, in: in, policy: p, landing: l}
+	err := r.readPeople(ctx)
+	if err == nil {
+		r.drafts, err = r.plan(ctx, b)
 	}
-	r := &recording{Stage: st, in: in, policy: p, commit: commit, change: change, merged: merged}
-	if merged {
-		if err = in.Site.FetchHead(ctx, change.Number, change.Head); err != nil {
-			return nil, err
-		}
-		if r.authors, err = in.Site.Authors(ctx, change, commit.Parent); err != nil {
-			return nil, err
-		}
-		if p.ReviewRules {
-			if r.rule, err = in.Site.ReviewRule(ctx, change, commit.Parent); err != nil {
-				return nil, err
-			}
+	for i := 0; i < len(r.drafts) && err == nil; i++ {
+		if err = r.readComments(ctx, r.drafts[i].member); err == nil {
+			r.drafts[i].reproduced, err = r.reproduce(ctx, r.drafts[i])
 		}
 	}
-	r.drafts, err = r.plan(ctx, b)
 	return r, err
+}
+
+func (r *recording) readPeople(ctx context.Context) (err error) {
+	site := r.in.Site
+	if !r.merged {
+		if r.policy.ReviewRules {
+			r.authors, err = site.CommitAuthors(ctx, r.commit.SHA)
+		}
+		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
+		r.authors = authorsRule(r.authors).Authors
+		if errors.Is(err, forges.ErrNotSupported) {
+			return nil
+		}
+		return err
+	}
+	if r.authors, err = site.Authors(ctx, r.change, r.base()); err == nil && r.policy.ReviewRules {
+		r.rule, err = site.ReviewRule(ctx, r.change, r.base())
+	}
+	return err
 }
 
 // recording is one commit of one env on its way to its records.
 type recording struct {
 	*Stage
+	landing
 	in      RecordInput
 	policy  Policy
-	commit  git.Commit
-	change  engine.Change
-	merged  bool
 	authors []string
 	rule    *gate.ReviewRule
 	drafts  []draftRecord
@@ -163,6 +174,8 @@ type draftRecord struct {
 	member  string
 	plan    StoredPlan
 	message string // why there is no plan
+	// reproduced is the approved plan, where it had to be made again.
+	reproduced StoredPlan
 	// planned are the members planned just now, doubted those that the planner
 	// failed on: whether for what the commit holds, nobody knows.
 	planned, doubted []string
@@ -222,12 +235,16 @@ func (r *recording) planProject(ctx context.Context, checkout *Checkout, proj pr
 			return draftRecord{}, err
 		}
 		if found && kept.Tree == r.commit.Tree && kept.Status != string(report.PlanFailed) {
+			origin := kept.Shown.origin()
+			origin.Base, origin.Head = r.base(), r.commit.SHA
+			kept.Shown.Origin = &origin
 			return draftRecord{member: proj.Member, plan: kept}, nil
 		}
 	}
+	started := r.Now()
 	set, err := r.PlanMembers(ctx, PlanInput{
 		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
-		Base: r.commit.Parent, Head: r.commit.SHA, RunDir: filepath.Join(dir, "run", safeName(proj.Member)), Progress: r.in.Progress,
+		Base: r.base(), Head: r.commit.SHA, RunDir: filepath.Join(dir, "run", safeName(proj.Member)), Progress: r.in.Progress,
 	})
 	if problem := ForPeople(err); problem != nil {
 		return notPlannedDraft(proj.Member, problem.Error()), nil
@@ -235,6 +252,7 @@ func (r *recording) planProject(ctx context.Context, checkout *Checkout, proj pr
 	if err != nil {
 		return draftRecord{}, err
 	}
+	set.setOrigin(r.base(), r.commit.SHA, started)
 	set.printWarnings(r.in.Progress)
 	d := draftRecord{member: proj.Member, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planStatus(set)), Document: set.Document, Shown: set.Shown()}}
 	err = d.outcomes(set)
@@ -278,108 +296,6 @@ func passes(err error) bool {
 	var file *fs.PathError
 	var call *os.SyscallError
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &file) || errors.As(err, &call)
-}
-
-// write decides each project's approval on the ledger as it stands and appends
-// all records in one write.
-func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
-	who := r.in.Site.Approvers(r.policy.Env, r.rule)
-	var out []record.Merge
-	written, err := r.in.Site.Ledger.Update(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		out = nil
-		var files []ledger.File
-		for _, d := range r.drafts {
-			at := record.MergePath(project.LedgerPrefix(d.member), r.policy.Env.Name, r.commit.SHA)
-			if _, found, err := snap.Read(at); err != nil {
-				return nil, err
-			} else if found {
-				continue
-			}
-			m, err := r.record(ctx, snap, d, who)
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, ledger.File{Path: at, Content: m.JSON()})
-			out = append(out, m)
-		}
-		return files, nil
-	})
-	return out, landed(written, err)
-}
-
-// record is one project's record.
-func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRecord, who *Approvers) (record.Merge, error) {
-	m := record.Merge{
-		Commit: r.commit.SHA, Base: r.commit.Parent, Env: r.policy.Env.Name, Member: d.member,
-		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message,
-		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
-	}
-	if d.plan.Document != nil {
-		m.Digest = d.plan.Document.Digest
-	}
-	if !r.merged {
-		return m, nil
-	}
-	m.PR, m.Op, m.Authors = &r.change.Number, project.OpPull(r.change.Number, d.member), r.authors
-	m.MergedBy = r.in.Site.Repo.Instance.Principal(r.change.MergedBy.Login)
-	if d.plan.Document == nil {
-		return m, nil
-	}
-	err := r.recordApproval(ctx, snap, project.LedgerPrefix(d.member), r.policy, d.plan, who, &m)
-	return m, err
-}
-
-// recordApproval fills in under which approval the merge came: one of the plan
-// recorded, or one of another plan of the pull request that covers it.
-func (st *Stage) recordApproval(ctx context.Context, snap *ledger.Snapshot, prefix string, p Policy, plan StoredPlan, who *Approvers, m *record.Merge) error {
-	d, lines, err := Decide(ctx, snap, prefix, st.Query(p, m.Op, plan.Document.Digest), who)
-	if err != nil {
-		return err
-	}
-	// Later than every approval it was decided on, whoever's clock runs ahead.
-	at, _ := gate.Stamp(lines, st.Now())
-	m.Timestamp = gate.Timestamp(at)
-	approval := d.Record
-	if approval == nil && d.Mismatch != nil {
-		m.Approval.Status = "changed"
-		approval = d.Mismatch
-	}
-	if approval == nil || len(d.Unenforced) > 0 {
-		return nil
-	}
-	side, err := approvedSide(snap, prefix, approval.PlanDigest, approval.Sources)
-	if err != nil {
-		return err
-	}
-	if side.Doc == nil || !coversAll(side, cover.Side{Doc: plan.Document, Sources: plan.Shown.Sources, SourcesV1: plan.Shown.SourcesV1, Code: plan.Shown.Code}) {
-		return nil
-	}
-	approved := approval.PlanDigest
-	m.Approved, m.Sources, m.Code = &approved, side.Sources, side.Code
-	m.Approval = record.Approval{Status: "approved", ApprovedBy: []string{approval.ResolvedBy}}
-	return nil
-}
-
-// mergedBy finds the pull request whose merge made a commit: repository, base
-// branch and merge sha must all match (pr-loop decision 4). Without a forge
-// nobody can say, and no approval is assumed.
-func (s *Site) mergedBy(ctx context.Context, sha, branch string) (engine.Change, bool, error) {
-	if s.Forge == nil {
-		return engine.Change{}, false, nil
-	}
-	changes, err := s.Forge.ChangesOfCommit(ctx, s.Repo, sha)
-	if errors.Is(err, forges.ErrNotFound) {
-		return engine.Change{}, false, nil
-	}
-	if err != nil {
-		return engine.Change{}, false, fmt.Errorf("finding the pull request that merged %s: %w", sha, err)
-	}
-	for _, c := range changes {
-		if c.Repo.ID == s.Repo.ID && c.BaseBranch == branch && c.State == engine.Merged && c.MergeCommit == sha {
-			return c, true, nil
-		}
-	}
-	return engine.Change{}, false, nil
 }
 
 func digestOrNil(d digest.Digest) *digest.Digest {

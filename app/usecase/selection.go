@@ -88,7 +88,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 	return ch, nil
 }
 
-func (s *scope) declares(file string) bool {
+func (s *scanned) declares(file string) bool {
 	return project.IsDeclaration(file) ||
 		slices.ContainsFunc(project.Globs(s.checkout.Workspace.Declaration), func(glob string) bool { return project.MatchGlob(glob, file) })
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -22,6 +23,16 @@ type Shown struct {
 	// SourcesV1 lets a stored plan be compared with an older approval. It is not written
 	// to the ledger.
 	SourcesV1 map[string]string `json:"sourcesV1,omitempty"`
+	// Origin is set for a pull request. The approval's line stores its commits.
+	Origin *Origin `json:"origin,omitempty"`
+}
+
+// Bind returns an approval with the commits that the plan was made from.
+func (s Shown) Bind(a gate.Approval) gate.Approval {
+	if s.Origin != nil {
+		a.Head, a.Base = s.Origin.Head, s.Origin.Base
+	}
+	return a
 }
 
 func shownPath(prefix, hash string) (string, error) {
@@ -62,7 +73,7 @@ func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.Fi
 	if err != nil {
 		return nil, "", err
 	}
-	s.SourcesV1 = nil
+	s.SourcesV1, s.Origin = nil, nil
 	body, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return nil, "", fmt.Errorf("writing what was shown: %w", err)

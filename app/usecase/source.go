@@ -49,12 +49,8 @@ func (p *planner) addSource(ctx context.Context, h sourceHashes, m *member) erro
 		}
 	}
 	move := p.in.scope.moves[m.component.Name]
-	v2 := maps.Clone(subject)
-	v2["files"], v2["move"] = textMap(files), digest.StringOf(move)
-	v2["binary"], v2["version"] = digest.StringOf(root.Binary), digest.StringOf(root.Version)
-	v2["watch"], v2["volatile"] = textList(root.Watch), textList(root.Volatile)
-	d, err := digest.Of("member-source-2", digest.ObjectOf(v2))
-	h.current[m.name], h.stable[m.name] = d.String(), d.String()
+	v2, err := sourceV2(subject, root, files, move)
+	h.current[m.name], h.stable[m.name] = v2, v2
 	if err != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 {
 		return err
 	}
@@ -64,13 +60,23 @@ func (p *planner) addSource(ctx context.Context, h sourceHashes, m *member) erro
 		return err
 	}
 	subject["files"] = textMap(objects)
-	if d, err = digest.Of("member-source", digest.ObjectOf(subject)); err != nil {
+	d, err := digest.Of("member-source", digest.ObjectOf(subject))
+	if err != nil {
 		return err
 	}
 	if h.v1[m.name] = d.String(); coversFiles(objects, files) {
 		h.stable[m.name] = d.String()
 	}
 	return nil
+}
+
+func sourceV2(settings map[string]digest.Value, root project.Root, files map[string]string, move string) (string, error) {
+	v2 := maps.Clone(settings)
+	v2["files"], v2["move"] = textMap(files), digest.StringOf(move)
+	v2["binary"], v2["version"] = digest.StringOf(root.Binary), digest.StringOf(root.Version)
+	v2["watch"], v2["volatile"] = textList(root.Watch), textList(root.Volatile)
+	d, err := digest.Of("member-source-2", digest.ObjectOf(v2))
+	return d.String(), err
 }
 
 // objectsV1 returns the git objects that version 1 hashed, by path. ok is false if its

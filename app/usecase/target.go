@@ -270,6 +270,9 @@ func mergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []re
 			if err != nil {
 				return nil, nil, err
 			}
+			if len(rows) > 0 && rows[len(rows)-1].Commit == m.PartOf {
+				continue
+			}
 			row.PR, row.Approved, row.ApprovedBy = m.PR, m.Approved, m.Approval.ApprovedBy
 			merges = append(merges, m)
 		}
@@ -290,8 +293,12 @@ func (st *Stage) coverMerge(ctx context.Context, site *Site, snap *ledger.Snapsh
 	if side.Doc != nil {
 		side.Sources, side.Code = m.Sources, m.Code
 	}
+	lost, err := st.lostReliance(ctx, site, snap, a, m)
+	if err != nil {
+		return cover.Merge{}, err
+	}
 	return cover.Merge{
-		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !standing, Side: side,
+		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !standing || lost != "", LostReliance: lost, Side: side.WithSources(m.ApprovedSources),
 	}, nil
 }
 

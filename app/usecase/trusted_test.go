@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -106,4 +107,9 @@ func TestACommitIsTheMergeOfThePullRequestThatItMergedOnly(t *testing.T) {
 			}
 		})
 	}
+}
+
+func (c carriers) Change(ctx context.Context, repo engine.Repo, number int) (engine.Change, error) {
+	all, err := c.ChangesOfCommit(ctx, repo, "")
+	return all[slices.IndexFunc(all, func(change engine.Change) bool { return change.Number == number })], err
 }

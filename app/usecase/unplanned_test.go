@@ -54,7 +54,7 @@ func TestAMergeThatDidNotPlanIsRecordedOnceItIsKnownWhy(t *testing.T) {
 			for i, drafts := range tt.commits {
 				sha := string(rune('0' + i))
 				step := ""
-				for _, r := range d.add(&recording{commit: git.Commit{SHA: sha}, drafts: drafts}, tt.lastTry) {
+				for _, r := range d.add(&recording{landing: landing{commit: git.Commit{SHA: sha}}, drafts: drafts}, tt.lastTry) {
 					step += r.commit.SHA
 				}
 				if step == "" {

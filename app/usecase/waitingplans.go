@@ -29,11 +29,16 @@ func waitingPath(prefix string, d digest.Digest) string {
 
 // waitingPlans returns the plans with q's digest that have waited at q's gate.
 func waitingPlans(snap *ledger.Snapshot, prefix string, q gate.Query) ([]waitingPlan, error) {
-	data, _, err := snap.Read(waitingPath(prefix, q.Digest))
+	plans, err := allWaitingPlans(snap, prefix, q.Digest)
+	return slices.DeleteFunc(plans, func(p waitingPlan) bool { return p.Op != q.Op || p.Gate != q.Gate || p.Env != q.Env }), err
+}
+
+func allWaitingPlans(snap *ledger.Snapshot, prefix string, d digest.Digest) ([]waitingPlan, error) {
+	data, _, err := snap.Read(waitingPath(prefix, d))
 	var plans []waitingPlan
 	for line := range strings.Lines(string(data)) {
 		var p waitingPlan
-		if json.Unmarshal([]byte(line), &p) == nil && p.Op == q.Op && p.Gate == q.Gate && p.Env == q.Env && !p.Document.IsZero() {
+		if json.Unmarshal([]byte(line), &p) == nil && !p.Document.IsZero() {
 			plans = append(plans, p)
 		}
 	}

@@ -163,7 +163,15 @@ func isDoc(file string) bool {
 
 // Touched reports whether any of the changed paths is an input. Paths are relative to
 // the checkout, as git lists them.
-func (in *Inputs) Touched(changed []string) bool {
+func (in *Inputs) Touched(changed []string) bool { return slices.ContainsFunc(changed, in.matcher()) }
+
+// Among returns those of the changed paths that are inputs.
+func (in *Inputs) Among(changed []string) []string {
+	isInput := in.matcher()
+	return slices.DeleteFunc(slices.Clone(changed), func(file string) bool { return !isInput(file) })
+}
+
+func (in *Inputs) matcher() func(file string) bool {
 	// A submodule or a removed link is listed as one path, above the inputs it affects.
 	above := map[string]bool{}
 	for _, p := range slices.Concat(slices.Collect(maps.Keys(in.paths)), slices.Collect(maps.Keys(in.files)), in.globs) {
@@ -171,7 +179,7 @@ func (in *Inputs) Touched(changed []string) bool {
 			above[dir] = true
 		}
 	}
-	return slices.ContainsFunc(changed, func(file string) bool {
+	return func(file string) bool {
 		for top := range ancestors(file) {
 			if in.reaches(top, file) {
 				return true
@@ -179,7 +187,7 @@ func (in *Inputs) Touched(changed []string) bool {
 		}
 		return above[file] || in.namedByScript(file) ||
 			slices.ContainsFunc(in.globs, func(glob string) bool { return project.MatchGlob(glob, file) })
-	})
+	}
 }
 
 // Files lists the inputs that exist, sorted.

@@ -1,0 +1,241 @@
+package usecase
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges"
+)
+
+// estate runs the stages on a git repository, with a planner and a forge in memory.
+type estate struct {
+	*Stage
+
+	t       *testing.T
+	remote  string
+	base    *Site
+	planner *valuePlanner
+	forge   *memoryForge
+	tip     string
+	said    []string
+}
+
+const (
+	estateTF          = "roots/app/main.tf"
+	estateDeclaration = `{"name": "e", "schema": 1, "minReader": "0.108.0", "x-bot": {"tick": false, "envs": [{"name": "prod", "branch": "main", "applyOnMerge": true}]},
+		"ci": {"green": {"branch": "main", "window": "24h", "phases": {"check": ["test"]}, "require": ["check"]}}}`
+)
+
+func newEstate(t *testing.T) *estate {
+	t.Helper()
+	e := &estate{t: t, remote: gittest.Bare(t), forge: &memoryForge{pulls: map[int]*engine.Change{}}}
+	e.planner = &valuePlanner{version: "1.0", state: map[string]string{"x": "1", "y": "1", "z": "1"}}
+	e.Stage = &Stage{Drivers: e.planner, Credentials: noCredentials{}, Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
+	e.base = siteOf(t, e.remote)
+	e.base.Repo.Instance = engine.Instance{Kind: engine.GitHub, Host: "github.com"}
+	e.base.Forge, e.base.Leases = e.forge, lease.Open(e.base.Clone, "test:1:00000000", lease.SystemClock())
+	files := readers(t, "off", "app")
+	files["chant.workspace.json"], files["README.md"] = []byte(estateDeclaration), []byte("text\n")
+	files[estateTF] = []byte("# x = 1\n#\n#\n# y = 1\n#\n#\n# z = 1\n#\n#\n# runs reviewed\n")
+	e.tip = gittest.Write(t, e.remote, gittest.Commit{Branch: "main", Files: files})
+	return e
+}
+
+func (e *estate) check(err error) {
+	e.t.Helper()
+	if err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+func (e *estate) site() *Site { return new(*e.base) }
+
+func (e *estate) git(args ...string) string {
+	return strings.TrimSpace(gittest.Run(e.t, e.remote, args...))
+}
+
+// edit commits a replacement in a file to a pull request, which it opens if needed.
+func (e *estate) edit(number int, file, from, to string) {
+	if e.forge.pulls[number] == nil {
+		e.forge.pulls[number] = &engine.Change{Number: number, Head: e.tip, ForkPoint: e.tip, BaseBranch: "main", State: engine.Open, Author: engine.Actor{Login: "bob"}}
+	}
+	p := e.forge.pulls[number]
+	text := strings.Replace(e.git("show", p.Head+":"+file), from, to, 1) + "\n"
+	p.Head = gittest.Write(e.t, e.remote, gittest.Commit{Branch: fmt.Sprint("pr", number), From: p.Head, Message: to, Files: map[string][]byte{file: []byte(text)}})
+}
+
+func (e *estate) plan(number int) PullPlan {
+	e.t.Helper()
+	site, head := e.site(), e.forge.pulls[number].Head
+	e.check(site.fetchTip(e.t.Context(), "main", e.tip))
+	e.check(site.FetchHead(e.t.Context(), number, head))
+	plans, _, err := e.PlanPull(e.t.Context(), PullInput{Site: site, Head: head, BaseTip: e.tip, BaseBranch: "main", Number: number, Dir: e.t.TempDir()})
+	e.check(err)
+	plans[0].Report.Approval, err = e.PullApproval(e.t.Context(), site, plans[0], nil)
+	e.check(err)
+	return plans[0]
+}
+
+func (e *estate) tryApprove(op string, d digest.Digest, in HandApproval) (HandApproved, error) {
+	var err error
+	in.Site = e.site()
+	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	e.check(err)
+	in.Approval.Op, in.Approval.Gate, in.Approval.By, in.Approval.Digest = op, "pr-apply", "github:alice", d
+	return e.ApproveByHand(e.t.Context(), in)
+}
+
+// approved opens a pull request on the root, and approves its plan with the report.
+func (e *estate) approved(number int, from, to string) {
+	e.t.Helper()
+	e.edit(number, estateTF, from, to)
+	p := e.plan(number)
+	_, err := e.tryApprove(p.Report.Op, p.Report.Digest, HandApproval{Document: p.Set.Document, Shown: p.Set.Shown()})
+	e.check(err)
+}
+
+func (e *estate) revoke(op string) {
+	_, err := e.Revoke(e.t.Context(), e.site(), "", gate.Act{Op: op, Gate: "pr-apply", By: "github:alice"})
+	e.check(err)
+}
+
+// merge squashes a pull request and records it.
+func (e *estate) merge(number int) record.Merge {
+	e.t.Helper()
+	tree := e.git("merge-tree", "--write-tree", e.tip, e.forge.pulls[number].Head)
+	return e.land(number, e.git("-c", "user.name=forge", "-c", "user.email=forge@example.com", "commit-tree", tree, "-p", e.tip, "-m", "Squash"))
+}
+
+func (e *estate) land(number int, commit string) record.Merge {
+	e.t.Helper()
+	p := e.forge.pulls[number]
+	p.State, p.MergeCommit, p.MergedAt, e.tip = engine.Merged, commit, time.Now(), commit
+	e.git("update-ref", "refs/heads/main", commit)
+	records, err := e.Record(e.t.Context(), RecordInput{
+		Site: e.site(), Branch: "main", Tip: e.tip, Plans: NoPlans{}, ReadComments: true, Progress: func(line string) { e.said = append(e.said, line) },
+	})
+	e.check(err)
+	return records[len(records)-1]
+}
+
+func (e *estate) applyAt(commit string) *Apply {
+	e.t.Helper()
+	e.git("update-ref", "refs/tags/ci/green/"+commit, commit)
+	a, err := e.Apply(e.t.Context(), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noKeeping{}, ReadComments: true})
+	e.check(err)
+	return a
+}
+
+// apply applies the tip and compares the values of x, y and z afterwards.
+func (e *estate) apply(want string) *Apply {
+	e.t.Helper()
+	a, state := e.applyAt(e.tip), e.planner.state
+	if got := state["x"] + state["y"] + state["z"]; got != want {
+		e.t.Fatalf("the state is %s, want %s: %s %+v", got, want, a.Report.Message, a.Report.Green.Cover)
+	}
+	return a
+}
+
+// valuePlanner makes a resource with a provisioner of each line "# name = value".
+type valuePlanner struct {
+	Driver
+
+	version     string
+	state, next map[string]string
+}
+
+func (p *valuePlanner) For(engine.Repo, string, string, CredentialKind) (Driver, error) {
+	return p, nil
+}
+func (*valuePlanner) Parallel() int                                      { return 1 }
+func (*valuePlanner) Own(string, string, project.Root) ([]string, error) { return []string{"."}, nil }
+
+func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {
+	text, err := os.ReadFile(filepath.Join(t.Worktree, estateTF))
+	part := plannedPart(t.Member)
+	p.next = map[string]string{}
+	for _, m := range regexp.MustCompile(`# (\w) = (\d)`).FindAllStringSubmatch(string(text), -1) {
+		if p.next[m[1]] = m[2]; p.state[m[1]] != m[2] {
+			part.Entries = append(part.Entries, changeset.Entry{
+				Member: t.Member, Lexicon: "terraform", Planner: "terraform", Address: "a." + m[1], Type: "a", Action: changeset.Update,
+				Attributes: []changeset.Attribute{{Path: "value", Before: digest.StringOf(p.state[m[1]]), After: digest.StringOf(m[2])}},
+			})
+		}
+	}
+	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(p.state, p.next)))
+	code := terraform.RunsCode{Provisioners: []terraform.Provisioner{{Address: "a.x", Type: "local-exec"}}}
+	return engine.Planned{Part: part, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code}, err
+}
+
+func (p *valuePlanner) Apply(context.Context, engine.Planned, engine.Sink) (engine.Outcome, error) {
+	maps.Copy(p.state, p.next)
+	return engine.Outcome{}, nil
+}
+
+// memoryForge has comments on pull request 1 only. Everyone but mallory may write.
+type memoryForge struct {
+	forges.Forge
+
+	pulls    map[int]*engine.Change
+	comments []forges.Comment
+}
+
+func (f *memoryForge) Change(_ context.Context, _ engine.Repo, number int) (engine.Change, error) {
+	return *f.pulls[number], nil
+}
+
+func (f *memoryForge) ChangesOfCommit(context.Context, engine.Repo, string) ([]engine.Change, error) {
+	var all []engine.Change
+	for _, p := range f.pulls {
+		all = append(all, *p)
+	}
+	return all, nil
+}
+
+func (*memoryForge) Authors(context.Context, engine.Repo, int) (forges.Authors, error) {
+	return forges.Authors{}, nil
+}
+
+func (*memoryForge) Repository(_ context.Context, repo engine.Repo) (engine.Repo, forges.RepoInfo, error) {
+	return repo, forges.RepoInfo{HTMLURL: "https://forge.test/acme/infra"}, nil
+}
+
+func (*memoryForge) Permission(_ context.Context, _ engine.Repo, login string) (forges.Permission, error) {
+	if login == "mallory" {
+		return forges.Read, nil
+	}
+	return forges.Write, nil
+}
+
+func (f *memoryForge) RecentComments(_ context.Context, _ engine.Repo, number int) ([]forges.Comment, error) {
+	if number != 1 {
+		return nil, nil
+	}
+	return append([]forges.Comment(nil), f.comments...), nil
+}
+
+func (*memoryForge) CommitComments(context.Context, engine.Repo, string) ([]forges.Comment, error) {
+	return nil, nil
+}
+
+func (f *memoryForge) Comment(_ context.Context, _ engine.Repo, ref engine.CommentRef) (forges.Comment, error) {
+	return f.comments[ref.ID], nil
+}

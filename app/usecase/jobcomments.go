@@ -1,0 +1,254 @@
+package usecase
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// commentReader records approve and revoke comments where no server does. Each is recognised by
+// its URL, so jobs and a server can all read the same comment.
+type commentReader struct {
+	*Stage
+
+	site   *Site
+	env    project.Env
+	member string
+	say    func(line string)
+	// shared: the branch has several environments or projects, whose plans can have one digest.
+	shared bool
+
+	change engine.Change // zero for the comments on a commit
+	shown  []note.ShownPlan
+	rule   *gate.ReviewRule
+	green  string // the op of the apply; "" in the record job
+}
+
+func gateCommands(c forges.Comment) []command.Command {
+	if c.Author.Bot || c.ViaApp || strings.HasPrefix(c.Body, "<!-- chant-") {
+		return nil
+	}
+	return slices.DeleteFunc(command.Parse(c.Body, "").Commands, func(cmd command.Command) bool {
+		return cmd.Verb != command.Approve && cmd.Verb != command.Revoke
+	})
+}
+
+// PlansShown returns the plans that a pull request's note has shown, and then the one it is about to.
+func (s *Site) PlansShown(ctx context.Context, number int, plan PullPlan) ([]note.ShownPlan, error) {
+	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := s.shownAmong(ctx, comments, plan.Policy.Env.Name, plan.Member)
+	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
+		return shown, err
+	}
+	origin := plan.Set.Shown().origin()
+	next := note.ShownPlan{Digest: plan.Report.Digest, Head: origin.Head, Base: origin.Base}
+	for _, c := range comments {
+		if len(gateCommands(c)) > 0 {
+			next.After = max(next.After, c.CreatedAt.Unix())
+		}
+	}
+	// No command was written while these were shown.
+	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
+}
+
+// readPull reads the comments on a merged pull request.
+func (r commentReader) readPull(ctx context.Context, change engine.Change) error {
+	comments, err := r.site.Forge.RecentComments(ctx, r.site.Repo, change.Number)
+	if r.change = change; err == nil && r.green == "" {
+		r.shown, err = r.site.shownAmong(ctx, comments, r.env.Name, r.member)
+	}
+	return r.read(ctx, comments, err)
+}
+
+// readComments reads the comments on the pull request that is being recorded.
+func (r *recording) readComments(ctx context.Context, member string) error {
+	if !r.in.ReadComments || !r.merged {
+		return nil
+	}
+	return commentReader{
+		Stage: r.Stage, site: r.in.Site, env: r.policy.Env, member: member, say: r.in.Progress, rule: r.rule,
+		shared: len(r.policy.Envs) > 1 || member != "",
+	}.readPull(ctx, r.change)
+}
+
+// readApplyComments reads the comments on a green commit and on the pull requests it includes.
+func (st *Stage) readApplyComments(ctx context.Context, in ApplyInput, t Target) error {
+	if !in.ReadComments || in.Site.Forge == nil {
+		return nil
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	_, merges, err := mergesOf(snap, t)
+	if err != nil {
+		return err
+	}
+	r := commentReader{Stage: st, site: in.Site, env: t.Policy.Env, member: in.Member, say: in.Progress, green: project.OpGreen(t.Commit, in.Member)}
+	r.shared = len(t.Policy.Envs) > 1 || in.Member != ""
+	for _, m := range merges {
+		if m.PR == nil {
+			continue
+		}
+		change, err := in.Site.Forge.Change(ctx, in.Site.Repo, *m.PR)
+		if err == nil {
+			err = r.readPull(ctx, change)
+		}
+		if err != nil && !errors.Is(err, forges.ErrNotFound) {
+			return err
+		}
+	}
+	comments, err := in.Site.Forge.CommitComments(ctx, in.Site.Repo, t.Commit)
+	return r.read(ctx, comments, err)
+}
+
+// read takes the result of listing comments.
+func (r commentReader) read(ctx context.Context, comments []forges.Comment, listing error) error {
+	if _, forbidden := errors.AsType[*forges.Forbidden](listing); forbidden {
+		r.warn("approve and revoke comments are ignored: " + listing.Error())
+	} else if listing != nil && !errors.Is(listing, forges.ErrNotSupported) {
+		return listing
+	}
+	slices.SortStableFunc(comments, func(a, b forges.Comment) int { return a.CreatedAt.Compare(b.CreatedAt) })
+	for _, listed := range comments {
+		if len(gateCommands(listed)) == 0 {
+			continue
+		}
+		c, err := r.site.Forge.Comment(ctx, r.site.Repo, listed.Ref) // a list may not show edits
+		if err != nil && !errors.Is(err, forges.ErrNotFound) {
+			return err
+		}
+		for _, cmd := range gateCommands(c) {
+			err := r.run(ctx, c, cmd)
+			if refusal, ok := errors.AsType[*Refusal](err); ok {
+				r.warn("the comment " + c.URL + " does not count: " + refusal.Message)
+			} else if err != nil {
+				return fmt.Errorf("recording the comment %s: %w", c.URL, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (r commentReader) warn(text string) {
+	if r.say != nil {
+		r.say("warning: " + text)
+	}
+}
+
+func (r commentReader) run(ctx context.Context, c forges.Comment, cmd command.Command) error {
+	switch may, err := r.site.mayWrite(ctx, c.Author.Login); {
+	case err != nil:
+		return err
+	case !may:
+		return Refusef("its author has no write permission")
+	case c.Edited:
+		return Refusef("it was edited; write a new one")
+	case cmd.Verb == command.Approve && cmd.Digest.IsZero():
+		return Refusef("it names no full digest")
+	case cmd.Verb == command.Approve && cmd.Op == "" && r.shared:
+		return Refusef("it names no gate; copy the whole line from the note")
+	}
+	act := gate.Act{
+		Env: r.env.Name, By: r.site.Repo.Instance.Principal(c.Author.Login), URL: c.URL, Origin: "forge", At: c.CreatedAt.UTC().Truncate(time.Second),
+	}
+	defer func() { r.site.snap = nil }()
+	return landed(r.site.Ledger.Update(ctx, "Gate record from a comment", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		gates, err := r.gatesOf(snap, act, cmd)
+		if err != nil {
+			return nil, err
+		}
+		var files []ledger.File
+		for _, g := range gates {
+			line, err := r.line(ctx, snap, g, cmd)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, ledger.File{Path: gate.Path(project.LedgerPrefix(r.member), g.Op), Content: line.Line(), Append: true})
+		}
+		return files, nil
+	}))
+}
+
+// gatesOf returns act for each gate that a command is about, or nothing if it was recorded before.
+func (r commentReader) gatesOf(snap *ledger.Snapshot, act gate.Act, cmd command.Command) ([]gate.Act, error) {
+	prefix, pull, revokes := project.LedgerPrefix(r.member), project.OpPull(r.change.Number, r.member), cmd.Verb == command.Revoke
+	named := func(op, gateName string) bool { return cmd.Op == "" || cmd.Op == op && cmd.Gate == gateName }
+	var gates []gate.Act
+	add := func(op, gateName string) {
+		if act.Op, act.Gate = op, gateName; named(op, gateName) && !slices.Contains(gates, act) {
+			gates = append(gates, act)
+		}
+	}
+	if r.change.Number > 0 && (revokes || r.green == "") {
+		add(pull, r.env.Gate)
+	}
+	for _, op := range []string{pull, r.green} {
+		lines, err := GateLines(snap, prefix, op)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range lines {
+			if l.Environment != act.Env || !revokes && !digest.Same(l.PlanDigest, cmd.Digest) {
+				continue
+			}
+			if l.URL == act.URL && l.IsResolution() != revokes && named(op, l.Gate) {
+				return nil, nil
+			}
+			// An approval that names no op may be about an earlier commit with the same digest.
+			waited, _ := l.Time()
+			if op == r.green && (revokes || cmd.Op != "" || act.At.After(waited)) {
+				add(op, l.Gate)
+			}
+		}
+	}
+	return gates, nil
+}
+
+func (r commentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate.Act, cmd command.Command) (gate.Record, error) {
+	prefix := project.LedgerPrefix(r.member)
+	lines, err := GateLines(snap, prefix, act.Op)
+	if err != nil {
+		return gate.Record{}, err
+	}
+	if cmd.Verb == command.Revoke {
+		return gate.NewRevocation(act, lines, r.Now())
+	}
+	a, who := gate.Approval{Act: act, Digest: cmd.Digest}, r.site.Approvers(r.env, r.rule)
+	shown, known := note.ShownAt(r.shown, act.At)
+	switch reason := who.Refuse(ctx, act.By); {
+	case who.Err != nil:
+		err = who.Err
+	case reason != "":
+		err = &Refusal{Message: reason}
+	case gate.RevokedSince(lines, act.Op, act.Gate, act.Env, act.At) != nil:
+		err = Refusef("%s %s was revoked after it", act.Op, act.Gate)
+	case act.Op == r.green:
+		_, a.Sources, err = waitingFor(snap, prefix, a)
+	case act.At.After(r.change.MergedAt):
+		err = Refusef("it was written after the merge")
+	case !known || !digest.Same(shown.Digest, cmd.Digest):
+		err = Refusef("the note for %s did not show this plan when it was written", act.Env)
+	default:
+		a.Head, a.Base = shown.Head, shown.Base
+	}
+	if err != nil {
+		return gate.Record{}, err
+	}
+	return gate.NewResolution(a, lines, r.Now())
+}
