@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -239,11 +240,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	if err != nil {
 		return err
 	}
-	d, err := c.atBase(ctx)
-	if err != nil {
-		return err
-	}
-	member, err := memberOf(d, act.Op, o.Member)
+	member, err := c.memberToRevoke(ctx, act.Op, o.Member)
 	if err != nil {
 		return err
 	}
@@ -260,4 +257,20 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	h.sayf("revoked every approval of %s %s in %s by %s", act.Op, act.Gate, in, act.By)
 	h.pushed(written, c)
 	return nil
+}
+
+// memberToRevoke falls back to the op's name, so that an invalid declaration cannot block a revocation.
+func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (string, error) {
+	d, err := c.atBase(ctx)
+	switch {
+	case err == nil:
+		return memberOf(d, op, flag)
+	case usecase.ForPeople(err) == nil:
+		return "", err
+	}
+	_, member, _ := project.PullOf(op)
+	if rest, green := strings.CutPrefix(op, "green-"); green {
+		_, member, _ = strings.Cut(rest, "-")
+	}
+	return cmp.Or(flag, member), nil
 }

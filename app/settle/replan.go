@@ -38,9 +38,10 @@ func (s *Settler) outdated(ctx context.Context, snap *ledger.Snapshot, q usecase
 
 // replan queues a new plan if one is outdated. It waits until the base branch is recorded,
 // because the records say whether the approval still counts.
-func (s *Settler) replan(ctx context.Context, site *usecase.Site, change engine.Change, views []view) error {
+func (s *Settler) replan(ctx context.Context, site *usecase.Site, change engine.Change, newest KeptPlan, views []view) error {
 	next, can := s.Next.(Replanner)
-	at := slices.IndexFunc(views, func(v view) bool { return v.note.BaseMoved != "" })
+	// A plan on an older base is of a project that no longer exists, so nothing replaces it.
+	at := slices.IndexFunc(views, func(v view) bool { return v.note.BaseMoved != "" && v.plan.BaseTip == newest.BaseTip })
 	if !can || at < 0 {
 		return nil
 	}

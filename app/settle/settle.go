@@ -187,7 +187,7 @@ func (s *Settler) settleOpen(ctx context.Context, site *usecase.Site, read readi
 	if err := s.show(ctx, site, change, views, err); err != nil {
 		return true, err
 	}
-	return true, errors.Join(s.takeReviews(ctx, site, change, views), s.hintAtReview(ctx, site, change, views), s.replan(ctx, site, change, views))
+	return true, errors.Join(s.takeReviews(ctx, site, change, views), s.hintAtReview(ctx, site, change, views), s.replan(ctx, site, change, plans[len(plans)-1], views))
 }
 
 // openViews derives the state of an open pull request whose head is planned. With an error

@@ -107,13 +107,24 @@ func (t *tracer) approvedPlan(ctx context.Context) (cover.Side, error) {
 	if err := t.load(ctx); err != nil {
 		return side, err
 	}
-	side.Sources = t.then.sources
+	if t.sameVars(ctx) {
+		side.Sources = t.then.sources
+	}
 	for name := range side.Code {
 		if side.Sources[name] != t.Plan.Shown.Sources[name] {
 			delete(side.Code, name) // what other sources run is not known
 		}
 	}
 	return side, nil
+}
+
+// sameVars reports whether the approved plan's base declares the environment's current vars.
+func (t *tracer) sameVars(ctx context.Context) bool {
+	env := t.Policy.Env
+	then, err := t.Site.Bound(ctx, t.approval.Base)
+	return err == nil && slices.ContainsFunc(then.Envs(env.Name), func(e project.Env) bool {
+		return e.Name == env.Name && maps.EqualFunc(e.Vars, env.Vars, digest.Equal)
+	})
 }
 
 // ApprovalOfPull reports whether the approvals of an open pull request would count if it

@@ -67,6 +67,15 @@ func TestApproveWithoutReport(t *testing.T) {
 			e.check(err)
 			e.lost("111", "changed in the pull request after the approval")
 		},
+		"the environment's vars changed since": func(e *estate) {
+			r := e.planJob("x = 1", "x = 2")
+			_, err := e.tryApprove(r.Op, r.Digest, HandApproval{})
+			e.check(err)
+			e.edit(2, "chant.workspace.json", `"applyOnMerge"`, `"vars": {"command": "unreviewed"}, "applyOnMerge"`)
+			e.merge(2)
+			e.merge(1)
+			e.apply("111")
+		},
 		"what cannot count is refused": func(e *estate) {
 			e.edit(1, estateTF, "x = 1", "x = 2")
 			old := e.plan(1).Report.Digest
