@@ -24,11 +24,11 @@ import (
 type ActOptions struct {
 	Op       string `arg:"" optional:"" help:"Op of the gate, such as pr-12 or green-1a2b3c4d5e6f."`
 	Gate     string `arg:"" optional:"" help:"Gate, such as pr-apply."`
-	Member   string `placeholder:"MEMBER" help:"Workspace member the op belongs to. Default: the one its name ends in."`
-	Approver string `placeholder:"WHO" help:"Who acts, such as github:alice. Default: the job's actor, else USER; without either it is required."`
-	Actor    string `placeholder:"WHO" help:"The same; --approver wins."`
-	URL      string `name:"url" placeholder:"URL" help:"Address that explains the act. Default: the pull request whose job this is."`
-	Note     string `placeholder:"TEXT" help:"Words to keep with the act."`
+	Member   string `placeholder:"MEMBER" help:"Workspace member of the op. Default: taken from the op's name."`
+	Approver string `placeholder:"WHO" help:"Your account, such as github:alice. Default: the job's actor, or else USER."`
+	Actor    string `placeholder:"WHO" help:"Alias of --approver, which takes precedence."`
+	URL      string `name:"url" placeholder:"URL" help:"Link to store in the ledger. Default: the job's pull request."`
+	Note     string `placeholder:"TEXT" help:"Text to store in the ledger."`
 }
 
 // act is the part of a gate's line both acts share.
@@ -103,15 +103,15 @@ func ends(op, member string) bool {
 type ApproveOptions struct {
 	ActOptions
 
-	Env             string   `placeholder:"ENV" help:"Environment of the gate. Default: that of the plan which waits there, else the only one that declares the gate."`
-	Forge           string   `placeholder:"FORGE" help:"Forge to ask whether the approval would count, and to refuse it here if not: github, gitlab or forgejo. Without it only the gate tells, later."`
-	Plan            string   `placeholder:"DIGEST" help:"Full digest of the plan approved. Default: the one that waits at the gate."`
-	From            string   `placeholder:"DIR" default:".chant/pr" help:"Report directory of the plan approved, such as the plan job's artifact: what was shown is recorded with the approval. A gate at which an apply waits needs none."`
+	Env             string   `placeholder:"ENV" help:"Environment of the gate. Default: that of the waiting plan, or the only one with this gate."`
+	Forge           string   `placeholder:"FORGE" help:"Check the approver with this forge now: github, gitlab or forgejo. If omitted, the approver is checked when the gate is evaluated."`
+	Plan            string   `placeholder:"DIGEST" help:"Full digest of the plan to approve. Default: the plan that waits at the gate."`
+	From            string   `placeholder:"DIR" default:".chant/pr" help:"Report directory of the plan, such as the plan job's artifact. Not needed if an apply waits at the gate."`
 	Head            string   `placeholder:"SHA" help:"Head of the pull request that was planned, as the plan printed it. Needed without a report, unless --forge finds it in the note."`
 	Base            string   `placeholder:"SHA" help:"Commit of the base branch that --head was planned on. Default: their merge base."`
 	Role            []string `placeholder:"ROLE" help:"Role the approver claims. May be repeated."`
 	Agent           bool     `help:"The approver is an agent; such an approval is recorded and opens no gate."`
-	AllowSameOrigin bool     `help:"Record despite the same-origin rule, marked as such."`
+	AllowSameOrigin bool     `help:"Allow an approval over the same agent channel as the run, and mark it in the ledger."`
 }
 
 func (o ApproveOptions) checkCommits() error {
@@ -222,8 +222,8 @@ func (h *Host) shown(dir string) (*changeset.Document, usecase.Shown, error) {
 type RevokeOptions struct {
 	ActOptions
 
-	Env   string `placeholder:"ENV" help:"Environment of the gate. Default: every one."`
-	Forge string `placeholder:"FORGE" help:"Forge whose account revokes: github, gitlab or forgejo. Default: as the job's variables tell, else github."`
+	Env   string `placeholder:"ENV" help:"Environment of the gate. Default: all."`
+	Forge string `placeholder:"FORGE" help:"Forge of the revoking account: github, gitlab or forgejo. Default: the job's forge, or else github."`
 }
 
 // Revoke takes back every approval of a gate, for good. Without an env it does

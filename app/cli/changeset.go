@@ -48,8 +48,8 @@ func shownName(path string) string {
 // PartOptions are those of `chant change-set part`.
 type PartOptions struct {
 	Planner      string `default:"terraform" enum:"terraform,tofu,choudoufu" help:"Planner that made the plan: ${enum}."`
-	Member       string `required:"" placeholder:"MEMBER" help:"Change-set member the plan becomes."`
-	Scope        string `placeholder:"SCOPE" help:"Estate or workspace it plans into."`
+	Member       string `required:"" placeholder:"MEMBER" help:"Name of the change-set member."`
+	Scope        string `placeholder:"SCOPE" help:"Estate or workspace that the plan targets."`
 	NativeDigest string `placeholder:"DIGEST" help:"The planner's own hash of the plan."`
 	File         string `arg:"" name:"plan" help:"Output of show -json of a saved plan; - is standard input."`
 }
@@ -86,7 +86,7 @@ func decodePlan(data []byte) (digest.Value, error) {
 
 // ComposeOptions are those of `chant change-set compose`.
 type ComposeOptions struct {
-	Files []string `arg:"" optional:"" name:"part" help:"Files that hold a part or a list of parts; - is standard input. None makes the empty document."`
+	Files []string `arg:"" optional:"" name:"part" help:"Files with a part or a list of parts; - is standard input. Without files, the document is empty."`
 }
 
 // Compose prints the document that joins parts.

@@ -25,15 +25,15 @@ const (
 type FanOutOptions struct {
 	DeployOptions
 
-	Base         string   `placeholder:"REF" help:"Commit the change is measured from: what differs between it and --head is rolled out."`
-	Head         string   `placeholder:"REF" default:"HEAD" help:"Commit that is rolled out. Default: HEAD. Files that are not committed are not."`
+	Base         string   `placeholder:"REF" help:"Commit to compare --head with to find the changed components."`
+	Head         string   `placeholder:"REF" default:"HEAD" help:"Commit to deploy. Default: HEAD. Uncommitted changes are not deployed."`
 	FromAffected string   `placeholder:"FILE" help:"JSON file with the changed units, as in {\"changed\":[\"net\"]}, instead of --base."`
-	Gate         string   `placeholder:"GATE" help:"Gate that is asked once, for everything that is rolled out."`
-	WaveGate     string   `placeholder:"GATE" help:"Gate that is asked for the plans of each wave, as GATE-wave-1 and so on."`
-	Wave         int      `placeholder:"N" help:"Run this wave only, from 1. Needs --wave-gate."`
-	Canary       []string `placeholder:"NAME" help:"Component that goes first, before all others. May be repeated."`
-	Resume       string   `placeholder:"FILE" help:"Attempt record: what it says completed is not run again, and how far this run comes is written to it."`
-	DryRun       bool     `help:"Say what would run, and run nothing."`
+	Gate         string   `placeholder:"GATE" help:"Require one approval of the whole rollout at this gate."`
+	WaveGate     string   `placeholder:"GATE" help:"Require approval of each wave's plans, at GATE-wave-1 and so on."`
+	Wave         int      `placeholder:"N" help:"Run only this wave, counting from 1. Needs --wave-gate."`
+	Canary       []string `placeholder:"NAME" help:"Component to deploy before all others. May be repeated."`
+	Resume       string   `placeholder:"FILE" help:"File that stores progress. Components that it lists as completed are skipped."`
+	DryRun       bool     `help:"Print what would run, without running it."`
 	Output       string   `placeholder:"DIR" default:".chant/fan-out" help:"Directory for the plans of a wave that waits. Default: .chant/fan-out."`
 }
 

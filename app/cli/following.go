@@ -21,8 +21,8 @@ import (
 
 // FollowOptions say how an apply is followed while it goes on.
 type FollowOptions struct {
-	ProgressJSON bool   `name:"progress-json" help:"Print the progress events to standard error, one JSON object a line, instead of lines for people."`
-	ReportURL    string `name:"report-url" placeholder:"URL" help:"Post the progress there as it happens, such as to /api/v1/reports of a chant server, with the token CHANT_REPORT_TOKEN. A failed post is a warning."`
+	ProgressJSON bool   `name:"progress-json" help:"Print progress to standard error as one JSON event per line."`
+	ReportURL    string `name:"report-url" placeholder:"URL" help:"Post progress to this URL, such as /api/v1/reports of a chant server, with the token in CHANT_REPORT_TOKEN. A failed post is a warning."`
 }
 
 // following tells the events of an apply or a deployment. It keeps nothing: a command line that

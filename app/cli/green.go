@@ -18,7 +18,7 @@ import (
 
 // TickOptions are those of `chant ci tick` (pr-loop §4.3).
 type TickOptions struct {
-	DryRun bool   `help:"Say which tags are due and make none."`
+	DryRun bool   `help:"Print the tags without creating them."`
 	Forge  string `default:"github" placeholder:"FORGE" help:"Forge whose checks are read: github, gitlab or forgejo."`
 	JSON   bool   `name:"json" help:"Print the tags as JSON."`
 }
@@ -143,7 +143,7 @@ func branchUnknown(branch string) error {
 
 // LastGreenOptions are those of `chant ci last-green` (pr-loop §4.4).
 type LastGreenOptions struct {
-	JSON bool `name:"json" help:"Print a JSON document, with exit code 0 also when no commit is green."`
+	JSON bool `name:"json" help:"Print JSON, and exit with 0 even if no commit is green."`
 }
 
 const lastGreenSchema = "https://intentius.io/chant/schemas/workspace/ci-last-green/v1/ci-last-green.schema.json"

@@ -14,9 +14,9 @@ import (
 type PlanOptions struct {
 	CommonOptions
 
-	Base string `env:"BASE_SHA" placeholder:"REF" required:"" help:"Target branch's commit the pull request merges into."`
+	Base string `env:"BASE_SHA" placeholder:"REF" required:"" help:"Commit of the target branch to merge the pull request into."`
 	PR   int    `name:"pr" env:"PR_NUMBER" placeholder:"N" required:"" help:"Number of the pull request."`
-	Head string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or in a job on the forge's own merge commit the head that was merged."`
+	Head string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or its second parent if the job checked out the forge's merge commit."`
 }
 
 // PlanPull plans the merge of a pull request into its base branch and writes

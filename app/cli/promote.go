@@ -18,16 +18,16 @@ type PromoteOptions struct {
 	FollowOptions
 	ResumeOptions
 
-	Release  bool   `help:"Deploy what was merged since the last release. promote cannot do without it yet."`
-	Commit   string `arg:"" optional:"" placeholder:"COMMIT" help:"Green commit, or its ci/green tag, to deploy; it has to be checked out. Default: the newest green one."`
+	Release  bool   `help:"Deploy the merges since the last release. Required."`
+	Commit   string `arg:"" optional:"" placeholder:"COMMIT" help:"Green commit or ci/green tag to deploy. It must be checked out. Default: the newest green commit."`
 	To       string `placeholder:"ENV" help:"Environment to deploy to. Default: the only one declared."`
-	Gate     string `placeholder:"GATE" help:"Gate that is asked once, for everything that is released, besides the gates that components have."`
-	WaveGate string `placeholder:"GATE" help:"Gate that is asked for everything before the first wave, as GATE-wave-1, and as GATE-wave-2 and so on for a later wave whose plan that does not cover."`
-	Wave     int    `placeholder:"N" help:"Deploy this wave only, from 1, after the promotes of the waves before it. Needs --wave-gate and --resume."`
+	Gate     string `placeholder:"GATE" help:"Require one approval of the whole release at this gate, in addition to component gates."`
+	WaveGate string `placeholder:"GATE" help:"Require approval of the whole plan at GATE-wave-1. A later wave N waits at GATE-wave-N if that approval does not cover it."`
+	Wave     int    `placeholder:"N" help:"Deploy only this wave, counting from 1, after the earlier waves. Needs --wave-gate and --resume."`
 	Member   string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge    string `placeholder:"FORGE" help:"Forge to read the approvers' permissions and the checks from: github, gitlab or forgejo."`
-	DryRun   bool   `help:"Plan, say what would be deployed, and deploy nothing."`
-	Output   string `placeholder:"DIR" default:".chant/release" help:"Directory for the release's plans, which an approval is given from. Default: .chant/release."`
+	DryRun   bool   `help:"Plan and print the release without deploying it."`
+	Output   string `placeholder:"DIR" default:".chant/release" help:"Report directory for the release's plans. Default: .chant/release."`
 	JSON     bool   `name:"json" help:"Print the result as one line of JSON."`
 
 	Run RunOptions `embed:""`

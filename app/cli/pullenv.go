@@ -17,12 +17,12 @@ import (
 // PullEnvOptions are those of `chant components pr-env` (components decision 6).
 type PullEnvOptions struct {
 	PR          int    `name:"pr" env:"PR_NUMBER" placeholder:"N" required:"" help:"Number of the pull request. Its environment is pr-N."`
-	Base        string `env:"BASE_SHA" placeholder:"REF" help:"Target branch's commit the pull request merges into. With --destroy HEAD will do."`
-	Head        string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or in a job on the forge's own merge commit the head that was merged."`
-	Destroy     bool   `help:"Destroy everything the environment has, from the commits that made it. Nothing does so by itself when the pull request is closed: have a job of the pipeline do it."`
-	Credentials string `env:"CHANT_PR_ENV_CREDENTIALS" placeholder:"FILE" help:"File of KEY=VALUE lines: the environment's own credentials, and the only variables its code is given."`
+	Base        string `env:"BASE_SHA" placeholder:"REF" help:"Commit of the target branch to merge the pull request into. With --destroy, HEAD is enough."`
+	Head        string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or its second parent if the job checked out the forge's merge commit."`
+	Destroy     bool   `help:"Destroy the environment, using the commits that created it. Closing the pull request does not do this; run it from a job."`
+	Credentials string `env:"CHANT_PR_ENV_CREDENTIALS" placeholder:"FILE" help:"File of KEY=VALUE credentials for the environment. Its code gets no other variables."`
 	Member      string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	Forge       string `placeholder:"FORGE" help:"Forge to ask whether the pull request is open and no fork's: github, gitlab or forgejo."`
+	Forge       string `placeholder:"FORGE" help:"Check with this forge that the pull request is open and not from a fork: github, gitlab or forgejo."`
 	JSON        bool   `name:"json" help:"Print the result as one line of JSON."`
 
 	Run RunOptions `embed:""`

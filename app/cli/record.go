@@ -14,7 +14,7 @@ import (
 type RecordOptions struct {
 	CommonOptions
 
-	Base string `env:"BASE_SHA" placeholder:"REF" help:"Commit the branch was at before the push: where recording starts when nothing was recorded yet."`
+	Base string `env:"BASE_SHA" placeholder:"REF" help:"Tip of the branch before the push. The first recording starts after it."`
 }
 
 // Record writes the merge records of the branch's commits that have none yet

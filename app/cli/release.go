@@ -19,8 +19,8 @@ type ReleaseOptions struct {
 	Component string `required:"" placeholder:"NAME" help:"Component that was deployed."`
 	Digest    string `required:"" placeholder:"DIGEST" help:"Digest of the published artifact, as its registry gives it."`
 	GitSHA    string `name:"git-sha" placeholder:"REF" help:"Commit the artifact was built from. Default: HEAD."`
-	RunID     string `name:"run-id" placeholder:"ID" help:"Run that deployed it. Default: that of the CI job, else a new one."`
-	Actor     string `placeholder:"WHO" help:"Who deployed it, such as github:alice. Default: the job's actor, else USER; without either it is required."`
+	RunID     string `name:"run-id" placeholder:"ID" help:"ID of the deploying run. Default: the CI job's, or else a new one."`
+	Actor     string `placeholder:"WHO" help:"Account that deployed it, such as github:alice. Default: the job's actor, or else USER."`
 	Member    string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	JSON      bool   `name:"json" help:"Print the record as JSON."`
 }
@@ -126,7 +126,7 @@ func (h *Host) runOrigin(j job) release.Origin {
 
 // ReleaseStatusOptions are those of `chant components status`.
 type ReleaseStatusOptions struct {
-	Env    string `arg:"" help:"Environment to look at."`
+	Env    string `arg:"" help:"Environment to list."`
 	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	JSON   bool   `name:"json" help:"Print the latest records as JSON."`
 }

@@ -13,8 +13,8 @@ import (
 
 // ResumeOptions say where an apply keeps how far it came.
 type ResumeOptions struct {
-	Resume    string `placeholder:"FILE" help:"Resume record: an apply that failed part way is carried on from it, under the approval it had, and how far this one comes is written to it. It is sealed with a key."`
-	ResumeKey string `placeholder:"SOURCE" help:"Where the key of the resume record comes from: file:PATH, env:NAME or command:LINE. Default: env:CHANT_RESUME_KEY."`
+	Resume    string `placeholder:"FILE" help:"Encrypted file that stores progress. A failed apply resumes from it with its original approval."`
+	ResumeKey string `placeholder:"SOURCE" help:"Key of the resume record: file:PATH, env:NAME or command:LINE. Default: env:CHANT_RESUME_KEY."`
 }
 
 // resumeKey is the variable that holds the key where no other source is named.

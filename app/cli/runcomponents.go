@@ -14,7 +14,7 @@ import (
 type RunOfOptions struct {
 	DeployOptions
 
-	Components string `required:"" placeholder:"NAME" help:"Component to run, alone, or all for every one that is enabled."`
+	Components string `required:"" placeholder:"NAME" help:"Component to run without its dependents, or all for every enabled component."`
 	GatedExit  int    `default:"3" placeholder:"CODE" help:"Exit code of a run that stops at a gate. Default: 3."`
 }
 

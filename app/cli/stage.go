@@ -26,11 +26,11 @@ import (
 
 // RunOptions say how code of the repository is run.
 type RunOptions struct {
-	Isolation      string   `placeholder:"KIND" help:"Wall around planned code: auto, bwrap, systemd, user or none. Default: auto; in CI, where the runner is the wall, none when no wall works there."`
-	Terraform      string   `env:"CHANT_TERRAFORM" placeholder:"BINARY" help:"terraform or tofu, a name on PATH or a path, instead of the one the project names."`
-	Writable       []string `env:"CHANT_WRITABLE" placeholder:"DIR" help:"Directory outside the checkout that planned code may write, such as one of local state. It has to be there. May be repeated."`
-	ProviderMirror string   `env:"CHANT_PROVIDER_MIRROR" placeholder:"DIR" help:"Directory of providers, laid out as the planner's filesystem mirror, which is then the only place they come from. Default: each from its registry."`
-	PassEnv        []string `env:"CHANT_PASS_ENV" placeholder:"NAME" help:"Environment variables handed to terraform, names or patterns such as AWS_*, instead of the default list of providers' variables. The name default stands for that list."`
+	Isolation      string   `placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, systemd, user or none. Default: auto, which in CI falls back to none if no sandbox is available."`
+	Terraform      string   `env:"CHANT_TERRAFORM" placeholder:"BINARY" help:"Name or path of the terraform or tofu binary. Overrides the project's setting."`
+	Writable       []string `env:"CHANT_WRITABLE" placeholder:"DIR" help:"Existing directory outside the checkout that Terraform may write, such as one with local state. May be repeated."`
+	ProviderMirror string   `env:"CHANT_PROVIDER_MIRROR" placeholder:"DIR" help:"Install providers only from this filesystem mirror. Default: their registries."`
+	PassEnv        []string `env:"CHANT_PASS_ENV" placeholder:"NAME" help:"Environment variables to pass to Terraform, as names or patterns such as AWS_*. Replaces the built-in list; add default to keep it."`
 
 	TerraformDir      []string `env:"CHANT_TERRAFORM_DIRS" placeholder:"DIR" help:"Directory with further terraform and tofu versions, for roots that need one. May be repeated."`
 	TerraformDownload bool     `env:"CHANT_TERRAFORM_DOWNLOAD" help:"Download and verify a version that a root needs and that is not installed."`

@@ -14,9 +14,9 @@ import (
 type CommonOptions struct {
 	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
 	Branch string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
-	Gate   string `placeholder:"GATE" help:"Gate instead of the declared one."`
+	Gate   string `placeholder:"GATE" help:"Use this gate instead of the declared one."`
 	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	Forge  string `placeholder:"FORGE" help:"Forge to read from and to write note and statuses on: github, gitlab or forgejo; where it is comes from the variables its CI jobs have, and a token."`
+	Forge  string `placeholder:"FORGE" help:"Forge to read from and to post the note and statuses to: github, gitlab or forgejo. Its address and token come from environment variables."`
 	Output string `placeholder:"DIR" default:".chant/pr" help:"Directory of the report files. Default: .chant/pr."`
 	JSON   bool   `name:"json" help:"Print the report as JSON."`
 

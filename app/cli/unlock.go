@@ -10,9 +10,9 @@ import (
 
 // UnlockOptions are those of `chant unlock`.
 type UnlockOptions struct {
-	Mark     string `arg:"" help:"Name of the apply, as the message that refuses its roots gives it."`
-	Approver string `placeholder:"WHO" help:"Who answers for the states of the roots, such as github:alice. Default: the job's actor, else USER; without either it is required."`
-	URL      string `name:"url" placeholder:"URL" help:"Address that explains the act."`
+	Mark     string `arg:"" help:"Name of the interrupted apply, from the error message."`
+	Approver string `placeholder:"WHO" help:"Account that checked the roots' states, such as github:alice. Default: the job's actor, or else USER."`
+	URL      string `name:"url" placeholder:"URL" help:"Link to store in the ledger."`
 }
 
 // Unlock takes the mark of an apply away whose machine is gone for good. It waits

@@ -3,7 +3,7 @@ package main
 import "github.com/chant-bot/chant/app/cli"
 
 type changeSetCmd struct {
-	Part    partCmd    `cmd:"" help:"Read a plan into a change-set part."`
+	Part    partCmd    `cmd:"" help:"Convert a plan to a change-set part."`
 	Compose composeCmd `cmd:"" help:"Join parts into one document."`
 	Verify  verifyCmd  `cmd:"" help:"Recompute the digest of a document."`
 	Digest  digestCmd  `cmd:"" help:"Compute the digest of a subject."`

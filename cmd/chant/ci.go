@@ -8,7 +8,7 @@ import (
 
 type ciCmd struct {
 	Run       ciRunCmd     `cmd:"" help:"Run one stage, as a CI job does."`
-	Tick      tickCmd      `cmd:"" help:"Judge commits by their checks and push the ci/green and ci/revoked tags due."`
+	Tick      tickCmd      `cmd:"" help:"Read the checks of recent commits and push their ci/green and ci/revoked tags."`
 	LastGreen lastGreenCmd `cmd:"" help:"Print the newest green commit; nothing is fetched."`
 	Serve     ciServeCmd   `cmd:"" hidden:"" passthrough:"" help:"Not built yet."`
 }
@@ -21,8 +21,8 @@ func (ciServeCmd) Run() error {
 }
 
 type ciRunCmd struct {
-	Plan   runPlanCmd   `cmd:"" help:"Plan the pull request whose job this is."`
-	Record runRecordCmd `cmd:"" help:"Record the merges of the branch that have no record yet; deploys nothing."`
+	Plan   runPlanCmd   `cmd:"" help:"Plan the pull request of this job."`
+	Record runRecordCmd `cmd:"" help:"Record the branch's new merges. Applies nothing."`
 	Apply  runApplyCmd  `cmd:"" help:"Apply the newest green commit, or the one GREEN_SHA names."`
 }
 

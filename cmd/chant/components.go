@@ -8,15 +8,15 @@ import (
 
 type componentsCmd struct {
 	PRPlan  prPlanCmd  `cmd:"" name:"pr-plan" help:"Plan the merge of a pull request into its base branch."`
-	PRApply prApplyCmd `cmd:"" name:"pr-apply" help:"Apply a green commit under the approvals of the merges it carries."`
+	PRApply prApplyCmd `cmd:"" name:"pr-apply" help:"Apply a green commit with the approvals of its merges."`
 
-	PREnv pullEnvCmd `cmd:"" name:"pr-env" help:"Apply a pull request to an environment of its own, or destroy that."`
+	PREnv pullEnvCmd `cmd:"" name:"pr-env" help:"Create, update or destroy a pull request's own environment."`
 
-	Promote promoteCmd `cmd:"" help:"Deploy what was merged since the last release, where merges only record."`
+	Promote promoteCmd `cmd:"" help:"Deploy the merges since the last release, in an environment without applyOnMerge."`
 
-	FanOut  fanOutCmd        `cmd:"" name:"fan-out" help:"Roll a change out to the components it reaches, wave by wave, without a pull request."`
+	FanOut  fanOutCmd        `cmd:"" name:"fan-out" help:"Deploy changed components and their dependents in waves, without a pull request."`
 	Release releaseCmd       `cmd:"" help:"Record that an artifact of a component was deployed."`
-	Status  releaseStatusCmd `cmd:"" help:"List what of each component was released last to an environment."`
+	Status  releaseStatusCmd `cmd:"" help:"List the latest release of each component in an environment."`
 }
 
 type prPlanCmd struct {

@@ -15,8 +15,8 @@ import (
 // Demo plays the whole loop on this machine, with no account and nothing
 // installed but git and terraform or tofu.
 type Demo struct {
-	Composed bool `help:"Play changes that reach what reads them: a group, a round, a wave gate and a failure that is carried on."`
-	Keep     bool `help:"Leave the server and its pages up at the end."`
+	Composed bool `help:"Run the demo with dependent components: a group, a round, a wave gate and a resumed failure."`
+	Keep     bool `help:"Keep the server running at the end."`
 }
 
 // demoTimeout bounds a demo that nobody asked to keep.

@@ -43,14 +43,14 @@ func (c *gatesCmd) Run(ctx context.Context, h *cli.Host) error {
 }
 
 type ledgerCmd struct {
-	Accept ledgerAcceptCmd `cmd:"" help:"Take the ledger as the remote has it, after looking at why it was refused."`
+	Accept ledgerAcceptCmd `cmd:"" help:"Accept the remote ledger after it was rewound or diverged. Find the cause first."`
 }
 
 // ledgerAcceptCmd accepts in the checkout it runs in, or in the clone of a
 // server.
 type ledgerAcceptCmd struct {
-	Config     string `help:"Configuration of a server: accept in its clone instead of this checkout. Each server has a clone of its own." placeholder:"FILE" type:"existingfile" and:"server"`
-	Repository string `help:"Repository of the server to accept the ledger of." placeholder:"OWNER/NAME" and:"server"`
+	Config     string `help:"Server configuration file. Accepts the ledger in that server's clone instead of this checkout; repeat for each server." placeholder:"FILE" type:"existingfile" and:"server"`
+	Repository string `help:"Repository whose ledger the server accepts." placeholder:"OWNER/NAME" and:"server"`
 }
 
 // Run implements the command.

@@ -22,19 +22,19 @@ import (
 // ends with the first signal, and a *cli.Host.
 type commands struct {
 	Serve      Serve         `cmd:"" help:"Serve webhooks and pages."`
-	Demo       Demo          `cmd:"" help:"Play the whole loop on this machine."`
+	Demo       Demo          `cmd:"" help:"Run a local demo, from pull request to apply."`
 	Components componentsCmd `cmd:"" help:"Plan and apply the components of this checkout."`
 	Run        runCmd        `cmd:"" help:"Run one component of this checkout, or all of them, without a pull request."`
-	CI         ciCmd         `cmd:"" name:"ci" help:"Green commits, and what a CI job runs."`
+	CI         ciCmd         `cmd:"" name:"ci" help:"Run CI stages and tag green commits."`
 	Approve    approveCmd    `cmd:"" help:"Approve exactly one plan at a gate."`
-	Revoke     revokeCmd     `cmd:"" help:"Take back every approval of a gate, for good."`
-	Unlock     unlockCmd     `cmd:"" help:"Plan roots again, from the states they have, whose apply left what it made on a machine that is gone for good."`
-	Gates      gatesCmd      `cmd:"" help:"List the gates that wait, by the ledger. Those of open pull requests are in their notes."`
-	Ledger     ledgerCmd     `cmd:"" help:"The branch that keeps approvals and records."`
-	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Parts, documents and digests."`
-	Config     configCmd     `cmd:"" help:"The server's configuration."`
-	Migrate    migrateCmd    `cmd:"" help:"Bring the server's database up to date, or move it to PostgreSQL."`
-	Replay     replayCmd     `cmd:"" help:"Have the server work a stored delivery off once more."`
+	Revoke     revokeCmd     `cmd:"" help:"Revoke all existing approvals at a gate."`
+	Unlock     unlockCmd     `cmd:"" help:"Unlock roots after an interrupted apply whose state cannot be recovered."`
+	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
+	Ledger     ledgerCmd     `cmd:"" help:"Manage the branch that stores approvals and records."`
+	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Build and verify change-set documents."`
+	Config     configCmd     `cmd:"" help:"Inspect the server's configuration."`
+	Migrate    migrateCmd    `cmd:"" help:"Migrate the server's database, or move it to PostgreSQL."`
+	Replay     replayCmd     `cmd:"" help:"Reprocess a stored webhook."`
 	Version    versionCmd    `cmd:"" help:"Print the version."`
 	Build      buildCmd      `cmd:"" hidden:"" passthrough:"" help:"Not built yet."`
 	Workspace  workspaceCmd  `cmd:"" hidden:"" passthrough:"" help:"Not built yet."`
@@ -42,7 +42,7 @@ type commands struct {
 
 const description = "A self-hosted forge bot: what was approved is what applies.\n\n" +
 	"Results go to standard output, progress to standard error. " +
-	"Exit codes: 0 done, 1 failed, 2 wrong command line, 3 refused or waiting."
+	"Exit codes: 0 done, 1 failed, 2 usage error, 3 refused or waiting."
 
 func main() {
 	exec.SupervisorMain(os.Args)

@@ -16,8 +16,8 @@ import (
 type migrateCmd struct {
 	cli.ConfigOptions
 
-	From string `placeholder:"FILE" type:"existingfile" help:"Move everything in this SQLite database, which no server uses now, into an empty PostgreSQL database."`
-	To   string `placeholder:"URL" help:"The PostgreSQL database to move it into, instead of the configured one. Its password comes from CHANT_DATABASE_PASSWORD, as itself or as file:PATH, or as PostgreSQL's own programs find it; the URL holds none."`
+	From string `placeholder:"FILE" type:"existingfile" help:"SQLite database to move into an empty PostgreSQL database. Stop the server first."`
+	To   string `placeholder:"URL" help:"URL of the target PostgreSQL database, without a password. Default: the configured one. The password comes from CHANT_DATABASE_PASSWORD (a value or file:PATH) or from PostgreSQL's usual settings."`
 }
 
 // Run implements the command.

@@ -7,7 +7,7 @@ import (
 )
 
 type configCmd struct {
-	Print configPrintCmd `cmd:"" help:"Print the configuration in force, without its secrets."`
+	Print configPrintCmd `cmd:"" help:"Print the effective configuration, without secrets."`
 }
 
 type configPrintCmd struct{ cli.ConfigOptions }
