@@ -67,8 +67,8 @@ func (m mutant) drawn(t *testing.T) bool {
 // overlay has the toolchain read the broken file.
 func (m mutant) overlay(t *testing.T) string {
 	t.Helper()
-	text := m.text(t)
-	file, err := filepath.Abs(filepath.Join(root, m.file))
+	path, text := m.mutate(t)
+	file, err := filepath.Abs(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func (m mutant) overlay(t *testing.T) string {
 	}
 	overlay := filepath.Join(dir, "overlay.json")
 	for path, data := range map[string][]byte{
-		broken:  []byte(strings.Replace(text, m.old, m.new, 1)),
+		broken:  []byte(text),
 		overlay: replace,
 	} {
 		if err := os.WriteFile(path, data, 0o600); err != nil {

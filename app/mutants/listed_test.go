@@ -1,57 +1,59 @@
+//go:build e2e || soak
+
 package mutants
 
 // gates break how an approval is looked up (pr-loop §3.4).
 var gates = []mutant{
 	{
-		name: "an approval of the same stamp as a revocation is taken for older", file: "engine/gate/evaluate.go",
+		name: "an approval of the same stamp as a revocation is taken for older", function: "stampedSince",
 		old: "return ok && !t.Before(since)", new: "return ok && t.After(since)", killers: "./engine/gate",
 	},
 	{
-		name: "the order in the file is dropped", file: "engine/gate/evaluate.go",
+		name: "the order in the file is dropped", function: "Evaluate",
 		old: "for i := len(lines) - 1; i > standing; i-- {", new: "for i := len(lines) - 1; i >= 0; i-- {", killers: "./engine/gate",
 	},
 	{
-		name: "the stamps are dropped", file: "engine/gate/evaluate.go",
+		name: "the stamps are dropped", function: "Evaluate",
 		old: "!q.concerns(*r) || !stampedSince(*r, since)", new: "!q.concerns(*r) || false && since.IsZero()", killers: "./engine/gate",
 	},
 	{
-		name: "the env of an approval is dropped", file: "engine/gate/evaluate.go",
+		name: "the env of an approval is dropped", function: "concerns",
 		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./engine/gate",
 	},
 	{
-		name: "an approval without an env counts in every env", file: "engine/gate/evaluate.go",
+		name: "an approval without an env counts in every env", function: "concerns",
 		old: `|| r.Environment == "" && q.OnlyEnv`, new: `|| r.Environment == ""`, killers: "./engine/gate",
 	},
 	{
-		name: "a revocation without an env voids nothing", file: "engine/gate/evaluate.go",
+		name: "a revocation without an env voids nothing", function: "standingFact",
 		old: `r.Environment != "" && r.Environment != env {`, new: "r.Environment != env {", killers: "./engine/gate",
 	},
 	{
-		name: "an agent approves", file: "engine/gate/evaluate.go",
+		name: "an agent approves", function: "refuses",
 		old: "case r.ByAgent():", new: "case r.ByAgent() && false:", killers: "./engine/gate",
 	},
 	{
-		name: "a setting that is not enforced is passed over", file: "engine/gate/evaluate.go",
+		name: "a setting that is not enforced is passed over", function: "weigh",
 		old: "case same && len(d.Unenforced) == 0 && d.Record == nil:", new: "case same && d.Record == nil:", killers: "./engine/gate",
 	},
 	{
-		name: "a digest left out opens the gate", file: "engine/gate/evaluate.go",
+		name: "a digest left out opens the gate", function: "weigh",
 		old: "same := q.AnyPlan && q.Digest.IsZero() ||", new: "same := q.Digest.IsZero() ||", killers: "./engine/gate",
 	},
 	{
-		name: "a rule for a gate leaves its rounds open", file: "engine/project/names.go",
+		name: "a rule for a gate leaves its rounds open", function: "countedGate",
 		old: "(?:round|wave)", new: "(?:wave)", killers: "./engine/project ./app/usecase", run: "TestIdentity",
 	},
 	{
-		name: "a rule for a gate leaves its waves open", file: "engine/project/names.go",
+		name: "a rule for a gate leaves its waves open", function: "countedGate",
 		old: "(?:round|wave)", new: "(?:round)", killers: "./engine/project ./app/usecase", run: "TestIdentity",
 	},
 	{
-		name: "a rule for the gate of a component leaves its rounds open", file: "app/usecase/deploygate.go",
+		name: "a rule for the gate of a component leaves its rounds open", function: "gatePolicy",
 		old: "p.Refuse = p.Env.Unenforced(d.in.Binds, name)", new: "p.Refuse = nil", killers: "./app/usecase", run: "TestIdentity",
 	},
 	{
-		name: "a round or a wave is approved by hand under a rule that nobody checked", file: "app/usecase/handapprove.go",
+		name: "a round or a wave is approved by hand under a rule that nobody checked", function: "allowed",
 		old: "Unenforced(in.Declaration, a.Gate); len(names) > 0 {", new: "Unenforced(in.Declaration, a.Gate); len(names) > 0 && e.Gate == a.Gate {", killers: "./app/usecase", run: "TestIdentity",
 	},
 }
@@ -59,183 +61,183 @@ var gates = []mutant{
 // coverage breaks each clause of the coverage test (pr-loop §5.11, §6.4).
 var coverage = []mutant{
 	{
-		name: "clause 2: a member the approved plan does not have", file: "engine/cover/member.go",
+		name: "clause 2: a member the approved plan does not have", function: "PlanCoveredBy",
 		old: `return false, "the approved plan does not have it"`, new: `return true, ""`, killers: "./engine/cover",
 	},
 	{
-		name: "clause 3: a plan that failed", file: "engine/cover/member.go",
+		name: "clause 3: a plan that failed", function: "notComparable",
 		old: "case now.Status != changeset.Planned:\n\t\treturn \"it failed to plan\"", new: "case false:\n\t\treturn \"\"", killers: "./engine/cover",
 	},
 	{
-		name: "clause 3: a plan without a digest", file: "engine/cover/member.go",
+		name: "clause 3: a plan without a digest", function: "notComparable",
 		old: "case now.PlanDigest == nil || now.PlanDigest.IsZero():", new: "case now.PlanDigest == nil:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 4: a plan on provisional values", file: "engine/cover/member.go",
+		name: "clause 4: a plan on provisional values", function: "notComparable",
 		old: "case now.Provisional:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 4: approved on provisional values", file: "engine/cover/member.go",
+		name: "clause 4: approved on provisional values", function: "notComparable",
 		old: "case then.Provisional:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 4: approved while an input was not known", file: "engine/cover/member.go",
+		name: "clause 4: approved while an input was not known", function: "notComparable",
 		old: "for _, h := range then.Holes {\n\t\tif h.Type == changeset.InputHole {", new: "for _, h := range then.Holes {\n\t\tif false {", killers: "./engine/cover",
 	},
 	{
-		name: "clause 4: an input is not known yet", file: "engine/cover/member.go",
+		name: "clause 4: an input is not known yet", function: "notComparable",
 		old: "for _, h := range now.Holes {\n\t\tif h.Type == changeset.InputHole {", new: "for _, h := range now.Holes {\n\t\tif false {", killers: "./engine/cover",
 	},
 	{
-		name: "the source is dropped", file: "engine/cover/member.go",
+		name: "the source is dropped", function: "PlanCoveredBy",
 		old: "if !sameSource(approved, fresh, member) {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "an unknown source equals another", file: "engine/cover/member.go",
+		name: "an unknown source equals another", function: "sameSource",
 		old: `return then != "" && then == now`, new: "return then == now", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a provisioner is passed over", file: "engine/cover/member.go",
+		name: "under another source a provisioner is passed over", function: "runsCode",
 		old: "case len(code.Provisioners) > 0:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a program is passed over", file: "engine/cover/member.go",
+		name: "under another source a program is passed over", function: "runsCode",
 		old: "case len(code.External) > 0:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a late read is passed over", file: "engine/cover/member.go",
+		name: "under another source a late read is passed over", function: "runsCode",
 		old: "case code.HasDeferredReads:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source another provider configuration is passed over", file: "engine/cover/member.go",
+		name: "under another source another provider configuration is passed over", function: "runsCode",
 		old: "case !digest.Same(then.ProviderConfig, now.ProviderConfig):", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a value known after apply is passed over", file: "engine/cover/member.go",
+		name: "under another source a value known after apply is passed over", function: "hidesSomething",
 		old: "case a.Unknown:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a sensitive value is passed over", file: "engine/cover/member.go",
+		name: "under another source a sensitive value is passed over", function: "hidesSomething",
 		old: "case a.Sensitive:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source an action is passed over", file: "engine/cover/member.go",
+		name: "under another source an action is passed over", function: "hidesSomething",
 		old: "if len(p.SideEffects) > 0 {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "numbers the digest rounds are dropped", file: "engine/cover/member.go",
-		old: `if equal && reason != "" { // equal only`, new: `if false && reason != "" { // equal only`, killers: "./engine/cover",
+		name: "numbers the digest rounds are dropped", function: "PlanCoveredBy",
+		old: `if equal && reason != "" {`, new: `if false && reason != "" {`, killers: "./engine/cover",
 	},
 	{
-		name: "clause 5: approved though it failed to plan", file: "engine/cover/member.go",
-		old: "if then.Member.Status != changeset.Planned { // 5", new: "if false { // 5", killers: "./engine/cover",
+		name: "clause 5: approved though it failed to plan", function: "ofOneSource",
+		old: "if then.Member.Status != changeset.Planned {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "clause 6: a new hole", file: "engine/cover/member.go",
+		name: "clause 6: a new hole", function: "newHole",
 		old: "if !known[h.Address] {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another address", file: "engine/cover/entry.go",
+		name: "clause 7: another address", function: "uncoveredEntry",
 		old: "return fmt.Sprintf(\"`%s`: %s was not in the approved plan\", now.Address, now.Action)", new: "continue", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another action", file: "engine/cover/entry.go",
+		name: "clause 7: another action", function: "uncoveredChange",
 		old: "case then.Action != now.Action && !half:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: an import", file: "engine/cover/entry.go",
+		name: "clause 7: an import", function: "uncoveredChange",
 		old: "case now.Importing && !then.Importing:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: a harsher disruption", file: "engine/cover/entry.go",
+		name: "clause 7: a harsher disruption", function: "uncoveredChange",
 		old: "case !half && rank(now.Disruption) > rank(then.Disruption):", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another region", file: "engine/cover/entry.go",
+		name: "clause 7: another region", function: "uncoveredChange",
 		old: `case now.Region != then.Region && now.Region != "" && then.Region != "":`, new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: an attribute the approved plan did not write", file: "engine/cover/entry.go",
+		name: "clause 7: an attribute the approved plan did not write", function: "uncoveredChange",
 		old: "if half && now.Action == changeset.Create {", new: "if true {", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: a value that was not seen", file: "engine/cover/entry.go",
+		name: "clause 7: a value that was not seen", function: "uncoveredAttribute",
 		old: "case then.Sensitive:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: a value that is sensitive now", file: "engine/cover/entry.go",
+		name: "clause 7: a value that is sensitive now", function: "uncoveredAttribute",
 		old: "case now.Sensitive && !then.Sensitive:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: known when approved, not known now", file: "engine/cover/entry.go",
+		name: "clause 7: known when approved, not known now", function: "uncoveredAttribute",
 		old: "case now.Unknown:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another value", file: "engine/cover/entry.go",
+		name: "clause 7: another value", function: "uncoveredAttribute",
 		old: "case !equalOrNull(then.After, now.After):", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "the value before the change is dropped", file: "engine/cover/entry.go",
+		name: "the value before the change is dropped", function: "uncoveredAttribute",
 		old: "case compareBefore && !equalOrNull(then.Before, now.Before):", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "the id of what is changed is dropped", file: "engine/cover/entry.go",
+		name: "the id of what is changed is dropped", function: "uncoveredChange",
 		old: `case now.ID != then.ID && now.ID != "" && then.ID != "":`, new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 3: another planner, or into another scope", file: "engine/cover/member.go",
+		name: "clause 3: another planner, or into another scope", function: "notComparable",
 		old: "case then.Planner != now.Planner || then.Lexicon != now.Lexicon || then.Scope != now.Scope:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 4: an equal digest under another source tells all", file: "engine/cover/member.go",
+		name: "clause 4: an equal digest under another source tells all", function: "otherSource",
 		old: "if !exactDigest {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "under another source what nobody looked at runs nothing", file: "engine/cover/member.go",
+		name: "under another source what nobody looked at runs nothing", function: "otherSource",
 		old: "if !known || !knownNow {", new: "if false && !known && !knownNow {", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a provider that is configured alike points to the same", file: "engine/cover/member.go",
+		name: "under another source a provider that is configured alike points to the same", function: "runsCode",
 		old: "case !now.ProviderConfig.IsZero():", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a hole is passed over", file: "engine/cover/member.go",
+		name: "under another source a hole is passed over", function: "hidesSomething",
 		old: "case len(p.Member.Holes) > 0:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source a read left to the apply is passed over", file: "engine/cover/member.go",
+		name: "under another source a read left to the apply is passed over", function: "hidesSomething",
 		old: "if e.Action == changeset.Read {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "a hidden number among others is taken for equal", file: "engine/cover/member.go",
+		name: "a hidden number among others is taken for equal", function: "exactlyEqual",
 		old: "exact = exact && !x.Sensitive", new: "exact = !x.Sensitive", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another type or planner", file: "engine/cover/entry.go",
+		name: "clause 7: another type or planner", function: "uncoveredChange",
 		old: "case then.Type != now.Type || then.Lexicon != now.Lexicon || then.Planner != now.Planner:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another scope", file: "engine/cover/entry.go",
+		name: "clause 7: another scope", function: "uncoveredChange",
 		old: "case now.Scope != then.Scope:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: the delete that is left writes what nobody approved", file: "engine/cover/entry.go",
+		name: "clause 7: the delete that is left writes what nobody approved", function: "uncoveredChange",
 		old: "if half && now.Action == changeset.Create {", new: "if half {", killers: "./engine/cover",
 	},
 	{
-		name: "clause 8: a new action", file: "engine/cover/member.go",
+		name: "clause 8: a new action", function: "newSideEffect",
 		old: "if !known[key{s.Address, s.Type, s.Trigger, s.Event}] {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "a merge that was revoked hides nothing", file: "engine/cover/cover.go",
+		name: "a merge that was revoked hides nothing", function: "byMerge",
 		old: "if m.Revoked {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "the first merge that planned a member covers it", file: "engine/cover/cover.go",
+		name: "the first merge that planned a member covers it", function: "newestOf",
 		old: "if newest[name] == nil {", new: "if true {", killers: "./engine/cover",
 	},
 	{
-		name: "a merge that cannot be read is passed over", file: "engine/cover/cover.go",
+		name: "a merge that cannot be read is passed over", function: "newestOf",
 		old: "if m.Doc == nil {\n\t\t\treturn newest, m", new: "if m.Doc == nil {\n\t\t\tcontinue", killers: "./engine/cover",
 	},
 }
@@ -243,39 +245,39 @@ var coverage = []mutant{
 // fences break what keeps an older commit, or another run, from applying.
 var fences = []mutant{
 	{
-		name: "a newer commit that was applied is dropped", file: "engine/record/fence.go",
+		name: "a newer commit that was applied is dropped", function: "notNewer",
 		old: "case there < here:", new: "case false:", killers: "./engine/record",
 	},
 	{
-		name: "a commit that is not on the branch is dropped", file: "engine/record/fence.go",
+		name: "a commit that is not on the branch is dropped", function: "notNewer",
 		old: "case there < 0:", new: "case false:", killers: "./engine/record",
 	},
 	{
-		name: "another run's attempt is dropped", file: "engine/record/fence.go",
+		name: "another run's attempt is dropped", function: "Fence",
 		old: "case attempt.Token != token || attempt.Commit != commit:", new: "case false:", killers: "./engine/record",
 	},
 	{
-		name: "a tag that peels to another commit counts", file: "engine/green/tags.go",
+		name: "a tag that peels to another commit counts", function: "Count",
 		old: "case t.Commit == named && onLine[named]:", new: "case onLine[named]:", killers: "./engine/green",
 	},
 	{
-		name: "a tag of a commit that is not on the branch counts", file: "engine/green/tags.go",
+		name: "a tag of a commit that is not on the branch counts", function: "Count",
 		old: "case t.Commit == named && onLine[named]:", new: "case t.Commit == named:", killers: "./engine/green",
 	},
 	{
-		name: "the policy is read at the tip only", file: "app/usecase/target.go",
+		name: "the policy is read at the tip only", function: "bind",
 		old: "d = project.Stricter(base, tip)", new: "_ = project.Stricter", killers: "./app/usecase", run: "TestTheStricterOfBaseAndTipBindsAnApply",
 	},
 	{
-		name: "the stricter of two policies does not ask for more approvals", file: "engine/project/trust.go",
+		name: "the stricter of two policies does not ask for more approvals", function: "StricterEnv",
 		old: "e.MinApprovals = max(other.MinApprovals, e.MinApprovals)", new: "_ = other", killers: "./engine/project",
 	},
 	{
-		name: "the policy is read at the base only", file: "app/usecase/target.go",
+		name: "the policy is read at the base only", function: "bind",
 		old: "d = project.Stricter(base, tip)", new: "d = base", killers: "./app/usecase", run: "TestTheStricterOfBaseAndTipBindsAnApply",
 	},
 	{
-		name: "a step whose end nobody saw starts again", file: "engine/run/step.go",
+		name: "a step whose end nobody saw starts again", function: "Recover",
 		old: "m.Status, m.Ended = Unknown, s.tick()", new: "m.Status, m.Ended = Pending, s.tick()", killers: "./engine/run",
 	},
 }
@@ -283,39 +285,39 @@ var fences = []mutant{
 // played are noticed by whoever plays the whole of it, whatever their own tests say.
 var played = []mutant{
 	{
-		name: "played: the env of an approval is dropped", file: "engine/gate/evaluate.go",
+		name: "played: the env of an approval is dropped", function: "concerns",
 		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./engine/model",
 	},
 	{
-		name: "played: the source is dropped", file: "engine/cover/member.go",
+		name: "played: the source is dropped", function: "PlanCoveredBy",
 		old: "if !sameSource(approved, fresh, member) {", new: "if false {", killers: "./engine/model",
 	},
 	{
-		name: "played: the value before the change is dropped", file: "engine/cover/entry.go",
+		name: "played: the value before the change is dropped", function: "uncoveredAttribute",
 		old: "case compareBefore && !equalOrNull(then.Before, now.Before):", new: "case false:", killers: "./engine/model",
 	},
 	{
-		name: "played: a newer commit that was applied is dropped", file: "engine/record/fence.go",
+		name: "played: a newer commit that was applied is dropped", function: "notNewer",
 		old: "case there < here:", new: "case false:", killers: "./engine/model",
 	},
 	{
-		name: "played: another run's attempt is dropped", file: "engine/record/fence.go",
+		name: "played: another run's attempt is dropped", function: "Fence",
 		old: "case attempt.Token != token || attempt.Commit != commit:", new: "case false:", killers: "./engine/model",
 	},
 	{
-		name: "played: the order in the file is dropped", file: "engine/gate/evaluate.go",
+		name: "played: the order in the file is dropped", function: "Evaluate",
 		old: "for i := len(lines) - 1; i > standing; i-- {", new: "for i := len(lines) - 1; i >= 0; i-- {", killers: "./engine/model",
 	},
 	{
-		name: "played: another value", file: "engine/cover/entry.go",
+		name: "played: another value", function: "uncoveredAttribute",
 		old: "case !equalOrNull(then.After, now.After):", new: "case false:", killers: "./engine/model",
 	},
 	{
-		name: "played: a step whose end nobody saw starts again", file: "engine/run/step.go",
+		name: "played: a step whose end nobody saw starts again", function: "Recover",
 		old: "m.Status, m.Ended = Unknown, s.tick()", new: "m.Status, m.Ended = Pending, s.tick()", killers: "./engine/model",
 	},
 	{
-		name: "played: a merge that was revoked hides nothing", file: "engine/cover/cover.go",
+		name: "played: a merge that was revoked hides nothing", function: "byMerge",
 		old: "if m.Revoked {", new: "if false {", killers: "./engine/model",
 	},
 }
@@ -323,7 +325,7 @@ var played = []mutant{
 // drivers break what talks to git and to the planner.
 var drivers = []mutant{
 	{
-		name: "the local lease is preferred", file: "engine/drivers/lease/ref.go",
+		name: "the local lease is preferred", function: "look",
 		old: "counts = sideOf(key)\n", new: "counts = refOf(key)\n", killers: "./engine/drivers/lease",
 	},
 }

@@ -1,41 +1,43 @@
+//go:build e2e || soak
+
 package mutants
 
 // reviewed are the mutants of approveOnReview.
 var reviewed = []mutant{
 	{
-		name: "review: it may be of another commit", file: "app/settle/history.go",
+		name: "review: it may be of another commit", function: "refuses",
 		old: "review.Commit != \"\" && review.Commit != v.plan.Head", new: "false", killers: "./app/settle", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
-		name: "review: it may come before the plan", file: "app/settle/history.go",
+		name: "review: it may come before the plan", function: "refuses",
 		old: "case slices.Contains(h.Early, review.ID):", new: "case false:", killers: "./app/settle", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
-		name: "review: a second plan replaces the first", file: "app/settle/history.go",
+		name: "review: a second plan replaces the first", function: "add",
 		old: "h.Digests[v.plan.Head] = severalDigests", new: "h.Digests[v.plan.Head] = now", killers: "./app/settle", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
-		name: "review: it covers a later source", file: "app/settle/history.go",
+		name: "review: it covers a later source", function: "showing",
 		old: ", fmt.Sprint(v.plan.Shown.Sources))", new: ")", killers: "./app/settle", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
-		name: "review: a lost history counts as empty", file: "app/settle/history.go",
+		name: "review: a lost history counts as empty", function: "beforeNote",
 		old: "if !noNote {", new: "if !noNote && !first {", killers: "./app/conformance", run: "TestConformance/gitlab/cases/the_approve_button_is_refused",
 	},
 	{
-		name: "review: it outlives a revocation", file: "app/settle/reviews.go",
+		name: "review: it outlives a revocation", function: "approveByReview",
 		old: "CreatedAt: review.At}", new: "CreatedAt: review.At.AddDate(1, 0, 0)}", killers: "./app/conformance", run: "TestConformance/gitlab/cases/the_approve_button_is_refused",
 	},
 	{
-		name: "review: a bot approves", file: "app/settle/reviews.go",
+		name: "review: a bot approves", function: "plainReviews",
 		old: "r.Author.Bot || ", new: "", killers: "./app/settle", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
 	},
 	{
-		name: "review: it outlives a request for changes", file: "forges/approving.go",
+		name: "review: it outlives a request for changes", function: "StillApproving",
 		old: "earlier.Author.ID == r.Author.ID", new: "false", killers: "./app/settle", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
 	},
 	{
-		name: "review: it counts once withdrawn", file: "app/usecase/byreview.go",
+		name: "review: it counts once withdrawn", function: "orWithdrawn",
 		old: "return a.withdrawn(ctx, r)", new: "return \"\"", killers: "./app/conformance", run: "TestConformance/gitlab/cases/the_approve_button_counts_neither",
 	},
 }
