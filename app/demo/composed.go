@@ -33,7 +33,7 @@ func (p *play) group(ctx context.Context) error {
 	if err := p.awaitStatus(ctx, pr.Head(), "success", "applied"); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "| applied |", "net and app were planned as one, approved once and applied in one run, in which app got the new range:")
+	err = p.shows(ctx, pr, "`: applied", "net and app were planned as one, approved once and applied in one run, in which app got the new range:")
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (p *play) resumed(ctx context.Context) error {
 		return err
 	}
 	p.say("somebody attaches the volume, and alice says: chant apply")
-	if err := p.shows(ctx, pr, "An earlier attempt applied", "what was left is applied, under the approval it had:"); err != nil {
+	if err := p.shows(ctx, pr, "`: applied", "what was left is applied, under the approval it had:"); err != nil {
 		return err
 	}
 	after, err := os.ReadFile(p.StateFile("listener"))

@@ -59,11 +59,11 @@ var composed = []mutant{
 	},
 	{
 		name: "compose: a reader keeps the plan with the value that moves", function: "planSelection",
-		old: "p.makeHoles(ctx, members, moved)", new: "", killers: "./app/usecase",
+		old: "p.makeHoles(ctx, members, moved)", new: "", killers: "./app/usecase", run: "TestAReaderOfWhatAPlanMovesIsAHole",
 	},
 	{
 		name: "compose: a group that reads what moves stays", function: "planSelection",
-		old: "if len(in.Unknown) > known {", new: "if len(in.Unknown) > known && false {", killers: "./app/usecase",
+		old: "if len(in.Unknown) > known {", new: "if len(in.Unknown) > known && false {", killers: "./app/usecase", run: "TestAReaderOfWhatAPlanMovesIsAHole",
 	},
 	{
 		name: "compose: a wave gate leaves groups", function: "takeBack",

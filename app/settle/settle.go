@@ -271,7 +271,7 @@ func beforeMerge(r report.Report) string {
 	if r.Status == report.Nothing {
 		return nothingToApply
 	}
-	return "nothing is applied before the merge"
+	return "no apply before the merge"
 }
 
 // say sets one status.

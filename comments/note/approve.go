@@ -61,7 +61,11 @@ func approveBlock(in Input) string {
 		}
 		b.WriteString(whyNotApproved(r))
 	} else if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned {
-		fmt.Fprintf(&b, "Approved by %s. To take it back, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace("chant revoke "+r.Op+" "+r.Gate)))
+		revoke := "chant revoke" // a running apply may rest on a pull request's gate, not its own
+		if r.Stage != report.Apply {
+			revoke += " " + r.Op + " " + r.Gate
+		}
+		fmt.Fprintf(&b, "Approved by %s. To take it back, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
 		b.WriteString(approvalLimits(r))
 	}
 	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
