@@ -41,10 +41,36 @@ func copyStart(all []line, quoted bool) int {
 	return numbers[min(strings.Count(text.String()[:at[0]], "\n"), len(numbers)-1)]
 }
 
+var (
+	mailDivider   = regexp.MustCompile(`^-{4,} ?\pL[\pL\pM' ]*-{4,}$`)
+	mailField     = regexp.MustCompile(`^\**\pL[\pL\pM\p{Zs}-]{0,24}[:：]`)
+	addressOrTime = regexp.MustCompile(`\S@\S|\d:\d\d`)
+)
+
+// headerStart returns the first line of an unquoted e-mail header, in any language: a divider,
+// or three fields with an address or a time. The copy below it may be cut down to one line.
+func headerStart(all []line) int {
+	fields, telling := 0, false
+	for i, l := range all {
+		text := strings.TrimSpace(l.text)
+		switch {
+		case !l.quoted && mailDivider.MatchString(text):
+			return l.number
+		case l.quoted || l.where == inCode || !mailField.MatchString(text):
+			fields, telling = 0, false
+		default:
+			if fields, telling = fields+1, telling || addressOrTime.MatchString(text); fields >= 3 && telling {
+				return all[i+1-fields].number
+			}
+		}
+	}
+	return math.MaxInt
+}
+
 // addAll reads the lines that the author wrote. A copy without quote marks has no visible
 // end, so nothing below its start is run.
 func (p *Parsed) addAll(all []line, a address) {
-	unmarked, quoted := copyStart(all, false), copyStart(all, true)
+	unmarked, quoted := min(copyStart(all, false), headerStart(all)), copyStart(all, true)
 	var copied *line
 	for i, l := range all {
 		switch {
@@ -55,7 +81,7 @@ func (p *Parsed) addAll(all []line, a address) {
 		}
 	}
 	if copied != nil && len(p.Commands)+len(p.Near) == 0 {
-		p.near(*copied, "it is in or below a copy of chant's own text; write a command above the copy")
+		p.near(*copied, "it is in or below a copy of chant's own text or an e-mail header; write a command above the copy")
 	}
 }
 

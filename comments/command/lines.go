@@ -12,6 +12,8 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
+const inCode = "in a code block"
+
 // line is one source line that a reader sees.
 type line struct {
 	number int
@@ -50,7 +52,7 @@ func (c *collector) visit(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		c.paragraph(n)
 		return ast.WalkSkipChildren, nil
 	case *ast.FencedCodeBlock, *ast.CodeBlock:
-		c.raw(n, "in a code block")
+		c.raw(n, inCode)
 	case *ast.HTMLBlock:
 		c.html(n)
 	}
