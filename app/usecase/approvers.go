@@ -242,6 +242,9 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 			known.Add(email, login)
 		}
 	}
+	if known, err = s.withoutUpdaters(ctx, known, commits, base); err != nil {
+		return nil, err
+	}
 	known.Logins = append(known.Logins, change.Author.Login)
 	return s.principals(known), nil
 }

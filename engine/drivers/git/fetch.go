@@ -57,7 +57,12 @@ func (c *Clone) fetch(ctx context.Context, refspecs []string) error {
 	if slices.ContainsFunc(refspecs, func(spec string) bool { return strings.HasSuffix(spec, "*") }) {
 		args = append(args, "--prune")
 	}
-	res, err := c.run(ctx, call{args: append(append(args, "--", c.remote), refspecs...), remote: true})
+	fetch := call{args: append(append(args, "--", c.remote), refspecs...), remote: true}
+	res, err := c.run(ctx, fetch)
+	// A push from this clone also moves the tracking ref, possibly during the fetch.
+	for tries := 1; tries < 3 && err == nil && hasAny(string(res.Stderr), " but expected ", "incorrect old value", "reference already exists"); tries++ {
+		res, err = c.run(ctx, fetch)
+	}
 	if err == nil {
 		err = failure("git fetch", res)
 	}

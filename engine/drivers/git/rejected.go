@@ -28,7 +28,7 @@ func remoteLines(stderr string) string {
 	var lines []string
 	for line := range strings.Lines(stderr) {
 		text, remote := strings.CutPrefix(line, "remote:")
-		if text = printable(text); remote && text != "" && !progressLine.MatchString(text) {
+		if text = printable(text); remote && text != "" && text != "error:" && !progressLine.MatchString(text) {
 			lines = append(lines, text)
 		}
 	}

@@ -45,3 +45,36 @@ func (c *Clone) Replay(ctx context.Context, from, to, onto string) (string, erro
 func IsCommitID(s string) bool {
 	return (len(s) == 40 || len(s) == 64) && strings.Trim(s, "0123456789abcdef") == ""
 }
+
+// Addresses returns the lower-case addresses of a commit's author, committer and co-authors.
+func (c *Clone) Addresses(ctx context.Context, commit Commit) ([]string, error) {
+	o, err := c.cat.contents(ctx, commit.SHA)
+	if err != nil {
+		return nil, fmt.Errorf("reading commit %s: %w", commit.SHA, err)
+	}
+	var addresses []string
+	header, _, _ := strings.Cut(string(o.data), "\n\n")
+	for line := range strings.Lines(header) {
+		if strings.HasPrefix(line, "author ") || strings.HasPrefix(line, "committer ") {
+			_, rest, _ := strings.Cut(line, "<")
+			address, _, _ := strings.Cut(rest, ">")
+			addresses = append(addresses, strings.ToLower(strings.TrimSpace(address)))
+		}
+	}
+	for _, p := range commit.CoAuthors {
+		addresses = append(addresses, strings.ToLower(p.Email))
+	}
+	return addresses, nil
+}
+
+// OnlyMerges reports whether a commit merges part of base and changes nothing else.
+func (c *Clone) OnlyMerges(ctx context.Context, commit Commit, base string) bool {
+	if len(commit.Parents) != 2 {
+		return false
+	}
+	if onBase, _ := c.IsAncestor(ctx, commit.Parents[1], base); !onBase {
+		return false
+	}
+	tree, _, err := c.mergeTree(ctx, commit.Parents[0], commit.Parents[1])
+	return err == nil && tree == commit.Tree
+}
