@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -216,61 +215,4 @@ func (h *Host) shown(dir string) (*changeset.Document, usecase.Shown, error) {
 		return nil, shown, fmt.Errorf("%s: %w", shownFile, err)
 	}
 	return doc, shown, nil
-}
-
-// RevokeOptions are those of `chant revoke` (decision 6).
-type RevokeOptions struct {
-	ActOptions
-
-	Env   string `placeholder:"ENV" help:"Environment of the gate. Default: all."`
-	Forge string `placeholder:"FORGE" help:"Forge of the revoking account: github, gitlab or forgejo. Default: the job's forge, or else github."`
-}
-
-// Revoke takes back every approval of a gate, for good. Without an env it does
-// so in every env.
-func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
-	if err := checkForge(o.Forge); err != nil {
-		return err
-	}
-	act, err := h.act(o.ActOptions, o.Env, o.Forge)
-	if err != nil {
-		return err
-	}
-	c, err := h.open(ctx, o.Forge)
-	if err != nil {
-		return err
-	}
-	member, err := c.memberToRevoke(ctx, act.Op, o.Member)
-	if err != nil {
-		return err
-	}
-	// A command line acts now, whatever it acted on before at this address.
-	act.URL = o.URL
-	written, err := (&usecase.Stage{Now: h.Now}).Revoke(ctx, c.site, project.LedgerPrefix(member), act)
-	if err != nil {
-		return err
-	}
-	in := "every environment"
-	if act.Env != "" {
-		in = act.Env
-	}
-	h.sayf("revoked every approval of %s %s in %s by %s", act.Op, act.Gate, in, act.By)
-	h.pushed(written, c)
-	return nil
-}
-
-// memberToRevoke falls back to the op's name, so that an invalid declaration cannot block a revocation.
-func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (string, error) {
-	d, err := c.atBase(ctx)
-	switch {
-	case err == nil:
-		return memberOf(d, op, flag)
-	case usecase.ForPeople(err) == nil:
-		return "", err
-	}
-	_, member, _ := project.PullOf(op)
-	if rest, green := strings.CutPrefix(op, "green-"); green {
-		_, member, _ = strings.Cut(rest, "-")
-	}
-	return cmp.Or(flag, member), nil
 }

@@ -83,6 +83,8 @@ func mergeCases() []conform {
 			w.status(second.Head(), "chant/apply", "success", "applied: ")
 			must(w.repo.Commit("main", map[string]string{"roots/app/locals.tf": "locals {}\n"}, w.alice))(w.t)
 			w.status(third.Head(), "chant/plan", "success", "needs a new approval")
+			w.answered(third, w.says(w.bob, third, "chant explain"), "roots/app/locals.tf")
+			w.answered(third, w.says(w.bob, third, "chant revoke pr-3 pr-aply"), "nothing was revoked")
 			if text := w.note(third); !strings.Contains(text, "roots/app/locals.tf") || !strings.Contains(text, "/compare/") || strings.Contains(text, "Approved by") {
 				w.t.Errorf("the note does not say why the approval is lost:\n%s", text)
 			}

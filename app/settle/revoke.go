@@ -30,6 +30,9 @@ func (c *Commander) revoke(ctx context.Context, site *usecase.Site, comment forg
 	if err != nil {
 		return answer{}, err
 	}
+	if len(acts) == 0 && cmd.Op != "" {
+		return refusal(note.NoSuchGate, note.Refused{}), nil
+	}
 	if len(acts) == 0 {
 		return refusal(note.NothingWaits, note.Refused{}), nil
 	}

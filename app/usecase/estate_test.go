@@ -113,8 +113,13 @@ func (e *estate) approved(number int, from, to string) {
 }
 
 func (e *estate) revoke(op string) {
-	_, err := e.Revoke(e.t.Context(), e.site(), "", gate.Act{Op: op, Gate: "pr-apply", By: "github:alice"})
+	act := gate.Act{Op: op, Gate: "pr-apply", By: "github:alice"}
+	ops, err := e.site().OpsToRevoke(e.t.Context(), &project.Declaration{}, "", act)
 	e.check(err)
+	for _, act.Op = range ops {
+		_, err := e.Revoke(e.t.Context(), e.site(), "", act)
+		e.check(err)
+	}
 }
 
 // merge squashes a pull request and records it.

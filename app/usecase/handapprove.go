@@ -122,7 +122,7 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 		a.Env = in.onlyEnv()
 	}
 	if a.Env == "" {
-		return a, Refusef("which environment %s %s is of cannot be told; add --env", a.Op, a.Gate)
+		return a, Refusef("which environment %s %s is of cannot be told; add --env, or correct the gate's name", a.Op, a.Gate)
 	}
 	return a, nil
 }

@@ -50,7 +50,7 @@ func TestAnApprovalByHandNeverPassesARevocationThatWasFaster(t *testing.T) {
 		}
 		return time.Now()
 	}}
-	in := HandApproval{Site: here, Declaration: &project.Declaration{}, Approval: gate.Approval{Act: act, Head: strings.Repeat("1", 40), Base: strings.Repeat("2", 40)}}
+	in := HandApproval{Site: here, Declaration: &project.Declaration{}, Approval: gate.Approval{Act: act, Sources: "known"}}
 	in.Approval.By = "github:alice"
 	var err error
 	if in.Approval.Digest, err = digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64)); err != nil {

@@ -91,14 +91,15 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	if a.Head == "" {
 		return a, Refusef("not recorded: the commit that this plan of #%d was made from is not known. Use the line that the plan printed, which has --head; or name the plan's report with --from; or add --forge if the pull request's note shows this digest", number)
 	}
+	_ = site.FetchHead(ctx, number, a.Head) // the next line reports what is missing
+	if _, err := site.Clone.Resolve(ctx, a.Head); err != nil {
+		return a, Refusef("not recorded: commit %s is not in this clone and could not be fetched; correct --head, or approve the newest plan", a.Head)
+	}
 	if a.Base != "" {
 		return a, nil
 	}
 	// The earliest base that the plan can have had, so that no later commit passes as reviewed.
 	tip, err := in.tipOf(ctx, a.Env)
-	if err == nil {
-		err = site.FetchHead(ctx, number, a.Head)
-	}
 	if err == nil {
 		a.Base, err = site.Clone.MergeBase(ctx, tip, a.Head)
 	}

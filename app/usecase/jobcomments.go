@@ -27,8 +27,7 @@ type commentReader struct {
 	env    project.Env
 	member string
 	say    func(line string)
-	// shared: the branch has several environments or projects, whose plans can have one digest.
-	shared bool
+	envs   []project.Env // all that are declared
 
 	change engine.Change // zero for the comments on a commit
 	shown  []note.ShownPlan
@@ -36,11 +35,15 @@ type commentReader struct {
 	green  string // the op of the apply; "" in the record job
 }
 
-func gateCommands(c forges.Comment) []command.Command {
+func parseComment(c forges.Comment) command.Parsed {
 	if c.Author.Bot || c.ViaApp || strings.HasPrefix(c.Body, "<!-- chant-") {
-		return nil
+		return command.Parsed{}
 	}
-	return slices.DeleteFunc(command.Parse(c.Body, "").Commands, func(cmd command.Command) bool {
+	return command.Parse(c.Body, "")
+}
+
+func gateCommands(c forges.Comment) []command.Command {
+	return slices.DeleteFunc(parseComment(c).Commands, func(cmd command.Command) bool {
 		return cmd.Verb != command.Approve && cmd.Verb != command.Revoke
 	})
 }
@@ -82,7 +85,7 @@ func (r *recording) readComments(ctx context.Context, member string) error {
 	}
 	return commentReader{
 		Stage: r.Stage, site: r.in.Site, env: r.policy.Env, member: member, say: r.in.Progress, rule: r.rule,
-		shared: len(r.policy.Envs) > 1 || member != "",
+		envs: r.policy.Envs,
 	}.readPull(ctx, r.change)
 }
 
@@ -100,7 +103,7 @@ func (st *Stage) readApplyComments(ctx context.Context, in ApplyInput, t Target)
 		return err
 	}
 	r := commentReader{Stage: st, site: in.Site, env: t.Policy.Env, member: in.Member, say: in.Progress, green: project.OpGreen(t.Commit, in.Member)}
-	r.shared = len(t.Policy.Envs) > 1 || in.Member != ""
+	r.envs = t.Policy.Envs
 	for _, m := range merges {
 		if m.PR == nil {
 			continue
@@ -126,6 +129,9 @@ func (r commentReader) read(ctx context.Context, comments []forges.Comment, list
 	}
 	slices.SortStableFunc(comments, func(a, b forges.Comment) int { return a.CreatedAt.Compare(b.CreatedAt) })
 	for _, listed := range comments {
+		if near := parseComment(listed).Near; len(near) > 0 {
+			r.warn(fmt.Sprintf("line %d of the comment %s was not run; write a command correctly and on a line of its own", near[0].Line, listed.URL))
+		}
 		if len(gateCommands(listed)) == 0 {
 			continue
 		}
@@ -157,11 +163,13 @@ func (r commentReader) run(ctx context.Context, c forges.Comment, cmd command.Co
 		return err
 	case !may:
 		return Refusef("its author has no write permission")
+	case cmd.Gate != "" && !r.hasGate(cmd.Gate):
+		return Refusef("no environment has the gate %s", cmd.Gate)
 	case c.Edited:
 		return Refusef("it was edited; write a new one")
 	case cmd.Verb == command.Approve && cmd.Digest.IsZero():
 		return Refusef("it names no full digest")
-	case cmd.Verb == command.Approve && cmd.Op == "" && r.shared:
+	case cmd.Verb == command.Approve && cmd.Op == "" && (len(r.envs) > 1 || r.member != ""): // several plans can have one digest
 		return Refusef("it names no gate; copy the whole line from the note")
 	}
 	act := gate.Act{
@@ -183,6 +191,13 @@ func (r commentReader) run(ctx context.Context, c forges.Comment, cmd command.Co
 		}
 		return files, nil
 	}))
+}
+
+func (r commentReader) hasGate(name string) bool {
+	// A wave gate may come from a flag that this job does not have.
+	return strings.Contains(name, "-wave-") || slices.ContainsFunc(append([]project.Env{r.env}, r.envs...), func(e project.Env) bool {
+		return name == e.Gate || project.RoundOf(e.Gate, name) > 0
+	})
 }
 
 // gatesOf returns act for each gate that a command is about, or nothing if it was recorded before.

@@ -76,6 +76,16 @@ func TestApproveWithoutReport(t *testing.T) {
 			e.merge(1)
 			e.apply("111")
 		},
+		"after the merge, and revoked by the same name": func(e *estate) {
+			e.edit(1, estateTF, "x = 1", "x = 2")
+			e.merge(1)
+			_, err := e.tryApprove("pr-1", e.apply("111").Report.Digest, HandApproval{})
+			e.check(err)
+			_, err = e.site().OpsToRevoke(e.t.Context(), &project.Declaration{}, "", gate.Act{Op: "pr-1", Gate: "pr-aply"})
+			e.contains(fmt.Sprint(ForPeople(err)), "nothing was revoked")
+			e.revoke("pr-1")
+			e.apply("111")
+		},
 		"what cannot count is refused": func(e *estate) {
 			e.edit(1, estateTF, "x = 1", "x = 2")
 			old := e.plan(1).Report.Digest
@@ -117,12 +127,14 @@ func TestJobsReadComments(t *testing.T) {
 		"the server's rules hold": func(e *estate) {
 			line := commentLine(e.planJob("x = 1", "x = 2"))
 			e.comment("mallory", line)
+			e.comment("alice", "LGTM, "+line)
+			e.comment("alice", "chant revoke pr-1 pr-aply")
 			e.comment("alice", line).Edited = true
 			e.comment("alice", line).ViaApp = true
 			e.comment("helper", line).Author.Bot = true
 			e.comment("alice", line).CreatedAt = time.Now().Add(time.Hour)
 			e.contains(e.merge(1).Approval.Status, "pending")
-			for _, why := range []string{"no write permission", "it was edited", "after the merge"} {
+			for _, why := range []string{"no write permission", "it was edited", "after the merge", "comments/2 was not run", "no environment has the gate pr-aply"} {
 				e.contains(strings.Join(e.said, "\n"), why)
 			}
 		},

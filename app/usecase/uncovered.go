@@ -3,6 +3,7 @@ package usecase
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/comments/redact"
@@ -26,7 +27,7 @@ func changedFiles(files []string, where, from, to string) record.Uncovered {
 
 func withCause(reason string, cause record.Uncovered) record.Uncovered {
 	if cause.Reason != "" {
-		reason = cause.Reason + ", so " + reason
+		reason += "; " + cause.Reason
 	}
 	cause.Reason = redact.Text(reason)
 	return cause
@@ -77,7 +78,7 @@ func (st *Stage) explainUncovered(ctx context.Context, site *Site, a *Apply, cov
 }
 
 func (a *Apply) whyUncovered(ctx context.Context, revs *revisions, v cover.Verdict) (record.Uncovered, error) {
-	for _, m := range a.Merges {
+	for i, m := range a.Merges {
 		if why, ok := m.Uncovered[v.Member]; ok && m.PR != nil {
 			why.Reason = fmt.Sprintf("the approval of #%d did not cover its merge: %s", *m.PR, why.Reason)
 			return why, nil
@@ -86,6 +87,9 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *revisions, v cover.Verdi
 			continue
 		}
 		if !v.BySource() {
+			if slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
+				v.Reason += "; this commit combines several pull requests on the member, and only the newest, " + m.Op + ", is compared with it"
+			}
 			break
 		}
 		now, err := revs.at(ctx, a.Report.Head)

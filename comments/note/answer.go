@@ -100,7 +100,7 @@ func Explain(in Input, member string) string {
 	}
 	fmt.Fprintf(&b, "- changed: %s\n- because they depend on these: %s\n", listOrNone(r.Selection.Changed), listOrNone(r.Selection.Dependents))
 	if _, _, _, asks := AskedFor(in); asks {
-		b.WriteString("- " + needs(in.Ask) + "\n")
+		b.WriteString("- " + needs(in.Ask) + "\n" + whyWaiting(r))
 	}
 	return b.String() + "\n" + unclaimed(r)
 }

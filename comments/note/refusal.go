@@ -21,6 +21,7 @@ const (
 	Ambiguous        Kind = "ambiguous"         // the digest of more than one gate that waits
 	NotOpen          Kind = "not-open"          // the pull request is merged or closed, and this takes an open one
 	NothingWaits     Kind = "nothing-waits"     // no gate of that name waits, or nothing is to apply
+	NoSuchGate       Kind = "no-such-gate"      // a revocation names no gate of its place
 	NoReview         Kind = "no-review"         // no standing approving review
 	WroteChange      Kind = "wrote-change"      // the approver wrote the change
 	AuthorsUnknown   Kind = "authors-unknown"   // who wrote the change cannot be told
@@ -171,6 +172,8 @@ func (r Refused) explain() (what, next string) {
 		return "Not counted: more than one gate waits for this digest, and an approval is of one of them.", "Name the op and the gate. For the first of them, comment:"
 	case NotOpen:
 		return "Not done: this pull request is not open.", "What a merge brings is planned again by itself once it is green. One that was closed has to be reopened first."
+	case NoSuchGate:
+		return "Not done: there is no such gate here, so nothing was revoked.", "Write " + Inline("chant revoke") + " alone to revoke at every gate here."
 	case NothingWaits:
 		if r.Op == "" {
 			return "Nothing to do: no approval is waited for here.", Inline("chant explain") + " says where it stands."

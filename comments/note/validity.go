@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -10,7 +11,6 @@ import (
 
 // whyNotApproved explains why an earlier approval does not count for the plan.
 func whyNotApproved(r report.Report) string {
-	const shown = 3
 	a := r.Approval
 	if a.Status != report.Changed || a.Approved == nil {
 		return ""
@@ -21,10 +21,24 @@ func whyNotApproved(r report.Report) string {
 	} else {
 		fmt.Fprintf(&b, "Another plan was approved before: %s. That approval does not count for this one.\n", shortDigest(a.Approved.Short()))
 	}
-	for _, c := range a.Uncovered[:min(shown, len(a.Uncovered))] {
-		fmt.Fprintf(&b, "- %s: %s\n", Inline(c.Member), uncoveredReason(c))
+	return b.String() + uncoveredList(a.Uncovered)
+}
+
+// whyWaiting lists the members that no approval covers, before or after the merge.
+func whyWaiting(r report.Report) string {
+	if r.Green != nil && r.Status == report.Refused {
+		return uncoveredList(slices.DeleteFunc(slices.Clone(r.Green.Cover), func(c report.Cover) bool { return c.Status != report.Uncovered }))
 	}
-	if n := len(a.Uncovered) - shown; n > 0 {
+	return uncoveredList(r.Approval.Uncovered)
+}
+
+func uncoveredList(rows []report.Cover) string {
+	const shown = 3
+	var b strings.Builder
+	for _, c := range rows[:min(shown, len(rows))] {
+		fmt.Fprintf(&b, "- %s is not covered: %s\n", Inline(c.Member), uncoveredReason(c))
+	}
+	if n := len(rows) - shown; n > 0 {
 		fmt.Fprintf(&b, "- and %d more\n", n)
 	}
 	return b.String()

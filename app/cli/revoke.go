@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// RevokeOptions are those of `chant revoke`.
+type RevokeOptions struct {
+	ActOptions
+
+	Env   string `placeholder:"ENV" help:"Environment of the gate. Default: all."`
+	Forge string `placeholder:"FORGE" help:"Forge of the revoking account: github, gitlab or forgejo. Default: the job's forge, or else github."`
+}
+
+// Revoke takes back every approval of a gate, for good. Without an env it does
+// so in every env.
+func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
+	if err := checkForge(o.Forge); err != nil {
+		return err
+	}
+	act, err := h.act(o.ActOptions, o.Env, o.Forge)
+	if err != nil {
+		return err
+	}
+	c, err := h.open(ctx, o.Forge)
+	if err != nil {
+		return err
+	}
+	d, member, err := c.memberToRevoke(ctx, act.Op, o.Member)
+	if err != nil {
+		return err
+	}
+	// A command line acts now, whatever it acted on before at this address.
+	act.URL = o.URL
+	ops, err := c.site.OpsToRevoke(ctx, d, member, act)
+	if err != nil {
+		return refusedIsFailed(err)
+	}
+	for _, act.Op = range ops {
+		written, err := (&usecase.Stage{Now: h.Now}).Revoke(ctx, c.site, project.LedgerPrefix(member), act)
+		if err != nil {
+			return err
+		}
+		h.sayf("revoked every approval of %s %s in %s by %s", act.Op, act.Gate, cmp.Or(act.Env, "every environment"), act.By)
+		h.pushed(written, c)
+	}
+	return nil
+}
+
+// memberToRevoke falls back to the op's name, so that an invalid declaration cannot block a revocation.
+func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (*project.Declaration, string, error) {
+	d, err := c.atBase(ctx)
+	switch {
+	case err == nil:
+		member, err := memberOf(d, op, flag)
+		return d, member, err
+	case usecase.ForPeople(err) == nil:
+		return nil, "", err
+	}
+	_, member, _ := project.PullOf(op)
+	if rest, green := strings.CutPrefix(op, "green-"); green {
+		_, member, _ = strings.Cut(rest, "-")
+	}
+	return &project.Declaration{}, cmp.Or(flag, member), nil
+}
