@@ -198,7 +198,7 @@ func (m merged) unrecorded(ctx context.Context) (view, error) {
 	}
 	toCome := slices.ContainsFunc(due, func(c git.Commit) bool { return c.SHA == m.change.MergeCommit })
 	if _, err := m.site.Clone.Resolve(ctx, m.change.MergeCommit+"^{commit}"); err != nil || toCome {
-		return m.progress(false, note.Pending, "merged; its plan is being recorded"), nil
+		return m.progress(false, note.Pending, "merged; its plan is being recorded"), nil //nolint:nilerr // the merge is not fetched yet
 	}
 	return m.progress(true, note.Success, "not recorded here: merged before, or beside, what is recorded"), nil
 }
