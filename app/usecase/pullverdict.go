@@ -107,7 +107,7 @@ func (t *tracer) approvedPlan(ctx context.Context) (cover.Side, error) {
 	if err := t.load(ctx); err != nil {
 		return side, err
 	}
-	if t.sameVars(ctx) {
+	if len(t.then.sources) > 0 && t.sameVars(ctx) {
 		side.Sources = t.then.sources
 	}
 	for name := range side.Code {

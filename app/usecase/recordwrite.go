@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -119,7 +120,7 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	q.Who = nil // judged when the record is written
 	v, err := r.newestApproval(ctx, snap, q)
 	// Any other head has code that was never merged, and must not run in this job.
-	if a := v.approval; err != nil || a == nil || v.decision.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() {
+	if a := v.approval; err != nil || a == nil || v.decision.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
 		return StoredPlan{}, err
 	}
 	if onBranch, _ := site.Clone.IsAncestor(ctx, v.approval.Base, r.base()); !onBranch {

@@ -48,7 +48,7 @@ func ParseShown(body string) []ShownPlan {
 		if err == nil {
 			p.Digest, err = digest.Parse(text)
 		}
-		if err != nil {
+		if err != nil || strings.Trim(p.Head+p.Base, "0123456789abcdef") != "" {
 			break
 		}
 		plans = append(plans, p)
