@@ -69,7 +69,7 @@ var deployed = []mutant{
 	},
 	{
 		name: "promote: a part of a release is a release", function: "lastGates",
-		old: "open = open && ok", new: "_ = ok", killers: "./cmd/chant", run: "TestScripts/promote_gates$",
+		old: "open = open && ok", new: "_ = ok", killers: "./cmd/chant", run: "TestScripts/promote_gates$", slow: true,
 	},
 	{
 		name: "a component's gate is asked once for all its steps", function: "askAgain",

@@ -99,7 +99,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "fan-out: two roots of two waves keep one state", function: "waves",
-		old: "if err := r.placeStates(ctx); err != nil {", new: "if false {\n\t\tvar err error", killers: "./cmd/chant", run: "TestScripts/fan_out$",
+		old: "if err := r.placeStates(ctx); err != nil {", new: "if false {\n\t\tvar err error", killers: "./cmd/chant", run: "TestScripts/fan_out$", slow: true,
 	},
 	{
 		name: "group: its mark is gone before the states are there", function: "finish",
