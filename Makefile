@@ -15,7 +15,8 @@ TEST_PROGRAMS := planner bwrap postgresql git-lfs
 E2E_PROGRAMS := $(TEST_PROGRAMS) tofu gitea moto providers
 
 PKG ?= ./...
-SUITE = $(GO) run ./app/internal/testrun
+# Compilers and test processes are short-lived, so garbage collection mostly wastes time.
+SUITE = GOGC=400 $(GO) run ./app/internal/testrun
 export RAPID_SEED := $(or $(SEED),1)
 # Terraform would otherwise ask its vendor for a newer version.
 export CHECKPOINT_DISABLE := 1
@@ -82,7 +83,7 @@ vet: ## go vet
 
 .PHONY: lint
 lint: ## golangci-lint with every linter but those .golangci.yml gives a reason for
-	$(TOOL) golangci-lint run --allow-parallel-runners ./...
+	GOGC=200 $(TOOL) golangci-lint run --allow-parallel-runners ./...
 
 .PHONY: race
 race: ## Tests under the race detector, where it is affordable

@@ -153,6 +153,8 @@ func (w *world) settledBranch() {
 	if err := w.Forge.Quiesce(w.ctx); err != nil {
 		w.t.Fatal(err)
 	}
+	// The first sweep is queued a moment after the server starts.
+	w.await("the first sweep", func() bool { return w.count(`SELECT count(*) FROM river_job WHERE kind = 'sweep'`) > 0 })
 	w.await("the server to have nothing left to do", func() bool {
 		return w.count(`SELECT count(*) FROM river_job WHERE state IN ('available','pending','retryable','running','scheduled')`) == 0
 	})
