@@ -145,7 +145,7 @@ func (f *fleet) approveInClone(ctx context.Context, pr *forgetest.Pull) error {
 		return err
 	}
 	instance := engine.Instance{Kind: f.kind, Host: strings.TrimPrefix(f.forge.URL(), "http://")}
-	approve := append(strings.Fields(approveCommand(pr)), "--approver", instance.Principal(f.alice.Login))
+	approve := append(strings.Fields(approveCommand(pr)), "--head", pr.Head(), "--approver", instance.Principal(f.alice.Login))
 	approve[0] = f.program
 	for _, args := range [][]string{{"git", "clone", "--quiet", pr.Repo.Dir(), "."}, approve} {
 		cmd := osexec.CommandContext(ctx, args[0], args[1:]...)

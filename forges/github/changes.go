@@ -10,8 +10,8 @@ import (
 	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/forges/internal/people"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 const pullsRead = "pull_requests:read"
