@@ -40,8 +40,11 @@ func sweeps() []conform {
 		{name: "a low API budget pauses the sweep and serves commands", lacking: unmetered, alone: often, run: func(w *world) {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
+			// The first settle of a branch lists the pull requests too.
+			w.eventually("the branch to be settled", func() bool { return w.ended(" kind=settle ", " branch=main ") > 0 })
 			w.forge.SetBudget(100)
 			w.eventually("the sweep to pause", func() bool { return w.about("sweep paused") != "" })
+			w.sweepsPass(2)
 			w.forge.ResetCounts()
 			w.approved(pr)
 			w.sweepsPass(2)
