@@ -55,7 +55,7 @@ var deployed = []mutant{
 		old: "case t.Refusal != \"\":", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
-		name: "promote: a gate that is shut", function: "askOwn",
+		name: "promote: a closed gate is ignored", function: "askOwn",
 		old: "case !answer.Approved:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{

@@ -11,7 +11,7 @@ var resumed = []mutant{
 	{name: "resume: of another op", function: "Of", old: "case a.Op != p.Op:", new: "case false:", killers: "./engine/resume"},
 	{name: "resume: of another gate", function: "Of", old: "case a.Gate != p.Gate:", new: "case false:", killers: "./engine/resume"},
 	{name: "resume: of another selection", function: "Of", old: "case !digest.Same(r.Digest, p.FanOut):", new: "case false:", killers: "./engine/resume"},
-	{name: "resume: under an approval that fell", function: "stands", old: "case !ledger.Stands:", new: "case false:", killers: "./engine/resume"},
+	{name: "resume: under an approval that is no longer valid", function: "stands", old: "case !ledger.Stands:", new: "case false:", killers: "./engine/resume"},
 	{
 		name: "resume: under another document", function: "stands",
 		old: "!digest.Same(ledger.Document.Doc.Digest, a.Digest) ||", new: "", killers: "./engine/resume",
@@ -29,7 +29,7 @@ var resumed = []mutant{
 		name: "resume: under a document that another merge was approved with", function: "stands",
 		old: "now.PR == m.PR && now.Op == m.Op && now.Gate == m.Gate && ", new: "", killers: "./engine/resume",
 	},
-	{name: "resume: a promote under a gate that fell", function: "stands", old: "if _, stands := ledger.Gates[g.Op]; !stands &&", new: "if _, stands := ledger.Gates[g.Op]; !stands && false &&", killers: "./engine/resume"},
+	{name: "resume: a promote under a gate whose approval is no longer valid", function: "stands", old: "if _, stands := ledger.Gates[g.Op]; !stands &&", new: "if _, stands := ledger.Gates[g.Op]; !stands && false &&", killers: "./engine/resume"},
 	{name: "resume: of promote by pr-apply", function: "Of", old: "case p.Promote != (r.Promote != nil):", new: "case false:", killers: "./engine/resume"},
 	{
 		name: "resume: what applied is not planned any more", function: "CompletedIsDone",

@@ -157,7 +157,7 @@ type PlannedChange struct {
 type PlanWish struct {
 	Number           int
 	Head, BaseBranch string
-	Again            bool  // though a plan of it stands
+	Again            bool  // plan even if a plan is stored
 	Replaces         int64 // the ID of an outdated plan
 }
 

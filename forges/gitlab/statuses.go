@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// SetStatus writes an external status: a job of a pipeline, in GitLab's eyes
-// (forge-facts 2.5). See place for which pipeline gets it.
+// SetStatus writes an external status, which GitLab stores as a job in a pipeline.
+// The place method chooses that pipeline.
 //
 // GitLab takes no state twice and no new text for the one that stands, so what
 // stands is read first and the way there may take two writes.
