@@ -12,6 +12,11 @@ import (
 // Target is what one member is planned from and applied to.
 type Target struct {
 	Member string `json:"member"` // change-set member, the root's name for terraform-apply
+	// Kind is the step's kind, and Input its fields with references resolved.
+	Kind  string                  `json:"kind,omitempty"`
+	Input map[string]digest.Value `json:"-"`
+	// Instance names the pull request environment to deploy a separate copy for, or is empty.
+	Instance string `json:"instance,omitempty"`
 	// Root as declared; Root.Dir is relative to ProjectDir.
 	Root       project.Root `json:"root"`
 	ProjectDir string       `json:"projectDir"` // absolute directory of the project in the worktree
