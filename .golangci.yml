@@ -317,7 +317,7 @@ linters:
       - path: ^app/demo/
         linters: [noctx, forcetypeassert, musttag]
       # JSON that the bench makes up for itself.
-      - path: ^app/bench/
+      - path: ^app/internal/bench/
         linters: [musttag]
       # Tests are named after their rule, and these methods after their interface.
       - path: _test\.go$

@@ -57,7 +57,7 @@ test: ## Run the fast tests (PKG=./sql/... selects packages)
 .PHONY: conformance
 conformance: ## Run the forge conformance cases and print their table
 	$(INSTALL) planner
-	cd app/conformance && $(GO) test -count=1 -timeout 30m
+	cd app/internal/e2e/conformance && $(GO) test -count=1 -timeout 30m
 
 .PHONY: e2e
 e2e: $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API)) ## Run the slow tests: crashes, conformance, Gitea, real providers, OpenTofu
@@ -114,7 +114,7 @@ goldens: ## Write the golden files anew; look at the diff before you commit it
 .PHONY: bench
 bench: build ## Measure every promised number beside its floor (ARGS='-short digest'); needs a quiet machine
 	$(INSTALL) planner bwrap moto providers
-	$(GO) run ./app/bench -chant bin/chant $(ARGS)
+	$(GO) run ./app/internal/bench -chant bin/chant $(ARGS)
 
 .PHONY: microbench
 microbench: ## Run the packages' own benchmarks

@@ -8,7 +8,7 @@
 // written, a step is stored, its child starts and ends, and the apply record is written;
 // a child that ends unseen; a database that is lost, or restored to an earlier snapshot;
 // lines of other tools with other clocks; resume records of older attempts, of other
-// commits, and forged. Those of processes, git and a forge are app/soundness's, on the
+// commits, and forged. Those of processes, git and a forge are app/internal/e2e/soundness's, on the
 // real program.
 package model
 

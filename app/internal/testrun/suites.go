@@ -15,9 +15,9 @@ import (
 
 var (
 	// slow packages run in e2e only.
-	slow = regexp.MustCompile(`/app/(soundness|conformance)$`)
+	slow = regexp.MustCompile(`/app/internal/e2e/(soundness|conformance)$`)
 	// unraced packages spend their time in other processes or on one goroutine.
-	unraced = regexp.MustCompile(`/(cmd/chant|app/(bench|conformance|mutants|soundness)|engine/(model|drivers/terraform))$`)
+	unraced = regexp.MustCompile(`/(cmd/chant|app/internal/(bench|mutants|e2e/(conformance|soundness))|engine/(model|drivers/terraform))$`)
 
 	testFunc = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^( ]*)\(`)
 )

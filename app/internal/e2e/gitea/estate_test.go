@@ -65,7 +65,7 @@ func TestAWSEstate(t *testing.T) {
 func applyEstate(t *testing.T, aws *testenv.Moto, mirror string) map[string]string {
 	t.Helper()
 	files, dir := must(examples.Files("aws-estate"))(t), t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("../../examples/aws-estate")); err != nil {
+	if err := os.CopyFS(dir, os.DirFS("../../../../examples/aws-estate")); err != nil {
 		t.Fatal(err)
 	}
 	config := writeFile(t, dir, "terraformrc", fmt.Sprintf("provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n", mirror))
@@ -104,7 +104,7 @@ func (w *world) serveProgram(aws *testenv.Moto, mirror string) {
 	t := w.t
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "chant")
-	giteatest.Output(t, exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../cmd/chant"))
+	giteatest.Output(t, exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../../cmd/chant"))
 	keys := func(name string) object {
 		return object{"file": writeFile(t, w.dir, name+".env", strings.Join(aws.Env(), "\n"))}
 	}

@@ -22,11 +22,11 @@ var reviewed = []mutant{
 	},
 	{
 		name: "review: a lost history counts as empty", function: "beforeNote",
-		old: "if !noNote {", new: "if !noNote && !first {", killers: "./app/conformance", run: "TestConformance/gitlab/cases/the_approve_button_is_refused",
+		old: "if !noNote {", new: "if !noNote && !first {", killers: "./app/internal/e2e/conformance", run: "TestConformance/gitlab/cases/the_approve_button_is_refused",
 	},
 	{
 		name: "review: it outlives a revocation", function: "approveByReview",
-		old: "CreatedAt: review.At}", new: "CreatedAt: review.At.AddDate(1, 0, 0)}", killers: "./app/conformance", run: "TestConformance/gitlab/cases/the_approve_button_is_refused",
+		old: "CreatedAt: review.At}", new: "CreatedAt: review.At.AddDate(1, 0, 0)}", killers: "./app/internal/e2e/conformance", run: "TestConformance/gitlab/cases/the_approve_button_is_refused",
 	},
 	{
 		name: "review: a bot approves", function: "plainReviews",
@@ -38,6 +38,6 @@ var reviewed = []mutant{
 	},
 	{
 		name: "review: it counts once withdrawn", function: "orWithdrawn",
-		old: "return a.withdrawn(ctx, r)", new: "return \"\"", killers: "./app/conformance", run: "TestConformance/gitlab/cases/the_approve_button_counts_neither",
+		old: "return a.withdrawn(ctx, r)", new: "return \"\"", killers: "./app/internal/e2e/conformance", run: "TestConformance/gitlab/cases/the_approve_button_counts_neither",
 	},
 }

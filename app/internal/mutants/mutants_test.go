@@ -19,7 +19,7 @@ type mutant struct {
 	slow    bool // of the slow lane are those tests
 }
 
-const root = "../.."
+const root = "../../.."
 
 func mutants() []mutant {
 	return slices.Concat(gates, reviewed, coverage, composed, grouped, decided, resumed, deployed, fences, drivers, played, carried, scoped)

@@ -6,7 +6,7 @@ package mutants
 var decided = []mutant{
 	{
 		name: "round: who reviewed nothing opens it", function: "RuleAt",
-		old: "rule.NeedReview = true", new: "rule.NeedReview = false", killers: "./app/soundness", run: "TestWithTheReviewRuleAnAuthorOpensNoRound",
+		old: "rule.NeedReview = true", new: "rule.NeedReview = false", killers: "./app/internal/e2e/soundness", run: "TestWithTheReviewRuleAnAuthorOpensNoRound",
 	},
 	{
 		name: "green gate: who wrote a merge without a record opens it", function: "greenRule",
@@ -18,7 +18,7 @@ var decided = []mutant{
 	},
 	{
 		name: "wave: it applies though a merge's approval fell", function: "stillStand",
-		old: "if !stands {", new: "if !stands && m.PR == nil {", killers: "./app/soundness", run: "TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes",
+		old: "if !stands {", new: "if !stands && m.PR == nil {", killers: "./app/internal/e2e/soundness", run: "TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes",
 	},
 	{
 		name: "apply: a green tag is believed where it begins", function: "measure",
@@ -54,6 +54,6 @@ var decided = []mutant{
 	},
 	{
 		name: "a plan takes the outputs for what their roots declare", function: "readUpstreams",
-		old: "= u.shownAs(names...), u.errs()", new: "= u.values(), u.errs()", killers: "./app/soundness", run: "TestASecretThatIsHandedOnIsShownNowhere",
+		old: "= u.shownAs(names...), u.errs()", new: "= u.values(), u.errs()", killers: "./app/internal/e2e/soundness", run: "TestASecretThatIsHandedOnIsShownNowhere",
 	},
 }

@@ -52,7 +52,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "group: a wave gate leaves it whole", function: "planTarget",
-		old: `WaveByWave: t.Policy.Env.WaveGate != "",`, new: "WaveByWave: false,", killers: "./app/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
+		old: `WaveByWave: t.Policy.Env.WaveGate != "",`, new: "WaveByWave: false,", killers: "./app/internal/e2e/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
 	},
 	{
 		name: "group: what an apply left that nobody saw end is not given back", function: "RecoverGroup",
@@ -67,11 +67,11 @@ var grouped = []mutant{
 	{
 		name: "group: its mark is not written", function: "mark",
 		old: "return groups.Begin(record.OpenGroup{", new: "return groups.IsOpen(g.mark()) && groups.Begin(record.OpenGroup{",
-		killers: "./app/soundness", run: "TestAGroupWhoseMachineIsGone",
+		killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
 		name: "group: its mark is not looked at", function: "end",
-		old: `case here, run != "" && o.Run == run:`, new: `case here, o.ID != "":`, killers: "./app/soundness", run: "TestAGroupWhoseMachineIsGone",
+		old: `case here, run != "" && o.Run == run:`, new: `case here, o.ID != "":`, killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
 		name: "kept state: its mark is not looked at", function: "keptHere",
@@ -107,7 +107,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "group: a void journal gives states", function: "left",
-		old: "case !e.isVoid(u):", new: "case !e.isVoid(u) || u.Journal != \"\":", killers: "./app/soundness", run: "TestAGroupWhoseMachineIsGone",
+		old: "case !e.isVoid(u):", new: "case !e.isVoid(u) || u.Journal != \"\":", killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
 		name: "group: one that waits for its state is planned with others", function: "planGroup",
@@ -116,6 +116,6 @@ var grouped = []mutant{
 	{
 		name: "group: its recovery is skipped", function: "recoverStep",
 		old: "if g := ex.pass.Set.groupOf(member); g != nil {", new: "if g := ex.pass.Set.groupOf(member); g != nil && g.Members == nil {",
-		killers: "./app/soundness", run: "TestAGroupWhoseServerIsKilledEndsOnce",
+		killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseServerIsKilledEndsOnce",
 	},
 }

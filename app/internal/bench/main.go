@@ -4,7 +4,7 @@
 // drives the real program against a forge on loopback; it may not change what
 // it measures.
 //
-//	go run ./app/bench [-short] [-chant bin/chant] [BAR ...]
+//	go run ./app/internal/bench [-short] [-chant bin/chant] [BAR ...]
 package main
 
 import (

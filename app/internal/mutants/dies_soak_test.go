@@ -36,7 +36,7 @@ func (m mutant) dies(t *testing.T) {
 	if m.drawn(t) {
 		args = append(args, "-rapid.nofailfile", "-rapid.shrinktime=1ms") // nobody reads what kills a mutant
 	}
-	if m.killers == "./app/soundness" {
+	if m.killers == "./app/internal/e2e/soundness" {
 		args = append(args, "-patience=2m") // many times what it takes where nothing waits in vain
 	}
 	out, err := goTool(t, args...)

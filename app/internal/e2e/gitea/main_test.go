@@ -4,7 +4,7 @@
 // server in this process, real terraform plans and applies, several people act
 // with tokens of their own, and what the server tells is read back through
 // Gitea's API and on its pages. What every forge has in common is proved by
-// app/conformance; here stands what only a real forge can say.
+// app/internal/e2e/conformance; here stands what only a real forge can say.
 package gitea_test
 
 import (
