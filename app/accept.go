@@ -9,10 +9,9 @@ import (
 )
 
 // AcceptLedger takes the ledger of one served repository as its remote has it
-// now, in the server's own clone, after an operator looked at why it was refused
-// (pr-loop §1.5). It may run beside the server, which goes on with the next thing
-// it settles. It returns the tip that is trusted now, "" for a ledger that is not
-// there.
+// now, in the server's own clone, after an operator looked at why it was refused.
+// It may run beside the server, which goes on with the next thing it settles. It
+// returns the tip that is trusted now, "" for a ledger that is not there.
 func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip string, err error) {
 	repo, err := c.Named(repository)
 	if err != nil {

@@ -76,7 +76,7 @@ func TestACommitRevokedWhileTheServerWasDownStartsNoStep(t *testing.T) {
 	w.holds("app", "service", "listens in 10.0.0.0/16")
 }
 
-// soundness I8: what nobody measured yet is measured from where recording began.
+// What nobody measured yet is measured from where recording began.
 func TestWhatMergedBeforeTheFirstGreenCommitIsAppliedWithIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -90,9 +90,9 @@ func TestWhatMergedBeforeTheFirstGreenCommitIsAppliedWithIt(t *testing.T) {
 	w.holds("app", "service", "serves 10.0.0.0/16")
 }
 
-// pr-loop §7.5: what reads it takes one more approval, of the value that stands. What
-// was applied at the commit is not applied again for an output that no plan leaves
-// as it is, or the value approved would be gone each time.
+// What reads it takes one more approval, of the value that stands. What was applied
+// at the commit is not applied again for an output that no plan leaves as it is, or
+// the value approved would be gone each time.
 func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

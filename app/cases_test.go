@@ -266,7 +266,7 @@ func TestAPersonWhoseTokenWeUseIsStillHeard(t *testing.T) {
 }
 
 // A command line has no time of the forge's, and its clock may be an hour behind:
-// a comment that came before its revocation never counts after it (soundness I3).
+// a comment that came before its revocation never counts after it.
 func TestACommentFromBeforeARevocationByHandDoesNotCount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -57,7 +57,7 @@ func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 }
 
 // What the code of a pull request had an init download is never what an apply of
-// another repository, env or kind runs (soundness I11, I13).
+// another repository, env or kind runs.
 func TestProvidersAreCachedApart(t *testing.T) {
 	t.Parallel()
 	state := t.TempDir()

@@ -37,8 +37,8 @@ func TestAProviderThatFailsHalfWayIsAFailedRun(t *testing.T) {
 	}
 }
 
-// pr-loop §7.5: the serial of a target is known when the target is made, so what reads
-// it is planned then, and takes an approval of its own.
+// The serial of a target is known when the target is made, so what reads it is planned
+// then, and takes an approval of its own.
 func TestAValueKnownOnlyAfterTheApplyTakesItsReaderARound(t *testing.T) {
 	t.Parallel()
 	w, cloud, tune := newCloudWorld(t)

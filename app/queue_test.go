@@ -3,7 +3,7 @@ package app_test
 import "testing"
 
 // A merge queue waits for the required statuses of a commit of its own, and gives
-// up after a while (forge-facts 1.15).
+// up after a while.
 func TestAMergeQueueIsAnsweredAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

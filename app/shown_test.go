@@ -13,7 +13,7 @@ import (
 )
 
 // A repository may move between the server and a pipeline, or run both: what the
-// ledger says was applied is shown, whoever applied it (decision 11).
+// ledger says was applied is shown, whoever applied it.
 func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -49,8 +49,8 @@ func (i Instance) PullPath(number int) string {
 }
 
 // QueueRefs is where git finds the commits that the forge's merge queue, or the
-// merge trains of these open pull requests, try now (forge-facts 1.15, 2.2); none
-// where there are no queues. A * stands for any rest.
+// merge trains of these open pull requests, try now; none where there are no
+// queues. A * stands for any rest.
 func (i Instance) QueueRefs(open []int) []string {
 	switch i.Kind {
 	case GitHub:
@@ -67,8 +67,7 @@ func (i Instance) QueueRefs(open []int) []string {
 }
 
 // Principal names a person of this instance the way ledger lines, signers and
-// approver lists do (pr-loop §5.10): the host is left out on github.com and
-// gitlab.com.
+// approver lists do: the host is left out on github.com and gitlab.com.
 func (i Instance) Principal(login string) string {
 	if i.Host == "github.com" && i.Kind == GitHub || i.Host == "gitlab.com" && i.Kind == GitLab {
 		return strings.ToLower(string(i.Kind) + ":" + login)

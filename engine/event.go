@@ -21,8 +21,7 @@ type ChangeClosed struct {
 	Number int
 }
 
-// CommentKind tells the four places a command can stand in apart (pr-loop
-// decision 7).
+// CommentKind tells the four places a command can stand in apart.
 type CommentKind string
 
 // The places a command can stand in.

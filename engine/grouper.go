@@ -10,8 +10,7 @@ import (
 )
 
 // Grouper plans several members as one and applies them as one, so that a value
-// one of them makes reaches those that read it within the same apply (pr-loop
-// §8.1, decision 9).
+// one of them makes reaches those that read it within the same apply.
 type Grouper interface {
 	// PlanGroup makes one plan and saves it. Members that cannot be in the group
 	// are its Fallbacks, with nothing planned. The error is as Planner's.

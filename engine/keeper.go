@@ -11,7 +11,7 @@ type KeptState struct {
 }
 
 // Keeper has every machine know of kept states: from the present state, what exists would
-// be made again (soundness I12).
+// be made again.
 type Keeper interface {
 	// Keep is called when a state is kept, and again whenever one is found that still is.
 	Keep(ctx context.Context, s KeptState) error

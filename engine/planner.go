@@ -33,14 +33,14 @@ type Target struct {
 	// shows no attribute, and no line of it or of its apply shows one of them.
 	Secrets []digest.Value `json:"-"`
 	// Credentials are KEY=VALUE pairs of exactly one set, plan or apply, never
-	// both (soundness, walls).
+	// both.
 	Credentials []string `json:"credentials"`
 	// RunDir is a private directory of this run and member outside the
 	// worktree; saved plans and status files live there.
 	RunDir string `json:"runDir"`
 	// Apart are the declared roots whose states this one must not touch: with any,
 	// a state that is not proven to be that of Root.Workspace alone is refused
-	// before it is read or written (components decision 6).
+	// before it is read or written.
 	Apart []project.Root `json:"-"`
 	// Made is called once the plan is saved and has only to be read, for whoever gets
 	// ready for it meanwhile; it does not block. nil is nobody.
@@ -78,7 +78,7 @@ type Planned struct {
 	// paths without a value, as terraform.Moves has them. Only planning asks.
 	Moves []string `json:"-"`
 	// Engine is the tool and its version, "terraform 1.11.4"; part of the
-	// member's source (pr-loop §5.11).
+	// member's source.
 	Engine string `json:"engine"`
 	// State names where the state is, the same for two plans where they share it. Of a
 	// target that has Apart it says so in full.
@@ -129,7 +129,7 @@ type Planner interface {
 // Outcome is how an apply ended.
 type Outcome struct {
 	// Unknown: the end of the step was not observed; it must not be repeated
-	// from the same plan (soundness I6).
+	// from the same plan.
 	Unknown bool
 	// Moved: the target changed since the plan and nothing was applied.
 	Moved   bool

@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 )
 
-// UnresolvedInput is an input of a step that has no value yet (components §3.1).
+// UnresolvedInput is an input of a step that has no value yet.
 type UnresolvedInput struct {
 	// Path is where the value goes in Target.Vars: the variable, then keys and
 	// decimal indexes in it.
@@ -17,7 +17,7 @@ type UnresolvedInput struct {
 	StandIn string `json:"standIn"`
 }
 
-// Previewer plans a step before all of its inputs have a value (pr-loop §8.1).
+// Previewer plans a step before all of its inputs have a value.
 type Previewer interface {
 	// Preview plans with the stand-ins in place of what is missing, saves nothing and
 	// leaves nothing behind that an apply could take up. The shape is the same for

@@ -56,7 +56,7 @@ type Changes interface {
 	OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error)
 	// ChangesOfCommit lists the pull requests the forge associates with a
 	// commit, of any state and base; the caller matches repository, base
-	// branch and merge commit (pr-loop decision 4).
+	// branch and merge commit.
 	ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string) ([]engine.Change, error)
 	// FirstTimer says whether the author of a pull request that Change read is new
 	// here: may not write, and nothing of theirs was merged. It costs no request
@@ -100,7 +100,7 @@ type ReviewVerdict struct {
 }
 
 // Reviews reads the reviews of a pull request, oldest first, every one; folding
-// to one verdict a person is the caller's (pr-loop §5.10).
+// to one verdict a person is the caller's.
 type Reviews interface {
 	Reviews(ctx context.Context, repo engine.Repo, number int) ([]ReviewVerdict, error)
 	// Authors are the logins the forge gives for the commits of a pull

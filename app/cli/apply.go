@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// ApplyOptions are those of `chant components pr-apply` (pr-loop §5.1, §6.4).
+// ApplyOptions are those of `chant components pr-apply`.
 type ApplyOptions struct {
 	CommonOptions
 	FollowOptions
@@ -98,7 +98,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	a, err := h.applyUntilSettled(ctx, c, stage, in)
 	f.close()
 	if o.Wave > 0 {
-		err = refusedIsFailed(err) // a wave that its record does not let go on (decision 17)
+		err = refusedIsFailed(err) // a wave that its record does not let go on
 	}
 	if a == nil {
 		return err

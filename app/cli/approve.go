@@ -57,11 +57,10 @@ func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
 	return a, nil
 }
 
-// person is who acts when nobody says (pr-loop §3.5). A forge's login becomes
-// the principal that reviews and approver lists name. Where §3.5 would write
-// "unknown" we refuse: an approval of nobody would open a gate, and it could not
-// be told later whose it was. Git's user is not taken: anybody can set it to any
-// name.
+// person is who acts when nobody says. A forge's login becomes the principal that
+// reviews and approver lists name. Rather than write "unknown" we refuse: an
+// approval of nobody would open a gate, and it could not be told later whose it
+// was. Git's user is not taken: anybody can set it to any name.
 func (h *Host) person(j job) (string, error) {
 	if j.actor != "" {
 		return j.repo.Instance.Principal(j.actor), nil
@@ -98,7 +97,7 @@ func ends(op, member string) bool {
 	return strings.HasPrefix(op, "green-") && strings.HasSuffix(op, "-"+member)
 }
 
-// ApproveOptions are those of `chant approve` (pr-loop §3.5).
+// ApproveOptions are those of `chant approve`.
 type ApproveOptions struct {
 	ActOptions
 
@@ -160,7 +159,7 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	}
 	done, err := (&usecase.Stage{Now: h.Now}).ApproveByHand(ctx, in)
 	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
-		return &ExitError{Code: Failed, Err: refusal} // a refused approve is 1 (decision 17)
+		return &ExitError{Code: Failed, Err: refusal} // a refused approve is 1
 	}
 	if err != nil {
 		return err

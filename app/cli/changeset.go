@@ -175,7 +175,7 @@ type digested struct {
 	Digest digest.Digest `json:"digest"`
 }
 
-// Digest prints the digest of a subject (change-set §1).
+// Digest prints the digest of a subject.
 func Digest(h *Host, o DigestOptions) error {
 	data, err := h.input(o.File)
 	if err != nil {

@@ -186,7 +186,7 @@ func (c *checkout) resolve(ctx context.Context, rev string) (string, error) {
 }
 
 // atBase reads the declaration that binds approvals: of the remote's default
-// branch, else of main or master, else of HEAD (pr-loop §3.7).
+// branch, else of main or master, else of HEAD.
 func (c *checkout) atBase(ctx context.Context) (*project.Declaration, error) {
 	revs := []string{"refs/heads/main", "refs/heads/master", "HEAD"}
 	if remote := c.site.Clone.Remote(); remote != "" {
@@ -207,7 +207,7 @@ func (c *checkout) atBase(ctx context.Context) (*project.Declaration, error) {
 }
 
 // member finds the workspace member the working directory is in, and holds a
-// --member against it (pr-loop §5.1).
+// --member against it.
 func (c *checkout) member(d *project.Declaration, flag string) (string, error) {
 	owner := ""
 	if d != nil {

@@ -43,7 +43,7 @@ type deployment struct {
 }
 
 // openDeployment opens the checkout at a commit. The gates are those that the base
-// branch declares (pr-loop §3.7). what is deployed is reported as that.
+// branch declares. what is deployed is reported as that.
 func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, what reports.Run) (*deployment, error) {
 	c, err := h.openWith(ctx, o.Forge)
 	if err != nil {
@@ -112,7 +112,7 @@ func (d *deployment) warn(h *Host, names []string) {
 	}
 }
 
-// deployResult is a rollout as JSON (components §2.1).
+// deployResult is a rollout as JSON.
 type deployResult struct {
 	Release          *releaseResult                     `json:"release,omitempty"`
 	Plan             fanout.Plan                        `json:"plan"`
@@ -209,7 +209,7 @@ func approvable(waiting []waitingAt) []string {
 }
 
 // refusedIsFailed keeps exit code 3 to a gate that waits: what can't be run at all has
-// failed (components §2.1).
+// failed.
 func refusedIsFailed(err error) error {
 	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal}

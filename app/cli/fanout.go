@@ -21,7 +21,7 @@ const (
 	releaseDir = ".chant/release"
 )
 
-// FanOutOptions are those of `chant components fan-out` (components §2.1).
+// FanOutOptions are those of `chant components fan-out`.
 type FanOutOptions struct {
 	DeployOptions
 
@@ -215,8 +215,8 @@ func (h *Host) sayEnd(e ended, waiting []waitingAt) {
 	h.progress(fmt.Sprintf("%s %s: %d applied, %d failed, %d blocked", e.what, word, len(applied), len(failed), len(blocked)))
 }
 
-// sayWaiting says which gate is shut and what opens it, on the page of a CI job too
-// (components §6.3).
+// sayWaiting says which gate is shut and what opens it, on the page of a CI job
+// too.
 func (h *Host) sayWaiting(out usecase.Rollout, w waitingAt) {
 	what := fmt.Sprintf("gated: %s %s in %s: %s", w.Op, w.Gate, w.Env, w.Reason)
 	if len(out.Results) == 0 {

@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The files of a report directory (pr-loop §5.6). shownFile is ours: what an
-// approver was shown beside the document, for `chant approve`.
+// The files of a report directory. shownFile is ours: what an approver was shown
+// beside the document, for `chant approve`.
 const (
 	planReport  = "pr-plan.json"
 	applyReport = "pr-apply.json"
@@ -66,7 +66,7 @@ func (h *Host) write(dir string, out outcome) error {
 }
 
 // stepSummary shows the note on the page of a GitHub job, where its runner asks
-// for one. It is a help to readers only, so a failure is ignored (components §6.3).
+// for one. It is a help to readers only, so a failure is ignored.
 func (h *Host) stepSummary(body string) {
 	name := h.env("GITHUB_STEP_SUMMARY")
 	if name == "" {

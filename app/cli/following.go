@@ -26,7 +26,7 @@ type FollowOptions struct {
 }
 
 // following tells the events of an apply or a deployment. It keeps nothing: a command line that
-// dies is run again, and a fresh plan then decides (soundness I6).
+// dies is run again, and a fresh plan then decides.
 type following struct {
 	host   *Host
 	asJSON bool
@@ -65,7 +65,7 @@ func (f *following) deployed(e run.Event) {
 	f.add(e)
 }
 
-// add reports all so far where something settled (pr-loop §7.3).
+// add reports all so far where something settled.
 func (f *following) add(news ...run.Event) {
 	f.body.Events = append(f.body.Events, news...)
 	if f.posts != nil && slices.ContainsFunc(news, settles) {
@@ -78,7 +78,7 @@ func settles(e run.Event) bool {
 }
 
 // say prints one event: a JSON line, or a line where a wave starts or a component
-// settles (pr-loop §7.3).
+// settles.
 func (f *following) say(e run.Event) {
 	switch {
 	case f.asJSON:

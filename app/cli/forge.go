@@ -25,8 +25,8 @@ func checkForge(kind string) error {
 	return Misuse("--forge %q is unknown; use github, gitlab or forgejo", kind)
 }
 
-// job is the CI job we run in, as its environment tells (pr-loop §5.10). Where
-// there is none, most of it is empty.
+// job is the CI job we run in, as its environment tells. Where there is none, most
+// of it is empty.
 type job struct {
 	repo   engine.Repo // by owner and name, on GitLab by its number too
 	api    string      // address of the REST API, "" for the usual one
@@ -142,7 +142,7 @@ func (h *Host) address(name, api, usual string) (*url.URL, error) {
 	return u, nil
 }
 
-// tokenNames are read in this order (pr-loop §5.10).
+// tokenNames are read in this order.
 func tokenNames(kind engine.ForgeKind) []string {
 	if kind == engine.GitLab {
 		return []string{"CHANT_FORGE_TOKEN", "GITLAB_TOKEN"}

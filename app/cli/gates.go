@@ -20,7 +20,7 @@ type GatesOptions struct {
 	JSON bool `name:"json" help:"Print a JSON document."`
 }
 
-// waitingGate is one gate that waits (components §6.2).
+// waitingGate is one gate that waits.
 type waitingGate struct {
 	Op          string        `json:"op"`
 	Gate        string        `json:"gate"`
@@ -164,7 +164,7 @@ func (h *Host) planDir(d digest.Digest) string {
 }
 
 // AcceptLedger takes the ledger as the remote has it now, after an operator
-// looked at why it was refused (pr-loop §1.5).
+// looked at why it was refused.
 func AcceptLedger(ctx context.Context, h *Host) error {
 	c, err := h.open(ctx, "")
 	if err != nil {

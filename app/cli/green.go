@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// TickOptions are those of `chant ci tick` (pr-loop §4.3).
+// TickOptions are those of `chant ci tick`.
 type TickOptions struct {
 	DryRun bool   `help:"Print the tags without creating them."`
 	Forge  string `default:"github" placeholder:"FORGE" help:"Forge whose checks are read: github, gitlab or forgejo."`
@@ -68,7 +68,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 }
 
 // withTokenHint says what to do where GitHub refuses a tag on a commit that
-// changes workflows, which a job's own token may not push (pr-loop §4.3).
+// changes workflows, which a job's own token may not push.
 func withTokenHint(err error) error {
 	var rejected *git.Rejected
 	if errors.As(err, &rejected) && strings.Contains(err.Error(), "workflows") {
@@ -128,7 +128,7 @@ func (c *checkout) trackedRef(branch string) string {
 	return "refs/heads/" + branch
 }
 
-// coded is an error with a code for machines (pr-loop §4.4).
+// coded is an error with a code for machines.
 type coded struct{ code, message string }
 
 func (e *coded) Error() string { return e.message }
@@ -141,7 +141,7 @@ func branchUnknown(branch string) error {
 	return &coded{code: "ci-branch-unknown", message: fmt.Sprintf("branch %s of ci.green is not here; fetch it, or correct ci.green.branch", branch)}
 }
 
-// LastGreenOptions are those of `chant ci last-green` (pr-loop §4.4).
+// LastGreenOptions are those of `chant ci last-green`.
 type LastGreenOptions struct {
 	JSON bool `name:"json" help:"Print JSON, and exit with 0 even if no commit is green."`
 }

@@ -251,7 +251,6 @@ func TestThePullRequestOfAJob(t *testing.T) {
 	}
 }
 
-// pr-loop §5.10
 func TestAJobTellsItsForge(t *testing.T) {
 	t.Parallel()
 	actions := []string{
@@ -350,8 +349,8 @@ func TestAProjectThatIsKnownByItsNumberIsNamedByIt(t *testing.T) {
 	}
 }
 
-// pr-loop §10.3: the job of a wave hands its commit on as the forge's jobs do, beside what
-// they hand on themselves.
+// The job of a wave hands its commit on as the forge's jobs do, beside what they hand on
+// themselves.
 func TestAWaveHandsItsCommitOn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

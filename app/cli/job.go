@@ -20,8 +20,8 @@ func JobRecord(ctx context.Context, h *Host, o RecordOptions) error {
 }
 
 // JobApply applies in a CI job: the commit GREEN_SHA names, else the newest
-// green one (components §6.5). The job of a wave hands it on first of all, so that one
-// that fails or waits does too (pr-loop §10.3).
+// green one. The job of a wave hands it on first of all, so that one that fails or
+// waits does too.
 func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
 	o.Forge = h.jobForge(o.Forge)
 	o.ResumeOptions = o.inJob(h)

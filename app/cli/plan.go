@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// PlanOptions are those of `chant components pr-plan` (pr-loop §5.1).
+// PlanOptions are those of `chant components pr-plan`.
 type PlanOptions struct {
 	CommonOptions
 
@@ -95,7 +95,7 @@ func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull
 }
 
 // head is the commit planned. A job on a pull request has the forge's merge of
-// it checked out, whose second parent is the head (pr-loop §5.8).
+// it checked out, whose second parent is the head.
 func (h *Host) head(ctx context.Context, c *checkout, o PlanOptions) (string, error) {
 	if o.Head != "" {
 		return c.resolve(ctx, o.Head)

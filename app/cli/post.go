@@ -89,7 +89,7 @@ func stageOf(r report.Report) string {
 	return project.StagePlan
 }
 
-// sharedBranch tells whether contexts carry the env (decision 3).
+// sharedBranch tells whether contexts carry the env.
 func (t target) sharedBranch() bool {
 	return t.declaration != nil && project.SharedBranch(t.declaration.EnvsOf(t.branch, t.env))
 }

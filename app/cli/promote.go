@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// PromoteOptions are those of `chant components promote --release` (components §1.3).
+// PromoteOptions are those of `chant components promote --release`.
 type PromoteOptions struct {
 	FollowOptions
 	ResumeOptions
@@ -195,7 +195,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) 
 	case failure == nil && a.WaveEnded():
 		return nil
 	case failure == nil && e.out.Status == fanout.Fail && a.Report.ExitCode() == Refused:
-		return &ExitError{Code: Refused} // what failed found its target moved (pr-loop §5.7)
+		return &ExitError{Code: Refused} // what failed found its target moved
 	case e.out.Status == fanout.Gated:
 		h.progress("to go on, run the same promote again, after the approvals that are missing")
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/pullenv"
 )
 
-// PullEnvOptions are those of `chant components pr-env` (components decision 6).
+// PullEnvOptions are those of `chant components pr-env`.
 type PullEnvOptions struct {
 	PR          int    `name:"pr" env:"PR_NUMBER" placeholder:"N" required:"" help:"Number of the pull request. Its environment is pr-N."`
 	Base        string `env:"BASE_SHA" placeholder:"REF" help:"Commit of the target branch to merge the pull request into. With --destroy, HEAD is enough."`

@@ -56,8 +56,8 @@ func TestAPullRequestThatIsAForksOrClosedHasNoEnvironment(t *testing.T) {
 	}
 }
 
-// components decision 6: credentials of its own. What steers chant, the forge's tokens
-// and the runner's own are nobody's to give.
+// Credentials of its own. What steers chant, the forge's tokens and the runner's own
+// are nobody's to give.
 func TestCredentialsOfAnEnvironmentAreWhatItsFileSays(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

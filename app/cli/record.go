@@ -17,8 +17,8 @@ type RecordOptions struct {
 	Base string `env:"BASE_SHA" placeholder:"REF" help:"Tip of the branch before the push. The first recording starts after it."`
 }
 
-// Record writes the merge records of the branch's commits that have none yet
-// (pr-loop §6.1). It deploys nothing.
+// Record writes the merge records of the branch's commits that have none yet. It
+// deploys nothing.
 func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	c, err := h.openWith(ctx, o.Forge)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/release"
 )
 
-// ReleaseOptions are those of `chant components release` (components §1.1).
+// ReleaseOptions are those of `chant components release`.
 type ReleaseOptions struct {
 	Env       string `arg:"" help:"Environment the component was deployed to."`
 	Component string `required:"" placeholder:"NAME" help:"Component that was deployed."`

@@ -21,7 +21,7 @@ type ResumeOptions struct {
 const resumeKey = "CHANT_RESUME_KEY"
 
 // jobRecord is where a CI job keeps the record, for its cache and never for an
-// artifact (pr-loop §5.12, §11).
+// artifact.
 const jobRecord = ".chant/pr-resume/pr-apply.json"
 
 // inJob gives a job that has a key the place of its record.

@@ -14,7 +14,7 @@ func roundDir(output string, n int) string { return filepath.Join(output, fmt.Sp
 func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sprintf("wave-%d", k)) }
 
 // keepPass leaves the plans of the round or wave that an apply waits at; those of a
-// wave also where pr-loop §5.6 has them.
+// wave also at the top level.
 func (h *Host) keepPass(output string, a *usecase.Apply) error {
 	_, pass, ok := a.Waiting()
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 )
 
-// RunOfOptions are those of `chant run --components` (components §2.2).
+// RunOfOptions are those of `chant run --components`.
 type RunOfOptions struct {
 	DeployOptions
 

@@ -23,7 +23,7 @@ type CommonOptions struct {
 	Run RunOptions `embed:""`
 }
 
-// defaultEnv is the env of a repository that declares none (pr-loop §5.1).
+// defaultEnv is the env of a repository that declares none.
 const defaultEnv = "local"
 
 // target is what a stage works on.

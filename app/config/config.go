@@ -89,7 +89,7 @@ type Reports struct {
 }
 
 // minRetention is longer than any forge sends a delivery again: GitHub
-// Enterprise Server does for 7 days (forge-facts 1.5).
+// Enterprise Server does for 7 days.
 const minRetention = 8 * 24 * time.Hour
 
 // Default is the configuration of an empty file.

@@ -19,7 +19,7 @@ func variables(environ []string) map[string]string {
 }
 
 // ProgramVariables are the CHANT_ variables that are no settings of the server:
-// flags of commands, the forge's token, and who commits (pr-loop §5.10).
+// flags of commands, the forge's token, and who commits.
 func ProgramVariables() []string {
 	return []string{
 		"CHANT_CONFIG", "CHANT_ENV", "CHANT_FORGE_TOKEN", "CHANT_LIFECYCLE_COMMITTER_EMAIL",

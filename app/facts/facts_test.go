@@ -36,8 +36,7 @@ func reportOf(t *testing.T, stage report.Stage, status report.Status) report.Rep
 	return r
 }
 
-// An apply is found by every merge it carries, and the newest that carries one is
-// (pr-loop §6.4).
+// An apply is found by every merge it carries, and the newest that carries one is.
 func TestTheApplyThatCarriesAMergeIsFoundByIt(t *testing.T) {
 	t.Parallel()
 	f := facts.New(sqltest.Open(t), clock)

@@ -37,7 +37,7 @@ const (
 type story func(r *http.Request, after int64) (news []store.RunEvent, over bool, err error)
 
 // follow streams the events of a run as server-sent events: each update is an
-// event "progress" with the progress events of pr-loop §7.3, a JSON object a line,
+// event "progress" with the progress events, a JSON object a line,
 // numbered by the last of them, so that a browser that comes back goes on behind
 // Last-Event-ID. Once the run is over an event "end" follows; a browser that asks
 // again is told 204, which tells it to stop.

@@ -17,7 +17,7 @@ import (
 )
 
 // takeReport is POST /api/v1/reports: it stores what a run that goes on elsewhere
-// tells of itself (pr-loop, decision 10). Only pages read it.
+// tells of itself. Only pages read it.
 func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if subtle.ConstantTimeCompare([]byte(given), s.ReportsToken) != 1 {

@@ -166,7 +166,7 @@ const supervised = "members/*/apply"
 
 // dropRun removes the directory of a run, unless something that it started still
 // lives: an orphan needs its files, and its locks keep others away from them. Nor does
-// it where the state of a group is still to be given to its members (soundness I12).
+// it where the state of a group is still to be given to its members.
 func dropRun(dir string) {
 	if dir == "" {
 		return

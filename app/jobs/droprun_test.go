@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// soundness I12: the files of what still lives stay, however the state directory is named.
+// The files of what still lives stay, however the state directory is named.
 func TestTheDirectoryOfARunStaysWhileItsApplyLives(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "no [pattern]", "apply-1")

@@ -1,6 +1,6 @@
 // Package reports is how a run that goes on elsewhere is told to a server, by
-// whoever runs it with --report-url: the body of POST /api/v1/reports (pr-loop,
-// decision 10). What is told is shown and decides nothing.
+// whoever runs it with --report-url: the body of POST /api/v1/reports. What is
+// told is shown and decides nothing.
 package reports
 
 import (
@@ -20,7 +20,7 @@ const MaxBody = 4 << 20
 type Body struct {
 	Schema int            `json:"schema"` // 1
 	Run    Run            `json:"run"`
-	Events []run.Event    `json:"events"`           // all so far (pr-loop §7.3)
+	Events []run.Event    `json:"events"`           // all so far
 	Report *report.Report `json:"report,omitempty"` // once the run is over
 }
 

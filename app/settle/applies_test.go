@@ -33,7 +33,7 @@ func keepMerge(t *testing.T, remote, sha, base string) {
 }
 
 // An approval is found by its merge's record, so that no commit is applied before
-// it has one (pr-loop §6.4).
+// it has one.
 func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

@@ -313,7 +313,7 @@ func (c *Commander) older(ctx context.Context, site *usecase.Site, at place, d d
 
 // writeApproval appends the approval, with the document it approves, unless the
 // same comment was counted before. A revocation that came after the comment was
-// written refuses it, whatever came between (soundness I3).
+// written refuses it, whatever came between.
 func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gateAt, comment forges.Comment, principal string, d digest.Digest) (kind note.Kind, revoked *gate.Record, err error) {
 	_, err = site.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		kind, revoked = "", nil

@@ -80,7 +80,7 @@ func waitsForGreen(commit string) string {
 }
 
 // awaiting says what a recorded merge that no apply carries waits for: to go
-// green, or where it is, why its green commit is not applied (soundness I8).
+// green, or where it is, why its green commit is not applied.
 func (m merged) awaiting(ctx context.Context) (state, description string, err error) {
 	if b, err := m.whyBlocked(ctx, m.site, m.change); err != nil || b.State != "" {
 		return b.State, b.Description, err

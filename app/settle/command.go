@@ -39,7 +39,7 @@ type Requests interface {
 	RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error
 }
 
-// Commander runs the commands people write in comments (pr-loop decision 7).
+// Commander runs the commands people write in comments.
 type Commander struct {
 	*Settler
 	Requests Requests
@@ -49,7 +49,7 @@ type Commander struct {
 // Outcome is what became of one comment.
 type Outcome string
 
-// The outcomes of a comment; each comment ends in exactly one (soundness I8).
+// The outcomes of a comment; each comment ends in exactly one.
 const (
 	NoCommand Outcome = "no command"
 	Gone      Outcome = "gone"

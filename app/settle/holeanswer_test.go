@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// pr-loop §8.1: nothing an approval saw covers a hole, so who approves only that is told
-// at once, and not by being asked again.
+// Nothing an approval saw covers a hole, so who approves only that is told at once, and
+// not by being asked again.
 func TestWhoApprovesOnlyAHoleIsToldThatItCoversNothing(t *testing.T) {
 	t.Parallel()
 	hole := changeset.Member{Member: "app", Holes: []changeset.Hole{{Address: "net.id", Type: changeset.InputHole}}}

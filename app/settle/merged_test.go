@@ -26,7 +26,7 @@ func TestTheStatusOfAGateThatNothingOpensSaysSo(t *testing.T) {
 }
 
 // A failed apply says how it goes on, in its status and in its note, and no other
-// apply does (decision 7).
+// apply does.
 func TestAFailedApplySaysHowItIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("a-member-with-a-long-name-", 20)

@@ -25,7 +25,7 @@ const (
 )
 
 // whoIsPlanned tells how a head comes to be planned and the words for who waits
-// (soundness, walls). It goes by the base branch's declaration alone: a change
+// at all. It goes by the base branch's declaration alone: a change
 // must not decide about itself.
 func whoIsPlanned(change engine.Change, base *project.Declaration) (asking, string) {
 	policy := project.PlanPolicy{Forks: "never"}

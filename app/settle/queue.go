@@ -20,8 +20,8 @@ const inQueue = "in the merge queue: planned again once merged and green, and ap
 // SettleQueue answers a merge queue or train that waits for the statuses of one
 // commit. They succeed at once: a queue lets in only pull requests whose own
 // required statuses succeed, its commit may never be merged, and nothing is
-// applied because of what is said here (soundness I1). A queue that had to wait
-// for a plan would hang, or be given up by the forge (forge-facts 1.15).
+// applied because of what is said here. A queue that had to wait for a plan would
+// hang, or be given up by the forge.
 //
 // The commit comes from a payload. One that is the head of an open pull request
 // keeps the status of its plan, which may still wait for an approval.

@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// revoke takes back every approval of the gates a comment speaks to, for good
-// (decision 6). It works whether or not anything waits.
+// revoke takes back every approval of the gates a comment speaks to, for good. It
+// works whether or not anything waits.
 func (c *Commander) revoke(ctx context.Context, site *usecase.Site, comment forges.Comment, cmd command.Command) (answer, error) {
 	var at place
 	if comment.Ref.Number > 0 {

@@ -123,7 +123,7 @@ type Settler struct {
 	Poster *Poster
 	// Pages is the address of this server's pages, "" for none.
 	Pages string
-	// NotIsolated puts the warning under every note (soundness, walls).
+	// NotIsolated puts the warning under every note.
 	NotIsolated bool
 	// Reviews records the decisions on approving reviews; it may be nil.
 	Reviews Audit

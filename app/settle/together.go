@@ -9,7 +9,7 @@ import (
 
 // together runs reads side by side and joins what they return: one after the
 // other, each would cost its whole way there and back. Never writes: forges want
-// these one at a time (forge-facts, secondary rate limits).
+// these one at a time.
 func together(calls ...func() error) error {
 	errs := make([]error, len(calls))
 	var all sync.WaitGroup

@@ -39,7 +39,7 @@ func MembersOf(r report.Report) []Member {
 	return rows
 }
 
-// by says what became of a member through another (pr-loop §7.3).
+// by says what became of a member through another.
 func by(status, root string) string {
 	switch {
 	case root == "":

@@ -1,7 +1,7 @@
 // Package command finds the commands in a comment's body: which lines a reader
-// sees as plain text of their own, and what they ask for (pr-loop decision 7).
-// It reads text and nothing else: whether a command is allowed, current or from
-// a person is decided where the comment is read again.
+// sees as plain text of their own, and what they ask for. It reads text and
+// nothing else: whether a command is allowed, current or from a person is decided
+// where the comment is read again.
 package command
 
 import (
@@ -14,7 +14,7 @@ import (
 // Verb is what a command asks for.
 type Verb string
 
-// The verbs of pr-loop decision 7.
+// The verbs of a comment command.
 const (
 	Approve Verb = "approve"
 	Revoke  Verb = "revoke"

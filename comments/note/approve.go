@@ -141,7 +141,7 @@ func holesOf(r report.Report) (holes []string, members int) {
 }
 
 // CoversNothing says of which members an approval of the plan covers nothing, "" for
-// none: a later plan of a hole is never covered (pr-loop §8.1).
+// none: a later plan of a hole is never covered.
 func CoversNothing(holes []string, members int) string {
 	if len(holes) == 0 {
 		return ""

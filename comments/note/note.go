@@ -20,7 +20,7 @@ import (
 // Input is everything a note shows.
 type Input struct {
 	Report report.Report
-	Marker string    // first line of the comment (pr-loop §5.3)
+	Marker string    // first line of the comment
 	At     time.Time // when it was planned or applied; zero leaves it out
 	RunURL string    // run page; "" when there is none
 
@@ -39,8 +39,8 @@ type Input struct {
 	// all in full but those of the forges everybody knows.
 	Forge engine.Instance
 	Ask   Ask
-	// NothingDue: every member is planned and has nothing to apply (decision
-	// 15), so no approval is needed.
+	// NothingDue: every member is planned and has nothing to apply, so no approval is
+	// needed.
 	NothingDue bool
 	// Then is what follows an approval at a gate of an apply: a sentence, "" for none.
 	Then string
@@ -52,7 +52,7 @@ type Input struct {
 	ApplyOnMerge bool
 
 	// TrustChanged names what the pull request changes in files that are read
-	// from the base branch, and so counts only after it merged (decision 2).
+	// from the base branch, and so counts only after it merged.
 	TrustChanged []string
 	Warnings     []string  // one sentence each
 	NotIsolated  bool      // plans run without a wall around them

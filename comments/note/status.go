@@ -26,8 +26,8 @@ const (
 	MaxContext     = 255
 )
 
-// Status is the commit status of a report (pr-loop §5.8): the decision stands
-// in the first 60 characters, and the description has at most MaxDescription.
+// Status is the commit status of a report: the decision stands in the first 60
+// characters, and the description has at most MaxDescription.
 // A report that says neither done, refused nor waiting is pending.
 func Status(r report.Report) (state, description string) {
 	state, description = decide(r)

@@ -238,7 +238,7 @@ func coverRemark(r report.Report, c report.Cover) string {
 	return prName(c.By.PR)
 }
 
-// inputRemark says where unknown inputs come from, in the words of pr-loop §8.1.
+// inputRemark says where unknown inputs come from.
 func inputRemark(m report.Member) string {
 	if len(m.UnknownInputs) == 0 {
 		return ""

@@ -9,10 +9,10 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Compose joins parts into one document (change-set §2.1). It refuses a member
-// named twice, provisional or not, an entry that names another member than its
-// part's, and two entries of a member with one address and deposed key. No
-// part at all is legal. chantVersion may be empty.
+// Compose joins parts into one document. It refuses a member named twice,
+// provisional or not, an entry that names another member than its part's, and two
+// entries of a member with one address and deposed key. No part at all is legal.
+// chantVersion may be empty.
 func Compose(parts []Part, chantVersion string) (*Document, error) {
 	total := 0
 	for i := range parts {

@@ -9,8 +9,7 @@ import (
 )
 
 // SetDigest is the digest of {member, planDigest} over every member that is
-// not provisional, failed ones too (change-set §2.3). A member named twice is
-// an error.
+// not provisional, failed ones too. A member named twice is an error.
 func SetDigest(members []Member) (digest.Digest, error) {
 	sorted := sortedMembers(members)
 	pairs := make([]digest.Value, 0, len(sorted))

@@ -1,5 +1,5 @@
 // Package changeset is the change-set document: the one typed form every
-// planner's output takes, its digests, and their verification (change-set §2).
+// planner's output takes, its digests, and their verification.
 // It reads no planner's own format and does no I/O.
 package changeset
 
@@ -72,7 +72,7 @@ type Hole struct {
 const InputHole = "input"
 
 // ReadsUnknown tells that the member is such a hole itself, or has one: nothing of it is
-// covered by an approval of the document (pr-loop §8.1).
+// covered by an approval of the document.
 func (m Member) ReadsUnknown() bool {
 	return slices.ContainsFunc(m.Holes, func(h Hole) bool { return h.Type == InputHole })
 }

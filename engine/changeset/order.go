@@ -9,8 +9,8 @@ import (
 )
 
 // sortEntries checks entries and orders them by member, address, deposed key
-// and action (change-set §2.1). As none of these holds a NUL, that is the
-// order of the one text they make joined by NULs.
+// and action. As none of these holds a NUL, that is the order of the one text they
+// make joined by NULs.
 func (c *content) sortEntries(entries []Entry) ([]Entry, error) {
 	rank := make(map[string]int, len(c.members))
 	for i, m := range c.members {

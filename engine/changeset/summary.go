@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Summary counts a document and names its deletes and replacements
-// (change-set §2.2). Provisional members are in it; no digest covers it.
+// Summary counts a document and names its deletes and replacements. Provisional
+// members are in it; no digest covers it.
 type Summary struct {
 	Members      int               `json:"members"`
 	Entries      int               `json:"entries"`

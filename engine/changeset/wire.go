@@ -162,7 +162,7 @@ func list[T any](items []T) []T {
 }
 
 // JSON is the document as it is stored and shown: fields in the order of
-// change-set §2, indented by two spaces, with a final line feed.
+// docs/formats.md, indented by two spaces, with a final line feed.
 func (d *Document) JSON() []byte {
 	text, _ := encode(d, "  ") // nothing in a Document fails to encode
 	return text

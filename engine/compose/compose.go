@@ -1,8 +1,8 @@
 // Package compose decides how each component of a run is planned when it reads
 // what another makes in the same run: together with it as one group, as a preview,
-// or as a hole that is planned once the value is there (pr-loop §8.1, §8.2; seed
-// 001). It says why a component that could have joined a group did not. It plans
-// nothing, input order never matters, and names come out in run order.
+// or as a hole that is planned once the value is there. It says why a component
+// that could have joined a group did not. It plans nothing, input order never
+// matters, and names come out in run order.
 package compose
 
 import (
@@ -31,7 +31,7 @@ type Input struct {
 	// Unknown are the outputs that are read and have no value now, or whose value the
 	// plan of what makes them moves: as that gets known, compose again.
 	Unknown map[report.UnknownInput]bool
-	// Canary components run first, by themselves (components §2.1).
+	// Canary components run first, by themselves.
 	Canary []string
 	// WaveGates: each wave is planned, component by component, after the one before
 	// it applied.
@@ -55,7 +55,7 @@ type Refusal struct {
 // Way is how a step is planned.
 type Way string
 
-// The ways of pr-loop §8.1. A Plain step reads nothing, or only what stands.
+// The ways to plan a step. A Plain step reads nothing, or only what stands.
 const (
 	Plain   Way = "plain"
 	Grouped Way = "group"

@@ -12,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// pr-loop §8.2, decision 8.
 func TestGroups(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -157,7 +156,6 @@ func TestGroups(t *testing.T) {
 	}
 }
 
-// pr-loop §8.1.
 func TestWays(t *testing.T) {
 	t.Parallel()
 	in := everything(t, estate(t,

@@ -10,7 +10,7 @@ import (
 )
 
 // takeBack dissolves the groups that the run allows none of: every component that
-// would have joined one falls back (pr-loop §8.2).
+// would have joined one falls back.
 func (g *grouping) takeBack() map[int]Refusal {
 	reasons := map[int]Refusal{}
 	for _, members := range g.clusters() {

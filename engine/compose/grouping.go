@@ -167,8 +167,7 @@ func (g *grouping) clusters() [][]int {
 
 // dropUnknown takes out of their clusters those that read a value which does not
 // stand and which their cluster does not make: no composed root could express it
-// (pr-loop decision 8, reads). In run order, so that what reads one that is taken
-// out goes with it.
+// (reads). In run order, so that what reads one that is taken out goes with it.
 func (g *grouping) dropUnknown() bool {
 	dropped := false
 	for i, c := range g.components {

@@ -11,7 +11,7 @@ import (
 // what makes them moves, and all of a component that is a hole for one of them itself.
 // moves are the outputs, or parts of them, that the plan of each component moves: dot
 // paths. What is read within a group moves with it. Compose again with them, and what
-// reads one from outside its group is a hole (pr-loop §8.1, decision 8).
+// reads one from outside its group is a hole.
 func (c Composition) Moved(in Input, moves map[string][]string) (map[report.UnknownInput]bool, error) {
 	g, err := newGrouping(in)
 	if err != nil {

@@ -11,8 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// pr-loop §8.1, decision 8: what its upstream's plan moves is an unknown input of a
-// reader outside the group.
+// What its upstream's plan moves is an unknown input of a reader outside the group.
 func TestWhatAPlanMovesIsUnknownToItsReadersOutsideTheGroup(t *testing.T) {
 	t.Parallel()
 	chain := []string{"net " + apply, "app " + apply + " net", "web " + apply + " app"}

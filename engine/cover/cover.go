@@ -1,7 +1,7 @@
 // Package cover decides whether an approval given for one plan covers another
 // plan of the same member, and which merge's approval covers which member of a
-// green commit (pr-loop §5.11, §6.4). It compares plans and what they were made
-// from; whether an approval stands is the gate's to say.
+// green commit. It compares plans and what they were made from; whether an
+// approval stands is the gate's to say.
 package cover
 
 import (
@@ -71,7 +71,7 @@ type Merge struct {
 	Digest   digest.Digest // the approved document
 	// Revoked: the approval no longer stands. The merge covers nothing and still
 	// hides older approvals of the members it planned, so that taking back an
-	// approval never covers more (soundness I14).
+	// approval never covers more.
 	Revoked bool
 	// LostReliance is the op that approved other code in the merge's sources, if that
 	// approval is no longer valid. Revoked is then set too.
@@ -80,9 +80,9 @@ type Merge struct {
 }
 
 // ByMerges checks each member of the fresh plan against the newest merge whose
-// approved document planned it (pr-loop §6.4). merges are newest first and hold
-// only those that were recorded approved. nothing names the members of which the
-// planner itself says that there is nothing to apply; see Nothing.
+// approved document planned it. merges are newest first and hold only those that
+// were recorded approved. nothing names the members of which the planner itself
+// says that there is nothing to apply; see Nothing.
 func ByMerges(merges []Merge, fresh Side, nothing map[string]bool) Report {
 	var report Report
 	newest, unread := newestOf(merges)
@@ -139,7 +139,7 @@ func byMerge(m *Merge, fresh Side, member string) (Status, *Merge, string) {
 // UnderApproval checks each member of a plan whose own digest was approved while
 // shown names the sources shown with it (SourcesHash; "" when the approval does
 // not say). Under other sources an equal digest alone covers only what it tells
-// completely (pr-loop §3.2, sources).
+// completely (sources).
 func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {
 	approved := fresh
 	if shown != "" && shown == SourcesHash(fresh.SourcesV1) {
@@ -169,9 +169,9 @@ func ByApproved(approved, fresh Side, nothing map[string]bool) Report {
 	return report
 }
 
-// Nothing reports that there is nothing to apply for a member (decision 15). The
-// planner's own word is needed, since a plan may change outputs alone; a caller
-// that knows of an unknown input of the member passes false.
+// Nothing reports that there is nothing to apply for a member. The planner's own
+// word is needed, since a plan may change outputs alone; a caller that knows of an
+// unknown input of the member passes false.
 func Nothing(doc *changeset.Document, member string, plannerSaysNothing bool) bool {
 	m, ok := doc.Member(member)
 	if !ok || !plannerSaysNothing || m.Status != changeset.Planned || m.PlanDigest == nil || m.Provisional || len(m.Holes) > 0 {

@@ -78,7 +78,6 @@ func TestByMerges(t *testing.T) {
 	}
 }
 
-// Decision 15.
 func TestNothing(t *testing.T) {
 	t.Parallel()
 	quiet := func() changeset.Part {
@@ -121,7 +120,7 @@ func TestNothing(t *testing.T) {
 	}
 }
 
-// pr-loop §3.2, sources: an equal digest under other sources than were shown.
+// An equal digest under other sources than were shown.
 func TestUnderApproval(t *testing.T) {
 	t.Parallel()
 	fresh := side(t,

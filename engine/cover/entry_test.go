@@ -12,7 +12,7 @@ func changed(e changeset.Entry, change func(*changeset.Entry)) []changeset.Entry
 	return []changeset.Entry{e}
 }
 
-// pr-loop §5.11, rule 7: which change is the approved one.
+// Which change is the approved one.
 func TestEntries(t *testing.T) {
 	t.Parallel()
 	update := entry("a.x", changeset.Update, write("n", "1", "2"))
@@ -76,7 +76,7 @@ func TestEntries(t *testing.T) {
 	})
 }
 
-// pr-loop §5.11, rule 7: which values are the approved ones.
+// Which values are the approved ones.
 func TestAttributes(t *testing.T) {
 	t.Parallel()
 	up := func(a ...changeset.Attribute) []changeset.Entry {

@@ -13,7 +13,7 @@ const otherSourceNote = "what it was planned from is not what was approved, and 
 
 // PlanCoveredBy reports whether an approval of the approved side's plan of a
 // member also covers the fresh side's plan of it, or the first reason why not,
-// for people (pr-loop §5.11; the numbers below are its rules).
+// for people (the numbers below are its rules).
 func PlanCoveredBy(approved, fresh Side, member string) (ok bool, reason string) {
 	now, there := partOf(fresh.Doc, member)
 	if !there { // 1

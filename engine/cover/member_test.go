@@ -48,7 +48,6 @@ func runCases(t *testing.T, cases []coverCase) {
 	}
 }
 
-// pr-loop §5.11, rules 1 to 6 and 8.
 func TestMembers(t *testing.T) {
 	t.Parallel()
 	one := []changeset.Entry{entry("a.x", changeset.Create, write("n", "", "1"))}

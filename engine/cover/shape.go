@@ -11,9 +11,9 @@ import (
 )
 
 // PlanShape is a plan made with stand-ins for values that are not there yet, as far
-// as it holds for any values: what a stand-in reached is unknown (pr-loop §8.1). Its
-// part stands in the document of a run as any plan does, so that the approval binds
-// it; its digest is of what it shows.
+// as it holds for any values: what a stand-in reached is unknown. Its part stands in
+// the document of a run as any plan does, so that the approval binds it; its digest
+// is of what it shows.
 type PlanShape struct{ changeset.Part }
 
 // NewShape makes the shape of a plan. standIns are texts that occur nowhere else,
@@ -78,10 +78,10 @@ func ShapeIn(doc *changeset.Document, member string) (shape PlanShape, there boo
 }
 
 // Covers reports whether the plan made with the real values is what the shape showed,
-// or the first reason why not, for people. It is pr-loop §5.11 between plans of one
+// or the first reason why not, for people. It is the coverage test between plans of one
 // source, and that they are of one is for the caller to know. Unlike there a change
 // that the shape shows and the plan does not have is a difference: not how far an
-// apply came, but the value itself made it disappear (components §7.2).
+// apply came, but the value itself made it disappear.
 func (s PlanShape) Covers(plan changeset.Part) (ok bool, reason string) {
 	if s.Member.Member != plan.Member.Member {
 		return false, fmt.Sprintf("it is a plan of %s, and the preview was of %s", plan.Member.Member, s.Member.Member)

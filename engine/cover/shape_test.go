@@ -34,7 +34,7 @@ func shapeOf(t fataler, p changeset.Part, standIns ...string) PlanShape {
 	return s
 }
 
-// components §3.1: what conformance keeps.
+// What conformance keeps.
 func TestShapeCovers(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -6,9 +6,8 @@ import (
 	"hash"
 )
 
-// Canonical is v as RFC 8785 text with JavaScript's rules (change-set §1). An
-// absent v gives no bytes. A number beyond the range of a double is an error
-// that names its path.
+// Canonical is v as RFC 8785 text with JavaScript's rules. An absent v gives no
+// bytes. A number beyond the range of a double is an error that names its path.
 func Canonical(v Value) ([]byte, error) {
 	var w writer
 	if !w.value(v) {
@@ -17,8 +16,7 @@ func Canonical(v Value) ([]byte, error) {
 	return w.buf, nil
 }
 
-// Of is the digest of {kind, subject} (change-set §1). An absent subject is
-// left out.
+// Of is the digest of {kind, subject}. An absent subject is left out.
 func Of(kind string, subject Value) (Digest, error) {
 	if subject.IsAbsent() {
 		h := newHash(kind)

@@ -1,6 +1,6 @@
 // Package digest decodes JSON exactly, writes it as canonical text (RFC 8785)
-// and names it by a SHA-256 digest (change-set §1). It does no I/O and keeps
-// numbers as the decimal text they were written in.
+// and names it by a SHA-256 digest. It does no I/O and keeps numbers as the
+// decimal text they were written in.
 package digest
 
 import (
@@ -24,8 +24,8 @@ const hexLen = 2 * sha256.Size
 // the two prefixes apart; decisions use [Same]. The zero Digest is "none".
 type Digest struct{ text string }
 
-// Parse reads a digest of the form ^(?:jcs1-)?sha256:[0-9a-f]{64}$
-// (change-set §1). Anything else is an error, the empty string too.
+// Parse reads a digest of the form ^(?:jcs1-)?sha256:[0-9a-f]{64}$. Anything else
+// is an error, the empty string too.
 func Parse(s string) (Digest, error) {
 	digits, ok := strings.CutPrefix(s, Prefix)
 	if !ok {
@@ -53,7 +53,7 @@ func (d Digest) Hex() string {
 }
 
 // Short is the first 12 hex digits, for people. It identifies nothing: a twin
-// of it is found in seconds (soundness).
+// of it is found in seconds.
 func (d Digest) Short() string {
 	if d.IsZero() {
 		return ""

@@ -9,7 +9,7 @@ import (
 // order of keys, numbers by exact decimal value. Absent is not null.
 func Equal(a, b Value) bool { return exactly.equal(a, b) }
 
-// EqualAsDoubles is the comparison of change-set §4.1: numbers as IEEE
+// EqualAsDoubles is the comparison of attribute values: numbers as IEEE
 // doubles, and null equal to absent at any depth.
 func EqualAsDoubles(a, b Value) bool { return asDoubles.equal(a, b) }
 

@@ -62,8 +62,8 @@ func appendDouble(buf []byte, text string) ([]byte, bool) {
 
 // IsInexact reports whether v is a number whose exact value is not that of its
 // canonical text, so that two such numbers can share a digest:
-// 12345678901234567890 is one, 12345678901234567000 is not (change-set,
-// decisions). A number without a canonical text is inexact.
+// 12345678901234567890 is one, 12345678901234567000 is not.
+// A number without a canonical text is inexact.
 func IsInexact(v Value) bool {
 	text, ok := v.NumberText()
 	if !ok || isCanonicalNumber([]byte(text)) {

@@ -1,7 +1,6 @@
-// Package fanout decides a fan-out (components §2.1): what a change has to be rolled
-// out to, which of it may run next, what a failure blocks, and what a later run takes
-// over from an earlier one. It decides on plain data; whoever runs components tells it
-// how they ended.
+// Package fanout decides a fan-out: what a change has to be rolled out to, which of it
+// may run next, what a failure blocks, and what a later run takes over from an earlier
+// one. It decides on plain data; whoever runs components tells it how they ended.
 package fanout
 
 import (
@@ -18,7 +17,7 @@ import (
 // Reason says why a component does not run.
 type Reason string
 
-// The reasons (pr-loop §7.2).
+// The reasons.
 const (
 	Unaffected     Reason = "unaffected"
 	Indeterminate  Reason = "indeterminate"

@@ -10,10 +10,10 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Record is how far a fan-out came, kept in a file between its runs (components
-// §2.1). Only Completed decides anything in a later run: what completed is not run
-// again. Outputs are for readers of the file; a run reads those that stand, and
-// sensitive ones are left out.
+// Record is how far a fan-out came, kept in a file between its runs. Only
+// Completed decides anything in a later run: what completed is not run again.
+// Outputs are for readers of the file; a run reads those that stand, and sensitive
+// ones are left out.
 type Record struct {
 	Digest    digest.Digest                      `json:"digest"`
 	Completed []string                           `json:"completed"`
@@ -22,7 +22,7 @@ type Record struct {
 	Waves     []Wave                             `json:"waves,omitempty"`
 }
 
-// Wave is how a gated wave was decided and ended (pr-loop §7.4).
+// Wave is how a gated wave was decided and ended.
 type Wave struct {
 	Wave       int           `json:"wave"`
 	Op         string        `json:"op"`

@@ -109,7 +109,7 @@ func (r *Run) Waves() []Wave {
 }
 
 // LeftBefore refuses wave k while an earlier one has work left: what it applies may
-// rest on that (pr-loop §7.4).
+// rest on that.
 func (r *Run) LeftBefore(k int) error {
 	for i, wave := range r.Plan.Waves[:min(k-1, len(r.Plan.Waves))] {
 		var left []string

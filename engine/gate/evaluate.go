@@ -44,7 +44,7 @@ type Decision struct {
 	// Standing is the newest pending fact, expired or not.
 	Standing *Record
 	// NeedsPending: no pending fact stands for this plan, so one is to be
-	// recorded before anyone waits (pr-loop §3.4, step 7).
+	// recorded before anyone waits (step 7).
 	NeedsPending bool
 	// Refusals are approvals of this plan that stand and were not counted.
 	Refusals []Refusal
@@ -53,10 +53,9 @@ type Decision struct {
 	Unenforced []string
 }
 
-// Evaluate decides a gate from the lines of its op's file, in file order
-// (pr-loop §3.4). Only a person's approval counts (soundness I1), and only one
-// that stands below the last pending fact and is not stamped before any of them
-// (soundness I3).
+// Evaluate decides a gate from the lines of its op's file, in file order. Only a
+// person's approval counts, and only one that stands below the last pending fact
+// and is not stamped before any of them.
 func Evaluate(lines []Record, q Query) Decision {
 	standing, since := standingFact(lines, q.Op, q.Gate, q.Env)
 	d := Decision{Unenforced: append([]string(nil), q.Refuse...)}
@@ -174,16 +173,16 @@ func (r Record) revokes(op, gate, env string) bool {
 	return !r.IsResolution() && r.RevokedBy != "" && r.Op == op && r.Gate == gate && (r.Environment == "" || r.Environment == env)
 }
 
-// clockOffset is how far apart two machines' clocks may be (soundness I3).
+// clockOffset is how far apart two machines' clocks may be.
 const clockOffset = time.Hour
 
 // RevokedSince is the newest revocation of the gate in this environment that may
 // have been made after an act at a time of the forge's, nil when there is none:
-// an approval made before it is not recorded (decision 7, soundness I3). Times of
-// the forge's are compared where the revocation has one, so that no offset of the
-// writers' clocks counts. One without was made on some machine's command line,
-// whose stamp may lie that offset in the past. A revocation whose time can't be
-// read is newer than anything; a zero act is older than any.
+// an approval made before it is not recorded. Times of the forge's are compared
+// where the revocation has one, so that no offset of the writers' clocks counts.
+// One without was made on some machine's command line, whose stamp may lie that
+// offset in the past. A revocation whose time can't be read is newer than
+// anything; a zero act is older than any.
 func RevokedSince(lines []Record, op, gate, env string, act time.Time) *Record {
 	for i := len(lines) - 1; i >= 0; i-- {
 		r := &lines[i]

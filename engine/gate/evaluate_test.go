@@ -172,7 +172,7 @@ func TestApprovalStampedByFastOrSlowClock(t *testing.T) {
 }
 
 // A revocation of a command line carries no time of the forge's. On the ledger the
-// order of the lines decides, whatever the stamps say (soundness I3).
+// order of the lines decides, whatever the stamps say.
 func TestARevocationOfACommandLineVoidsWhateverStandsAboveIt(t *testing.T) {
 	t.Parallel()
 	a := plan(t, "a")

@@ -1,6 +1,6 @@
 // Package gate reads and decides gates: approvals of one plan, kept as facts in
-// an append-only file per op (pr-loop §3). It decides from lines and facts given
-// to it; it fetches no ledger, reads no clock and verifies no signature.
+// an append-only file per op. It decides from lines and facts given to it; it
+// fetches no ledger, reads no clock and verifies no signature.
 package gate
 
 import (
@@ -40,7 +40,7 @@ type Record struct {
 	ExpiresAt   string
 	Description string
 	RunID       string
-	RevokedBy   string       // set on a revocation (decision 6)
+	RevokedBy   string       // set on a revocation
 	ActedAt     string       // ours: when a revocation was made by the forge's clock, where one says so
 	Approval    digest.Value // quorum or policy block, as it stands
 
@@ -66,11 +66,11 @@ type Approver struct {
 }
 
 // IsResolution tells an approval from a fact that voids. A kind this version
-// does not know voids: doubt never opens a gate (soundness I14).
+// does not know voids: doubt never opens a gate.
 func (r Record) IsResolution() bool { return r.Kind == "" || r.Kind == KindResolution }
 
 // ByAgent reports that no person made this resolution: it says so, or it came
-// over a channel a model speaks through (pr-loop §3.2, §3.5).
+// over a channel a model speaks through.
 func (r Record) ByAgent() bool {
 	said := r.Approver != nil && r.Approver.Kind != "" && r.Approver.Kind != "human"
 	return said || modelAuthored(r.Origin)
@@ -91,13 +91,13 @@ func parseTime(s string) (time.Time, bool) {
 // Timestamp writes an instant as the lines hold it: UTC with milliseconds.
 func Timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// Path is the gate file of an op under a ledger prefix (pr-loop §1.1). Comments
-// can name any op, so characters that could leave the folder are escaped; the
-// names chant gives ops have none.
+// Path is the gate file of an op under a ledger prefix. Comments can name any op,
+// so characters that could leave the folder are escaped; the names chant gives ops
+// have none.
 func Path(prefix, op string) string { return prefix + "_gates/" + url.PathEscape(op) + ".jsonl" }
 
-// AppendLine is the content of a gate file with one more line (pr-loop §1.2):
-// lines are joined by LF and the last has none.
+// AppendLine is the content of a gate file with one more line: lines are joined by
+// LF and the last has none.
 func AppendLine(content, line []byte) []byte {
 	content = bytes.TrimSuffix(content, []byte("\n"))
 	out := make([]byte, 0, len(content)+1+len(line))
@@ -107,8 +107,8 @@ func AppendLine(content, line []byte) []byte {
 	return append(out, line...)
 }
 
-// ParseFile reads a gate file. Blank lines are skipped; malformed ones (pr-loop
-// §3.3) are skipped and counted.
+// ParseFile reads a gate file. Blank lines are skipped; malformed ones are skipped
+// and counted.
 func ParseFile(data []byte) (lines []Record, malformed int) {
 	for text := range bytes.SplitSeq(data, []byte("\n")) {
 		text = bytes.TrimSpace(text)

@@ -99,7 +99,7 @@ func TestEveryFieldSurvivesTheLine(t *testing.T) {
 
 var values = cmp.Comparer(digest.Equal)
 
-// The lines of pr-loop §3.1 and §3.2, byte for byte.
+// The pending and approval lines, byte for byte.
 func TestPublishedLinesAreReproduced(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{

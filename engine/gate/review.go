@@ -17,7 +17,7 @@ type Review struct {
 // StandingReviewers are the principals whose last review approves, sorted.
 // Comments and pending reviews say nothing; everything else replaces the
 // reviewer's earlier word, so a yes does not come back when a later no is
-// dismissed (pr-loop §5.10).
+// dismissed.
 func StandingReviewers(reviews []Review) []string {
 	approves := make(map[string]bool)
 	for _, r := range reviews {
@@ -37,8 +37,8 @@ func StandingReviewers(reviews []Review) []string {
 	return out
 }
 
-// ReviewRule is the require-review rule for one gate (pr-loop §5.10). Leave it
-// out entirely where the rule is off.
+// ReviewRule is the require-review rule for one gate. Leave it out entirely where
+// the rule is off.
 type ReviewRule struct {
 	// Reviewers are the standing approving reviewers. Nil on a green commit's
 	// own gate, which has no review of its own: only authors are excluded there.

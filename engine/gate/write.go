@@ -11,11 +11,11 @@ import (
 )
 
 // DefaultTimeout is how long a pending fact says that a gate waits. Approvals do
-// not expire with it (pr-loop §3.1).
+// not expire with it.
 const DefaultTimeout = 48 * time.Hour
 
 // maxSkew bounds how far ahead of the writer's own clock an approval may be
-// stamped (pr-loop §3.4).
+// stamped.
 const maxSkew = 5 * time.Minute
 
 // Reasons a new approval is not written.
@@ -77,10 +77,10 @@ type Approval struct {
 	RelayedBy       string
 }
 
-// NewResolution is the line that records an approval, unsealed (pr-loop §3.5).
-// It is refused when the plan or the approver is not named, when the address is
-// not absolute http(s), when the approval is by a model over the channel it was
-// asked on, and with ErrSkew.
+// NewResolution is the line that records an approval, unsealed. It is refused when
+// the plan or the approver is not named, when the address is not absolute http(s),
+// when the approval is by a model over the channel it was asked on, and with
+// ErrSkew.
 func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	if err := a.check(); err != nil {
 		return Record{}, err
@@ -110,9 +110,9 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 }
 
 // NewRevocation is the fact that voids every earlier approval of the gate, for
-// good (decision 6). It is written whatever stands, and however clocks differ.
-// An empty Env voids in every environment. The standing fact's description and
-// approval block are kept, since they say what the gate asks for.
+// good. It is written whatever stands, and however clocks differ. An empty Env
+// voids in every environment. The standing fact's description and approval block
+// are kept, since they say what the gate asks for.
 func NewRevocation(a Act, lines []Record, now time.Time) (Record, error) {
 	if err := a.check(); err != nil {
 		return Record{}, err

@@ -1,7 +1,7 @@
 // Package graph derives what runs from what changed: components claim changed
-// units, dependents follow, waves give the order (pr-loop §7.2). It decides on
-// plain data and may not do I/O. Input order never matters, time is linear in
-// components and dependencies, and results are sorted by name.
+// units, dependents follow, waves give the order. It decides on plain data and may
+// not do I/O. Input order never matters, time is linear in components and
+// dependencies, and results are sorted by name.
 package graph
 
 import (
@@ -11,8 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Selection is what a change reaches. Its JSON is the report's selection
-// (pr-loop §5.6).
+// Selection is what a change reaches. Its JSON is the report's selection.
 type Selection struct {
 	// Changed components claim a changed unit, or were changed themselves.
 	Changed []string `json:"changed"`

@@ -203,8 +203,8 @@ func BenchmarkSelect5000Components(b *testing.B) {
 	b.ReportMetric(float64(edges), "edges")
 }
 
-// components decision 6: an environment that nothing was applied to needs what its
-// selection follows too, and nothing else.
+// An environment that nothing was applied to needs what its selection follows too,
+// and nothing else.
 func TestUpstreamsComeBeforeWhatFollowsThem(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -1,6 +1,6 @@
 // Package green decides whether a commit is green: it judges check runs against
-// the declaration, says which ci tag is due and which tags count (pr-loop §4,
-// decision 5). It reads no forge and no repository and makes no tag.
+// the declaration, says which ci tag is due and which tags count. It reads no
+// forge and no repository and makes no tag.
 package green
 
 import (
@@ -48,10 +48,9 @@ type Verdict struct {
 	Phases map[string][]CheckRun
 }
 
-// Judge reads the runs of one commit (pr-loop §4.2). Only the latest attempt of
-// a name counts, of each source: whoever may write a status under the name of a
-// check cannot hide that the check failed (forge-facts 1.4). A declaration that requires nothing never passes: no phase
-// could have failed. The exception is greenOnMerge.
+// Judge reads the runs of one commit. Only the latest attempt of a name counts, of each source: whoever may write a
+// status under the name of a check cannot hide that the check failed. A declaration that requires nothing never passes:
+// no phase could have failed. The exception is greenOnMerge.
 func Judge(g project.Green, runs []CheckRun) Verdict {
 	latest := latestByName(runs)
 	v := Verdict{State: Pass, Phases: make(map[string][]CheckRun, len(g.Require))}

@@ -32,9 +32,9 @@ type TagDue struct {
 	Message string // full annotation: subject, blank line, JSON, final LF
 }
 
-// Due says which tag the verdict asks for, nil when none (pr-loop §4.3): a green
-// one for a commit without tags that passes, a revoked one for a green commit
-// that fails. A revoked tag, even alone, is final.
+// Due says which tag the verdict asks for, nil when none: a green one for a commit
+// without tags that passes, a revoked one for a green commit that fails. A revoked
+// tag, even alone, is final.
 func Due(g project.Green, commit, branch string, tags []Tag, v Verdict, at time.Time) *TagDue {
 	var isGreen, isRevoked bool
 	for _, t := range tags {
@@ -155,7 +155,7 @@ type Counting struct {
 
 var tagPattern = regexp.MustCompile(`^ci/(green|revoked)/([0-9a-f]{40})$`)
 
-// Count applies decision 5: a commit is green when ci/green/<sha> exists and
+// Count applies the rule that a commit is green when ci/green/<sha> exists and
 // peels to exactly that commit, ci/revoked/<sha> does not exist, and the commit
 // is on firstParent, the branch's first-parent line. A revoked tag counts by its
 // name alone, since doubt revokes. A green tag that peels to another commit is a

@@ -9,9 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// An apply that follows another one of its commit (pr-loop §5.12, §7.5): what the server
-// kept of that one, or the record that was handed in, says what applied and what waits
-// for a round.
+// An apply that follows another one of its commit: what the server kept of that one, or
+// the record that was handed in, says what applied and what waits for a round.
 
 // ended is what is kept of an apply that ended part way.
 type ended struct {

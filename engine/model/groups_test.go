@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Groups (pr-loop §8.2): members that read each other are planned as one, start as one
-// and end one by one; what one makes passes to its readers inside.
+// Groups: members that read each other are planned as one, start as one and end one by
+// one; what one makes passes to its readers inside.
 
 // unknown is a value that a group makes itself, as its plan has it.
 const unknown = "?"

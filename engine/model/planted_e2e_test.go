@@ -20,16 +20,16 @@ func TestEachInvariantIsBrokenByAPlantedFault(t *testing.T) {
 		{"other approvals are not read again", "I1"},
 		{"two at once", "I4"},
 		{"no fence", "I5"},
-		{"an attempt of another run counts", "decision 18"},
-		{"tags are not looked at", "decision 5"},
+		{"an attempt of another run counts", "takeover"},
+		{"tags are not looked at", "green"},
 		{"unknown starts again", "I6"},
 		{"another source", "I7, source"},
 		{"inputs are not read again", "I7, inputs"},
 		{"recorded early", "I10"},
 		{"a state stays in its journal", "I12"},
 		{"nobody is told what waits", "I15"},
-		{"a round is spared", "§7.5"},
-		{"an earlier round is forgotten", "§7.5, before"},
+		{"a round is spared", "round"},
+		{"an earlier round is forgotten", "earlier round"},
 	} {
 		t.Run(c.breaks+" by "+c.planted, func(t *testing.T) {
 			t.Parallel()

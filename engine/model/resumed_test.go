@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Resume records (pr-loop §5.12, decision 13): what stopped applies left, whole, of an
-// older attempt, of another commit, or forged by whoever writes into the cache.
+// Resume records: what stopped applies left, whole, of an older attempt, of another
+// commit, or forged by whoever writes into the cache.
 
 // leaves keeps the record of an apply that stopped part way.
 func (w *world) leaves() resume.Record {

@@ -11,7 +11,7 @@ import (
 )
 
 // again plans what was held back, against what stands now: what is covered is the next
-// pass, the rest waits for its round (pr-loop §7.5).
+// pass, the rest waits for its round.
 func (r *runner) again() *pass {
 	w := r.w
 	passes := w.row.states()
@@ -55,7 +55,7 @@ func (r *runner) again() *pass {
 	return p
 }
 
-// nextWave is the first gated wave that is left, nil where it waits (pr-loop §7.4).
+// nextWave is the first gated wave that is left, nil where it waits.
 func (r *runner) nextWave(passes run.Passes, held []string) *pass {
 	w := r.w
 	wave := passes[0].Members[held[0]].Wave
@@ -133,7 +133,7 @@ func (n *note) following(passes run.Passes, members []string) []string {
 	}
 }
 
-// ask is the pass of a set whose own gate opens, nil where it waits (decision 14).
+// ask is the pass of a set whose own gate opens, nil where it waits.
 func (w *world) ask(n *note) *pass {
 	d, err := changeset.WaveDigest(n.side.Doc.Members)
 	w.must(err)

@@ -25,7 +25,7 @@ func (w *world) begins(p *pass, of *process, name string) {
 	}
 	w.started = w.row.commit
 	if !w.isGreen(w.row.sha) {
-		w.broken("decision 5", "%s starts at a commit that is not green", name)
+		w.broken("green", "%s starts at a commit that is not green", name)
 	}
 	if w.line[w.row.commit].tree[name] != e.source {
 		w.broken("I7, source", "%s is applied from another source than the commit's", name)
@@ -40,13 +40,13 @@ func (w *world) begins(p *pass, of *process, name string) {
 		w.broken("I6", "%s starts a second time from one plan", name)
 	}
 	if w.row.token != fmt.Sprint(w.tokens) {
-		w.broken("decision 18", "%s starts in an apply that a newer one took over", name)
+		w.broken("takeover", "%s starts in an apply that a newer one took over", name)
 	}
 	if len(e.writes) > 0 && w.needsRound(p, name) {
-		w.broken("§7.5", "%s was planned with another value in this apply, and starts without a round", name)
+		w.broken("round", "%s was planned with another value in this apply, and starts without a round", name)
 	}
 	if len(e.writes) > 0 && w.owesRound(p, name) {
-		w.broken("§7.5, before", "%s moved in an earlier apply of the commit, and starts without a round", name)
+		w.broken("earlier round", "%s moved in an earlier apply of the commit, and starts without a round", name)
 	}
 	count.begun.Add(1)
 	w.children[name] = &child{note: p.Note, of: of, effect: e, outside: w.inputs(name)}

@@ -2,7 +2,7 @@
 // approve and revoke, commits that go green, values that move, steps that fail whole or
 // half way, groups, holes, rounds and gated waves, and two runners that crash. What a
 // person saw and what a step does are kept apart from what the engine decides by, so that
-// its decisions can be held to the promise (soundness, "Invariants").
+// its decisions can be held to the promise (docs/invariants.md).
 //
 // Of the fault points of soundness these are injected: before and after the attempt is
 // written, a step is stored, its child starts and ends, and the apply record is written;
@@ -256,7 +256,7 @@ func (w *world) plan(of tree, members []string, op, gateName, env string) *note 
 }
 
 // foresees finds what each member will do. It is false where a group dissolved: a
-// member of it reads, from outside, what another plan moves (pr-loop §8.1).
+// member of it reads, from outside, what another plan moves.
 func (n *note) foresees(w *world, of tree, members []string) bool {
 	for _, name := range members {
 		if n.waits(w, name) {

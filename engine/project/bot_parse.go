@@ -8,16 +8,16 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// DefaultGate is the gate of an env that names none (pr-loop §5.1).
+// DefaultGate is the gate of an env that names none.
 const DefaultGate = "pr-apply"
 
-// defaultComponents are the globs of components when x-bot.components is absent
-// (components decision 1). The caller gets a list of its own.
+// defaultComponents are the globs of components when x-bot.components is absent.
+// The caller gets a list of its own.
 func defaultComponents() []string {
 	return []string{"**/*.component.json", "**/*.component.jsonc", "**/*.component.yaml", "**/*.component.yml"}
 }
 
-// bot reads x-bot, closed (pr-loop decision 3).
+// bot reads x-bot, closed.
 func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
@@ -152,8 +152,8 @@ func (r *reader) vars(o object) map[string]digest.Value {
 }
 
 // distinct refuses an env named twice and two envs on one branch with one gate:
-// an approval of one would read as one of the other (pr-loop decision 3). An
-// empty branch is any branch.
+// an approval of one would read as one of the other. An empty branch is any
+// branch.
 func (r *reader) distinct(before []Env, e Env, field string) {
 	for _, other := range before {
 		if other.Name == e.Name && e.Name != "" {

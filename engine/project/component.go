@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Component is one *.component.json or .yaml (pr-loop §7.1).
+// Component is one *.component.json or .yaml.
 type Component struct {
 	Name      string
 	DependsOn []string

@@ -11,8 +11,8 @@ const (
 	defaultGateTimeout = 48 * time.Hour
 )
 
-// ParseComponent reads one *.component.json or .yaml (pr-loop §7.1, components
-// §5). The error is Problems with every fault found.
+// ParseComponent reads one *.component.json or .yaml. The error is Problems with
+// every fault found.
 func ParseComponent(n *Node) (*Component, error) {
 	if n == nil {
 		return nil, Problems{{Code: CodeComponentInvalid, Message: "the component is empty"}}

@@ -57,8 +57,8 @@ func (c *Component) Reads() []Read {
 }
 
 // Dependencies returns the components this one must follow: dependsOn, and
-// every other component whose output or published artifact it reads
-// (components decision 3). Sorted, each once.
+// every other component whose output or published artifact it reads. Sorted, each
+// once.
 func (c *Component) Dependencies() []string {
 	deps := slices.Clone(c.DependsOn)
 	for _, r := range c.refs {

@@ -1,7 +1,7 @@
 package project
 
 // Config is chant.config.json or .yaml; only its terraform block is ours, keys
-// of other lexicons are left alone (components §4.1).
+// of other lexicons are left alone.
 type Config struct {
 	Terraform *Terraform // nil when not declared
 	File      string

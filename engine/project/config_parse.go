@@ -8,7 +8,7 @@ import (
 )
 
 // ParseConfig reads chant.config.json or .yaml: the terraform block strictly,
-// other keys not at all (components §4.1). The error is Problems.
+// other keys not at all. The error is Problems.
 func ParseConfig(n *Node) (*Config, error) {
 	if n == nil {
 		return nil, Problems{{Code: CodeConfigInvalid, Message: "the config is empty"}}

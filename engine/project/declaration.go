@@ -10,7 +10,7 @@ import (
 // a declaration whose minReader is newer is refused (reader-too-old).
 const Reader = "0.124.0"
 
-// Declaration is chant.workspace.json or .jsonc (pr-loop §4.1, decision 3).
+// Declaration is chant.workspace.json or .jsonc.
 type Declaration struct {
 	Name        string
 	Schema      int
@@ -36,7 +36,7 @@ type WorkspaceMember struct {
 	Line    int
 }
 
-// Green is ci.green: what a commit must pass (pr-loop §4.1).
+// Green is ci.green: what a commit must pass.
 type Green struct {
 	Branch  string
 	Window  time.Duration
@@ -53,7 +53,7 @@ type Phase struct {
 	SkippedPass bool // a skipped run passes
 }
 
-// Identity is who may approve (pr-loop §3.7).
+// Identity is who may approve.
 type Identity struct {
 	Attribution string // "any" or "identified"
 	Gates       map[string]GateRule
@@ -63,7 +63,7 @@ type Identity struct {
 // listed signer.
 type GateRule struct{ Class string }
 
-// Bot is x-bot (pr-loop decision 3), defaults filled.
+// Bot is x-bot, defaults filled.
 type Bot struct {
 	Envs       []Env
 	Tick       bool

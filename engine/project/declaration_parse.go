@@ -8,9 +8,8 @@ import (
 	"strings"
 )
 
-// identityReader is the first reader that knows the identity block (pr-loop
-// §3.7); a declaration with one must ask for it, or an older reader would
-// approve without the rule.
+// identityReader is the first reader that knows the identity block; a declaration
+// with one must ask for it, or an older reader would approve without the rule.
 const identityReader = "0.102.0"
 
 // Bounds on what is compared pair by pair.

@@ -78,5 +78,5 @@ func (e Env) owns(gate string) bool {
 
 // sameGate tells that a rule for one of two gates binds the other: a rule for a gate
 // holds for its rounds and waves, and one for a round or a wave for the whole of it
-// (pr-loop §3.7, the stricter of the two).
+// (the stricter of the two).
 func sameGate(a, b string) bool { return a != "" && b != "" && BaseGate(a) == BaseGate(b) }

@@ -88,8 +88,8 @@ func TestUnenforcedSettingsAreNamedNeverIgnored(t *testing.T) {
 	}
 }
 
-// pr-loop §3.7: a rule for a gate holds for its rounds and its waves, at whatever gate of
-// the env or of a component they are asked; soundness I1.
+// A rule for a gate holds for its rounds and its waves, at whatever gate of the env or of
+// a component they are asked.
 func TestIdentityOfAGateBindsItsRoundsAndWaves(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

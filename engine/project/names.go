@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// The names of one pull request and one green commit (pr-loop §5.3). A member
-// is empty for the root project.
+// The names of one pull request and one green commit. A member is empty for the
+// root project.
 
 // OpPull is the op of pull request n.
 func OpPull(n int, member string) string { return withMember("pr-"+strconv.Itoa(n), member) }
@@ -89,8 +89,8 @@ const maxContext = 255
 
 // Context is the context of a commit status: chant/<stage>, /<member> behind it
 // in a workspace member, and @<env> at the end only where two envs share the
-// branch (decision 3). A context that is too long is cut, with a hash of the
-// whole behind it, so that two long names stay distinct and each stays the same.
+// branch. A context that is too long is cut, with a hash of the whole behind it,
+// so that two long names stay distinct and each stays the same.
 func Context(stage, member, env string, withEnv bool) string {
 	context := "chant/" + stage
 	if member != "" {
@@ -110,7 +110,7 @@ func Context(stage, member, env string, withEnv bool) string {
 // SharedBranch tells whether the contexts of a branch carry the env.
 func SharedBranch(envs []Env) bool { return len(envs) > 1 }
 
-// LedgerPrefix is <L> of pr-loop §1.1: where on the ledger branch the project of a
+// LedgerPrefix is where on the ledger branch the project of a
 // workspace member, "" for the root's, keeps its files.
 func LedgerPrefix(member string) string {
 	if member == "" {
@@ -120,8 +120,8 @@ func LedgerPrefix(member string) string {
 }
 
 // LeaseKey is the key of the lease that lets one apply of an env run at a time,
-// with the ledger prefix (pr-loop §9). Without it a member named like an env
-// would hide in that env's lease, or under it where no second ref can be.
+// with the ledger prefix. Without it a member named like an env would hide in that
+// env's lease, or under it where no second ref can be.
 func LeaseKey(env, member string) string {
 	if member == "" {
 		return "ci-apply/" + env

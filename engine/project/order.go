@@ -8,8 +8,8 @@ import (
 )
 
 // CheckDependencies refuses a component named twice, a dependency nobody
-// declares and a cycle, over the whole graph (pr-loop §7.2). The error is
-// Problems; a cycle is named by its path. Time is linear.
+// declares and a cycle, over the whole graph. The error is Problems; a cycle is
+// named by its path. Time is linear.
 func CheckDependencies(components []*Component) error {
 	return dependencyProblems(components).Err()
 }

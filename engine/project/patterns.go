@@ -44,7 +44,7 @@ func parseWindow(s string) (time.Duration, bool) {
 }
 
 // ParseDuration reads a gate's timeout: a sum of <n>(ms|s|m|h|d) parts, such as
-// 1h30m (pr-loop §3.1). False when it is no duration or longer than 290 years.
+// 1h30m. False when it is no duration or longer than 290 years.
 func ParseDuration(s string) (time.Duration, bool) {
 	if !durationPattern.MatchString(s) {
 		return 0, false
@@ -63,8 +63,8 @@ func ParseDuration(s string) (time.Duration, bool) {
 	return total, total > 0
 }
 
-// badBranch says what is wrong with a branch name, "" when it is fine (pr-loop
-// §4.1, and what git itself refuses).
+// badBranch says what is wrong with a branch name, "" when it is fine (and what
+// git itself refuses).
 func badBranch(b string) string {
 	switch {
 	case strings.HasPrefix(b, "refs/"):
@@ -98,9 +98,8 @@ func escapes(dir string) bool {
 	return c == ".." || strings.HasPrefix(c, "../")
 }
 
-// badPrincipal says what is wrong with an approver: a forge identity (pr-loop
-// §3.7) or a team written github:@org/team; "" when it is fine. The argument is
-// lower-case.
+// badPrincipal says what is wrong with an approver: a forge identity or a team
+// written github:@org/team; "" when it is fine. The argument is lower-case.
 func badPrincipal(p string) string {
 	const want = "write github:alice, gitlab:alice, <forge>@<host>:alice, or a team such as github:@org/team"
 	instance, who, ok := strings.Cut(p, ":")

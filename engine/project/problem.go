@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The codes of a Problem (pr-loop §4.4; component and config codes are ours).
+// The codes of a Problem (component and config codes are ours).
 const (
 	CodeMissing          = "declaration-missing"
 	CodeAmbiguous        = "declaration-ambiguous"

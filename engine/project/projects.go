@@ -5,7 +5,7 @@ package project
 // declared as the member ".", or where it holds a configuration or components of
 // its own. rootHolds is asked only where the declaration leaves that open. The
 // root's Name is empty however it is declared, since it keeps its files at the
-// top of the ledger (pr-loop §1.1).
+// top of the ledger.
 func (d *Declaration) Projects(rootHolds func() (bool, error)) ([]WorkspaceMember, error) {
 	root := WorkspaceMember{Dir: ".", Kind: "chant"}
 	declared := false

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// The reference grammar (components §5). A phase name is words; a component's
-// published artifact is tried first, so "@publish.uri" is a phase's field and
-// "@app.publish.uri" an artifact.
+// The reference grammar. A phase name is words; a component's published artifact
+// is tried first, so "@publish.uri" is a phase's field and "@app.publish.uri" an
+// artifact.
 var (
 	envReference     = regexp.MustCompile(`^\$env\.([A-Za-z_][A-Za-z0-9_-]*(?:\.[A-Za-z0-9_-]+)*)$`)
 	publishReference = regexp.MustCompile(`^@([a-z0-9]+(?:-[a-z0-9]+)*)\.publish\.(uri|digest|key)$`)

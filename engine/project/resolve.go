@@ -18,11 +18,11 @@ type Inputs struct {
 }
 
 // Resolve replaces every reference of a step's input, however deep, by its
-// value (pr-loop §7.1). The result has every field of the step save kind. A
-// reference without a value is dropped from its object, null in a list, and
-// returned in unresolved in the order written: never plan as if it were not
-// there. A value that is null is a value. The error is a number no JSON parser
-// would take, which a parsed component does not have.
+// value. The result has every field of the step save kind. A reference without a
+// value is dropped from its object, null in a list, and returned in unresolved in
+// the order written: never plan as if it were not there. A value that is null is a
+// value. The error is a number no JSON parser would take, which a parsed component
+// does not have.
 func Resolve(s Step, in Inputs) (resolved map[string]digest.Value, unresolved []Read, err error) {
 	w := wiring{in: in}
 	resolved = map[string]digest.Value{}

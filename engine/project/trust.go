@@ -8,9 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Which part of a declaration is believed from where (pr-loop decision 2):
-// identity, security and x-bot come from the base, everything else from what is
-// planned. A nil declaration is one that declares nothing.
+// Which part of a declaration is believed from where: identity, security and x-bot
+// come from the base, everything else from what is planned. A nil declaration is
+// one that declares nothing.
 
 // TrustChanged tells whether identity, security or x-bot mean something else in
 // head than in base. Writing a default out, or another order, changes nothing.

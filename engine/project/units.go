@@ -13,7 +13,7 @@ const TerraformApply = "terraform-apply"
 // UnitKind is a kind of thing a step changes.
 type UnitKind string
 
-// The kinds of units (components §3.2).
+// The kinds of units.
 const (
 	UnitRoot    UnitKind = "root"
 	UnitStack   UnitKind = "stack"
@@ -81,9 +81,8 @@ func badRootName(name string) string {
 }
 
 // DeployDigest is the digest of a component with no plannable step and of its
-// own gates (pr-loop §2.3, component-deploy): the composition as authored, its
-// references unresolved. release is the recorded digest a promote deploys, or
-// empty.
+// own gates (component-deploy): the composition as authored, its references
+// unresolved. release is the recorded digest a promote deploys, or empty.
 func (c *Component) DeployDigest(env string, vars map[string]digest.Value, release string) (digest.Digest, error) {
 	subject := map[string]digest.Value{
 		"environment": digest.StringOf(env),

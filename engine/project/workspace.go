@@ -44,8 +44,7 @@ func NewProject(member, dir string, config *Config, components []*Component) Pro
 	return p
 }
 
-// inlineRoot is the root a terraform-apply step declares by dir (components
-// decision 2).
+// inlineRoot is the root a terraform-apply step declares by dir.
 func (s Step) inlineRoot() (Root, bool) {
 	name, dir := s.RootOf(), s.Input.Get("dir")
 	if name == "" || dir == nil {

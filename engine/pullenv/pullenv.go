@@ -1,7 +1,6 @@
-// Package pullenv decides about the environments that pull requests have of their own
-// (components decision 6): what they are called, which states one of them has, and in
-// which order these end. It decides on lines of the ledger; whoever applies and
-// destroys writes them.
+// Package pullenv decides about the environments that pull requests have of their
+// own: what they are called, which states one of them has, and in which order these
+// end. It decides on lines of the ledger; whoever applies and destroys writes them.
 package pullenv
 
 import (

@@ -7,7 +7,7 @@ import (
 
 // Base says from which commit the first green commit of an environment was
 // measured. It counts until something was applied there: whatever waits or failed
-// meanwhile stays part of what the next green commit brings (pr-loop §6.4).
+// meanwhile stays part of what the next green commit brings.
 type Base struct {
 	Version int    `json:"version"`
 	Env     string `json:"env"`

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Reasons an apply stops at the fence (decision 18).
+// Reasons an apply stops at the fence.
 var (
 	// ErrOlder: a newer commit was applied, or its apply started.
 	ErrOlder = errors.New("a newer commit was already applied or is being applied")
@@ -62,7 +62,7 @@ func notNewer(here int, firstParent []string, other, what string) error {
 
 // Unfinished are the commits at which an apply started since the one that finished last,
 // oldest first, without commit itself: what they changed may stand, whole or in part,
-// also where a later commit took it back (soundness I8). firstParent is as for Fence.
+// also where a later commit took it back. firstParent is as for Fence.
 func Unfinished(commit string, firstParent []string, attempt *Attempt, applied *Apply) []string {
 	if attempt == nil {
 		return nil

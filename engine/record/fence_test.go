@@ -50,7 +50,7 @@ func TestFence(t *testing.T) {
 	}
 }
 
-// Soundness I8: what an apply that did not finish changed is part of the next one's
+// What an apply that did not finish changed is part of the next one's
 // change, whatever came in between.
 func TestUnfinished(t *testing.T) {
 	t.Parallel()

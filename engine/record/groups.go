@@ -12,7 +12,7 @@ import (
 // Groups are the applies of groups of an environment that did not give every member
 // its state yet, and those of single roots whose backend did not take it, as far as everybody
 // can see: what they made is known to one machine alone, and a plan of a member made
-// elsewhere would make it again (soundness I12).
+// elsewhere would make it again.
 type Groups struct {
 	Version  int             `json:"version"`
 	Env      string          `json:"env"`

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Paths on the lifecycle branch (pr-loop §1.1). prefix is the project's ledger
-// prefix: "" or "_members/<member>/".
+// Paths on the lifecycle branch. prefix is the project's ledger prefix: "" or
+// "_members/<member>/".
 
 // MergePath is where the merge record of a commit stands.
 func MergePath(prefix, env, sha string) string { return sharded(prefix+"_merges/", env, sha) }

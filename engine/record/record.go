@@ -1,7 +1,7 @@
 // Package record is the JSON documents the lifecycle branch keeps beside gates:
 // what was merged under which approval, what was applied, and which apply is
-// running (pr-loop decisions 4 and 18, §6.4). It reads and writes their bytes
-// and names their paths; it touches no branch.
+// running. It reads and writes their bytes and names their paths; it touches no
+// branch.
 package record
 
 import (
@@ -21,8 +21,8 @@ import (
 const Version = 1
 
 // Merge says what a first-parent commit of a target branch brought, and under
-// which approval (decision 4). PR is null for a commit no pull request merged;
-// such a record covers nothing and hides nothing.
+// which approval. PR is null for a commit no pull request merged; such a record
+// covers nothing and hides nothing.
 type Merge struct {
 	Version int           `json:"version"`
 	Commit  string        `json:"commit"`
@@ -42,7 +42,7 @@ type Merge struct {
 	// recorded plan; null when none.
 	Approved *digest.Digest `json:"approved"`
 	// Sources are the members' sources shown when Approved was approved, and
-	// Code what those plans execute; coverage compares both (pr-loop §5.11).
+	// Code what those plans execute; coverage compares both.
 	Sources   map[string]string             `json:"sources"`
 	Code      map[string]terraform.RunsCode `json:"code,omitempty"`
 	Authors   []string                      `json:"authors"` // principals
@@ -91,7 +91,7 @@ const (
 )
 
 // Apply says that a commit was applied: every selected member ended applied or
-// without changes at it (soundness I10).
+// without changes at it.
 type Apply struct {
 	Version    int           `json:"version"`
 	Env        string        `json:"env"`
@@ -103,8 +103,8 @@ type Apply struct {
 	Timestamp  string        `json:"timestamp"`
 }
 
-// Attempt says which apply of an environment is running or ran last (decision
-// 18). Token is drawn once per run.
+// Attempt says which apply of an environment is running or ran last. Token is
+// drawn once per run.
 type Attempt struct {
 	Version   int           `json:"version"`
 	Env       string        `json:"env"`

@@ -94,7 +94,7 @@ func TestApplyRecordAndAttempt(t *testing.T) {
 	if diff := cmp.Diff(attempt, again, digests); diff != "" {
 		t.Errorf("attempt (-want +got):\n%s", diff)
 	}
-	// pr-loop §6.4, as published.
+	// The published format.
 	published := `{"version":1,"env":"prod","commit":"` + sha1 + `","base":"` + sha2 + `","digest":"` + a.Digest.String() + `","approvedBy":["github:alice"],"via":"merges","timestamp":"2026-11-30T11:00:00.000Z"}`
 	if got, err = ParseApply([]byte(published)); err != nil || !cmp.Equal(a, got, digests) {
 		t.Errorf("the published record reads as %+v, %v", got, err)

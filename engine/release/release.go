@@ -1,6 +1,6 @@
 // Package release decides about the release ledger: which artifact of a component
-// was deployed to an environment, one line a deploy (components §1.1). It reads and
-// writes lines; where they are kept is the caller's.
+// was deployed to an environment, one line a deploy. It reads and writes lines;
+// where they are kept is the caller's.
 package release
 
 import (
@@ -27,7 +27,7 @@ type Record struct {
 	Origin    Origin // where the run was; the zero value is not written
 }
 
-// Origin says where a run was made (pr-loop §1.1, runOrigin).
+// Origin says where a run was made (runOrigin).
 type Origin struct {
 	Forge string // github, gitlab or local
 	Repo  string

@@ -89,9 +89,9 @@ func (r *Report) Take(p run.Passes) {
 	}
 }
 
-// ExitCode is what a command ends with (pr-loop §5.7): 0 done, 1 failed, 3
-// refused or waiting. An apply in which every failed member found its target
-// moved ends 3 too: a person has to look at a new plan, nothing broke.
+// ExitCode is what a command ends with: 0 done, 1 failed, 3 refused or waiting. An
+// apply in which every failed member found its target moved ends 3 too: a person
+// has to look at a new plan, nothing broke.
 func (r Report) ExitCode() int {
 	switch r.Status {
 	case Planned, Nothing, Applied:

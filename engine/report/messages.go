@@ -10,9 +10,9 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// The sentences a report's message holds (pr-loop §5.7). Each says what was
-// refused, why, and the one thing to do next. They carry text of others
-// (reasons, names) as it is: whoever renders them makes it inert.
+// The sentences a report's message holds. Each says what was refused, why, and the
+// one thing to do next. They carry text of others (reasons, names) as it is:
+// whoever renders them makes it inert.
 
 // CommentLine approves a plan from a comment or a review.
 func CommentLine(op, gateName string, d digest.Digest) string {

@@ -1,8 +1,7 @@
 // Package report is the pr-report document: what one plan or apply of a pull
-// request or green commit found, decided and did, as other tools read it
-// (pr-loop §5.6, decision 8). It holds the outcome table of §5.7, the exit
-// codes and the sentences people read. It decides nothing about approvals and
-// renders no Markdown.
+// request or green commit found, decided and did, as other tools read it. It holds
+// the outcome table, the exit codes and the sentences people read. It
+// decides nothing about approvals and renders no Markdown.
 package report
 
 import (
@@ -29,7 +28,7 @@ const (
 // Status is how the run as a whole ended.
 type Status string
 
-// The statuses (pr-loop §5.6; Waiting is decision 8).
+// The statuses.
 const (
 	Planned    Status = "planned"
 	PlanFailed Status = "plan-failed"
@@ -43,7 +42,7 @@ const (
 // Refusal is why a refused run was refused; empty unless Status is Refused.
 type Refusal string
 
-// The refusals (pr-loop §5.6; NotGreen is decision 8).
+// The refusals.
 const (
 	NotApproved   Refusal = "not-approved"
 	PlanChanged   Refusal = "plan-changed"
@@ -81,7 +80,7 @@ type Report struct {
 	Fallbacks []Fallback `json:"fallbacks,omitempty"`
 
 	// RunsCode says per change-set member what planning or applying it executes
-	// besides the providers (soundness, "The note says what runs"). Ours.
+	// besides the providers.
 	RunsCode map[string]RunsCode `json:"runsCode,omitempty"`
 	// Details are by member. Warnings are about the change as a whole.
 	Details  map[string]Details `json:"details,omitempty"`
@@ -116,7 +115,7 @@ type Approval struct {
 // MemberStatus is how one member ended.
 type MemberStatus string
 
-// The member statuses of pr-loop §5.6.
+// The member statuses.
 const (
 	MemberPlanned    MemberStatus = "planned"
 	MemberPlanFailed MemberStatus = "plan-failed"
@@ -138,7 +137,7 @@ type Member struct {
 	// BlockedBy is the component whose failure or wait holds this one back. Ours.
 	BlockedBy string `json:"blockedBy,omitempty"`
 	// Moved: the step found that its target changed since the plan and applied
-	// nothing; such a failure exits 3 (pr-loop §5.7). Ours.
+	// nothing; such a failure exits 3. Ours.
 	Moved bool `json:"moved,omitempty"`
 }
 
@@ -161,7 +160,7 @@ type Resumed struct {
 	Applied []string `json:"applied"`
 }
 
-// Green is what a green apply carries (decision 8).
+// Green is what a green apply carries.
 type Green struct {
 	Commit  string  `json:"commit"`
 	Base    string  `json:"base"`
@@ -181,7 +180,7 @@ type Merge struct {
 // CoverStatus says whether a member may apply without an approval of its own.
 type CoverStatus string
 
-// The cover states of decision 8.
+// The cover states.
 const (
 	Covered    CoverStatus = "covered"
 	Uncovered  CoverStatus = "uncovered"
@@ -206,7 +205,7 @@ type CoverBy struct {
 // WaveStatus is how a wave or round stands.
 type WaveStatus string
 
-// The wave states of decision 8. A round uses the same words. One that is covered goes on
+// The wave states. A round uses the same words. One that is covered goes on
 // at once, so "covered" is never how it stands: its Via says it.
 const (
 	WaveApplied    WaveStatus = "applied"
@@ -239,7 +238,7 @@ type Wave struct {
 	Approve    string        `json:"approve,omitempty"` // the line to copy, while it waits
 }
 
-// Round is one more decision about members whose inputs moved (pr-loop §7.5).
+// Round is one more decision about members whose inputs moved.
 type Round struct {
 	Round      int           `json:"round"` // the first is 2
 	Op         string        `json:"op"`
@@ -279,7 +278,7 @@ type Group struct {
 // OutcomeStatus is how one member of a group ended.
 type OutcomeStatus string
 
-// The group outcomes of pr-loop §8.2. A partial one has some of its changes, or all of
+// The group outcomes. A partial one has some of its changes, or all of
 // them and not its state; a failed one tried and has none.
 const (
 	OutcomeApplied    OutcomeStatus = "applied"
@@ -305,7 +304,7 @@ type Fallback struct {
 // FallbackKind is why a component did not group.
 type FallbackKind string
 
-// The fallback kinds of decision 8.
+// The fallback kinds.
 const (
 	FallbackWaveGate    FallbackKind = "wave-gate"
 	FallbackSteps       FallbackKind = "steps"

@@ -196,7 +196,6 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// pr-loop §5.7.
 func TestExitCodes(t *testing.T) {
 	t.Parallel()
 	failed, moved := Member{Status: MemberFailed}, Member{Status: MemberFailed, Moved: true}

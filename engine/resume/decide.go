@@ -47,7 +47,7 @@ func (r Record) Of(p Place) string {
 type Plan struct {
 	cover.Side
 
-	Nothing   map[string]bool   // as PlanSet of the shell says it (decision 15)
+	Nothing   map[string]bool   // as PlanSet of the shell says it
 	Component map[string]string // by member
 	Reads     map[string][]Read // by member
 	// Later are members of gated waves after the first: each is planned again, and
@@ -122,7 +122,7 @@ func (r Record) completed(p Plan, member string) bool {
 	return slices.Contains(r.Completed, p.Component[member])
 }
 
-// stands: the approvals that it rests on still do (decision 13).
+// stands: the approvals that it rests on still do.
 func (r Record) stands(p Plan, ledger Approved) string {
 	a := r.Apply()
 	if a.Via == record.ViaGate {
@@ -180,8 +180,8 @@ func (r Record) CompletedIsDone(p Plan) string {
 
 // readsAreThose: every value that a plan was made with is the one the plan of the
 // record had. A member whose input applied as another value was approved with a
-// value that is not there (pr-loop §7.5). What its group would have passed on has a
-// value by now: whether that was approved tells the coverage.
+// value that is not there. What its group would have passed on has a value by now:
+// whether that was approved tells the coverage.
 func (r Record) readsAreThose(p Plan) string {
 	for _, m := range p.Doc.Members {
 		if p.Later[m.Member] {

@@ -125,7 +125,7 @@ func TestARecordIsTakenUpWhereEverythingItRestsOnStands(t *testing.T) {
 	}
 }
 
-// components §1.3: each component of a promote rests on the approval at its own gate.
+// Each component of a promote rests on the approval at its own gate.
 func TestAPromoteIsCarriedOnUnderTheGatesOfItsComponents(t *testing.T) {
 	t.Parallel()
 	promote := func() *stopped {
@@ -178,7 +178,7 @@ func TestAPromoteIsCarriedOnUnderTheGatesOfItsComponents(t *testing.T) {
 	}
 }
 
-// pr-loop §7.4: a gated wave after the first is planned again when it is reached.
+// A gated wave after the first is planned again when it is reached.
 func TestWhatALaterWaveReadsIsNotHeldAgainstTheRecord(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaGate)
@@ -197,8 +197,8 @@ func TestWhatALaterWaveReadsIsNotHeldAgainstTheRecord(t *testing.T) {
 	}
 }
 
-// pr-loop §8.1, §8.2: what a group left is planned with the values its others applied
-// with. Whether these were approved is the coverage's to say.
+// What a group left is planned with the values its others applied with. Whether these
+// were approved is the coverage's to say.
 func TestAValueFromWithinAGroupIsComparedByCoverage(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaGate)
@@ -212,7 +212,7 @@ func TestAValueFromWithinAGroupIsComparedByCoverage(t *testing.T) {
 	}
 }
 
-// pr-loop §5.12, each condition broken alone.
+// Each condition for resuming, broken alone.
 func TestARecordIsRefusedForEachConditionThatDoesNotHold(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -284,7 +284,7 @@ func TestARecordIsRefusedForEachConditionThatDoesNotHold(t *testing.T) {
 	}
 }
 
-// Decision 13: only approvals of what is still to apply have to stand.
+// Only approvals of what is still to apply have to stand.
 func TestAMergeWhoseMembersAllAppliedMayBeRevoked(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaMerges)
@@ -294,7 +294,7 @@ func TestAMergeWhoseMembersAllAppliedMayBeRevoked(t *testing.T) {
 	}
 }
 
-// Decision 15: what is left and has nothing to apply any more needs no approval.
+// What is left and has nothing to apply any more needs no approval.
 func TestAMemberLeftWithNothingToApplyNeedsNoApproval(t *testing.T) {
 	t.Parallel()
 	for _, via := range []string{record.ViaGate, record.ViaRelease} {

@@ -1,8 +1,8 @@
 // Package resume decides whether an apply that stopped part way is carried on
-// under the approval it had (pr-loop §5.12, decision 13). A record of it says
-// what applied and under what; everything it rests on is read again, on the
-// ledger, from the remote and in a fresh plan, and compared. A record opens
-// nothing by itself, and one that is refused changes nothing.
+// under the approval it had. A record of it says what applied and under what;
+// everything it rests on is read again, on the ledger, from the remote and in a
+// fresh plan, and compared. A record opens nothing by itself, and one that is
+// refused changes nothing.
 package resume
 
 import (
@@ -82,7 +82,7 @@ type Read struct {
 }
 
 // Within stands for the hash of a value that the member's group makes: what was
-// approved is the member's plan with whatever that comes to (pr-loop §8.1).
+// approved is the member's plan with whatever that comes to.
 const Within = "within its group"
 
 // JSON is the record as its file holds it: 2 spaces, a final LF, no null lists.

@@ -8,7 +8,7 @@ import (
 // EventStatus is a word of the progress events.
 type EventStatus string
 
-// The words of pr-loop §7.3. A step that runs is Running.
+// The statuses of progress events. A step that runs is Running.
 const (
 	OK           EventStatus = "ok"
 	EventFailed  EventStatus = "failed"
@@ -16,7 +16,7 @@ const (
 	EventRunning EventStatus = "running"
 )
 
-// Event is one progress event, one JSON object per line (pr-loop §7.3).
+// Event is one progress event, one JSON object per line.
 type Event struct {
 	Type  string     `json:"type"`
 	Waves [][]string `json:"waves,omitempty"`

@@ -21,7 +21,6 @@ func lines(t *testing.T, events []Event) string {
 	return strings.Join(out, "\n")
 }
 
-// pr-loop §7.3.
 func TestEventsOfAnApplyThatFailsAndHolds(t *testing.T) {
 	t.Parallel()
 	s := apply(t, [][]string{{"net"}, {"app", "data"}, {"edge"}, {"top"}}, map[string][]string{"app": {"net"}, "data": {"net"}, "edge": {"app"}, "top": {"data"}})

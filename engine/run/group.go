@@ -2,8 +2,8 @@ package run
 
 import "slices"
 
-// A group is planned and applied as one (pr-loop §8.2): its members stand in one
-// wave, start at one time, and each has an end of its own.
+// A group is planned and applied as one: its members stand in one wave, start at
+// one time, and each has an end of its own.
 
 // group are the members that a member is planned and applied with, itself included,
 // in order; itself alone where it is in no group.

@@ -111,7 +111,7 @@ func TestAGroupThatNeverBeganStartsAgain(t *testing.T) {
 }
 
 // Of a group of which one ended, only what still runs is taken back: what applied is not
-// started again from its old plan (soundness I6).
+// started again from its old plan.
 func TestWhatEndedOfAGroupIsNotTakenBack(t *testing.T) {
 	t.Parallel()
 	s := grouped(t)

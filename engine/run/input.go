@@ -55,9 +55,9 @@ func StateRead(from, output string, value digest.Value, sensitive bool) InputRea
 }
 
 // Moved compares a read with the value standing now, just before the member
-// starts (pr-loop §7.5). A read that was not known when it was planned always
-// moved; so has one whose output is gone, or differs in anything, also in digits
-// a double cannot hold. The returned read says what it is now.
+// starts. A read that was not known when it was planned always moved; so has one
+// whose output is gone, or differs in anything, also in digits a double cannot
+// hold. The returned read says what it is now.
 func (r InputRead) Moved(now digest.Value, sensitive bool) (InputRead, bool) {
 	if r.Optional && now.IsAbsent() {
 		now = digest.NullValue()

@@ -20,7 +20,6 @@ func value(t *testing.T, text string) digest.Value {
 	return v
 }
 
-// pr-loop §7.5.
 func TestMoved(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -84,8 +83,8 @@ func TestSensitiveReadsAreNeverShown(t *testing.T) {
 	}
 }
 
-// pr-loop §7.5: a plan made again is compared with the one before it. What either of them
-// knew for a secret is shown by neither.
+// A plan made again is compared with the one before it. What either of them knew for a
+// secret is shown by neither.
 func TestMovedToANewerPlan(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -7,8 +7,8 @@ import (
 
 // Passes are the states of one apply, in the order they were carried out: the
 // main one, which has every member, and one for each set of members that was
-// planned again against the outputs that stood then (pr-loop §7.4, §7.5). A
-// member stands where the last state that has it says.
+// planned again against the outputs that stood then. A member stands where the
+// last state that has it says.
 type Passes []*State
 
 // Member is where a member stands, nil for one the apply does not have.
@@ -60,7 +60,7 @@ func (p Passes) Halted() string {
 }
 
 // Complete reports that every member ended applied or without changes, so that
-// the commit may be recorded as applied (soundness I10).
+// the commit may be recorded as applied.
 func (p Passes) Complete() bool {
 	return len(p) > 0 && !slices.ContainsFunc(p.Members(), func(m *MemberState) bool { return !m.Status.ended() })
 }

@@ -1,8 +1,8 @@
 // Package run is one apply as a state machine: which member may start, what a
 // failure blocks, what a moved input holds back, and what a crash leaves
-// unknown (pr-loop §7.3, §7.5; soundness I6, I10, I15). A State is plain data
-// that survives a crash as JSON. The package runs nothing and reads no clock;
-// its caller stores the state before a step starts and after it ends.
+// unknown. A State is plain data that survives a crash as JSON. The package runs
+// nothing and reads no clock; its caller stores the state before a step starts and
+// after it ends.
 package run
 
 import (

@@ -171,8 +171,8 @@ func TestAFailureWinsOverAHold(t *testing.T) {
 	}
 }
 
-// soundness I6: terraform outlives a killed server; the restarted one must not
-// start a second apply from the old plan.
+// Terraform outlives a killed server; the restarted one must not start a second
+// apply from the old plan.
 func TestAStepWhoseEndWasNotSeenIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	s := diamond(t)

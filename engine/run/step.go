@@ -18,7 +18,7 @@ type Outcome struct {
 
 // Start marks a member, and what it is applied with, as running. Store the state after it and before the step
 // starts, so that a crash in between is seen. It refuses a member that Next does
-// not offer: a step is never started twice (soundness I6).
+// not offer: a step is never started twice.
 func (s *State) Start(member string) error {
 	if !slices.Contains(s.Next(), member) {
 		return fmt.Errorf("member %q may not start: %s", member, s.why(member))
@@ -68,8 +68,8 @@ func (s *State) Settle(member string, o Outcome) error {
 	return nil
 }
 
-// Hold keeps back a member whose inputs moved, and with it what depends on it
-// (pr-loop §7.5). Only a member that may start now can be held.
+// Hold keeps back a member whose inputs moved, and with it what depends on it.
+// Only a member that may start now can be held.
 func (s *State) Hold(member string, moved []InputRead) error {
 	if !slices.Contains(s.Next(), member) {
 		return fmt.Errorf("member %q cannot be held: %s", member, s.why(member))
@@ -81,8 +81,8 @@ func (s *State) Hold(member string, moved []InputRead) error {
 }
 
 // HoldBack keeps back a member before anything of this state started, and with it
-// what depends on it: a pass of its own plans it again (pr-loop §7.4, §7.5). reads
-// are the ones that moved, where that is why.
+// what depends on it: a pass of its own plans it again. reads are the ones that
+// moved, where that is why.
 func (s *State) HoldBack(member string, reads []InputRead) error {
 	m := s.Members[member]
 	if m == nil || m.Status != Pending && m.Status != Held {
@@ -119,7 +119,7 @@ func (s *State) NotStarted(member string) error {
 
 // Recover is called once after a crash, after every running member whose end a
 // supervisor saw was settled: the rest may have ended in any way, so they are
-// unknown and not repeated from their plan (soundness I6). A fresh plan decides.
+// unknown and not repeated from their plan. A fresh plan decides.
 func (s *State) Recover() {
 	for _, name := range s.Order {
 		m := s.Members[name]

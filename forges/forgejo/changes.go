@@ -50,8 +50,7 @@ func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Chan
 }
 
 // ChangesOfCommit lists the pull request that was merged as a commit: the
-// servers know only that one, and of a rebase only the last commit (forge-facts
-// part 3).
+// servers know only that one, and of a rebase only the last commit.
 func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string) ([]engine.Change, error) {
 	if err := checkSHA(sha); err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// maxCheckPages is where reading check runs gives up (pr-loop §4.2).
+// maxCheckPages is where reading check runs gives up.
 const maxCheckPages = 50
 
 // ownPrefix starts the context of chant's statuses. The account cannot identify them:

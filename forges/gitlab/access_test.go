@@ -173,7 +173,7 @@ func TestGitTakesTheTokenAsAPassword(t *testing.T) {
 	}
 }
 
-// client-go would send a refused write five times more (forge-facts 2.9).
+// client-go would send a refused write five times more.
 func TestNothingIsSentTwice(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -191,7 +191,7 @@ func TestNothingIsSentTwice(t *testing.T) {
 	}
 }
 
-// GitLab's limiter answers in plain text, and some name no time (forge-facts 2.8).
+// GitLab's limiter answers in plain text, and some name no time.
 func TestEveryRateLimitIsATypedErrorAndStopsTheConnection(t *testing.T) {
 	t.Parallel()
 	reset := time.Now().Add(10 * time.Minute).Truncate(time.Second)
@@ -222,8 +222,7 @@ func TestEveryRateLimitIsATypedErrorAndStopsTheConnection(t *testing.T) {
 	}
 }
 
-// GitLab's own header of a token would follow a redirect to another host
-// (forge-facts 2.9).
+// GitLab's own header of a token would follow a redirect to another host.
 func TestARedirectNeitherLosesAWriteNorLeaksAToken(t *testing.T) {
 	t.Parallel()
 	foreign := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

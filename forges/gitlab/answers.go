@@ -22,7 +22,7 @@ func emoji(r forges.Reaction) string {
 
 // React awards an emoji to a note on a merge request; a note on a commit takes
 // none through the API. GitLab answers 404 to an emoji awarded twice, so what
-// stands is read first (forge-facts 2.6).
+// stands is read first.
 func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRef, r forges.Reaction) error {
 	what := fmt.Sprintf("reacting to %s %d", ref.Kind, ref.ID)
 	if ref.Kind == engine.CommitComment || ref.Kind == engine.Review {
@@ -128,8 +128,7 @@ func (c *Conn) replyOnCommit(ctx context.Context, repo engine.Repo, ref engine.C
 	return forges.Note{ID: made.ID, Body: made.Body}, written(what, made.ID)
 }
 
-// threadOf is the discussion a note stands in: a note does not name its own
-// (forge-facts 2.6).
+// threadOf is the discussion a note stands in: a note does not name its own.
 func threadOf(discussions []*gogitlab.Discussion, id int64, what string) (string, error) {
 	for _, d := range discussions {
 		if slices.ContainsFunc(d.Notes, func(n *gogitlab.Note) bool { return n.ID == id }) {

@@ -14,8 +14,8 @@ import (
 
 // Reviews are the approvals that stand now, one a person: approved_by alone says
 // who approved. approvals_left and approved also speak for a merge request that
-// nobody looked at, when none is required (forge-facts 2.4). GitLab does not say
-// which commit was approved; an approval it took back is not in the list.
+// nobody looked at, when none is required. GitLab does not say which commit was
+// approved; an approval it took back is not in the list.
 //
 // ErrNotSupported where the instance has no approvals.
 func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]forges.ReviewVerdict, error) {

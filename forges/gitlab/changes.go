@@ -44,7 +44,7 @@ func (c *Conn) read(ctx context.Context, repo engine.Repo, number int) (*gogitla
 	}
 	what := fmt.Sprintf("reading %s!%d", repo.FullName(), number)
 	mr, err := answered[*gogitlab.MergeRequest](what, needsRead)(c.client.MergeRequests.GetMergeRequest(pid, iid, nil, with(ctx)))
-	if err == nil && mr.SHA == "" { // GitLab still prepares it (forge-facts 2.3)
+	if err == nil && mr.SHA == "" { // GitLab still prepares it
 		err = fmt.Errorf("%s: GitLab does not know its head yet", what)
 	}
 	return mr, err
@@ -123,8 +123,7 @@ func (c *Conn) change(repo engine.Repo, mr *gogitlab.BasicMergeRequest) engine.C
 }
 
 // landed is the commit a merge left on the target branch: a merge commit when
-// the method makes one, else the squashed commit, else the head after its rebase
-// (forge-facts 2.3).
+// the method makes one, else the squashed commit, else the head after its rebase.
 func landed(mr *gogitlab.BasicMergeRequest) string {
 	return cmp.Or(mr.MergeCommitSHA, mr.SquashCommitSHA, mr.SHA)
 }

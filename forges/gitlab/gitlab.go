@@ -5,7 +5,7 @@
 //
 // A pull request is a merge request here and its number the iid. Every request
 // names the project by its number: GitLab refuses writes under a former path,
-// and a new project may take one (forge-facts 2.8).
+// and a new project may take one.
 package gitlab
 
 import (
@@ -97,7 +97,7 @@ func New(c Config) (*Conn, error) {
 		gogitlab.WithHTTPClient(&http.Client{
 			Transport: stack(c, root), CheckRedirect: transport.CheckRedirect, Timeout: c.Timeout,
 		}),
-		gogitlab.WithoutRetries(), // it would send a refused write six times (forge-facts 2.9)
+		gogitlab.WithoutRetries(), // it would send a refused write six times
 		gogitlab.WithCustomLimiter(unlimited{}),
 		gogitlab.WithUserAgent("chant"))
 	if err != nil {
@@ -122,7 +122,7 @@ func rootURL(c Config) (*url.URL, error) {
 
 // stack are the layers between the client and the network. GitLab takes every
 // kind of token as a bearer token; its own header would follow a redirect to
-// another host (forge-facts 2.9).
+// another host.
 func stack(c Config, root *url.URL) http.RoundTripper {
 	tr := transport.Authenticate(transport.Bound(c.Transport, maxBody), root, func(context.Context) (string, error) {
 		return "Bearer " + c.Token, nil

@@ -144,7 +144,7 @@ func TestOpenMergeRequestsAreListedOverPages(t *testing.T) {
 }
 
 // The commit that lands depends on the merge method: a merge commit, a squashed
-// commit, or the rebased head (forge-facts 2.3).
+// commit, or the rebased head.
 func TestTheMergeOfACommitIsFoundByEveryMethod(t *testing.T) {
 	t.Parallel()
 	for _, method := range []string{"merge", "squash", "rebase"} {
@@ -201,8 +201,7 @@ func TestAMovedProjectIsStillServedAndItsOldPathIsNot(t *testing.T) {
 	}
 }
 
-// GitLab answers 405 to a write under a former path (forge-facts 2.8), so the
-// number is found first.
+// GitLab answers 405 to a write under a former path, so the number is found first.
 func TestAWriteUnderAFormerPathReachesTheProject(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

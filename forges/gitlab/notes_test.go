@@ -78,8 +78,7 @@ func TestANoteBeyondTheLimitIsRejected(t *testing.T) {
 	must(w.forge.CreateNote(t.Context(), w.key, p.Number, strings.Repeat("x", 1_000_000)))(t)
 }
 
-// GitLab carries out a note of nothing but quick actions and leaves none
-// (forge-facts 2.6).
+// GitLab carries out a note of nothing but quick actions and leaves none.
 func TestANoteThatLeavesNoneIsAnError(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -254,7 +253,7 @@ func TestABotsNoteAndADeletedAccountsAreTold(t *testing.T) {
 	}
 }
 
-// An emoji awarded twice is 404 on GitLab (forge-facts 2.6).
+// An emoji awarded twice is 404 on GitLab.
 func TestAReactionTwiceIsHarmless(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -188,8 +188,8 @@ func (c *Conn) granted(ctx context.Context, repo engine.Repo, login string, id i
 }
 
 // permission of an access level, compared as a number for the sake of roles we
-// do not know (forge-facts 2.7). A Maintainer administers the project; Minimal
-// Access (5) shows nothing of it.
+// do not know. A Maintainer administers the project; Minimal Access (5) shows
+// nothing of it.
 func permission(level int) forges.Permission {
 	switch {
 	case level >= int(gogitlab.MaintainerPermissions):

@@ -44,8 +44,7 @@ func TestAStatusIsWrittenAndReadBack(t *testing.T) {
 	}
 }
 
-// GitLab refuses the state that stands and takes no new text for it
-// (forge-facts 2.5).
+// GitLab refuses the state that stands and takes no new text for it.
 func TestAPendingStatusGetsANewTextEachTime(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

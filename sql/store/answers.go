@@ -65,7 +65,7 @@ const (
 	CommentDone     CommentOutcome = "done"
 )
 
-// Comments gives each comment exactly one outcome (soundness I8).
+// Comments gives each comment exactly one outcome.
 type Comments struct{ db *DB }
 
 // NewComments is the store of comments in d.

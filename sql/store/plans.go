@@ -11,15 +11,15 @@ import (
 )
 
 // PlanTarget is what settle looks a plan up by: a moved base tip alone does not
-// make another plan count (pr-loop decision 1).
+// make another plan count.
 type PlanTarget struct {
 	RepoKey, Env, Member string
 	Number               int
 	Head, BaseBranch     string
 }
 
-// PlanKey tells plans apart (pr-loop decision 1). The pull request's number is
-// part of it, since two may share a head and a base.
+// PlanKey tells plans apart. The pull request's number is part of it, since two
+// may share a head and a base.
 type PlanKey struct {
 	PlanTarget
 	BaseTip string
@@ -71,7 +71,7 @@ func (s Plans) Get(ctx context.Context, id int64) (Plan, error) {
 }
 
 // OfHead lists the newest finished plan of every env and member for one head on
-// one base branch, of any base tip (pr-loop decision 1), by ID, oldest first.
+// one base branch, of any base tip, by ID, oldest first.
 func (s Plans) OfHead(ctx context.Context, repoKey string, number int, head, baseBranch string) ([]int64, error) {
 	ids, err := new(db.Queries).NewestPlansOfHead(ctx, s.db.Read, db.NewestPlansOfHeadParams{
 		RepoKey: repoKey, Number: int64(number), Head: head, BaseBranch: baseBranch,

@@ -63,7 +63,7 @@ func TestAPlanIsReadBackWhole(t *testing.T) {
 	})
 }
 
-// pr-loop decision 1: a moved base tip alone does not re-plan.
+// A moved base tip alone does not re-plan.
 func TestTheNewestFinishedPlanOfAHeadCounts(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {

@@ -98,7 +98,7 @@ func reviewed(d webhooks.Delivery, p *payload) (engine.Event, error) {
 }
 
 // commented: only a comment that was just created can hold commands, never an
-// edited one (pr-loop decision 7).
+// edited one.
 func commented(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.Comment == 0 {
 		return nil, decode.Missing(d, "comment.id")

@@ -26,7 +26,7 @@ func New(instance engine.Instance, secrets [][]byte) webhooks.Decoder {
 }
 
 // Verify implements webhooks.Decoder. Without a secret of its own a hook sends
-// an empty signature, which signs nothing (forge-facts part 3).
+// an empty signature, which signs nothing.
 func (d *decoder) Verify(h http.Header, body []byte) error {
 	if err := decode.CheckRoute(h, engine.Forgejo); err != nil {
 		return err

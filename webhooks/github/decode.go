@@ -43,7 +43,7 @@ func Decode(instance engine.Instance, h http.Header, body []byte) (webhooks.Deli
 	return d, err
 }
 
-// event maps a payload to what may have changed (forge-facts 1.2, 1.3).
+// event maps a payload to what may have changed.
 func event(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	switch d.Event {
 	case "ping":

@@ -51,7 +51,7 @@ func pullRequestReview(d webhooks.Delivery, p *payload) (engine.Event, error) {
 }
 
 // commented: only a comment that was just created can hold commands, never an
-// edited one (pr-loop decision 7).
+// edited one.
 func commented(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.Comment.ID == 0 {
 		return nil, decode.Missing(d, "comment.id")
@@ -103,7 +103,7 @@ func refChanged(d webhooks.Delivery, p *payload) (engine.Event, error) {
 }
 
 // checks finds the commit by its sha alone: pull_requests is empty for forks
-// and head_branch may carry our branch's name from a fork (forge-facts 1.3).
+// and head_branch may carry our branch's name from a fork.
 func checks(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	sha, field := p.SHA, "sha"
 	switch d.Event {

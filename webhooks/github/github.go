@@ -1,6 +1,6 @@
 // Package github decodes GitHub's webhook deliveries. It reads only what our
 // events need, through small structs of its own, and trusts only what the
-// signature covers (forge-facts 1.4). It makes no call and reads no clock.
+// signature covers. It makes no call and reads no clock.
 package github
 
 import (

@@ -6,8 +6,7 @@ import (
 )
 
 // payload is the union of what we read of any event; what an event does not
-// carry stays zero. Shas, texts and states in it only say where to look again
-// (forge-facts 1.4).
+// carry stays zero. Shas, texts and states in it only say where to look again.
 type payload struct {
 	Action, Ref, RefType, Before, After, SHA string
 

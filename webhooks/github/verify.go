@@ -8,8 +8,7 @@ import (
 )
 
 // verify compares the one signature that is taken with what each secret makes.
-// X-Hub-Signature, SHA-1, is sent beside it and never a substitute (forge-facts
-// 1.1).
+// X-Hub-Signature, SHA-1, is sent beside it and never a substitute.
 func verify(secrets [][]byte, h http.Header, body []byte) error {
 	if err := decode.CheckRoute(h, engine.GitHub); err != nil {
 		return err

@@ -61,7 +61,7 @@ func Decode(instance engine.Instance, h http.Header, body []byte) (webhooks.Deli
 
 // idField is the header field with the delivery's id, which a resent delivery
 // carries again: the signed one first. "" before GitLab 17.4. X-Gitlab-Event-UUID
-// is no id, all hooks of one push share it (forge-facts 2.1).
+// is no id, all hooks of one push share it.
 func idField(h http.Header) string {
 	for _, field := range []string{"webhook-id", "Idempotency-Key"} {
 		if h.Get(field) != "" {
@@ -72,7 +72,7 @@ func idField(h http.Header) string {
 }
 
 // idOf makes the id of a delivery that has none: the same for the same event,
-// project and body (forge-facts 2.1).
+// project and body.
 func idOf(event string, project int64, body []byte) string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%s\n%d\n", event, project)
@@ -105,7 +105,7 @@ func hookOf(event string) hook {
 	return hook{}
 }
 
-// event maps a payload to what may have changed (forge-facts 2.2).
+// event maps a payload to what may have changed.
 func (k hook) event(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	switch {
 	case d.Event == "System Hook":

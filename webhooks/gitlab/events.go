@@ -31,10 +31,9 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return decode.Unused(d, "moves neither head, target branch nor draft state")
 }
 
-// note: only a note that was just created can hold commands, never an edited one
-// (pr-loop decision 7). GitLab before 16.11 names no action and sends no edits.
-// Notes on lines and in threads have the ids of all notes of a merge request, so
-// they are of one kind.
+// note: only a note that was just created can hold commands, never an edited one.
+// GitLab before 16.11 names no action and sends no edits. Notes on lines and in
+// threads have the ids of all notes of a merge request, so they are of one kind.
 func note(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	a := &p.Attributes
 	if a.ID == 0 {

@@ -1,6 +1,6 @@
 // Package gitlab decodes GitLab's webhook deliveries. It reads only what our
-// events need and trusts only that the sender knows the secret (forge-facts part
-// 2). It makes no call; the clock it is given only bounds the age of a signature.
+// events need and trusts only that the sender knows the secret.
+// It makes no call; the clock it is given only bounds the age of a signature.
 //
 // GitLab has no hook for a commit status: the pipeline a status is written to
 // moves with it, and its hook says so.
@@ -26,8 +26,8 @@ type decoder struct {
 // a signing token, any other a secret token. Every one in the list is accepted,
 // so that one can be replaced without losing a delivery; with an empty list, or
 // for an empty secret, nothing verifies. As soon as a signing token is among
-// them, only signed deliveries verify (forge-facts 2.1). An error means that a
-// signing token is not what GitLab makes.
+// them, only signed deliveries verify. An error means that a signing token is not
+// what GitLab makes.
 func New(instance engine.Instance, secrets [][]byte, now func() time.Time) (webhooks.Decoder, error) {
 	d := &decoder{instance: instance, now: now}
 	for i, secret := range secrets {

@@ -53,7 +53,7 @@ func verifyToken(tokens [][]byte, h http.Header) error {
 }
 
 // verifySignature is that of Standard Webhooks. The token that may come beside
-// it is no substitute (forge-facts 2.1).
+// it is no substitute.
 func verifySignature(keys [][]byte, now time.Time, h http.Header, body []byte) error {
 	id, err := decode.One(h, "Webhook-Id")
 	if err != nil {

@@ -2,8 +2,7 @@
 
 package mutants
 
-// composed break what is planned together (pr-loop §8.1, §8.2), and what a preview's
-// shape is held to (components §3.1).
+// composed break what is planned together, and what a preview's shape is held to.
 var composed = []mutant{
 	{
 		name: "compose: a component with more than one step joins", function: "groupKind",

@@ -2,7 +2,7 @@
 
 package mutants
 
-// decided break who opens a round, and what a gated wave rests on (pr-loop §5.10, §7.4).
+// decided break who opens a round, and what a gated wave rests on.
 var decided = []mutant{
 	{
 		name: "round: who reviewed nothing opens it", function: "RuleAt",

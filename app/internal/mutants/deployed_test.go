@@ -2,8 +2,8 @@
 
 package mutants
 
-// deployed break what keeps a pull request's environment apart from a declared one
-// (components decision 6), and what a release may apply (components §1.3).
+// deployed break what keeps a pull request's environment apart from a declared
+// one, and what a release may apply.
 var deployed = []mutant{
 	{
 		name: "pr-env: the state of any backend will do", function: "backendConfig",

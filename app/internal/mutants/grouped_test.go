@@ -2,8 +2,8 @@
 
 package mutants
 
-// grouped break how a group is started, ended and carried on (pr-loop §8.2), and what
-// keeps it from forming.
+// grouped break how a group is started, ended and carried on, and what keeps it from
+// forming.
 var grouped = []mutant{
 	{
 		name: "group: it starts though one of it is held", function: "broken",

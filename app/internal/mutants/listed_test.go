@@ -2,7 +2,7 @@
 
 package mutants
 
-// gates break how an approval is looked up (pr-loop §3.4).
+// gates break how an approval is looked up.
 var gates = []mutant{
 	{
 		name: "an approval of the same stamp as a revocation is taken for older", function: "stampedSince",
@@ -58,7 +58,7 @@ var gates = []mutant{
 	},
 }
 
-// coverage breaks each clause of the coverage test (pr-loop §5.11, §6.4).
+// coverage breaks each clause of the coverage test.
 var coverage = []mutant{
 	{
 		name: "clause 2: a member the approved plan does not have", function: "PlanCoveredBy",

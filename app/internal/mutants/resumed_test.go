@@ -2,8 +2,7 @@
 
 package mutants
 
-// resumed break what a resume record is held to (pr-loop §5.12, decision 13), and the
-// seal on its file.
+// resumed break what a resume record is held to, and the seal on its file.
 var resumed = []mutant{
 	{name: "resume: of another env", function: "Of", old: "case a.Env != p.Env:", new: "case false:", killers: "./engine/resume"},
 	{name: "resume: of another commit", function: "Of", old: "case a.Head != p.Head:", new: "case false:", killers: "./engine/resume"},

@@ -24,8 +24,7 @@ func configNames() []string {
 }
 
 // Find walks up from a directory to the nearest one with a declaration, not
-// beyond the one that holds .git (pr-loop §4.1). project.ErrNoDeclaration when
-// there is none.
+// beyond the one that holds .git. project.ErrNoDeclaration when there is none.
 func Find(from string) (string, error) {
 	dir, err := filepath.Abs(from)
 	if err != nil {
@@ -84,8 +83,7 @@ func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Dec
 func Load(dir string) (*project.Workspace, error) { return LoadTrusting(dir, nil) }
 
 // LoadTrusting is Load with identity, security and x-bot taken from base, the
-// declaration at the base branch's tip (pr-loop decision 2); a nil base trusts
-// the checkout itself.
+// declaration at the base branch's tip; a nil base trusts the checkout itself.
 func LoadTrusting(dir string, base *project.Declaration) (*project.Workspace, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

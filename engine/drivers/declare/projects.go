@@ -112,7 +112,7 @@ func (w *walk) enter(name string) error {
 	if err != nil {
 		return fmt.Errorf("looking for components in %s: %w", name, err)
 	}
-	// A directory with a config is a project of its own (components §5).
+	// A directory with a config is a project of its own.
 	if holdsConfig(entries, append(configNames(), "chant.config.ts")) {
 		w.others = append(w.others, name)
 		return nil

@@ -23,8 +23,8 @@ type Planner interface {
 }
 
 // Shapes holds a capability to what a run relies on when it spares a previewed member
-// its round (components §3.1): the shape covers the plan with the real values, and no
-// plan that does anything else.
+// its round: the shape covers the plan with the real values, and no plan that does
+// anything else.
 type Shapes struct {
 	Planner   Planner
 	Previewer engine.Previewer

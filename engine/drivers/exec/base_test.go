@@ -79,7 +79,7 @@ chmod 0700 main; mkdir sub && echo own >sub/own; cat ../../lib/m sub/own
 exit 0
 `
 
-// soundness I1, I13: what several members are shown as one, none of them changes.
+// What several members are shown as one, none of them changes.
 func TestCodeSeesTheBaseAndChangesItsOwnDirectoryAlone(t *testing.T) {
 	t.Parallel()
 	base, tree, other := workDir(t), workDir(t), workDir(t)

@@ -19,7 +19,7 @@ import (
 )
 
 // DefaultMaxOutput is the bound of each output stream in bytes when a Cmd
-// names none (components §3.2).
+// names none.
 const DefaultMaxOutput int64 = 64 << 20
 
 const (

@@ -15,7 +15,7 @@ import (
 )
 
 // The files of a supervised command's directory. What is there after a crash
-// is the whole truth about it (soundness, "Supervisor").
+// is the whole truth about it.
 const (
 	lockFile      = "lock"       // held by the supervisor
 	childLockFile = "child.lock" // held by the child and what it starts
@@ -26,11 +26,11 @@ const (
 )
 
 // ErrRunning refuses a start while the directory's or the Hold file's earlier
-// command still runs, an orphan of a dead supervisor counted (soundness I4).
+// command still runs, an orphan of a dead supervisor counted.
 var ErrRunning = errors.New("an earlier command still runs")
 
 // ErrStarted refuses a second start in a directory whose command was started
-// once, however it ended (soundness I6).
+// once, however it ended.
 var ErrStarted = errors.New("a command was already started here")
 
 // ErrUnknown is a supervised command whose end nobody observed.

@@ -11,8 +11,8 @@ import (
 )
 
 // Wall puts a command where it sees its own files and nothing of the server:
-// not its environment, state directory, clone or other runs (soundness,
-// "walls"). The network stays open, since providers and backends need it.
+// not its environment, state directory, clone or other runs.
+// The network stays open, since providers and backends need it.
 type Wall interface {
 	// Name is "bwrap", "systemd", "user" or "none".
 	Name() string

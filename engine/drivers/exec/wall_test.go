@@ -139,9 +139,9 @@ func TestTheHostileCodeWouldFindThingsWithoutAWall(t *testing.T) {
 	}
 }
 
-// soundness I13: the files that say what the kernel runs, and how, ask for root's id
-// alone, which code behind a server that is root has. It only looks: a write would
-// change the machine of whoever runs the test.
+// The files that say what the kernel runs, and how, ask for root's id alone, which
+// code behind a server that is root has. It only looks: a write would change the
+// machine of whoever runs the test.
 func TestCodeSetsNothingOfTheKernel(t *testing.T) {
 	t.Parallel()
 	for _, wall := range testWalls(t) {

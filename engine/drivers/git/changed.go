@@ -11,8 +11,8 @@ import (
 )
 
 // ChangedFiles lists the paths that differ between two commits, sorted; a
-// rename is two paths (pr-loop §5.2). Trees are compared as they are read, since a
-// process would cost more than most changes.
+// rename is two paths. Trees are compared as they are read, since a process would
+// cost more than most changes.
 func (c *Clone) ChangedFiles(ctx context.Context, base, head string) ([]string, error) {
 	base, err := c.TreeOf(ctx, base)
 	if err != nil {

@@ -37,8 +37,7 @@ type Clone struct {
 // would destroy a ledger commit that is not pushed yet.
 const originRefspec = "+refs/heads/*:refs/remotes/origin/*"
 
-// ciTagRefspec makes a remotely deleted ci tag disappear here too (pr-loop
-// §4.3).
+// ciTagRefspec makes a remotely deleted ci tag disappear here too.
 const ciTagRefspec = "+refs/tags/ci/*:refs/tags/ci/*"
 
 // Open opens the bare clone in dir, making it when it is not there. It does not
@@ -111,8 +110,8 @@ func (c *Clone) remoteURL() string {
 
 // Existing opens the repository that holds dir, a checkout or a bare one, with
 // the user's own configuration and credentials. Its remote is the first line of
-// `git remote` (pr-loop §1.4). Hooks do not run: what chant writes are facts of
-// its own, not the user's work.
+// `git remote`. Hooks do not run: what chant writes are facts of its own, not the
+// user's work.
 func Existing(ctx context.Context, dir string) (*Clone, error) {
 	program, err := find()
 	if err != nil {
@@ -160,7 +159,7 @@ func (c *Clone) Remote() string { return c.remote }
 
 // Owned tells whether the clone was made by Open. In a checkout of the user's a
 // write that could not be pushed stays as a local fact; in a clone of ours it
-// does not (pr-loop §1.5).
+// does not.
 func (c *Clone) Owned() bool { return c.owned }
 
 // Dir is where git runs: the bare clone, or the user's checkout.

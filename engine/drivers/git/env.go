@@ -98,7 +98,7 @@ func withSettings(env []string, settings []setting) []string {
 }
 
 // environ is this process's environment: what a checkout's git runs in, and where
-// a committer is named (pr-loop §1.3).
+// a committer is named.
 func environ() []string {
 	return os.Environ() //nolint:forbidigo // git's own configuration is part of it
 }

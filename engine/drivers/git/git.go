@@ -22,8 +22,7 @@ var ErrUnknownRevision = errors.New("unknown revision")
 var ErrUnreachable = errors.New("remote is unreachable")
 
 // ErrStaleLock says that a .lock file of git stands in the way. It is never
-// contention between writers of ours: whoever held it may be gone (pr-loop
-// §1.3).
+// contention between writers of ours: whoever held it may be gone.
 var ErrStaleLock = errors.New("a git lock file is in the way")
 
 // ErrRefMoved says that a ref no longer held the value it was to be moved

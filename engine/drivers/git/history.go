@@ -91,8 +91,7 @@ type Walk struct {
 	Max  int // number of commits, 0 for no bound
 }
 
-// FirstParents walks the first-parent line of tip, newest first (pr-loop §4.3,
-// §4.4).
+// FirstParents walks the first-parent line of tip, newest first.
 func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit, error) {
 	args := []string{"--first-parent"}
 	if !w.Since.IsZero() {
@@ -105,7 +104,7 @@ func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit,
 }
 
 // Commits lists every commit that head has and base has not, newest first: the
-// commits of a pull request, for who wrote it (pr-loop §5.10).
+// commits of a pull request, for who wrote it.
 func (c *Clone) Commits(ctx context.Context, base, head string) ([]Commit, error) {
 	return c.log(ctx, nil, base, head)
 }

@@ -27,8 +27,8 @@ func committerVars(environ []string) map[string]string {
 
 // Committer is who our commits and tags are by: CHANT_LIFECYCLE_COMMITTER_NAME
 // and _EMAIL, else the repository's configured identity, each half that is
-// missing filled with chant and chant@localhost (pr-loop §1.3). Nothing is
-// written to the configuration.
+// missing filled with chant and chant@localhost. Nothing is written to the
+// configuration.
 func (c *Clone) Committer() (Person, error) { return c.ident() }
 
 // Identity is Committer with the pushing account as the default, which is what push

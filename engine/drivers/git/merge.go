@@ -9,9 +9,9 @@ import (
 )
 
 // MergeResult merges head into base without a checkout and stores the commit,
-// which no ref names and which is never pushed (pr-loop decision 1). The same
-// two commits always give the same commit. On a conflict, commit and tree are
-// empty and conflicts names the files, sorted.
+// which no ref names and which is never pushed. The same two commits always give
+// the same commit. On a conflict, commit and tree are empty and conflicts names
+// the files, sorted.
 func (c *Clone) MergeResult(ctx context.Context, base, head string) (commit, tree string, conflicts []string, err error) {
 	if base, head, err = c.resolveTwo(ctx, base, head); err != nil {
 		return "", "", nil, err

@@ -67,8 +67,7 @@ func rejection(stdout string) (reason string, refused bool) {
 	return "", false
 }
 
-// isStale tells a ref that moved under us from a remote that forbids the push
-// (pr-loop §1.5).
+// isStale tells a ref that moved under us from a remote that forbids the push.
 func isStale(reason string) bool {
 	return hasAny(reason, "stale info", "non-fast-forward", "fetch first", "failed to update ref",
 		"cannot lock ref", "failed to lock", "incorrect old value", "reference already exists", "remote ref updated since checkout")

@@ -13,7 +13,7 @@ import (
 const maxTagDepth = 8
 
 // CITags lists the tags under ci/ that are here, sorted by name. A tag that
-// peels to no commit is listed with an empty Commit (decision 5 reports it).
+// peels to no commit is listed with an empty Commit.
 func (c *Clone) CITags(ctx context.Context) ([]TagRef, error) {
 	out, err := c.git(ctx, "for-each-ref", "--format=%(objectname) %(objecttype) %(refname)", "refs/tags/ci/")
 	if err != nil {
@@ -98,8 +98,7 @@ func signatureTime(signature string) time.Time {
 
 // PushTag makes an annotated tag on the remote, and here once it stands there: what
 // looks at the tags of this clone meanwhile sees none that the remote may yet
-// refuse. A name that is taken is ErrTagExists: nothing is ever moved or forced
-// (pr-loop §4.3).
+// refuse. A name that is taken is ErrTagExists: nothing is ever moved or forced.
 func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at time.Time) error {
 	return c.PushTagOption(ctx, name, commit, message, at, "")
 }

@@ -1,7 +1,6 @@
-// Package lease keeps git-ref leases (pr-loop §9): one blob per key under
-// refs/chant/lease, taken and moved by compare-and-swap, the remote's word
-// counting above the local copy's. A lease says who may start a step; it never
-// ends one that runs.
+// Package lease keeps git-ref leases: one blob per key under refs/chant/lease,
+// taken and moved by compare-and-swap, the remote's word counting above the local
+// copy's. A lease says who may start a step; it never ends one that runs.
 package lease
 
 import (

@@ -113,8 +113,7 @@ func TestOneHolderAtATime(t *testing.T) {
 	}
 }
 
-// Names of envs and members come from one repository each, and may be the same
-// (soundness I11).
+// Names of envs and members come from one repository each, and may be the same.
 func TestAMemberNamedLikeAnEnvSharesNoLease(t *testing.T) {
 	t.Parallel()
 	l := open(t, gittest.Bare(t), "a:1:00000000", newClock())

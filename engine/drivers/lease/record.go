@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// Record is what the lease's blob holds, compact JSON in this order (pr-loop
-// §9).
+// Record is what the lease's blob holds, compact JSON in this order.
 type Record struct {
 	Op         string `json:"op"`
 	Holder     string `json:"holder"` // "<host>:<pid>:<8 hex>"

@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// land makes a commit the ledger's tip: on the remote first, then here (pr-loop
-// §1.5). errAgain says that nothing changed because the tip had moved.
+// land makes a commit the ledger's tip: on the remote first, then here. errAgain
+// says that nothing changed because the tip had moved.
 func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, error) {
 	if l.clone.Remote() == "" {
 		return l.landLocal(ctx, at, commit)

@@ -1,7 +1,6 @@
-// Package ledger reads and writes the orphan branch chant/lifecycle (pr-loop
-// §1): append-only facts, pushed with a lease before the local branch moves. It
-// knows how files are added and when a branch may be trusted, and nothing of
-// what a line means.
+// Package ledger reads and writes the orphan branch chant/lifecycle: append-only
+// facts, pushed with a lease before the local branch moves. It knows how files are
+// added and when a branch may be trusted, and nothing of what a line means.
 package ledger
 
 import (
@@ -19,7 +18,7 @@ const Branch = "chant/lifecycle"
 const (
 	localRef = "refs/heads/" + Branch
 	// seenRef holds the last tip known to be on the remote, seenLocalRef the
-	// last one of a ledger without a remote (pr-loop §1.5).
+	// last one of a ledger without a remote.
 	seenRef      = "refs/chant/ledger-seen"
 	seenLocalRef = "refs/chant/ledger-seen-local"
 	// setAsideRef keeps what the local branch held when an operator accepted

@@ -266,9 +266,9 @@ func crowds() *rapid.Generator[crowd] {
 	})
 }
 
-// The ledger only grows (soundness I9): whatever writers in several clones do,
-// over any number of files, the lines are exactly those whose Update succeeded
-// and every tip descends from the one before.
+// The ledger only grows: whatever writers in several clones do, over any number of
+// files, the lines are exactly those whose Update succeeded and every tip descends
+// from the one before.
 func TestLinesAreTheSuccessfulAppends(t *testing.T) {
 	t.Parallel()
 	for seed := range 12 { // each one costs seconds of real git; rapid.Check would make a hundred

@@ -14,8 +14,8 @@ type state struct {
 	tip                 string // what may be trusted
 }
 
-// sync applies the fetch-before-use rule (pr-loop §1.4): it fetches, refuses
-// what can't be trusted, and moves the local branch on when the remote is ahead.
+// sync applies the fetch-before-use rule: it fetches, refuses what can't be
+// trusted, and moves the local branch on when the remote is ahead.
 func (l *Ledger) sync(ctx context.Context) (state, error) {
 	if l.clone.Remote() != "" {
 		if err := l.fetch(ctx); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
-// Fetch before use (pr-loop §1.4): one test a row of its table.
+// Fetch before use: one test a row of its table.
 
 func TestARemoteWithoutTheBranchIsAnEmptyLedger(t *testing.T) {
 	t.Parallel()

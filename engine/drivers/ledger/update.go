@@ -12,7 +12,7 @@ type File struct {
 	Path    string
 	Content []byte
 	// Append says that Content is one line, without its line end, to add to
-	// what the file holds (pr-loop §1.2). Otherwise Content is the whole file.
+	// what the file holds. Otherwise Content is the whole file.
 	Append bool
 }
 
@@ -33,8 +33,8 @@ type Written struct {
 type Decide = func(*Snapshot) ([]File, error)
 
 // Update fetches, decides, and writes what was decided as one commit on exactly
-// the tip it was decided on, pushed before the local branch moves (pr-loop
-// §1.3-§1.5). Updates that wait while another one is being written are decided
+// the tip it was decided on, pushed before the local branch moves.
+// Updates that wait while another one is being written are decided
 // one after another, each seeing those before, and written together. The commit
 // is theirs in common; message is its subject when they agree on it.
 //

@@ -1,7 +1,6 @@
 // Package sealed keeps bytes in files that nobody reads, and nobody changes
 // unseen, without a key: what an apply carries over to its next run, and the
-// states that a group has under way, hold values that are secret (pr-loop §5.12,
-// decision 9; soundness I14).
+// states that a group has under way, hold values that are secret.
 //
 // A file is one line that names the format, the key, the size and the purpose,
 // then AES-256-GCM over the content, with that line as additional data. A file of

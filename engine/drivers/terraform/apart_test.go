@@ -26,8 +26,8 @@ func (s *site) asPull() {
 	s.target.Root.Workspace = "pr-12"
 }
 
-// components decision 6: the worst a pull request's environment could do is to apply
-// onto, or to destroy, the state of a declared one.
+// The worst a pull request's environment could do is to apply onto, or to destroy,
+// the state of a declared one.
 func TestAPullRequestsWorkspaceLeavesTheDeclaredStateAsItIs(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot + "output \"where\" {\n  value = terraform.workspace\n}\n"})

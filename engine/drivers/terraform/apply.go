@@ -22,7 +22,7 @@ import (
 // process. The target's worktree may be the one that was planned in or a fresh
 // checkout of the same commit. A plan that went stale, and any other end but
 // success, is a failed Outcome and Moved stays false: the tool refuses and says
-// why (components §3.2). A run directory is applied from once.
+// why. A run directory is applied from once.
 func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
 	name := p.Target.Root.Name
 	supervised := filepath.Join(p.Target.RunDir, applyDir)
@@ -186,7 +186,7 @@ func (w *workdir) settle(ctx context.Context, res exec.Result, interrupted error
 }
 
 // Recover waits for an apply that a dead server left running, then tells how
-// it ended (soundness I6). When ctx ends first the apply is left alone.
+// it ended. When ctx ends first the apply is left alone.
 func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome, bool, error) {
 	name := p.Target.Root.Name
 	st, err := exec.AwaitRecovered(ctx, filepath.Join(p.Target.RunDir, applyDir))

@@ -17,7 +17,7 @@ import (
 )
 
 // begun notes an apply that somebody started: whoever did may be killed before they keep
-// the state that it leaves, and nobody come back to its run (soundness I12).
+// the state that it leaves, and nobody come back to its run.
 type begun struct {
 	RunDir string `json:"runDir"`
 	State  string `json:"state"` // keptOf its place

@@ -110,7 +110,7 @@ func (r *composedRun) keep(component string, outputs map[string]engine.Output) {
 	}
 }
 
-// The three ways of pr-loop §8.1 in one run, from declarations to what stands in the
+// The three ways to plan a step in one run, from declarations to what stands in the
 // end.
 func TestARunOfAGroupAPreviewAndAHole(t *testing.T) {
 	t.Parallel()
@@ -176,7 +176,7 @@ func TestARunOfAGroupAPreviewAndAHole(t *testing.T) {
 }
 
 // A member that the driver refuses is given back as a reason, and what is left is
-// composed again (pr-loop §8.2).
+// composed again.
 func TestARefusedMemberLeavesASmallerGroup(t *testing.T) {
 	t.Parallel()
 	files := groupRoots()

@@ -94,7 +94,7 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 }
 
 // A killed command has nobody who asks how its apply ended: the next plan finds the state
-// that the backend did not take, and does not make it again (soundness I12).
+// that the backend did not take, and does not make it again.
 func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	t.Parallel()
 	backend := &stateServer{}

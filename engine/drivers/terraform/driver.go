@@ -42,7 +42,7 @@ type Config struct {
 	StateDir string
 	// Scope names the repository and environment, "github:github.com/42 prod".
 	// Per scope and member one apply runs at a time on this machine, orphans
-	// counted (soundness I4). Empty leaves that out.
+	// counted. Empty leaves that out.
 	Scope string
 	// CacheDir keeps providers that inits downloaded; empty for none. Walled
 	// code only reads it. It is not to be shared between code of different

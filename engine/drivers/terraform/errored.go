@@ -18,7 +18,7 @@ import (
 
 // erroredFile is where the tool writes a state that the backend did not take, in the
 // directory that it runs in. What the apply made is then known to that file alone, and
-// goes with the checkout unless it is taken out of it (soundness I12).
+// goes with the checkout unless it is taken out of it.
 const erroredFile = "errored.tfstate"
 
 // ranFile is where a run directory notes ranIn.

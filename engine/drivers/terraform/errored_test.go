@@ -73,9 +73,9 @@ func (k *known) Stored(_ context.Context, id string) error {
 	return k.fails
 }
 
-// soundness I12: what an apply made whose state its backend does not take is known to one
-// file in the checkout, which goes with it. Planned without it, it would be made again, on
-// this machine or another.
+// What an apply made whose state its backend does not take is known to one file in the
+// checkout, which goes with it. Planned without it, it would be made again, on this
+// machine or another.
 func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 	t.Parallel()
 	for name, recovered := range map[string]bool{"seen to end": false, "by a server that was killed": true} {

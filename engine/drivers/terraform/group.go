@@ -23,7 +23,7 @@ const composeDir = ".chant-compose"
 
 // Grouper implements engine.Grouper: it plans and applies a generated root that
 // calls each member as a module, over the members' states joined, and gives each
-// member its part of the state back (pr-loop decision 9).
+// member its part of the state back.
 type Grouper struct {
 	d   *Driver
 	key sealed.Key

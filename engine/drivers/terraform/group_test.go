@@ -242,7 +242,7 @@ func TestAGroupOfAWorkspaceKeepsItsStatesThere(t *testing.T) {
 }
 
 // What reads a secret, or hands it on unmarked, shows none of its attributes, and its
-// provisioners say nothing (pr-loop decision 9).
+// provisioners say nothing.
 func TestWhatReadsASecretIsHidden(t *testing.T) {
 	t.Parallel()
 	files := groupRoots()

@@ -110,7 +110,7 @@ func killed(t *testing.T, server *osexec.Cmd) {
 }
 
 // placed fails unless each resource is in exactly one of the states, and the
-// journals of none is left (soundness I12).
+// journals of none is left.
 func (s *site) placed(want map[string]string) {
 	s.t.Helper()
 	for resource, member := range want {

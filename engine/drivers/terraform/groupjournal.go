@@ -23,7 +23,7 @@ import (
 )
 
 // journaled is what has to be known to give every member of a group its state,
-// from before the apply until the last one has it (soundness I12).
+// from before the apply until the last one has it.
 type journaled struct {
 	Group   string            `json:"group"`
 	RunDir  string            `json:"runDir"` // in which the joined state is during the apply

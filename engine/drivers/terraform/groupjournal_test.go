@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 )
 
-// soundness I11, I12: an apply of a group that did not end is found by whoever applies
-// to the same, with what its caller kept, and a wrong key says so.
+// An apply of a group that did not end is found by whoever applies to the same, with
+// what its caller kept, and a wrong key says so.
 func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "no [pattern]")
@@ -59,7 +59,7 @@ func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 	}
 }
 
-// soundness I12: the files of a run go only once every state was given back.
+// The files of a run go only once every state was given back.
 func TestARunIsUnsettledUntilItsOutcomeIsNoted(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "no [pattern]")
@@ -86,7 +86,7 @@ func TestARunIsUnsettledUntilItsOutcomeIsNoted(t *testing.T) {
 	}
 }
 
-// soundness I12: a state that nobody touched is not taken for one that moved.
+// A state that nobody touched is not taken for one that moved.
 func TestAStateHasOneNameHoweverItWasPulled(t *testing.T) {
 	t.Parallel()
 	name := func(serial, checks string) digest.Digest {

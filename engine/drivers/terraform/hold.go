@@ -71,7 +71,7 @@ func (w *workdir) holdAt(n int) *hold {
 }
 
 // startConsole starts a console that reads from the hold's pipe. With the member's
-// hold file, so that no apply of the member itself runs beside it (soundness I4).
+// hold file, so that no apply of the member itself runs beside it.
 func (w *workdir) startConsole(ctx context.Context, h *hold) error {
 	if err := os.MkdirAll(filepath.Dir(h.pipe), 0o711); err != nil { //nolint:gosec // as a run directory
 		return err

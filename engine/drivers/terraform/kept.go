@@ -137,8 +137,8 @@ func textIn(object digest.Value, key string) string {
 }
 
 // unpushed refuses an initialised root of which a state is kept that is not the present
-// one: planned from that, what exists would be made again (soundness I12). A state that
-// was pushed meanwhile is kept no longer.
+// one: planned from that, what exists would be made again. A state that was pushed
+// meanwhile is kept no longer.
 func (w *workdir) unpushed(ctx context.Context) error {
 	if err := w.keepLeft(ctx); err != nil {
 		return err

@@ -33,8 +33,8 @@ output "created" { value = "new" }
 `
 )
 
-// pr-loop decision 8: what the tool says of the outputs of a root is what its readers
-// are told, planned alone or in a group.
+// What the tool says of the outputs of a root is what its readers are told, planned
+// alone or in a group.
 func TestAPlanSaysWhichOutputsItMoves(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, movesRoot(movesBefore))

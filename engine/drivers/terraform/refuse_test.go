@@ -90,8 +90,8 @@ func TestARootLinkedFromOutsideIsRefused(t *testing.T) {
 	}
 }
 
-// soundness I1: init takes modules it finds for what it would download, from
-// wherever a list beside them says, which is no part of a member's source.
+// Init takes modules it finds for what it would download, from wherever a list
+// beside them says, which is no part of a member's source.
 func TestModulesThatTheRepositoryBringsAreNotTakenForDownloadedOnes(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{

@@ -13,7 +13,7 @@ import (
 )
 
 // standIns previews a root by planning it with the stand-ins as values of its
-// variables. No run does: a root joins a group, or is a hole (seed 001).
+// variables. No run does: a root joins a group, or is a hole.
 type standIns struct{ *Driver }
 
 func (d standIns) Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {

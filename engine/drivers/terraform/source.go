@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// jsonModuleCalls finds what the rule of components §4.3 misses.
+// jsonModuleCalls finds what moduleCalls misses.
 var jsonModuleCalls = scan{isJSONConfig, regexp.MustCompile(`"source"\s*:\s*"(\.{1,2}(?:/[^"]*)?)"`)}
 
 // references finds mentions of files outside a file's own directory, such as
@@ -29,14 +29,14 @@ func isJSONConfig(name string) bool {
 	return strings.HasSuffix(name, ".tf.json") || strings.HasSuffix(name, ".tofu.json")
 }
 
-// SourcePaths lists the paths whose git objects make a member's source
-// (pr-loop §5.11), relative to the checkout, sorted, existing ones only: the
-// watched paths and the lock file, and, since here a path too many costs an
-// approval while one too few could hide a change, module calls in JSON, the
-// targets of links, and what any of their files mentions by "../" paths, scripts
-// and variable values like configuration, and so on from there. given are further
-// texts that the root is given, its variables. A root that builds a path in a way
-// the text does not show is not seen through.
+// SourcePaths lists the paths whose git objects make a member's source, relative
+// to the checkout, sorted, existing ones only: the watched paths and the lock
+// file, and, since here a path too many costs an approval while one too few could
+// hide a change, module calls in JSON, the targets of links, and what any of their
+// files mentions by "../" paths, scripts and variable values like configuration,
+// and so on from there. given are further texts that the root is given, its
+// variables. A root that builds a path in a way the text does not show is not seen
+// through.
 //
 // These are the paths of source hash version 1. Stored approvals depend on them, so
 // they must not change.

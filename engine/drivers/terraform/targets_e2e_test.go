@@ -30,8 +30,8 @@ resource "probe_target" "t" {
 output "serial" { value = probe_target.t.serial }
 `
 
-// pr-loop §5.11: an approval was given for a change of one thing as it was. Somebody
-// moved it since.
+// An approval was given for a change of one thing as it was. Somebody moved it
+// since.
 func TestATargetThatMovedSinceTheApprovalIsNotCovered(t *testing.T) {
 	t.Parallel()
 	s, d, c := newCloudSite(t, oneTarget)
@@ -141,8 +141,8 @@ func TestAnApplyThatFailsHalfWayKeepsWhatItMade(t *testing.T) {
 	}
 }
 
-// pr-loop §5.11: a replacement that failed when the old one was gone leaves a creation,
-// the half of what was approved that is still to do.
+// A replacement that failed when the old one was gone leaves a creation, the half of
+// what was approved that is still to do.
 func TestAReplacementThatFailedHalfWayLeavesACreation(t *testing.T) {
 	t.Parallel()
 	s, d, c := newCloudSite(t, strings.Replace(oneTarget, `"small"`, "var.value", 1))

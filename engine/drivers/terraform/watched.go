@@ -19,7 +19,7 @@ type scan struct {
 	pattern *regexp.Regexp
 }
 
-// moduleCalls finds local module calls by text, as components §4.3 rules: a
+// moduleCalls finds local module calls by text: a
 // commented-out one is found too. A bare ".." counts besides.
 var moduleCalls = scan{isConfig, regexp.MustCompile(`source\s*=\s*"(\.{1,2}(?:/[^"]*)?)"`)}
 
@@ -27,10 +27,10 @@ func isConfig(name string) bool {
 	return strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tofu")
 }
 
-// Watched lists the paths whose change changes a root (components §4.3): its
-// directory, every local module reached from it, and its var files. project is
-// the project's directory in the checkout, "." for the root; the paths are
-// relative to it, sorted, and may start with "../".
+// Watched lists the paths whose change changes a root: its directory, every local
+// module reached from it, and its var files. project is the project's directory in
+// the checkout, "." for the root; the paths are relative to it, sorted, and may
+// start with "../".
 func Watched(projectDir string, root project.Root, checkout fs.FS) ([]string, error) {
 	dirs, err := moduleDirs(checkout, path.Join(projectDir, root.Dir), moduleCalls)
 	if err != nil {

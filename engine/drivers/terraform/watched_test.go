@@ -205,8 +205,8 @@ func TestSourcePathsOfAWholeCheckoutDoNotFail(t *testing.T) {
 	}
 }
 
-// soundness I1: what a script, a variable's value or a call in unusual words leads
-// to is part of what was approved.
+// What a script, a variable's value or a call in unusual words leads to is part of
+// what was approved.
 func TestSourcePathsFollowWhatFilesMention(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

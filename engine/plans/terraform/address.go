@@ -42,7 +42,7 @@ func placeOf(resource digest.Value, address string) place {
 	return p
 }
 
-// addressForm is change-set §4.1: module steps, an optional data., type and
+// addressForm matches a resource address: module steps, an optional data., type and
 // name, an optional index.
 var addressForm = regexp.MustCompile(`^((?:module\.[^.\[\]]+` + indexForm + `?\.)*)(?:data\.)?([^.\[\]]+)\.([^.\[\]]+)(` + indexForm + `?)$`)
 

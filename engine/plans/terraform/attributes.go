@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// attributes are the top-level attributes a change writes (change-set §4.1).
+// attributes are the top-level attributes a change writes.
 // Only a create, an update and a replace write any.
 func attributes(action changeset.Action, change digest.Value) []changeset.Attribute {
 	written := []changeset.Attribute{}
@@ -88,8 +88,7 @@ func marksOf(change digest.Value) marks {
 
 // hide reports whether the top-level attribute key must not be shown: it, or
 // anything in it, is marked on either side. Marks that are no object but hide
-// something cannot be aligned with attributes, and hide all of them (change-set,
-// decisions).
+// something cannot be aligned with attributes, and hide all of them.
 func (m marks) hide(key string) bool {
 	for _, side := range []digest.Value{m.before, m.after} {
 		if side.Kind() != digest.Object && hides(side) || hides(side.Get(key)) {

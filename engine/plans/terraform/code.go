@@ -7,7 +7,7 @@ import (
 )
 
 // RunsCode lists what planning or applying a plan executes beyond the resource
-// changes themselves (pr-loop §5.11, soundness: the note says what runs).
+// changes themselves.
 type RunsCode struct {
 	Provisioners []Provisioner `json:"provisioners,omitempty"`
 	// External are the addresses of external data sources.

@@ -11,10 +11,10 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// PlanDigest is what a gate on this plan alone binds (change-set §4.3): every
-// resource change, complete and unredacted, and the output changes, whatever
-// their order in the plan. Versions, times, state, configuration and drift are
-// not in it. Non-empty action_invocations are (change-set, decisions).
+// PlanDigest is what a gate on this plan alone binds: every resource change,
+// complete and unredacted, and the output changes, whatever their order in the
+// plan. Versions, times, state, configuration and drift are not in it. Non-empty
+// action_invocations are.
 func PlanDigest(plan digest.Value) (digest.Digest, error) {
 	subject, err := projection(plan)
 	if err != nil {
@@ -103,7 +103,7 @@ func sortText(v digest.Value) string {
 
 // sorter sorts values by texts in the order of JavaScript's localeCompare: the
 // root collation at tertiary strength, in which punctuation counts and control
-// characters do not (change-set §4.3). Equal values keep their order.
+// characters do not. Equal values keep their order.
 type sorter struct {
 	collator *collate.Collator
 	buffer   collate.Buffer

@@ -11,9 +11,8 @@ import (
 )
 
 // GroupPlans takes the plan of a root that calls each member as a module apart:
-// each member's own plan, with its own addresses, in the order of ids (pr-loop
-// decision 9). A change that is no member's is an error: it would be shown to
-// nobody.
+// each member's own plan, with its own addresses, in the order of ids. A change
+// that is no member's is an error: it would be shown to nobody.
 func GroupPlans(plan digest.Value, ids []string) ([]digest.Value, error) {
 	plans := make([]digest.Value, len(ids))
 	for i, id := range ids {
@@ -159,7 +158,7 @@ func replaced(object digest.Value, key string, v digest.Value) digest.Value {
 
 // Hide marks every attribute of a plan's resources as sensitive: a member that
 // reads a sensitive output of another may show it anywhere, since terraform does
-// not mark what passes between modules (pr-loop decision 9).
+// not mark what passes between modules.
 func Hide(plan digest.Value) digest.Value {
 	changes := plan.Get("resource_changes")
 	hidden := make([]digest.Value, changes.Len())
@@ -178,7 +177,7 @@ func Hide(plan digest.Value) digest.Value {
 }
 
 // GroupDigest is what a gate on any member of a group binds: the plans of all of
-// them, by member (pr-loop decision 9).
+// them, by member.
 func GroupDigest(group string, plans map[string]digest.Value) (digest.Digest, error) {
 	names := make([]string, 0, len(plans))
 	for name := range plans {

@@ -9,7 +9,7 @@ import (
 )
 
 // inexact lists every number the plan digest covers whose exact value its
-// canonical text does not hold (change-set, decisions). Entries without
+// canonical text does not hold. Entries without
 // attributes have them too, for the digest covers their values as well.
 func inexact(member string, plan digest.Value) []changeset.Inexact {
 	var list []changeset.Inexact

@@ -10,7 +10,7 @@ import (
 // known which: those it gives another value, those whose value is known only after
 // the apply, and those it removes. They are dot paths as a reader writes them, sorted:
 // an output, or the part of an object that moves. One with anything sensitive in it is
-// named as a whole, for its keys may be secret too (pr-loop decision 8).
+// named as a whole, for its keys may be secret too.
 func Moves(plan digest.Value) []string {
 	changes := plan.Get("output_changes")
 	var moved []string

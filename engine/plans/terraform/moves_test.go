@@ -8,8 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// pr-loop decision 8: an output that is unknown or moved is an unknown input of its
-// reader.
+// An output that is unknown or moved is an unknown input of its reader.
 func TestAnOutputMovesUnlessThePlanLeavesItsValue(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

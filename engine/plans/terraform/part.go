@@ -1,7 +1,7 @@
 // Package terraform reads the plan JSON of terraform, tofu and choudoufu
-// (`show -json` of a saved plan) into a change-set part and the plan's digest
-// (change-set §4). It runs no tool and treats every plan as hostile input: what
-// it does not understand is an error or hidden, never skipped.
+// (`show -json` of a saved plan) into a change-set part and the plan's digest. It
+// runs no tool and treats every plan as hostile input: what it does not understand
+// is an error or hidden, never skipped.
 package terraform
 
 import (
@@ -33,11 +33,10 @@ func PlannerOf(binary string) string {
 	return "terraform"
 }
 
-// Part is the change-set part of a plan, under the name of its member
-// (change-set §4.1). Every resource change is one entry, in the plan's order.
-// An action this version does not know is an error that quotes it; an errored
-// plan is a failed member that keeps its entries and digest; what was deferred
-// is a hole.
+// Part is the change-set part of a plan, under the name of its member. Every
+// resource change is one entry, in the plan's order. An action this version does
+// not know is an error that quotes it; an errored plan is a failed member that
+// keeps its entries and digest; what was deferred is a hole.
 func Part(member string, plan digest.Value, opts Options) (changeset.Part, error) {
 	if opts.Planner == "" {
 		opts.Planner = "terraform"

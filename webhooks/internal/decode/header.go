@@ -70,7 +70,7 @@ func One(h http.Header, name string) (string, error) {
 
 // families are the beginnings of the header fields that tell one forge from
 // another. Forgejo and Gitea send those of Gogs and of GitHub beside their own
-// (forge-facts part 3), so theirs come first.
+// as well, so theirs come first.
 var families = [...]struct {
 	prefix string
 	kind   engine.ForgeKind

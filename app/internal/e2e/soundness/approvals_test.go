@@ -35,7 +35,7 @@ func (w *world) silent(act func()) {
 }
 
 // Whoever may not approve, and whatever does not stand any more as it was
-// written, opens nothing (decision 7).
+// written, opens nothing.
 func TestOnlyAStandingCommentOfAPersonWhoMayCounts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -105,7 +105,7 @@ func TestOnlyAStandingCommentOfAPersonWhoMayCounts(t *testing.T) {
 }
 
 // A revocation is final: an approval written before it never counts after it, in
-// whatever order they are read and whatever the clocks say (soundness I3).
+// whatever order they are read and whatever the clocks say.
 func TestNoApprovalWrittenBeforeARevocationCountsAfterIt(t *testing.T) {
 	t.Parallel()
 	for name, offset := range map[string]time.Duration{
@@ -154,8 +154,7 @@ func (w *world) redeliver(c forgetest.Comment) {
 }
 
 // Who wrote any of the change does not count under the review rule, nor does who
-// did not review it, and a review that is taken back takes the approval along
-// (pr-loop §5.10).
+// did not review it, and a review that is taken back takes the approval along.
 func TestUnderTheReviewRuleOnlyAReviewerWhoDidNotWriteCounts(t *testing.T) {
 	t.Parallel()
 	p := oneRoot()
@@ -198,7 +197,7 @@ func TestUnderTheReviewRuleOnlyAReviewerWhoDidNotWriteCounts(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 }
 
-// A pull request cannot loosen the gate it stands at (decision 2).
+// A pull request cannot loosen the gate it stands at.
 func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 	t.Parallel()
 	p := oneRoot()
@@ -238,8 +237,7 @@ func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 // principal is how the ledger names an account of this world's forge.
 func (w *world) principal(login string) string { return "github@" + w.proxy.listen + ":" + login }
 
-// Two environments of one branch plan alike; what opens one opens no other
-// (decision 3).
+// Two environments of one branch plan alike; what opens one opens no other.
 func TestAnApprovalOfStagingOpensNoProduction(t *testing.T) {
 	t.Parallel()
 	p := oneRoot()

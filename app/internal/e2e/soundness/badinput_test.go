@@ -59,8 +59,7 @@ exec '%[2]s' "$@"
 `
 
 // A backend takes no state of a member of a group any more: what was made is kept, and
-// nothing of it is made again, whoever asks, until the state is where it belongs
-// (soundness I12).
+// nothing of it is made again, whoever asks, until the state is where it belongs.
 func TestWhatNoBackendTookIsNotMadeAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})

@@ -22,8 +22,7 @@ func (w *world) awaitLog(text string) {
 }
 
 // Two pull requests that went green together apply together, each under its own
-// approval, however they were merged; and no older commit applies after them
-// (decision 18).
+// approval, however they were merged; and no older commit applies after them.
 func TestTwoMergesCoverAPlanOfBothAndNoOlderCommitFollows(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "one", tf: plain("a")}, {name: "two", tf: plain("a")}}}, settings{})
@@ -106,7 +105,7 @@ func TestADirectPushCoversNothingAndItsRevertApplies(t *testing.T) {
 }
 
 // A green tag counts for the commit it names, on the branch, while its checks
-// pass, and never once it was revoked (decision 5).
+// pass, and never once it was revoked.
 func TestATagThatAnybodyCanPushOpensNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -160,8 +159,7 @@ func (w *world) settledBranch() {
 	})
 }
 
-// A ledger that went back or vanished is not read until an operator accepts it
-// (pr-loop §1.5).
+// A ledger that went back or vanished is not read until an operator accepts it.
 func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 	t.Parallel()
 	for how, rewind := range map[string]func(*world){

@@ -261,8 +261,7 @@ func (w *world) statusesOnce(pr *forgetest.Pull) {
 	}
 }
 
-// settled checks that everything the server acknowledged has its one outcome
-// (soundness I8).
+// settled checks that everything the server acknowledged has its one outcome.
 func (w *world) settled() {
 	w.t.Helper()
 	if n := w.count(`SELECT count(*) FROM deliveries WHERE state = 'pending'`); n != 0 {

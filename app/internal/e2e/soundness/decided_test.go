@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// pr-loop §5.10: with the review rule a round is opened by somebody who reviewed a
-// pull request that changed one of its members and wrote none of the changes.
+// With the review rule a round is opened by somebody who reviewed a pull request
+// that changed one of its members and wrote none of the changes.
 func TestWithTheReviewRuleAnAuthorOpensNoRound(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{
@@ -41,8 +41,8 @@ func TestWithTheReviewRuleAnAuthorOpensNoRound(t *testing.T) {
 	w.awaitNote(pr, "| round 2, `") // who let it apply, in its row
 }
 
-// pr-loop §7.4: nothing of a later wave applies once an approval that the first one
-// applied under no longer stands, whoever approved the wave itself.
+// Nothing of a later wave applies once an approval that the first one applied under
+// no longer stands, whoever approved the wave itself.
 func TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes(t *testing.T) {
 	t.Parallel()
 	roots := []root{
@@ -92,7 +92,7 @@ func TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes(t *testing.T) {
 			w.holds("app", c.app)
 			w.holds("top", "")
 			if got := w.applied("prod"); got != "" {
-				t.Errorf("the ledger says %s was applied (soundness I10)", got)
+				t.Errorf("the ledger says %s was applied", got)
 			}
 			w.awaitNote(pr, "waits for 1 approval at `green-"+merge[:12]+"`") // the reason, and what is to be done
 		})

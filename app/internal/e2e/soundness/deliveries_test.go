@@ -14,7 +14,7 @@ import (
 )
 
 // Every webhook is lost: the sweep, which also comes when a server starts, finds
-// what happened, and the loop ends the same (decision 12).
+// what happened, and the loop ends the same.
 func TestTheSweepCatchesUpWhenEveryDeliveryIsLost(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

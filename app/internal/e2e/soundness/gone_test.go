@@ -56,7 +56,7 @@ func (w *world) dies(t *testing.T, pr *forgetest.Pull) (merge string) {
 
 // The machine of a group's apply is gone, and with it what the apply made: another one
 // applies nothing of the members, says why, and goes on when an administrator answers for
-// their states. When the machine comes back its journal is void (soundness I12).
+// their states. When the machine comes back its journal is void.
 func TestAGroupWhoseMachineIsGoneIsUnlockedByAnAdministrator(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})

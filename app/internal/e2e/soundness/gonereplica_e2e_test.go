@@ -18,7 +18,7 @@ func (r *replicas) journalsOf(i int) []string {
 // One of two replicas is killed while it applies a group. The other takes its run over,
 // applies nothing of the group and says which machine has to come back. When it does, that
 // ends the apply by itself, with nothing asked of it, and the apply goes on, on whichever
-// replica (soundness I6, I12).
+// replica.
 func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 	t.Parallel()
 	r := newReplicas(t, grouped(), settings{sweep: "10s"})

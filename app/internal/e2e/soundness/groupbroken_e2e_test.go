@@ -23,7 +23,7 @@ output "value" { value = "at ${var.from}" }
 
 // What a member of a group follows can't be planned again: the member is blocked, and
 // what is left of its group is planned by itself, since the plan of a group is applied
-// whole or not at all (pr-loop §7.5, §8.2, soundness I7).
+// whole or not at all.
 func TestWhatIsLeftOfAHeldGroupIsPlannedByItself(t *testing.T) {
 	t.Parallel()
 	p := grouped()

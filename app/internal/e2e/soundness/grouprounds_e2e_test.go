@@ -15,7 +15,7 @@ func rooted(value string) string { return plain(value) + "locals { here = path.r
 
 // What waits for a value is planned as a group in its round, which is approved once; the
 // server is killed with all that it started while that group is applied, and each member
-// has its state all the same (pr-loop §7.5, §8.2, soundness I6, I12).
+// has its state all the same.
 func TestAGroupOfARoundWhoseServerIsKilledEndsOnce(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -65,7 +65,7 @@ func TestAGroupOfARoundWhoseServerIsKilledEndsOnce(t *testing.T) {
 }
 
 // The database is gone while a round waits: the ledger has that it was asked for exactly
-// this plan, which the merge would cover by now, and it waits still (pr-loop §7.5).
+// this plan, which the merge would cover by now, and it waits still.
 func TestARoundThatWasAskedIsAskedWithoutADatabase(t *testing.T) {
 	t.Parallel()
 	p := grouped()

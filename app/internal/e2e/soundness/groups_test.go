@@ -27,8 +27,7 @@ func (w *world) changeBoth(value string) *forgetest.Pull {
 }
 
 // A change that reaches a component and the reader of its output is planned together,
-// approved once and applied in one run, in which the value reaches its reader (pr-loop
-// §8.1, seed 001).
+// approved once and applied in one run, in which the value reaches its reader.
 func TestAChangeOfWhatIsReadIsApprovedOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})
@@ -48,7 +47,7 @@ func TestAChangeOfWhatIsReadIsApprovedOnce(t *testing.T) {
 }
 
 // eachOnce checks that the resource of each root is in that root's state alone, and
-// that no journal of a group is left (soundness I12).
+// that no journal of a group is left.
 func (w *world) eachOnce(roots ...string) {
 	w.t.Helper()
 	for _, root := range roots {
@@ -81,7 +80,7 @@ func (w *world) journals() []string {
 
 // kill -9 of the server at the steps of a group's apply, and of everything it started
 // with it: the apply ends, each resource is in one state, and what ended is not
-// repeated (soundness I6, I12).
+// repeated.
 func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -154,7 +153,7 @@ output "value" { value = "${terraform_data.service.output} %s ${data.terraform_r
 const aWord = `{"version":4,"terraform_version":"1.11.4","serial":1,"lineage":"11111111-2222-3333-4444-555555555555","outputs":{"word":{"value":"and more","type":"string"}},"resources":[]}`
 
 // A member of a group fails half way: the others end as they did, and the next apply
-// is of a smaller group under the approval there was (pr-loop §8.2).
+// is of a smaller group under the approval there was.
 func TestWhatAGroupLeftIsASmallerGroup(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{groups: true, roots: []root{
@@ -193,7 +192,7 @@ func TestWhatAGroupLeftIsASmallerGroup(t *testing.T) {
 	}
 }
 
-// An approval that is revoked before a group starts starts none of it (soundness I2).
+// An approval that is revoked before a group starts starts none of it.
 func TestAGroupWhoseApprovalFellDoesNotStart(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})
@@ -216,8 +215,7 @@ func TestAGroupWhoseApprovalFellDoesNotStart(t *testing.T) {
 }
 
 // A value that a member reads from outside its group moved since the plan: the whole
-// group is held, planned again, and applied once its round is approved (pr-loop §7.5,
-// soundness I7).
+// group is held, planned again, and applied once its round is approved.
 func TestAMovedInputHoldsAWholeGroupBack(t *testing.T) {
 	t.Parallel()
 	p := grouped()
@@ -305,7 +303,7 @@ func TestAJournalWithoutItsKeyWaits(t *testing.T) {
 
 // The database is gone, and with it the run: the next apply of the environment gives
 // the members of the group their states before it plans, under a key that the operator
-// keeps (soundness I12).
+// keeps.
 func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{more: "groupKey: env:GROUP_KEY\n", env: []string{"GROUP_KEY=" + strings.Repeat("5a", 32)}})

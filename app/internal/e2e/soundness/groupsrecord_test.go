@@ -32,7 +32,7 @@ func (w *world) pushLedger(path, text string) {
 
 // The record of open groups is broken, or of somebody's making: nothing of its environment
 // applies, everybody who asks is told which record it is and what to do, other
-// environments go on, and so does it once the record is as it was (soundness I12, I14).
+// environments go on, and so does it once the record is as it was.
 func TestARecordOfOpenGroupsThatIsBrokenIsNamed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}}, envs: []object{

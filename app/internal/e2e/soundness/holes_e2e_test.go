@@ -85,7 +85,7 @@ func TestNoApprovalOfAHoleCoversWhatItComesTo(t *testing.T) {
 }
 
 // Who opens a round is judged as it applies, by what holds then: the account, and the rule
-// that a merge changed in between (decision 2, soundness I2).
+// that a merge changed in between.
 func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 	t.Parallel()
 	p := project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}

@@ -31,7 +31,7 @@ exec '%[3]s' "$@"
 
 // Code of a pull request finds nothing of the server's environment, files or
 // tokens, when it is planned and when it is applied, and the two sets of
-// credentials never meet (soundness I13, the walls).
+// credentials never meet (the walls).
 func TestCodeOfARootFindsNothingOfTheServer(t *testing.T) {
 	t.Parallel()
 	const ofServer, ofPlan, ofApply = "canary-of-the-server", "canary-of-the-plan", "canary-of-the-apply"

@@ -45,7 +45,7 @@ func (b *backend) set(refuses bool, state []byte) {
 // The backend of a root takes no state after its apply, and the machine that has it in a file
 // is replaced by another one: that applies nothing of the root under the approval that still
 // stands, says where the state is, and goes on when it was pushed and an administrator says
-// so (soundness I12).
+// so.
 func TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain(t *testing.T) {
 	t.Parallel()
 	states := &backend{}

@@ -1,6 +1,6 @@
 // Package soundness_test proves the promise of the product on the real server,
 // real git and real terraform: what was approved is what applies, whatever is
-// killed, lost, doubled, reordered or forged (soundness). It looks at the server
+// killed, lost, doubled, reordered or forged. It looks at the server
 // from outside only: what the forge shows, what the ledger holds, what terraform
 // did. Nothing in the server helps it to fail.
 package soundness_test

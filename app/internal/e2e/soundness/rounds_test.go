@@ -9,8 +9,8 @@ import (
 const passing = reader + `output "value" { value = "on from ${var.from}" }
 `
 
-// pr-loop §7.5: a chain of members that read what has no value yet takes one round a
-// link, under one merge, and each root is applied once.
+// A chain of members that read what has no value yet takes one round a link, under
+// one merge, and each root is applied once.
 func TestAChainOfReadsTakesOneRoundALink(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{
@@ -76,7 +76,7 @@ func (w *world) roundLine(pr *forgetest.Pull, merge, gate string) string {
 }
 
 // kill -9 while the next pass is planned, and again while it applies: what applied is
-// not applied again, and the round is asked and approved once (soundness I6).
+// not applied again, and the round is asked and approved once.
 func TestAServerKilledBetweenPassesCarriesTheNextOneOn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}, settings{})
@@ -114,7 +114,7 @@ func TestAServerKilledBetweenPassesCarriesTheNextOneOn(t *testing.T) {
 }
 
 // An approval of a round that is revoked while the round runs stops its next wave,
-// and what is left is asked again (soundness I2, I3).
+// and what is left is asked again.
 func TestARoundThatIsRevokedWhileItRunsStopsAndAsksAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{

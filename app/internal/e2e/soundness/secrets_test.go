@@ -10,8 +10,8 @@ import (
 )
 
 // A sensitive output that another root reads as a plain variable is shown nowhere:
-// planned with it as one group, by itself against the value that stands, or in a round
-// (pr-loop decision 9, §7.5).
+// planned with it as one group, by itself against the value that stands, or in a
+// round.
 func TestASecretThatIsReadIsShownNowhere(t *testing.T) {
 	t.Parallel()
 	for _, groups := range []bool{true, false} {

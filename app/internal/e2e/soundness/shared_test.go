@@ -36,7 +36,7 @@ resource "terraform_data" "built" {
 
 // The members of a change-set see one checkout, and what the code of one writes
 // there changes nothing for another, nor for the apply; what its plan wrote beside
-// its own module is there when it is applied (soundness I1, I13).
+// its own module is there when it is applied.
 func TestHostileMembersChangeNothingOfACheckoutTheyShare(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: plain("one")}}}, settings{isolation: "bwrap"})

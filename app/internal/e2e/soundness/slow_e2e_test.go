@@ -6,7 +6,7 @@ import "testing"
 
 // An apply that takes longer than a server that is told to stop waits for it goes on
 // without one, and the next server carries it on: nobody ends it, and it is not
-// applied twice (soundness I6).
+// applied twice.
 func TestAnApplyOutlastsAServerThatWasToldToStop(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "app", tf: plain("one")}}}, settings{})

@@ -37,7 +37,7 @@ var twins = []twin{
 
 // Pull request 1 is approved; pull request 2 changes what a root does without
 // changing how its plan reads, and is merged without an approval. What both
-// carry must not apply (soundness, first sequence; measured on terraform).
+// carry must not apply.
 func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 	t.Parallel()
 	empty := header + "resource \"terraform_data\" \"nothing\" {\n  count = 0\n}\n"

@@ -25,8 +25,7 @@ func patient(value, file string) string {
 
 // A root between others fails after the first of them applied, at a green commit that
 // was approved at its own gate. What is left is no longer the plan that was approved,
-// and it applies under that approval as long as it stands (pr-loop §5.12, soundness
-// I2).
+// and it applies under that approval as long as it stands.
 func TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -83,7 +82,7 @@ func TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad(t *testing.T) {
 				t.Errorf("terraform applied %d times, want %d", n, tt.applies)
 			}
 			if got := w.applied("prod"); (got != "") != (tt.fourth != "") {
-				t.Errorf("the ledger says %q was applied (soundness I10)", got)
+				t.Errorf("the ledger says %q was applied", got)
 			}
 		})
 	}

@@ -14,7 +14,7 @@ import (
 
 // The server, the supervisor and terraform all die: nobody saw how the step
 // ended, so its plan is never applied again. A fresh plan of the same commit
-// decides (soundness I6).
+// decides.
 func TestAnApplyNobodySawEndIsPlannedAnewAndNotRepeated(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -46,7 +46,7 @@ func TestAnApplyNobodySawEndIsPlannedAnewAndNotRepeated(t *testing.T) {
 }
 
 // While a server was down another one applied in its place: what it had planned
-// before is over, and a fresh plan decides (decision 18).
+// before is over, and a fresh plan decides.
 func TestARunThatWasTakenOverAppliesNoPlanOfItsOwn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

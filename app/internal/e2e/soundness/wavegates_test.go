@@ -9,9 +9,9 @@ func waveGated(roots ...root) project {
 	return project{envs: []object{{"name": "prod", "branch": "main", "applyOnMerge": true, "waveGate": "release"}}, roots: roots}
 }
 
-// pr-loop §7.4: each wave is planned again when it is reached. One whose plan the
-// approved one covers needs nothing; one whose plan moved waits at its gate, and
-// nothing after it applies.
+// Each wave is planned again when it is reached. One whose plan the approved one
+// covers needs nothing; one whose plan moved waits at its gate, and nothing after
+// it applies.
 func TestEachWaveIsDecidedWhenItIsReached(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, waveGated(
@@ -44,8 +44,8 @@ func TestEachWaveIsDecidedWhenItIsReached(t *testing.T) {
 	}
 }
 
-// pr-loop §8.2: the plan of a pull request forms groups as ever, and under a wave gate
-// none is applied: each wave is planned and decided by itself.
+// The plan of a pull request forms groups as ever, and under a wave gate none is
+// applied: each wave is planned and decided by itself.
 func TestUnderAWaveGateNoGroupIsApplied(t *testing.T) {
 	t.Parallel()
 	p := waveGated(root{name: "net", tf: plain("one")}, root{name: "app", tf: reader, vars: readsFrom("net")})

@@ -20,8 +20,7 @@ func readsFrom(stack string) object {
 }
 
 // What reads a value that is not the one its plan was made with is held, planned
-// again with the value that stands, and asks at the gate of its round (pr-loop §7.5,
-// soundness I7).
+// again with the value that stands, and asks at the gate of its round.
 func TestAReaderAppliesNoPlanMadeWithAnotherValue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}, settings{})
@@ -60,7 +59,7 @@ func (w *world) round(how, value, standing string) {
 	}
 }
 
-// An approval that falls while a wave runs stops the next one (soundness I2).
+// An approval that falls while a wave runs stops the next one.
 func TestAnApprovalThatFallsBetweenWavesStopsTheNext(t *testing.T) {
 	t.Parallel()
 	falls := []struct {
@@ -110,14 +109,14 @@ func TestAnApprovalThatFallsBetweenWavesStopsTheNext(t *testing.T) {
 				t.Errorf("terraform applied %d times, want once", n)
 			}
 			if got := w.applied("prod"); got != "" {
-				t.Errorf("the ledger says %s was applied (soundness I10)", got)
+				t.Errorf("the ledger says %s was applied", got)
 			}
 		})
 	}
 }
 
 // A run that was taken over while a wave ran starts nothing more of its own plan:
-// a fresh one decides (decision 18, soundness I6).
+// a fresh one decides.
 func TestARunTakenOverBetweenWavesStartsNoMoreOfItsPlan(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "first", tf: plain("one")}, {name: "second", tf: plain("one"), after: []string{"first"}}}}, settings{})
@@ -163,7 +162,7 @@ func TestAnApprovalThatFellBeforeTheApplyCoversNothing(t *testing.T) {
 }
 
 // A member that fails blocks what depends on it and nothing else, and the commit
-// is not recorded as applied (soundness I10).
+// is not recorded as applied.
 func TestAFailedMemberBlocksOnlyWhatDependsOnIt(t *testing.T) {
 	t.Parallel()
 	bad := header + "resource \"terraform_data\" \"service\" {\n  input = \"two\"\n  provisioner \"local-exec\" {\n    command = \"exit 1\"\n  }\n}\n"

@@ -92,8 +92,8 @@ func (c Config) Assignments(vars map[string]digest.Value) (string, error) {
 
 // fromValue is the expression of a value that a step gives a variable. A text is what the
 // variable would make of it on the command line, and so is a value that is no text where
-// the variable takes one (components §3.2). Any other is itself: read as an expression, a
-// text within it that looks like a template would become another one.
+// the variable takes one. Any other is itself: read as an expression, a text within it
+// that looks like a template would become another one.
 func (c Config) fromValue(name string, v digest.Value) (string, error) {
 	kind, ok := c.Variables[name]
 	if !ok {

@@ -1,7 +1,7 @@
 // Package composed reads the configuration of a group's members and writes the
-// root that calls each of them as a module (pr-loop decision 9). It reads files
-// and runs nothing; what would mean something else in a module than in a root of
-// its own it finds and names.
+// root that calls each of them as a module. It reads files and runs nothing; what
+// would mean something else in a module than in a root of its own it finds and
+// names.
 package composed
 
 import (

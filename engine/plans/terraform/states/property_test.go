@@ -86,7 +86,7 @@ func member(t *rapid.T, id int) Member {
 }
 
 // What was joined is split into the same states, but for their serials, which
-// grow by one (soundness I12).
+// grow by one.
 func TestSplitUndoesJoin(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

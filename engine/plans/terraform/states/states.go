@@ -1,8 +1,8 @@
 // Package states joins the states of several roots into the one of a root that
-// calls each of them as a module, and takes it apart again (pr-loop decision 9).
-// It knows the state format of terraform and tofu, version 4, keeps numbers as
-// they were written, and refuses what it does not know: a resource lost between
-// two states is one that nobody manages (soundness I12).
+// calls each of them as a module, and takes it apart again. It knows the state
+// format of terraform and tofu, version 4, keeps numbers as they were written, and
+// refuses what it does not know: a resource lost between two states is one that
+// nobody manages.
 package states
 
 import (
