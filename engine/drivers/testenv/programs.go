@@ -37,14 +37,17 @@ func Missing(t testing.TB, reason string) {
 }
 
 var installHints = map[string]string{
-	"bwrap":       "apt-get install bubblewrap",
-	"chromium":    "apt-get install chromium",
-	"git-lfs":     "apt-get install git-lfs",
-	"initdb":      "apt-get install postgresql",
-	"gitea":       condaHint,
-	"helm":        condaHint,
-	"moto_server": condaHint,
-	"tofu":        "make tools",
+	"bwrap":          "apt-get install bubblewrap",
+	"chromium":       "apt-get install chromium",
+	"git-lfs":        "apt-get install git-lfs",
+	"initdb":         "apt-get install postgresql",
+	"etcd":           condaHint,
+	"kube-apiserver": condaHint,
+	"kubectl":        condaHint,
+	"gitea":          condaHint,
+	"helm":           condaHint,
+	"moto_server":    condaHint,
+	"tofu":           "make tools",
 }
 
 const condaHint = "install micromamba or conda, then run make tools"

@@ -31,11 +31,16 @@ func Save[T any](p *engine.Planned, plan T) error {
 
 func hash(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
-// Load reads a saved plan. It refuses one that was modified or whose apply has started.
+// Load is Read for a plan that is about to be applied. It refuses one whose apply has started.
 func Load[T any](p engine.Planned) (plan T, err error) {
 	if _, err := os.Stat(journal(p)); err == nil {
 		return plan, errStarted(p)
 	}
+	return Read[T](p)
+}
+
+// Read returns a saved plan. It refuses one that was modified.
+func Read[T any](p engine.Planned) (plan T, err error) {
 	data, err := os.ReadFile(p.File)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return plan, err

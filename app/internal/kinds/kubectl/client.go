@@ -1,0 +1,192 @@
+package kubectl
+
+import (
+	"context"
+	"errors"
+	"os"
+	osexec "os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+)
+
+// client runs kubectl in the sandbox for one plan or apply.
+type client struct {
+	rt                kinds.Runtime
+	sink              engine.Sink
+	program, dir      string
+	env, readable     []string
+	server, namespace string
+	secrets           []string // masked in kubectl's diagnostics
+	upstream          []string // sensitive outputs, masked everywhere
+	warnings          []string
+}
+
+// connect calls f with a client, in one slot of the pool.
+func (d driver) connect(ctx context.Context, t engine.Target, p *plan, sink engine.Sink, f func(*client) error) error {
+	dir, err := os.MkdirTemp("", "chant-kubectl-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	c := &client{rt: d.rt, sink: sink, dir: dir, upstream: p.Upstream}
+	if err := c.configure(t.Credentials, p.Context); err != nil {
+		return err
+	}
+	if c.program, err = osexec.LookPath("kubectl"); err != nil {
+		return userError("kubectl-apply needs kubectl; install it on chant's PATH")
+	}
+	if c.program, err = filepath.EvalSymlinks(c.program); err != nil {
+		return err
+	}
+	return d.rt.Pool.Do(ctx, func() error { return f(c) })
+}
+
+// write creates a file for kubectl. Call it before the first run, which may change the
+// directory's owner.
+func (c *client) write(name string, data []byte) (string, error) {
+	path := filepath.Join(c.dir, name)
+	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, data, 0o700)) //nolint:gosec // may be an exec plugin
+}
+
+func (c *client) log(lines string) {
+	if c.sink == nil {
+		return
+	}
+	for line := range strings.Lines(exec.Mask(lines, c.upstream)) {
+		c.sink(strings.TrimSuffix(line, "\n"))
+	}
+}
+
+func (c *client) warn(warning string) {
+	if warning = exec.Mask(warning, c.upstream); !slices.Contains(c.warnings, warning) {
+		c.warnings = append(c.warnings, warning)
+		c.log("Warning: " + warning)
+	}
+}
+
+func (c *client) mask(diagnostics string) string {
+	diagnostics = strings.NewReplacer(c.dir+"/repo/", "", c.dir, ".").Replace(diagnostics)
+	// Shorter values would be masked by chance.
+	secrets := slices.DeleteFunc(slices.Clone(c.secrets), func(s string) bool { return len(s) < 4 })
+	return redact.Text(exec.Mask(diagnostics, append(secrets, c.upstream...)))
+}
+
+// noise is kubectl's own log lines, and its advice on flags that a step cannot set.
+var noise = regexp.MustCompile(`(?m)^[EWI]\d{4} \d\d:.*\n|(?s:Please review the fields above.*?#conflicts\n?)`)
+
+// run passes objects to kubectl on standard input. The result is not masked, but the error is.
+func (c *client) run(ctx context.Context, objects []object, args ...string) (exec.Result, error) {
+	if err := context.Cause(ctx); err != nil {
+		return exec.Result{}, err
+	}
+	var input strings.Builder
+	for _, o := range objects {
+		input.WriteString(o.String() + "\n")
+		c.secrets = append(c.secrets, o.secrets()...)
+	}
+	cmd, err := c.rt.Sandbox.Wrap(
+		exec.Cmd{Args: append([]string{c.program}, args...), Dir: c.dir, Env: c.env, Stdin: strings.NewReader(input.String())},
+		exec.View{ReadWrite: []string{c.dir}, ReadOnly: append([]string{c.program}, c.readable...), Limits: exec.DefaultLimits()})
+	if err != nil {
+		return exec.Result{}, err
+	}
+	res, err := exec.Run(ctx, cmd)
+	if err != nil || res.ExitCode == 0 && len(res.Stderr) == 0 {
+		return res, err
+	}
+	diagnostics := c.mask(noise.ReplaceAllString(string(res.Stderr), ""))
+	if res.ExitCode != 0 {
+		return res, engine.Tell(exec.Result{ExitCode: res.ExitCode, Stderr: []byte(diagnostics)}.Err("kubectl " + args[0]))
+	}
+	for line := range strings.Lines(diagnostics) {
+		if warning, ok := strings.CutPrefix(line, "Warning: "); ok {
+			c.warn(strings.TrimSpace(warning))
+		}
+	}
+	return res, nil
+}
+
+// decode indexes the objects that kubectl printed by address.
+func (c *client) decode(res exec.Result, err error) (map[string]object, error) {
+	if err != nil {
+		return nil, err
+	}
+	docs, err := parseDocuments("kubectl's output", res.Stdout)
+	found := map[string]object{}
+	for _, doc := range docs {
+		o := object{doc.Value}
+		found[o.address()] = o
+		c.secrets = append(c.secrets, o.secrets()...)
+	}
+	return found, err
+}
+
+var (
+	conflict    = regexp.MustCompile(`conflicts? with "([^"]*)"`)
+	errConflict = errors.New("another field manager owns fields that the manifest sets")
+)
+
+// apply runs a server-side apply. It takes fields over only from chant's other stacks.
+func (c *client) apply(ctx context.Context, s step, objects []object, flags ...string) (exec.Result, error) {
+	if len(objects) == 0 {
+		return exec.Result{}, nil
+	}
+	args := append([]string{"apply", "--server-side", "--field-manager=" + s.manager(), "--filename=-"}, flags...)
+	res, err := c.run(ctx, objects, args...)
+	conflicts := conflict.FindAllStringSubmatch(string(res.Stderr), -1)
+	if err == nil || len(conflicts) == 0 {
+		return res, err
+	}
+	for _, match := range conflicts {
+		if owner := match[1]; owner != "chant" && !strings.HasPrefix(owner, "chant:") {
+			return res, userError("%w; remove them from the manifest, or take them over with kubectl apply --server-side --force-conflicts --field-manager=%s\n%w",
+				errConflict, s.manager(), err)
+		}
+	}
+	for _, match := range conflicts {
+		c.warn("This step takes objects over from " + match[1] + ". Remove them from that stack's manifest.")
+	}
+	return c.run(ctx, objects, append(args, "--force-conflicts")...)
+}
+
+// resource describes a type of object.
+type resource struct {
+	name       string // "plural.group"; empty if the cluster does not serve it yet
+	namespaced bool
+	crd        string // address of its definition, if the manifest has it
+}
+
+// discover returns the types that the cluster serves or the manifest defines.
+func (c *client) discover(ctx context.Context, objects []object) (map[string]resource, error) {
+	// One unavailable API service fails the command, but the other groups are still listed.
+	res, err := c.run(ctx, nil, "api-resources", "--no-headers")
+	if err != nil && (len(res.Stdout) == 0 || ctx.Err() != nil) {
+		return nil, err
+	}
+	types := map[string]resource{}
+	for line := range strings.Lines(string(res.Stdout)) {
+		if columns := strings.Fields(line); len(columns) >= 4 {
+			last := columns[len(columns)-3:] // API version, namespaced, kind
+			types[qualify(last[2], last[0])] = resource{name: qualify(columns[0], last[0]), namespaced: last[1] == "true"}
+		}
+	}
+	for _, o := range objects {
+		if spec := o.Get("spec"); o.typ() == crdType {
+			typ := text(spec, "names", "kind") + "." + text(spec, "group")
+			types[typ] = resource{name: types[typ].name, namespaced: text(spec, "scope") == "Namespaced", crd: o.address()}
+		}
+	}
+	for _, o := range objects {
+		if _, ok := types[o.typ()]; !ok {
+			return nil, userError("%s: the cluster does not serve %s; correct apiVersion and kind, or install its CRD", o.address(), o.typ())
+		}
+	}
+	return types, nil
+}

@@ -1,0 +1,131 @@
+// Package kubectl is the step kind kubectl-apply. It plans Kubernetes manifests with a
+// server-side dry run and applies them with server-side apply. See docs/kubernetes.md.
+package kubectl
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+const (
+	kindName = "kubectl-apply"
+	planner  = "chant"
+	lexicon  = "k8s"
+)
+
+// Kind returns the step kind.
+func Kind() kinds.Kind {
+	return kinds.Kind{
+		Name: kindName, Planner: planner, Lexicon: lexicon, Inputs: inputs,
+		Open: func(rt kinds.Runtime) (kinds.Driver, error) { return driver{rt}, nil },
+	}
+}
+
+type driver struct{ rt kinds.Runtime }
+
+// Outputs implements kinds.Driver. The kind has none.
+func (driver) Outputs(context.Context, engine.Target) (map[string]engine.Output, error) {
+	return map[string]engine.Output{}, nil
+}
+
+func inputs(repo fs.FS, projectDir string, input map[string]digest.Value) ([]string, error) {
+	s, err := parseStep(input)
+	if err != nil {
+		return nil, err
+	}
+	if s.Manifest == "" { // an upstream output may name any file
+		return []string{"."}, nil
+	}
+	src, err := readSource(repo, projectDir, s.Manifest)
+	if err != nil {
+		return nil, err
+	}
+	if src.kustomize {
+		return src.names(), nil
+	}
+	return []string{src.path}, nil
+}
+
+// step holds the fields of a step.
+type step struct {
+	Manifest string `json:"manifest"`
+	Stack    string `json:"stack"`
+	Context  string `json:"context"`
+	Delete   string `json:"delete"`
+}
+
+func (s step) manager() string { return "chant:" + s.Stack }
+
+func parseStep(input map[string]digest.Value) (step, error) {
+	s := step{Delete: "never"}
+	fields := map[string]*string{"manifest": &s.Manifest, "stack": &s.Stack, "context": &s.Context, "delete": &s.Delete}
+	for _, name := range slices.Sorted(maps.Keys(input)) {
+		switch field, value := fields[name], input[name]; {
+		case name == "kind" || name == "noRollback":
+		case field == nil:
+			return s, userError("kubectl-apply has no field %q; use manifest, stack, context or delete", name)
+		case text(value) != "":
+			*field = text(value)
+		case !value.IsAbsent():
+			return s, userError("the field %q of kubectl-apply must be a non-empty string", name)
+		}
+	}
+	if s.Delete != "never" && s.Delete != "owned-only" {
+		return s, userError(`the field "delete" of kubectl-apply must be "never" or "owned-only"`)
+	}
+	return s, nil
+}
+
+var labelValue = regexp.MustCompile(`^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$`)
+
+// stepOf returns the complete step of a target.
+func stepOf(t engine.Target, repo fs.FS, projectDir string) (step, error) {
+	s, err := parseStep(t.Input)
+	if err != nil {
+		return s, err
+	}
+	if err := refuseDefaults(s, repo, projectDir); err != nil {
+		return s, err
+	}
+	if s.Stack == "" {
+		s.Stack = t.Member
+	}
+	switch {
+	case t.Instance != "" || t.Destroy:
+		return s, userError("kubectl-apply does not support pull request environments")
+	case s.Manifest == "":
+		return s, userError(`kubectl-apply needs "manifest": a file, a directory or a kustomization`)
+	case !labelValue.MatchString(s.Stack):
+		return s, userError(`%q is not a valid Kubernetes label value; set "stack" to at most 63 letters, digits and inner dashes`, s.Stack)
+	}
+	return s, nil
+}
+
+// refuseDefaults rejects project-wide defaults. Ignoring them could select the wrong cluster.
+func refuseDefaults(s step, repo fs.FS, projectDir string) error {
+	for _, ext := range extensions {
+		name := path.Join(projectDir, "chant.config"+ext)
+		data, _ := fs.ReadFile(repo, name) // loading the project reports errors in this file
+		docs, _ := parseDocuments(name, data)
+		for _, doc := range docs {
+			if s.Context == "" && doc.Get("k8s").Get("profiles").Len() > 0 {
+				return userError(`%s: k8s.profiles is not supported; set "context" on the step`, name)
+			}
+			if s.Stack == "" && !doc.Get("ownership").Get("stack").IsNull() {
+				return userError(`%s: ownership.stack is not supported; set "stack" on the step`, name)
+			}
+		}
+	}
+	return nil
+}
+
+func userError(format string, args ...any) error { return engine.Tell(fmt.Errorf(format, args...)) }

@@ -1,0 +1,125 @@
+package kubectl
+
+import (
+	"encoding/base64"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+const (
+	managedByLabel = "app.kubernetes.io/managed-by"
+	stackLabel     = "chant.intentius.io/stack"
+	lastApplied    = "kubectl.kubernetes.io/last-applied-configuration"
+
+	crdType   = "CustomResourceDefinition.apiextensions.k8s.io"
+	rbacGroup = ".rbac.authorization.k8s.io"
+)
+
+// object is a Kubernetes object.
+type object struct{ digest.Value }
+
+func (o object) meta(field string) string { return text(o.Value, "metadata", field) }
+
+// typ is "Kind.group", or "Kind" in the core group.
+func (o object) typ() string { return qualify(text(o.Value, "kind"), text(o.Value, "apiVersion")) }
+
+func qualify(name, apiVersion string) string {
+	if group, _, ok := strings.Cut(apiVersion, "/"); ok {
+		return name + "." + group
+	}
+	return name
+}
+
+func (o object) address() string { return address(o.typ(), o.meta("namespace"), o.meta("name")) }
+
+func address(typ, namespace, name string) string {
+	if namespace == "" {
+		return typ + "/" + name
+	}
+	return typ + "/" + namespace + "/" + name
+}
+
+func (o object) withMeta(replace fields) object {
+	return object{with(o.Value, fields{"metadata": with(o.Get("metadata"), replace)})}
+}
+
+// normalized drops the fields that the server generates.
+func (o object) normalized() object {
+	annotations := o.Get("metadata").Get("annotations")
+	if annotations.Kind() == digest.Object {
+		if annotations = with(annotations, fields{lastApplied: {}}); annotations.Len() == 0 {
+			annotations = digest.Value{}
+		}
+	}
+	return object{with(o.Value, fields{"status": {}})}.withMeta(fields{
+		"uid": {}, "resourceVersion": {}, "generation": {}, "creationTimestamp": {}, "managedFields": {}, "selfLink": {},
+		"annotations": annotations,
+	})
+}
+
+// appliedBy distinguishes a manager's objects from those a controller copied its labels to.
+func (o object) appliedBy(manager string) bool {
+	return slices.ContainsFunc(items(o.Get("metadata").Get("managedFields")), func(m digest.Value) bool {
+		return text(m, "manager") == manager && text(m, "operation") == "Apply"
+	})
+}
+
+// appliedClientSide reports whether kubectl would migrate the object to server-side apply.
+// That removes fields, which a dry run does not show.
+func (o object) appliedClientSide() bool {
+	return slices.ContainsFunc(items(o.Get("metadata").Get("managedFields")), func(m digest.Value) bool {
+		return text(m, "operation") == "Update" && !m.Get("fieldsV1").Get("f:metadata").Get("f:annotations").Get("f:"+lastApplied).IsAbsent()
+	})
+}
+
+// secrets returns a Secret's values, encoded and decoded.
+func (o object) secrets() []string {
+	if text(o.Value, "kind") != "Secret" {
+		return nil
+	}
+	values := scalars(o.Get("stringData"))
+	for _, encoded := range scalars(o.Get("data")) {
+		decoded, _ := base64.StdEncoding.DecodeString(encoded) // the server reports bad encoding
+		values = append(values, encoded, strings.TrimSpace(string(decoded)))
+	}
+	return values
+}
+
+// newObject validates a document and labels it with its stack.
+func newObject(doc document, stack string) (object, error) {
+	for _, field := range []string{"apiVersion", "kind", "metadata.name"} {
+		if text(doc.Value, strings.Split(field, ".")...) == "" {
+			return object{}, userError("%s: %s must be set to a string", doc.position, field)
+		}
+	}
+	labels, namespace := doc.Get("metadata").Get("labels"), doc.Get("metadata").Get("namespace")
+	switch {
+	case !isMap(labels):
+		return object{}, userError("%s: metadata.labels must be a map", doc.position)
+	case !namespace.IsNull() && namespace.Kind() != digest.String:
+		return object{}, userError("%s: metadata.namespace must be a string; put it in quotes", doc.position)
+	}
+	labels = with(labels, fields{managedByLabel: digest.StringOf("chant"), stackLabel: digest.StringOf(stack)})
+	o := object{doc.Value}.normalized().withMeta(fields{"labels": labels})
+	plain := o.Get("stringData")
+	if o.typ() != "Secret" || plain.IsNull() {
+		return o, nil
+	}
+	if !isMap(plain) || !isMap(o.Get("data")) {
+		return object{}, userError("%s: data and stringData must be maps", doc.position)
+	}
+	// Server-side apply never removes a key that was written through stringData.
+	encoded := fields{}
+	for i, key := range plain.Keys() {
+		value, ok := plain.At(i).Text()
+		if !ok && !plain.At(i).IsNull() {
+			return object{}, userError("%s: stringData.%s must be a string; put it in quotes", doc.position, key)
+		}
+		encoded[key] = digest.StringOf(base64.StdEncoding.EncodeToString([]byte(value)))
+	}
+	return object{with(o.Value, fields{"stringData": {}, "data": with(o.Get("data"), encoded)})}, nil
+}
+
+func isMap(v digest.Value) bool { return v.IsNull() || v.Kind() == digest.Object }
