@@ -160,7 +160,7 @@ func TestAnApprovalStandsOnlyWhileItsApproverMayGiveIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := w.said(pr, "chant revoke")
-	w.awaitAnswer(pr, c, "cannot be used as it is")
+	w.awaitAnswer(pr, c, "cannot be trusted")
 	w.await("the refusal", func() bool { return w.reacted(pr, c.ID, "confused") })
 }
 

@@ -84,7 +84,7 @@ func (f *fault) Unwrap() error { return f.err }
 
 func (r *receiver) receive(w http.ResponseWriter, req *http.Request) (Delivery, Answer, error) {
 	if req.Method != http.MethodPost {
-		return Delivery{}, Answer{}, &fault{http.StatusMethodNotAllowed, "deliveries are posted", errors.New(req.Method)}
+		return Delivery{}, Answer{}, &fault{http.StatusMethodNotAllowed, "deliveries must use POST", errors.New(req.Method)}
 	}
 	buf := bodies.Get().(*bytes.Buffer) //nolint:forcetypeassert // its New makes no other
 	defer release(buf)
@@ -144,7 +144,7 @@ func readBody(buf *bytes.Buffer, w http.ResponseWriter, req *http.Request) ([]by
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return nil, tooLarge
 		}
-		return nil, &fault{http.StatusBadRequest, "the body could not be read to its end", err}
+		return nil, &fault{http.StatusBadRequest, "the body could not be read completely", err}
 	}
 	return buf.Bytes(), nil
 }

@@ -44,7 +44,7 @@ func (o ApplyOptions) check() error {
 	case o.Wave < 0:
 		return Misuse("--wave %d: waves are numbered from 1", o.Wave)
 	case o.Wave > 0 && o.Resume == "":
-		return Misuse("--wave goes on with what the record of the waves before it holds: add --resume")
+		return Misuse("--wave needs the resume record of the earlier waves: add --resume")
 	}
 	return nil
 }
@@ -193,7 +193,7 @@ func freshReason(a *usecase.Apply) string {
 	passes := a.Passes()
 	for _, member := range a.State.Order {
 		if passes.Member(member).Status == run.Unknown {
-			return "how the apply of " + member + " ended was not observed"
+			return "the outcome of the apply of " + member + " is unknown"
 		}
 	}
 	return passes.Halted()
@@ -223,7 +223,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 	}}
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
 		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse)))
-		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not tried again by itself: run its job again, or `chant ci run apply` at this commit.")
+		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not retried automatically: run its job again, or `chant ci run apply` at this commit.")
 	}
 	out.note.Warnings = h.variableWarnings(o.Run.PassEnv)
 	if a.Set != nil {

@@ -40,7 +40,7 @@ func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
 		a.By = o.Actor
 	}
 	if strings.ContainsAny(a.By, "<>") {
-		return a, fmt.Errorf("--approver: %q is no account; name yours in place of <you>, such as github:alice", a.By)
+		return a, fmt.Errorf("--approver: %q is not an account; replace <you> with yours, such as github:alice", a.By)
 	}
 	j, err := h.job(forge)
 	if err != nil {
@@ -70,7 +70,7 @@ func (h *Host) person(j job) (string, error) {
 			return who, nil
 		}
 	}
-	return "", errors.New("who acts cannot be told: name them with --approver, such as github:alice, or set GITHUB_ACTOR")
+	return "", errors.New("cannot determine your account: pass --approver, such as github:alice, or set GITHUB_ACTOR")
 }
 
 // memberOf is the workspace member an op belongs to: the one named, else the
@@ -155,7 +155,7 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 		return err
 	}
 	if in.Document, in.Shown, err = h.shown(o.From); err != nil {
-		h.warnf("what was shown cannot be recorded with the approval: %v", err)
+		h.warnf("cannot store the plan with the approval: %v", err)
 	}
 	done, err := (&usecase.Stage{Now: h.Now}).ApproveByHand(ctx, in)
 	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
@@ -175,7 +175,7 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	case done.Line.Sources != "":
 		h.warnf("the plan shows what looks like a secret, so it is not stored and the approval counts at this gate only; mark the value sensitive")
 	default:
-		h.warnf("%s holds no document of this plan, so the approval covers it only where it is planned exactly alike; give the plan's report with --from", o.From)
+		h.warnf("%s has no change set for this plan, so the approval covers only an identical plan; pass the plan's report with --from", o.From)
 	}
 	h.pushed(done.Written, c)
 	return nil

@@ -161,7 +161,7 @@ func Verify(h *Host, o VerifyOptions) error {
 	if err := h.json(out); err != nil || out.Verified {
 		return err
 	}
-	return &ExitError{Code: Failed, Err: fmt.Errorf("%s: the digest is not the one of what the document says", shownName(o.File))}
+	return &ExitError{Code: Failed, Err: fmt.Errorf("%s: the digest does not match the document", shownName(o.File))}
 }
 
 // DigestOptions are those of `chant change-set digest`.

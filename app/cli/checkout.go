@@ -150,7 +150,7 @@ func commonDir(top string) (string, error) {
 	}
 	own, ok := strings.CutPrefix(strings.TrimSpace(string(text)), "gitdir: ")
 	if !ok {
-		return "", fmt.Errorf("finding the git directory: %s does not say gitdir", path)
+		return "", fmt.Errorf("finding the git directory: %s has no gitdir line", path)
 	}
 	own = below(top, own)
 	text, err = os.ReadFile(filepath.Join(own, "commondir"))

@@ -101,7 +101,7 @@ func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, c
 // warn says what a person should know before components run.
 func (d *deployment) warn(h *Host, names []string) {
 	if d.AppliesOnMerge() {
-		h.warnf("merges apply to %s by themselves too; what runs here is no part of their record", d.env)
+		h.warnf("merges also apply to %s automatically; this run is not added to their record", d.env)
 	}
 	for _, c := range d.Components() {
 		for _, name := range names {
@@ -181,7 +181,7 @@ func (h *Host) finishDeploy(e ended) error {
 		return &ExitError{Code: Failed}
 	case e.out.Status == fanout.Gated:
 		if e.release == nil { // of which a wave may be over that has not opened all gates
-			h.progress("to go on, run the same again after the approvals that are missing")
+			h.progress("to resume, get the missing approvals and run the same command again")
 		}
 		return &ExitError{Code: Refused}
 	}
@@ -192,9 +192,9 @@ func (h *Host) finishDeploy(e ended) error {
 // approval opens and that wait besides; the lines for them are said before.
 func toGoOn(gates []string) string {
 	if len(gates) == 0 {
-		return "to go on, mend what failed and run the same again"
+		return "to resume, fix the failure and run the same command again"
 	}
-	return "to go on, mend what failed, have " + strings.Join(gates, ", ") + " approved by the line given, and run the same again"
+	return "to resume, fix the failure, get " + strings.Join(gates, ", ") + " approved with the line shown, and run the same command again"
 }
 
 // approvable are the gates among those that wait that an approval opens.
@@ -291,7 +291,7 @@ func (h *Host) keepWaiting(dir string, doc *changeset.Document, what usecase.Sho
 	}
 	dir = h.path(dir)
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // an artifact's directory
-		return fmt.Errorf("making the directory of what waits: %w", err)
+		return fmt.Errorf("creating the report directory: %w", err)
 	}
 	for name, content := range map[string][]byte{changeSet: doc.JSON(), shownFile: append(shown, '\n')} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o644); err != nil { //nolint:gosec // an artifact

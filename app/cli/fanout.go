@@ -40,9 +40,9 @@ type FanOutOptions struct {
 func (o FanOutOptions) check() error {
 	switch {
 	case (o.Base == "") == (o.FromAffected == ""):
-		return errors.New("say what changed: give exactly one of --base and --from-affected")
+		return errors.New("give exactly one of --base and --from-affected")
 	case o.Gate != "" && o.WaveGate != "":
-		return errors.New("--gate asks once for everything and --wave-gate for each wave: give one of them")
+		return errors.New("--gate and --wave-gate cannot be combined: give one of them")
 	case o.Wave != 0 && o.WaveGate == "":
 		return errors.New("--wave runs one gated wave: add --wave-gate")
 	case o.Wave < 0:
@@ -87,7 +87,7 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 	}
 	run, same := fanout.NewRun(plan, record)
 	if !same {
-		h.warnf("%s is the record of another fan-out and is not taken: everything runs", o.Resume)
+		h.warnf("%s is the record of another fan-out and is ignored: everything runs", o.Resume)
 	}
 	h.sayPlan(run)
 	if o.DryRun {

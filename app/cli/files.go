@@ -175,7 +175,7 @@ func (h *Host) summary(out outcome, dir string) {
 		}
 		switch open := r.Stage == report.Plan && r.Status == report.Planned && r.Approval.Status != report.Approved; {
 		case open && len(unenforced) > 0:
-			h.sayf("nothing can be approved here, since this version does not enforce: %s. Take the setting out, or use a version that enforces it.", strings.Join(unenforced, "; "))
+			h.sayf("nothing can be approved here, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.", strings.Join(unenforced, "; "))
 		case open:
 			h.sayUncovered(r.Approval.Uncovered)
 			h.sayf("to approve it: %s%s --head %s --base %s", report.CommandLine(r.Op, r.Gate, r.Digest, "", false), out.envFlag, r.Head, out.note.BaseTip)

@@ -112,12 +112,12 @@ func (h *Host) gitlabJob() (job, error) {
 	j.repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitLab, Host: strings.ToLower(server.Host)}, Owner: path[:slash], Name: strings.TrimPrefix(path[slash:], "/")}
 	if id := h.env("CI_PROJECT_ID"); id != "" {
 		if j.repo.ID, err = strconv.ParseInt(id, 10, 64); err != nil {
-			return job{}, fmt.Errorf("CI_PROJECT_ID %q is no number", id)
+			return job{}, fmt.Errorf("CI_PROJECT_ID %q is not a number", id)
 		}
 	}
 	if iid := h.env("CI_MERGE_REQUEST_IID"); iid != "" {
 		if j.number, err = strconv.Atoi(iid); err != nil {
-			return job{}, fmt.Errorf("CI_MERGE_REQUEST_IID %q is no number", iid)
+			return job{}, fmt.Errorf("CI_MERGE_REQUEST_IID %q is not a number", iid)
 		}
 		j.pullURL = h.env("CI_MERGE_REQUEST_PROJECT_URL") + "/-/merge_requests/" + iid
 	}
@@ -137,7 +137,7 @@ func (h *Host) address(name, api, usual string) (*url.URL, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {
-		return nil, fmt.Errorf("%s %q is no address; set it to the web address of the forge", name, text)
+		return nil, fmt.Errorf("%s %q is not an address; set it to the web address of the forge", name, text)
 	}
 	return u, nil
 }
@@ -168,16 +168,16 @@ func (h *Host) connect(ctx context.Context, j job) (forges.Forge, engine.Repo, e
 		named = "CI_PROJECT_ID to the project's number, or CI_PROJECT_PATH"
 	}
 	if j.repo.ID == 0 && (j.repo.Owner == "" || j.repo.Name == "") {
-		return nil, engine.Repo{}, fmt.Errorf("which repository this is cannot be told: set %s", named)
+		return nil, engine.Repo{}, fmt.Errorf("cannot determine the repository: set %s", named)
 	}
 	if j.repo.Name == "" {
 		path = fmt.Sprintf("%d", j.repo.ID)
 	}
 	if kind == engine.GitHub && ofForgejo(j.api) {
-		return nil, engine.Repo{}, fmt.Errorf("GITHUB_API_URL %s is that of a Forgejo or Gitea: use --forge forgejo", j.api)
+		return nil, engine.Repo{}, fmt.Errorf("GITHUB_API_URL %s belongs to Forgejo or Gitea: use --forge forgejo", j.api)
 	}
 	if j.api == "" && kind == engine.Forgejo {
-		return nil, engine.Repo{}, errors.New("where the forge is cannot be told: set GITHUB_SERVER_URL and GITHUB_API_URL")
+		return nil, engine.Repo{}, errors.New("cannot determine the forge's address: set GITHUB_SERVER_URL and GITHUB_API_URL")
 	}
 	from, token := h.token(kind)
 	if token == "" {

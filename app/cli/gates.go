@@ -40,7 +40,7 @@ type waitingGates struct {
 
 // notLooked says what is not listed: the ledger holds no line of a pull request
 // before it is approved or merged.
-const notLooked = "not looked at: open pull requests; the note of each has its plan and the line that approves it"
+const notLooked = "open pull requests are not listed; see their notes for the plan and the approve command"
 
 // Gates lists every gate that waits, by reading every gate file of the ledger.
 func Gates(ctx context.Context, h *Host, o GatesOptions) error {
@@ -65,15 +65,15 @@ func Gates(ctx context.Context, h *Host, o GatesOptions) error {
 			what += ": " + g.Description
 		}
 		h.sayf("%s", what)
-		h.sayf("  plan %s, waits since %s, until %s", g.Digest, g.Since, g.ExpiresAt)
+		h.sayf("  plan %s, waiting since %s, until %s", g.Digest, g.Since, g.ExpiresAt)
 		h.sayf("  %s", g.Approve)
 	}
 	if len(all.Gates) == 0 {
-		h.progress("no gate waits on the ledger")
+		h.progress("no gate is waiting in the ledger")
 	}
 	h.progress(notLooked)
 	if all.Malformed > 0 {
-		h.warnf("%d lines of the ledger are not understood and were skipped", all.Malformed)
+		h.warnf("skipped %d unreadable lines of the ledger", all.Malformed)
 	}
 	return nil
 }

@@ -86,9 +86,9 @@ func (h *Host) printTick(o TickOptions, r tickResult, failed bool) error {
 	}
 	switch {
 	case len(r.Tags) == 0 && !failed:
-		h.progress("no tag is due on " + r.Branch)
+		h.progress("nothing to tag on " + r.Branch)
 	case o.DryRun:
-		h.progress("dry run: no tag was made")
+		h.progress("dry run: no tag was created")
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (c *checkout) green(ctx context.Context) (*project.Declaration, error) {
 		return nil, err
 	}
 	if d.Green == nil || d.Green.Branch != here.Green.Branch {
-		return nil, fmt.Errorf("%s on branch %s names another green branch than the one checked out; check %s out", d.File, here.Green.Branch, here.Green.Branch)
+		return nil, fmt.Errorf("%s on branch %s names a different green branch from the one checked out; check %s out", d.File, here.Green.Branch, here.Green.Branch)
 	}
 	return d, nil
 }
@@ -138,7 +138,7 @@ func undeclared(file string) error {
 }
 
 func branchUnknown(branch string) error {
-	return &coded{code: "ci-branch-unknown", message: fmt.Sprintf("branch %s of ci.green is not here; fetch it, or correct ci.green.branch", branch)}
+	return &coded{code: "ci-branch-unknown", message: fmt.Sprintf("branch %s of ci.green was not found; fetch it, or correct ci.green.branch", branch)}
 }
 
 // LastGreenOptions are those of `chant ci last-green`.
@@ -198,7 +198,7 @@ func LastGreen(ctx context.Context, h *Host, o LastGreenOptions) error {
 	case o.JSON:
 		return h.json(out)
 	case out.Commit == nil:
-		return &ExitError{Code: Failed, Err: fmt.Errorf("no commit of %s has a counting ci/green tag; chant ci tick gives one to what is green", out.Ref)}
+		return &ExitError{Code: Failed, Err: fmt.Errorf("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", out.Ref)}
 	}
 	h.sayf("%s", out.Commit.SHA)
 	return nil

@@ -182,7 +182,7 @@ func TestNobodyActsUnderNoName(t *testing.T) {
 func TestAPlaceholderIsNobody(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host()
-	if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: "<you>"}, "", ""); err == nil || !strings.Contains(err.Error(), "in place of <you>") {
+	if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: "<you>"}, "", ""); err == nil || !strings.Contains(err.Error(), "replace <you>") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -26,7 +26,7 @@ func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
 	o.Forge = h.jobForge(o.Forge)
 	o.ResumeOptions = o.inJob(h)
 	if o.Wave > 1 && o.Head == "" { // another commit may be the newest green one by now
-		return &ExitError{Code: Failed, Err: errors.New("GREEN_SHA is not set; hand on the commit that the first wave applied, so that every wave is of the same one")}
+		return &ExitError{Code: Failed, Err: errors.New("GREEN_SHA is not set; set it to the commit that the first wave applied")}
 	}
 	var found func(string) error
 	if o.Wave > 0 {
@@ -55,7 +55,7 @@ func (h *Host) handOn(commit string) error {
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("handing the commit on to the next wave: %w", err)
+		return fmt.Errorf("passing the commit to the next wave: %w", err)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ type PlanOptions struct {
 // pr-plan.json, change-set.json and pr-note.md. It pushes nothing.
 func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	if o.PR < 1 {
-		return Misuse("--pr %d is no pull request", o.PR)
+		return Misuse("--pr %d is not a pull request", o.PR)
 	}
 	c, pull, err := h.openToPlan(ctx, o)
 	if err != nil {
@@ -64,7 +64,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	p := plans[0]
 	if p.Report.Status == report.Planned {
 		if p.Report.Approval, err = stage.PullApproval(ctx, c.site, p, pull); err != nil {
-			h.warnf("the approval cannot be read, it is shown as pending: %v", err)
+			h.warnf("the approval cannot be read and is shown as pending: %v", err)
 		}
 	}
 	return h.finishPlan(ctx, c, o, plannedPull{plan: p, trust: trust, target: where, baseTip: baseTip, notIsolated: runs.notIsolated()})
@@ -82,14 +82,14 @@ func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull
 	}
 	forge, repo, err := h.connect(ctx, c.job)
 	if err != nil {
-		h.warnf("note and statuses are left out: %v", err)
-		return c, without(errors.New("the review rule is on, and the forge it reads reviews from was not reached; mend that and run this again")), nil
+		h.warnf("skipping the note and statuses: %v", err)
+		return c, without(errors.New("the review rule is on, but the forge could not be reached to read reviews; fix that and run this again")), nil
 	}
 	c.site.Forge, c.site.Repo = forge, repo
 	change, err := forge.Change(ctx, repo, o.PR)
 	if err != nil {
 		h.warnf("pull request #%d cannot be read: %v", o.PR, err)
-		return c, without(fmt.Errorf("the review rule is on, and #%d, whose reviews it reads, was not read; mend that and run this again", o.PR)), nil
+		return c, without(fmt.Errorf("the review rule is on, but #%d could not be read; fix that and run this again", o.PR)), nil
 	}
 	return c, func() (engine.Change, error) { return change, nil }, nil
 }

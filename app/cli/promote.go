@@ -38,11 +38,11 @@ func (o PromoteOptions) check() error {
 	case !o.Release:
 		return NotBuilt("promote of artifacts from one environment to another", "deploy what was merged: add --release")
 	case o.Gate != "" && o.WaveGate != "":
-		return Misuse("--gate asks once for everything and --wave-gate for each wave: give one of them")
+		return Misuse("--gate and --wave-gate cannot be combined: give one of them")
 	case o.Wave < 0:
 		return Misuse("--wave %d: waves are numbered from 1", o.Wave)
 	case o.Wave > 0 && (o.WaveGate == "" || o.Resume == ""):
-		return Misuse("--wave goes on with what the record of the waves before it holds: add --wave-gate and --resume")
+		return Misuse("--wave needs the resume record of the earlier waves: add --wave-gate and --resume")
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) 
 		h.warnf("%s", w)
 	}
 	if a.Release.AppliesOnMerge {
-		h.warnf("merges apply to %s by themselves too", a.Report.Env)
+		h.warnf("merges also apply to %s automatically", a.Report.Env)
 	}
 	release := releaseOf(a)
 	if a.Set == nil || o.DryRun || a.PastLastWave() {
@@ -197,7 +197,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) 
 	case failure == nil && e.out.Status == fanout.Fail && a.Report.ExitCode() == Refused:
 		return &ExitError{Code: Refused} // what failed found its target moved
 	case e.out.Status == fanout.Gated:
-		h.progress("to go on, run the same promote again, after the approvals that are missing")
+		h.progress("to resume, get the missing approvals and run the same promote again")
 	}
 	return err
 }

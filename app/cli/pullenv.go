@@ -31,11 +31,11 @@ type PullEnvOptions struct {
 func (o PullEnvOptions) check() error {
 	switch {
 	case o.PR < 1:
-		return Misuse("--pr %d is no pull request", o.PR)
+		return Misuse("--pr %d is not a pull request", o.PR)
 	case o.Base == "" && !o.Destroy:
-		return Misuse("--base: say which commit the pull request merges into")
+		return Misuse("--base: name the commit that the pull request merges into")
 	case len(o.Run.PassEnv) > 0:
-		return Misuse("--pass-env hands on the job's own variables, which the environment of a pull request never gets; unset CHANT_PASS_ENV and give --credentials")
+		return Misuse("--pass-env is not allowed: a pull request environment never gets the job's variables; unset CHANT_PASS_ENV and use --credentials")
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func mayHaveEnv(ctx context.Context, c *checkout, number int, head string) error
 	case change.Fork:
 		return &usecase.Refusal{Message: fmt.Sprintf("pull request #%d comes from a fork, and code of a fork is never applied", number)}
 	case change.State != engine.Open:
-		return &usecase.Refusal{Message: fmt.Sprintf("pull request #%d is not open; end its environment with --destroy", number)}
+		return &usecase.Refusal{Message: fmt.Sprintf("pull request #%d is not open; remove its environment with --destroy", number)}
 	case change.Head != head:
 		return &usecase.Refusal{Message: fmt.Sprintf("%s is not the head of pull request #%d, which is %s; check that out", head, number, change.Head)}
 	}
@@ -145,7 +145,7 @@ func (h *Host) ownCredentials(file string) (jobCredentials, error) {
 	var pairs jobCredentials
 	for _, v := range vars {
 		if v.Value == "" || !handedOn(v.Name) {
-			return nil, fmt.Errorf("--credentials: %s:%d: want NAME=VALUE, and a name that is not chant's, the forge's or the runner's own", file, v.Line)
+			return nil, fmt.Errorf("--credentials: %s:%d: want NAME=VALUE, with a name that is not reserved by chant, the forge or the runner", file, v.Line)
 		}
 		pairs = append(pairs, v.Name+"="+v.Value)
 	}
@@ -190,14 +190,14 @@ func (h *Host) finishPullEnvEnd(o PullEnvOptions, end usecase.PullEnvEnd, failur
 		h.progress(fmt.Sprintf("%s: still there: %s", f.Component, f.Error))
 	}
 	for _, name := range end.Blocked {
-		h.progress(name + ": still there, as what depends on it is")
+		h.progress(name + ": not destroyed, because a dependent still exists")
 	}
 	switch left := end.Left(); {
 	case failure != nil:
 	case len(left) == 0:
 		h.progress(end.Env + " is destroyed")
 	default:
-		h.progress(fmt.Sprintf("%s is not at its end: %s stay, for the reasons above; once those are mended, run this again", end.Env, strings.Join(left, ", ")))
+		h.progress(fmt.Sprintf("%s is not fully destroyed (remaining: %s); fix the errors above and run this again", end.Env, strings.Join(left, ", ")))
 	}
 	if o.JSON {
 		if err := h.compact(end); err != nil {

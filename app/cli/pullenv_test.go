@@ -44,8 +44,8 @@ func TestAPullRequestThatIsAForksOrClosedHasNoEnvironment(t *testing.T) {
 		"open":             {oneChange{change: open}, ""},
 		"no forge to ask":  {nil, ""},
 		"of a fork":        {with(func(c *engine.Change) { c.Fork = true }), "comes from a fork"},
-		"closed":           {with(func(c *engine.Change) { c.State = engine.Closed }), "is not open; end its environment with --destroy"},
-		"merged":           {with(func(c *engine.Change) { c.State = engine.Merged }), "is not open; end its environment with --destroy"},
+		"closed":           {with(func(c *engine.Change) { c.State = engine.Closed }), "is not open; remove its environment with --destroy"},
+		"merged":           {with(func(c *engine.Change) { c.State = engine.Merged }), "is not open; remove its environment with --destroy"},
 		"pushed meanwhile": {with(func(c *engine.Change) { c.Head = "newer" }), "head is not the head of pull request #12, which is newer"},
 		"a forge in need":  {oneChange{err: errors.New("down")}, "reading pull request #12: down"},
 	} {

@@ -51,13 +51,13 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 		Env: where.env, Gate: o.Gate, Since: since, ReadComments: true, Progress: h.progress,
 	})
 	if c.site.Forge == nil && len(written) > 0 {
-		h.warnf("no forge was given, so which pull request made a merge cannot be told, and no approval counts for it; from the next one on add --forge, and a token in CHANT_FORGE_TOKEN")
+		h.warnf("no forge was given, so merges cannot be matched to pull requests and no approval counts for them; for later merges, add --forge and set CHANT_FORGE_TOKEN")
 	}
 	if printed := h.printRecords(o.JSON, written); printed != nil && err == nil {
 		return printed
 	}
 	if err == nil && len(written) == 0 && !o.JSON {
-		h.progress("every merge is recorded already")
+		h.progress("every merge is already recorded")
 	}
 	return err
 }

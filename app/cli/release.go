@@ -101,7 +101,7 @@ func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (re
 	}
 	if r.Actor == "" {
 		if r.Actor, err = h.person(c.job); err != nil {
-			return r, errors.New("who deployed it cannot be told: name them with --actor, such as github:alice, or set GITHUB_ACTOR")
+			return r, errors.New("cannot determine who deployed it: pass --actor, such as github:alice, or set GITHUB_ACTOR")
 		}
 	}
 	for _, id := range []string{h.env("GITHUB_RUN_ID"), h.env("CI_PIPELINE_ID"), fmt.Sprintf("release-%d", h.Now().UnixMilli())} {
@@ -142,7 +142,7 @@ func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 		return err
 	}
 	if skipped > 0 {
-		h.warnf("%d lines of the releases of %s are not understood and were skipped", skipped, o.Env)
+		h.warnf("skipped %d unreadable release records of %s", skipped, o.Env)
 	}
 	latest := release.Latest(records)
 	list := make([]release.Record, 0, len(latest))

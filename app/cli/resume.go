@@ -77,7 +77,7 @@ func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*kep
 	}
 	key, err := sealed.Source{Ref: from, Dir: h.Dir, Environ: h.Environ}.Key(ctx)
 	if err != nil {
-		return nil, Misuse("--resume keeps a record that is never written in plain text, and needs a key for it (--resume-key): %w", err)
+		return nil, Misuse("--resume needs a key to encrypt its record (--resume-key): %w", err)
 	}
 	kept := &keptRecord{path: h.path(o.Resume), key: key, of: of}
 	text, err := key.Read(kept.path, of)
@@ -86,14 +86,14 @@ func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*kep
 	case errors.Is(err, os.ErrNotExist):
 		return kept, nil
 	case isBroken:
-		h.warnf("the resume record is not used: %s. Everything is planned and decided anew", broken)
+		h.warnf("the resume record is not used: %s. Everything is planned and checked again", broken)
 		return kept, nil
 	case err != nil:
 		return nil, err
 	}
 	r, err := resume.Parse(text)
 	if err != nil {
-		h.warnf("the resume record is not used: %s: %v. Everything is planned and decided anew", o.Resume, err)
+		h.warnf("the resume record is not used: %s: %v. Everything is planned and checked again", o.Resume, err)
 		return kept, nil
 	}
 	kept.record = &r

@@ -66,7 +66,7 @@ func (o RunOptions) check(h *Host) error {
 
 func (h *Host) isDirectory(flag, dir string) error {
 	if info, err := os.Stat(h.path(dir)); err != nil || !info.IsDir() {
-		return Misuse("%s %s is no directory; make it, or leave it out", flag, h.path(dir))
+		return Misuse("%s %s is not a directory; create it, or omit the flag", flag, h.path(dir))
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (h *Host) wall(ctx context.Context, want string) (exec.Wall, error) {
 	}
 	wall, err := exec.DetectWall(ctx, exec.WallAuto)
 	if err != nil {
-		h.warnf("planned code runs without a wall of its own in this CI job: %v", err)
+		h.warnf("planned code runs without a sandbox in this CI job: %v", err)
 		return exec.DetectWall(ctx, exec.WallNone)
 	}
 	return wall, nil
@@ -245,11 +245,11 @@ func matchesAny(patterns []string, name string) bool {
 func (c *checkout) runDir() (dir string, remove func(), err error) {
 	parent := filepath.Join(c.state, "runs")
 	if err := os.MkdirAll(parent, 0o711); err != nil { //nolint:gosec // a directory
-		return "", nil, fmt.Errorf("making the directory of runs: %w", err)
+		return "", nil, fmt.Errorf("creating the directory of runs: %w", err)
 	}
 	dir = filepath.Join(parent, rand.Text()[:12])
 	if err := os.Mkdir(dir, 0o711); err != nil { //nolint:gosec // a directory
-		return "", nil, fmt.Errorf("making the directory of the run: %w", err)
+		return "", nil, fmt.Errorf("creating the directory of the run: %w", err)
 	}
 	return dir, func() {
 		if !terraform.UnsettledIn(filepath.Join(dir, "groups")) { // else it holds states still

@@ -52,8 +52,8 @@ func TestARunThatFailedNamesTheApprovalsThatAreMissingToo(t *testing.T) {
 	go1 := usecase.GateAnswer{Op: "net", Gate: "go", Env: "prod", Digest: d}
 	shut := usecase.GateAnswer{Op: "web", Gate: "go", Env: "prod", Digest: d, Shut: true}
 	for want, results := range map[string][]usecase.ComponentResult{
-		"to go on, mend what failed and run the same again\n":                                          {{Component: "bad", Status: fanout.Fail}, {Component: "web", Status: fanout.Gated, Gate: &shut}},
-		"to go on, mend what failed, have net go approved by the line given, and run the same again\n": {{Component: "bad", Status: fanout.Fail}, {Component: "net", Status: fanout.Gated, Gate: &go1}},
+		"to resume, fix the failure and run the same command again\n":                                           {{Component: "bad", Status: fanout.Fail}, {Component: "web", Status: fanout.Gated, Gate: &shut}},
+		"to resume, fix the failure, get net go approved with the line shown, and run the same command again\n": {{Component: "bad", Status: fanout.Fail}, {Component: "net", Status: fanout.Gated, Gate: &go1}},
 	} {
 		var said bytes.Buffer
 		run, _ := fanout.NewRun(fanout.Plan{}, nil)
@@ -63,7 +63,7 @@ func TestARunThatFailedNamesTheApprovalsThatAreMissingToo(t *testing.T) {
 		}
 	}
 	failed := report.Report{Rounds: []report.Round{{Round: 2, Op: "green-1", Gate: "pr-apply-round-2", Status: report.WaveWaiting}}, Waves: []report.Wave{{Wave: 1, Status: report.WaveFailed}}}
-	if got := toGoOn(waitingPasses(failed, nil)); !strings.Contains(got, "have green-1 pr-apply-round-2 approved") {
+	if got := toGoOn(waitingPasses(failed, nil)); !strings.Contains(got, "get green-1 pr-apply-round-2 approved") {
 		t.Error(got)
 	}
 }

@@ -116,5 +116,5 @@ func (t *target) pickBranch(ctx context.Context, c *checkout) error {
 			return err
 		}
 	}
-	return fmt.Errorf("which branch is meant cannot be told; add --branch, or declare ci.green.branch")
+	return fmt.Errorf("cannot determine the branch; add --branch, or declare ci.green.branch")
 }

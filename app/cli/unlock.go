@@ -42,9 +42,9 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	}
 	void := "journal"
 	if done.Group.Kept {
-		void = "kept state"
+		void = "unpushed state"
 	}
-	h.sayf("unlocked %s in %s by %s: it is planned from the states as they are, and the %s %s on %s is void",
+	h.sayf("unlocked %s in %s by %s: plans now use the current states, and the %s %s on %s is ignored",
 		strings.Join(done.Group.Members, ", "), done.Env, by, void, done.Group.Journal, done.Group.Machine)
 	return nil
 }

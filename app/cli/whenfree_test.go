@@ -60,7 +60,7 @@ func TestALeaseIsWaitedForAsLongAsItsHolderIsSilent(t *testing.T) {
 				if waited := time.Since(tt.holder.start); waited != tt.waits || (err == nil) != tt.taken || held == tt.taken {
 					t.Errorf("waited %s, then %v", waited, err)
 				}
-				if got := said.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "taken over in 5m0s unless its holder gives a sign of life") {
+				if got := said.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "taking it over in 5m0s unless its holder renews it") {
 					t.Errorf("said %q", got)
 				}
 			})

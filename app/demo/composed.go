@@ -14,9 +14,9 @@ import (
 func (p *play) composed() script {
 	return script{
 		example: Composed(),
-		opening: "A repository of six terraform roots in five components is made and applied once, as before chant came: app reads net, edge reads net and app, jobs follow data",
+		opening: "Create and apply a repository of six Terraform roots in five components: app reads net, edge reads net and app, and jobs depends on data",
 		scenes:  []func(context.Context) error{p.group, p.round, p.resumed, p.waveGate},
-		end:     "Done: terraform's states hold what was approved, together, in a round, part by part and wave by wave",
+		end:     "Done: the approved changes were applied as a group, in a round, after a failure and wave by wave",
 	}
 }
 
@@ -33,7 +33,7 @@ func (p *play) group(ctx context.Context) error {
 	if err := p.awaitStatus(ctx, pr.Head(), "success", "applied"); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "`: applied", "net and app were planned as one, approved once and applied in one run, in which app got the new range:")
+	err = p.shows(ctx, pr, "`: applied", "net and app were planned together, approved once and applied in one run, which gave app the new range:")
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (p *play) round(ctx context.Context) error {
 		return err
 	}
 	err = p.shows(ctx, pr, "To approve round 2",
-		"net is applied. edge could not be planned before with the zone it reads, so it is planned now, and waits for its own approval:")
+		"net is applied. edge needed the new zone, so it is planned now and waits for its own approval:")
 	if err != nil {
 		return err
 	}
@@ -73,11 +73,11 @@ func (p *play) resumed(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.say("A failure. bob opens pull request #%d: data moves to another volume, jobs run hourly, edge says it in other words", pr.Number)
+	p.say("A failure. bob opens pull request #%d: data moves to another volume, jobs run hourly, edge gets a new description", pr.Number)
 	if _, err := p.approvedAndMerged(ctx, pr); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "`data` failed", "data failed half way, for nobody attached the volume; jobs follow data and were not run; edge was applied:")
+	err = p.shows(ctx, pr, "`data` failed", "data failed partway because the volume is not attached; jobs depends on data and did not run; edge was applied:")
 	if err != nil {
 		return err
 	}
@@ -96,13 +96,13 @@ func (p *play) resumed(ctx context.Context) error {
 	if _, err := p.Forge.As(p.Alice).Comment(pr, "chant apply"); err != nil {
 		return err
 	}
-	p.say("somebody attaches the volume, and alice says: chant apply")
-	if err := p.shows(ctx, pr, "`: applied", "what was left is applied, under the approval it had:"); err != nil {
+	p.say("the volume is attached, and alice comments: chant apply")
+	if err := p.shows(ctx, pr, "`: applied", "the rest is applied under the original approval:"); err != nil {
 		return err
 	}
 	after, err := os.ReadFile(p.StateFile("listener"))
 	if err == nil && !bytes.Equal(before, after) {
-		err = errors.New("what was applied was applied again: the state of listener is another one")
+		err = errors.New("listener was applied twice: its state changed")
 	}
 	return errors.Join(err, p.check("data", "database", "kept on data-2"), p.check("jobs", "schedule", "hourly"))
 }
@@ -129,11 +129,11 @@ func (p *play) waveGate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.say("bob opens pull request #%d: app listens at another port, to which edge sends", pr.Number)
+	p.say("bob opens pull request #%d: app listens on a new port, which edge forwards to", pr.Number)
 	if merge, err = p.approvedAndMerged(ctx, pr); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "To approve wave 2", "wave 1 is applied under the merge's approval. edge is planned now, with the port that stands, so wave 2 waits:")
+	err = p.shows(ctx, pr, "To approve wave 2", "wave 1 is applied under the merge's approval. edge is planned now, with the new port, so wave 2 waits:")
 	if err != nil {
 		return err
 	}

@@ -8,9 +8,9 @@ import (
 func (p *play) loop() script {
 	return script{
 		example: TwoRoots(),
-		opening: "A repository of two terraform roots, net and app, is made and applied once, as before chant came",
+		opening: "Create and apply a repository of two Terraform roots, net and app",
 		scenes:  []func(context.Context) error{p.approved, p.unapproved},
-		end:     "Done: terraform's state holds what was approved, twice",
+		end:     "Done: Terraform's state has both approved changes",
 	}
 }
 
@@ -23,7 +23,7 @@ func (p *play) approved(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.say("bob opens pull request #%d: net gets a gateway, and app holds something else", pr.Number)
+	p.say("bob opens pull request #%d: net gets a gateway, and app gets a new value", pr.Number)
 	if _, err := p.approvedAndMerged(ctx, pr); err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (p *play) unapproved(ctx context.Context) error {
 	if _, err := p.Forge.As(p.Alice).Comment(pr, line); err != nil {
 		return err
 	}
-	p.say("alice approves what is planned now: %s", line)
+	p.say("alice approves the new plan: %s", line)
 	if err := p.awaitStatus(ctx, pr.Head(), "success", "applied"); err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func Play(ctx context.Context, o Options) error {
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go func() { cancel(fmt.Errorf("the server ended: %w", <-p.exited)) }()
+	go func() { cancel(fmt.Errorf("the server exited: %w", <-p.exited)) }()
 	for _, scene := range played.scenes {
 		if err := scene(ctx); err != nil {
 			return p.explain(ctx, err)
@@ -162,7 +162,7 @@ func (p *play) serve(ctx context.Context) (stop func(), err error) {
 		return nil, fmt.Errorf("%w\n%s", err, text)
 	}
 	p.App.Deliver("http://"+p.listen+"/webhooks/github", p.Secret)
-	p.say("`chant serve` listens on http://%s, with a GitHub App's key against a GitHub on this machine, and in this demo alone without a wall around plans", p.listen)
+	p.say("`chant serve` listens on http://%s as a GitHub App of a local fake GitHub; the demo runs plans without a sandbox", p.listen)
 	return stop, nil
 }
 
@@ -182,9 +182,9 @@ func (p *play) check(root, resource, want string) error {
 		return err
 	}
 	if got != want {
-		return fmt.Errorf("terraform's state of %s holds %q, want %q", root, got, want)
+		return fmt.Errorf("terraform's state of %s has %q, want %q", root, got, want)
 	}
-	p.say("terraform's state of %s holds %q", root, got)
+	p.say("terraform's state of %s has %q", root, got)
 	return nil
 }
 
@@ -324,7 +324,7 @@ func (p *play) quote(pr *forgetest.Pull) {
 		switch title, opens := strings.CutPrefix(line, "<details><summary>"); {
 		case opens:
 			title = strings.TrimSuffix(title, "</summary>")
-			shown, folded = strings.HasPrefix(title, "Planned by themselves"), true
+			shown, folded = strings.HasPrefix(title, "Planned separately"), true
 			fmt.Fprintf(p.Out, "    | + %s\n", title)
 		case line == "</details>":
 			shown = false

@@ -36,19 +36,19 @@ func New(version string) *Metrics {
 	long := []float64{.5, 1, 2, 5, 10, 30, 60, 300, 900, 3600}
 	m := &Metrics{
 		registry: prometheus.NewRegistry(),
-		received: counter("deliveries_received_total", "Webhook requests, by what they were answered: queued, duplicate, ignored, refused (not authentic or not readable) or failed (could not be stored).", forgeLabel, outcomeLabel),
-		handled:  counter("deliveries_handled_total", "Stored deliveries worked off, by what they came to: done, ignored, failed, or waiting, which is tried again.", forgeLabel, outcomeLabel),
-		requests: counter("forge_requests_total", "Requests to the API of a forge, by the class of the answer; none: there was no answer.", forgeLabel, "method", "answer"),
-		jobs:     histogram("job_duration_seconds", "Time that jobs took, by what they came to: done, waits (for a forge, a remote or another job) or failed.", short, kindLabel, outcomeLabel),
-		plans:    histogram("plan_duration_seconds", "Time that plans of pull requests took, by the status of their report.", long, statusLabel),
-		applies:  histogram("apply_duration_seconds", "Time that applies took in this process, by the status of their report.", long, statusLabel),
+		received: counter("deliveries_received_total", "Webhook requests, by result: queued, duplicate, ignored, refused (not authentic or not readable) or failed (could not be stored).", forgeLabel, outcomeLabel),
+		handled:  counter("deliveries_handled_total", "Stored webhooks processed, by result: done, ignored, failed, or waiting (to be retried).", forgeLabel, outcomeLabel),
+		requests: counter("forge_requests_total", "Requests to a forge's API, by response class; none means no response.", forgeLabel, "method", "answer"),
+		jobs:     histogram("job_duration_seconds", "Duration of jobs, by result: done, waits (for a forge, a remote or another job) or failed.", short, kindLabel, outcomeLabel),
+		plans:    histogram("plan_duration_seconds", "Duration of pull request plans, by report status.", long, statusLabel),
+		applies:  histogram("apply_duration_seconds", "Duration of applies in this process, by report status.", long, statusLabel),
 		left: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Namespace: namespace, Name: "forge_rate_limit_remaining",
-			Help: "Requests that the forge still allowed when it answered last, of whichever installation was asked.",
+			Help: "Remaining rate limit in the forge's latest response, for any installation.",
 		}, []string{forgeLabel}),
 	}
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Namespace: namespace, Name: "build_info", Help: "1, labelled with what this program was built from.",
+		Namespace: namespace, Name: "build_info", Help: "Always 1, labelled with build information.",
 	}, []string{"version", "goversion"})
 	build.WithLabelValues(version, runtime.Version()).Set(1)
 	m.registry.MustRegister(m.received, m.handled, m.requests, m.jobs, m.plans, m.applies, m.left, build,

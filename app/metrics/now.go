@@ -42,11 +42,11 @@ func (m *Metrics) Handler(look func(context.Context) (Now, error), failed func(c
 }
 
 var (
-	jobsDesc      = describe("jobs", "Jobs in the queue that are not over. Every replica tells the same.", kindLabel, "state")
-	pendingDesc   = describe("deliveries_pending", "Stored deliveries that are not worked off. Every replica tells the same.")
-	runningDesc   = describe("children_running", "Planners' processes of this server that run now.", "stage")
+	jobsDesc      = describe("jobs", "Unfinished jobs in the queue. Every replica reports the same value.", kindLabel, "state")
+	pendingDesc   = describe("deliveries_pending", "Stored webhooks that are not processed yet. Every replica reports the same value.")
+	runningDesc   = describe("children_running", "Planner processes running on this server.", "stage")
 	appendedDesc  = describe("ledger_appends_total", "Writes to ledgers.")
-	contendedDesc = describe("ledger_contended_total", "Times that a write to a ledger was decided again because another writer was faster.")
+	contendedDesc = describe("ledger_contended_total", "Ledger writes retried because of a concurrent write.")
 )
 
 func describe(name, help string, labels ...string) *prometheus.Desc {

@@ -43,7 +43,7 @@ func Parse(r io.Reader) (Body, error) {
 		return b, fmt.Errorf("the body: %w", err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return b, errors.New("the body: there is more behind its end")
+		return b, errors.New("the body: unexpected data after the JSON value")
 	}
 	if b.Schema != 1 {
 		return b, fmt.Errorf("schema: %d, this server reads 1", b.Schema)

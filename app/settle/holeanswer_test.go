@@ -21,10 +21,10 @@ func TestWhoApprovesOnlyAHoleIsToldThatItCoversNothing(t *testing.T) {
 		members []changeset.Member
 		want    string
 	}{
-		"only a hole":                  {engine.IssueComment, []changeset.Member{hole}, "covers nothing of `app`, so it lets nothing apply"},
+		"only a hole":                  {engine.IssueComment, []changeset.Member{hole}, "does not cover `app`, so nothing can apply under it"},
 		"a hole beside a plan":         {engine.IssueComment, []changeset.Member{hole, {Member: "net"}}, ""},
 		"a part that is not known":     {engine.IssueComment, []changeset.Member{part}, ""},
-		"a review takes no reaction":   {engine.Review, []changeset.Member{hole, {Member: "net"}}, "covers nothing of `app`: "},
+		"a review takes no reaction":   {engine.Review, []changeset.Member{hole, {Member: "net"}}, "does not cover `app`: "},
 		"a review of a plan all known": {engine.Review, []changeset.Member{{Member: "net"}}, "is approved at"},
 	} {
 		t.Run(name, func(t *testing.T) {

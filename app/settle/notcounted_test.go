@@ -25,11 +25,11 @@ func TestARefusedApprovalIsAboutWhoItNames(t *testing.T) {
 		says string
 	}{
 		"not on the lists":  {listed, nil, note.NotAnApprover, "approved by `@acme/ops`, `@alice`. You are not among them"},
-		"lost write":        {project.Env{}, nil, note.NoPermission, "takes write permission"},
+		"lost write":        {project.Env{}, nil, note.NoPermission, "requires write permission"},
 		"wrote it":          {listed, &gate.ReviewRule{NeedReview: true, Authors: []string{bob}, Unresolved: []string{"x@example.com"}}, note.WroteChange, "`@bob` wrote part of this change"},
-		"authors unknown":   {listed, &gate.ReviewRule{Unresolved: []string{"x@example.com"}}, note.AuthorsUnknown, "cannot be told for `x@example.com`"},
-		"not recorded":      {listed, &gate.ReviewRule{Unrecorded: []string{"0123456789ab"}}, note.NotRecorded, "who wrote `0123456789ab`"},
-		"reviewed nothing":  {listed, &gate.ReviewRule{NeedReview: true, Reviewers: []string{forge.Principal("carol")}}, note.NoReview, "approving review stands"},
+		"authors unknown":   {listed, &gate.ReviewRule{Unresolved: []string{"x@example.com"}}, note.AuthorsUnknown, "cannot identify the author for `x@example.com`"},
+		"not recorded":      {listed, &gate.ReviewRule{Unrecorded: []string{"0123456789ab"}}, note.NotRecorded, "no merge record yet for `0123456789ab`"},
+		"reviewed nothing":  {listed, &gate.ReviewRule{NeedReview: true, Reviewers: []string{forge.Principal("carol")}}, note.NoReview, "your current approving review"},
 		"on no list either": {listed, &gate.ReviewRule{NeedReview: true, Reviewers: []string{bob}}, note.NotAnApprover, "You are not among them"},
 	} {
 		kind, about := gateAt{policy: usecase.Policy{Env: tt.env}, rule: tt.rule}.kindOf(bob)

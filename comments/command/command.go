@@ -94,14 +94,14 @@ func Parse(body, appName string) Parsed {
 func (p *Parsed) add(l line, a address) {
 	if l.where != "" {
 		if a.resembles(l.text) {
-			p.near(l, "it stands "+l.where+"; a command is a line of its own in plain text")
+			p.near(l, "it is "+l.where+"; write a command on its own line, in plain text")
 		}
 		return
 	}
 	words := strings.Fields(l.text)
 	if len(words) == 0 || !a.names(words[0]) {
 		if a.resembles(l.text) {
-			p.near(l, "it holds formatting or invisible characters; write it as plain text")
+			p.near(l, "it contains formatting or invisible characters; write it as plain text")
 		} else if a.approvesWithin(words) {
 			p.near(l, "other words come before the command; put it on a line of its own")
 		}
@@ -150,7 +150,7 @@ func readVerb(words []string) (verb Verb, why string) {
 		}
 	}
 	if slash || misspelt(word) {
-		return "", quote(words[1]) + " is no command; \"chant help\" lists them"
+		return "", quote(words[1]) + " is not a command; \"chant help\" lists them"
 	}
 	return "", ""
 }
@@ -255,7 +255,7 @@ func (c *Command) readHead(args []string) (why string) {
 func flagWhy(word string) string {
 	switch name, _, _ := strings.Cut(word, "="); name {
 	case "--approver", "--actor", "--sign", "--role", "--agent", "--env", "--url", "--note":
-		return quote(name) + " belongs to the command line; in a comment the approver is who wrote it"
+		return quote(name) + " is only for the command line; a comment's author is the approver"
 	case "—plan", "–plan", "-plan":
 		return quote(name) + " needs two plain hyphens: --plan"
 	}

@@ -135,8 +135,8 @@ func TestWhatIsNotPlainTextOfItsOwnNeverRunsAndIsReported(t *testing.T) {
 		"chant approve a b --plan x --plan y":          "given twice",
 		"chant approve ../x pr-apply --plan " + full:   "extra words",
 		"chant plan 4e1c9a0b7d21":                      "full commit sha",
-		"chant aprove --plan " + full:                  "is no command",
-		"/chant destroy":                               "is no command",
+		"chant aprove --plan " + full:                  "is not a command",
+		"/chant destroy":                               "is not a command",
 		"/chant":                                       "no command follows",
 		"ch\u200bant apply":                            "invisible",
 	} {

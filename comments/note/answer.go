@@ -63,13 +63,14 @@ func Help(app string) string {
 	}
 	return first + ", in plain text: not in a quote, list or code block.\n\n" + Fence("", strings.Join([]string{
 		"chant approve [<op> <gate>] --plan <full digest>   approve exactly this plan",
-		"chant revoke [<op> <gate>]                         take every approval of a gate back",
+		"chant revoke [<op> <gate>]                         revoke every approval of a gate",
 		"chant plan                                         plan again",
 		"chant plan <full head sha>                         plan a fork at this commit",
-		"chant apply                                        carry on an apply that waits or failed",
-		"chant explain [<member>]                           say where this stands and why",
-		"chant unlock                                       drop the lease of a dead holder (administrators)",
-		"chant unlock <name>                                plan roots again whose states a machine that is gone had (administrators)",
+		"chant apply                                        resume a waiting or failed apply",
+		"chant cancel                                       cancel the queued or running plan or apply",
+		"chant explain [<member>]                           explain the current status",
+		"chant unlock                                       release a stale lease (administrators)",
+		"chant unlock <name>                                unlock roots after an interrupted apply (administrators)",
 		"chant help                                         this list",
 	}, "\n"))
 }
@@ -113,8 +114,8 @@ func NotGreen(commit string, w green.Waits) string {
 		names []string
 		words string
 	}{
-		{w.Failed, "failed"}, {w.Running, "not ended yet"}, {w.Missing, "required, and the commit has no check of that name"},
-		{w.Others, "there, and not required"},
+		{w.Failed, "failed"}, {w.Running, "not finished yet"}, {w.Missing, "required, and the commit has no check of that name"},
+		{w.Others, "present, but not required"},
 	} {
 		if len(line.names) > 0 {
 			fmt.Fprintf(&b, "- %s: %s\n", line.words, nameList(line.names, 20))

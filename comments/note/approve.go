@@ -65,7 +65,7 @@ func approveBlock(in Input) string {
 		if r.Stage != report.Apply {
 			revoke += " " + r.Op + " " + r.Gate
 		}
-		fmt.Fprintf(&b, "Approved by %s. To take it back, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
+		fmt.Fprintf(&b, "Approved by %s. To revoke, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
 		b.WriteString(approvalLimits(r))
 	}
 	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
@@ -99,7 +99,7 @@ func (in Input) toApprove(what, line string) string {
 // that opens; "" where somebody can.
 func (a Ask) shut() string {
 	if len(a.Unenforced) > 0 {
-		return "Nothing can be approved here, as the declaration asks for what this version does not enforce: " + nameList(a.Unenforced, 20) + ". Use a version that does, or take it out of the declaration on the base branch."
+		return "Nothing can be approved here, because this version does not enforce: " + nameList(a.Unenforced, 20) + ". Use a version that does, or remove it from the declaration on the base branch."
 	}
 	for _, who := range a.Approvers {
 		if strings.Contains(who, "/") || !slices.Contains(a.Excluded, who) { // of a team nobody is looked up
@@ -109,7 +109,7 @@ func (a Ask) shut() string {
 	if len(a.Approvers) == 0 {
 		return ""
 	}
-	return "Nobody can approve this: only " + nameList(handles(a.Approvers), 10) + " may here, and wrote the change. Name one more approver in the declaration on the base branch."
+	return "No one can approve this: only " + nameList(handles(a.Approvers), 10) + " may approve, and authors cannot. Add an approver to the declaration on the base branch."
 }
 
 // needs says who may approve and who may not.
@@ -119,7 +119,7 @@ func needs(a Ask) string {
 	if len(a.Approvers) > 0 {
 		b.WriteString(" of " + nameList(handles(a.Approvers), 10))
 	} else {
-		b.WriteString(" of everyone with write permission")
+		b.WriteString(" from anyone with write permission")
 	}
 	if a.Review {
 		b.WriteString(", with an approving review")
@@ -148,10 +148,10 @@ func CoversNothing(holes []string, members int) string {
 	}
 	alone := ""
 	if len(holes) == members {
-		alone = ", so it lets nothing apply"
+		alone = ", so nothing can apply under it"
 	}
-	return "An approval of this plan covers nothing of " + nameList(holes, 10) + alone +
-		": what reads a value that is not there yet is planned once it is, and needs an approval of its own then.\n"
+	return "An approval of this plan does not cover " + nameList(holes, 10) + alone +
+		": a member that reads a pending output is planned once the value is known, and then needs its own approval.\n"
 }
 
 func follows(in Input) string {
@@ -164,10 +164,10 @@ func follows(in Input) string {
 func unclaimed(r report.Report) string {
 	var b strings.Builder
 	if n := r.Selection.Unclaimed; len(n) > 0 && len(r.Warnings) == 0 { // stored reports may predate the warning
-		b.WriteString("Changed, and in no component, so not planned: " + nameList(n, 10) + ".\n\n")
+		b.WriteString("Not planned, because no component includes these changes: " + nameList(n, 10) + ".\n\n")
 	}
 	if n := r.Selection.Indeterminate; len(n) > 0 {
-		b.WriteString("Cannot be judged from the diff, so not planned: " + nameList(n, 10) + ".\n\n")
+		b.WriteString("Not planned, because the diff does not show whether they changed: " + nameList(n, 10) + ".\n\n")
 	}
 	return b.String()
 }
@@ -176,5 +176,5 @@ func footer(in Input) string {
 	if !in.NotIsolated {
 		return ""
 	}
-	return "\n**Not isolated**: this server runs plans without a wall around them; code of a pull request can reach what the server can.\n"
+	return "\n**Not isolated**: this server runs plans without a sandbox; pull request code has the same access as the server.\n"
 }

@@ -55,9 +55,9 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 		}
 	}
 	if len(left) > 0 {
-		notice = "Left out for length: " + strings.Join(left, ", ")
+		notice = "Omitted for length: " + strings.Join(left, ", ")
 		if l := link("run page", runURL); l != "" {
-			notice += "; all of it is on the " + l
+			notice += "; see the " + l
 		}
 		notice += ".\n"
 	}
@@ -176,7 +176,7 @@ func article(a changeset.Action) string {
 func fallbacks(in Input) foldedPart {
 	all := in.Report.Fallbacks
 	return foldedPart{
-		summary: "Planned by themselves, in no group, " + plural(len(all), "component"),
+		summary: "Planned separately, " + plural(len(all), "component"),
 		noun:    "grouping reason",
 		n:       len(all),
 		block: func(i int) string {
@@ -204,7 +204,7 @@ func earlier(in Input) foldedPart {
 
 func sinceLines(e Earlier, now *changeset.Document) string {
 	if e.Document == nil {
-		return "- its document is no longer kept\n"
+		return "- its change set is no longer stored\n"
 	}
 	diffs := changes.Since(e.Document, now)
 	if len(diffs) == 0 {
@@ -241,9 +241,9 @@ func became(d changes.Difference) string {
 	case d.Was == "":
 		return "new, " + article(d.Now)
 	case d.Now == "":
-		return "was " + article(d.Was) + ", is not changed now"
+		return "was " + article(d.Was) + ", now unchanged"
 	case d.Was != d.Now:
 		return "was " + article(d.Was) + ", is now " + article(d.Now)
 	}
-	return "writes other values to " + nameList(d.Paths, 8)
+	return "writes different values to " + nameList(d.Paths, 8)
 }

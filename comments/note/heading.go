@@ -298,7 +298,7 @@ func placeLine(in Input) string {
 	}
 	var b strings.Builder
 	if r.Stage == report.Apply && r.Green != nil {
-		fmt.Fprintf(&b, "Green commit %s, with all that came since %s", sha(r.Head), sha(r.Base))
+		fmt.Fprintf(&b, "Green commit %s, with all changes since %s", sha(r.Head), sha(r.Base))
 	} else {
 		fmt.Fprintf(&b, "Head %s", sha(r.Head))
 		switch {
@@ -312,6 +312,9 @@ func placeLine(in Input) string {
 		fmt.Fprintf(&b, ", %s %s UTC", pastStage(r), in.At.UTC().Format("2006-01-02 15:04"))
 	}
 	if l := link("run page", in.RunURL); l != "" {
+		b.WriteString(" · " + l)
+	}
+	if l := link("log", in.LogURL); l != "" {
 		b.WriteString(" · " + l)
 	}
 	return b.String()
@@ -338,7 +341,7 @@ func notices(in Input) []string {
 			Inline(in.BaseBranch), sha(in.BaseMoved)))
 	}
 	if len(in.TrustChanged) > 0 {
-		out = append(out, "This pull request changes who decides: "+nameList(in.TrustChanged, 20)+". It was planned and is approved under the rules of the base branch; the change counts once it merged.")
+		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
 	if g := r.Green; g != nil && r.Stage == report.Apply {
 		out = append(out, coverage(r), carries(g))
@@ -405,9 +408,9 @@ func carries(g *report.Green) string {
 		parts = append(parts, fmt.Sprintf("and %d more", rest))
 	}
 	if len(parts) == 0 {
-		return "Carries no merges since the last apply."
+		return "Includes no merges since the last apply."
 	}
-	return "Carries " + strings.Join(parts, ", ") + "."
+	return "Includes " + strings.Join(parts, ", ") + "."
 }
 
 // errorBlocks shows why members failed: unfolded, the first few in full.

@@ -52,9 +52,9 @@ func (in Input) askedAt(gate string, d digest.Digest) (report.Report, bool) {
 // name, and the line to copy.
 func (a asked) block(in Input) string {
 	const namesRoom = 4000
-	why := capital(a.name) + " was planned again with the values that the waves before it left, and what was approved does not cover that plan."
+	why := capital(a.name) + " was planned again with the outputs of the earlier waves, and no approval covers the new plan."
 	if a.round.Round > 0 {
-		why = "These were held back: a value they read is not the one they were planned with. " + capital(a.name) + " is their plan with the value that stands now.\n\n" + reads(a.round)
+		why = "These were held back: a value they read changed after they were planned. " + capital(a.name) + " is their plan with the current value.\n\n" + reads(a.round)
 	}
 	var b strings.Builder
 	b.WriteString(strings.TrimRight(why, "\n") + "\n\n")
@@ -87,7 +87,7 @@ func rounds(in Input) string {
 			}
 			weight = countsLine(plan) + "\n\n"
 		}
-		decided = append(decided, fmt.Sprintf("**Round %d** at %s, %s%s\n\n%sThese were held back for it: a value they read was not the one they were planned with.\n\n%s\n",
+		decided = append(decided, fmt.Sprintf("**Round %d** at %s, %s%s\n\n%sThese were held back for it: a value they read changed after they were planned.\n\n%s\n",
 			r.Round, Inline(r.Gate), waveWord(r.Status), by, weight, reads(r)))
 	}
 	if rest := len(decided) - shown; rest > 0 {
@@ -103,7 +103,7 @@ func reads(r report.Round) string {
 	for _, m := range r.Members {
 		if len(m.Reads) == 0 {
 			if n++; n <= shown {
-				fmt.Fprintf(&b, "- %s follows one that was held back\n", Inline(m.Member))
+				fmt.Fprintf(&b, "- %s depends on a member that was held back\n", Inline(m.Member))
 			}
 		}
 		for _, read := range m.Reads {
@@ -134,7 +134,7 @@ func known(value string) string {
 	case run.Redacted:
 		return "a sensitive value"
 	case run.InGroup:
-		return "what its group passes on"
+		return "a value from its group"
 	case run.NotKept:
 		return "another value"
 	}

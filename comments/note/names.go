@@ -68,7 +68,7 @@ func codeNames(r report.Report) nameSet {
 			runs.items = append(runs.items, newNamed(m, address, " (external data source)"))
 		}
 		if c.DeferredReads {
-			runs.items = append(runs.items, newNamed(m, "data sources", " (read only while it applies)"))
+			runs.items = append(runs.items, newNamed(m, "data sources", " (read during apply)"))
 		}
 		if c.ProviderConfigChanged {
 			config.items = append(config.items, newNamed(m, "provider configuration", ""))

@@ -23,6 +23,7 @@ type Input struct {
 	Marker string    // first line of the comment
 	At     time.Time // when it was planned or applied; zero leaves it out
 	RunURL string    // run page; "" when there is none
+	LogURL string    // log of the run; "" when there is none
 
 	// Progress replaces the report's verdict, as in "plan is running". Such a note asks for
 	// no approval, and its report may be empty but for the stage, environment and member.
@@ -163,7 +164,7 @@ func shortApproveLine(in Input) (what, line string) {
 
 func linkLine(in Input) string {
 	if l := link("run page", in.RunURL); l != "" {
-		return "All of it is on the " + l + ".\n"
+		return "The full plan is on the " + l + ".\n"
 	}
 	return ""
 }

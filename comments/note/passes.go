@@ -34,7 +34,7 @@ func groups(in Input) string {
 func outcomeWord(s report.OutcomeStatus) string {
 	switch s {
 	case report.OutcomePartial:
-		return "applied in part"
+		return "partly applied"
 	case report.OutcomeNotStarted:
 		return "not started"
 	case report.OutcomeNoChanges:

@@ -167,27 +167,27 @@ func (r Refused) explain() (what, next string) {
 	case UnknownPlan:
 		return "Not counted: no plan here has the digest " + shortDigest(r.Given.Short()) + "; " + now + ".", "If that is the one you mean, comment:"
 	case NoDigest:
-		return "Not counted: an approval names the full digest of the plan it approves. A short one can be matched on purpose.", "Read the plan, and if it is right, comment:"
+		return "Not counted: an approval needs the plan's full digest. A short digest can be forged.", "Read the plan, and if it is right, comment:"
 	case Ambiguous:
-		return "Not counted: more than one gate waits for this digest, and an approval is of one of them.", "Name the op and the gate. For the first of them, comment:"
+		return "Not counted: more than one gate waits for this digest.", "Name the op and the gate. For the first of them, comment:"
 	case NotOpen:
-		return "Not done: this pull request is not open.", "What a merge brings is planned again by itself once it is green. One that was closed has to be reopened first."
+		return "Not done: this pull request is not open.", "A merged pull request is planned again automatically once it is green. Reopen a closed one first."
 	case NoSuchGate:
 		return "Not done: there is no such gate here, so nothing was revoked.", "Write " + Inline("chant revoke") + " alone to revoke at every gate here."
 	case NothingWaits:
 		if r.Op == "" {
-			return "Nothing to do: no approval is waited for here.", Inline("chant explain") + " says where it stands."
+			return "Nothing to do: no approval is pending here.", Inline("chant explain") + " shows the current status."
 		}
-		return "Not counted: no approval is waited for at the gate this names. What waits is " + Inline(strings.TrimSpace(r.Op+" "+r.Gate)) + ".", "Read its plan, and if it is right, comment:"
+		return "Not counted: no approval is pending at that gate. The waiting gate is " + Inline(strings.TrimSpace(r.Op+" "+r.Gate)) + ".", "Read its plan, and if it is right, comment:"
 	case MergedAlready:
 		if r.Op == "" {
-			return "Not counted: this pull request is merged, and no approval is waited for now.", Inline("chant explain") + " says where it stands."
+			return "Not counted: this pull request is merged, and no approval is pending.", Inline("chant explain") + " shows the current status."
 		}
-		return "Not counted: this pull request is merged. What applies now is decided at " + Inline(r.Op) + ".", "If the plan there is right, comment:"
+		return "Not counted: this pull request is merged. Its apply now waits at " + Inline(r.Op) + ".", "If the plan there is right, comment:"
 	case PlanMoved:
 		return "Nothing was applied: the plan changed after review. Approved " + shortDigest(r.Given.Short()) + "; " + now + ".", "Read the new plan, and if it is right, comment:"
 	case TargetMoved:
-		return "Stopped: the target moved while it was applied. What was applied before stays; " + now + ".", "Read the new plan, and if it is right, comment:"
+		return "Stopped: the target moved during the apply. Changes already applied remain; " + now + ".", "Read the new plan, and if it is right, comment:"
 	}
 	if what, next := r.explainPerson(); what != "" {
 		return what, next
@@ -199,21 +199,21 @@ func (r Refused) explain() (what, next string) {
 func (r Refused) explainPerson() (what, next string) {
 	switch r.Kind {
 	case NoReview:
-		return "Not counted: this gate counts only people whose approving review stands on the pull request.", "Submit an approving review, with this line in its text:"
+		return "Not counted: this gate requires your current approving review on the pull request.", "Submit an approving review, with this line in its text:"
 	case WroteChange:
-		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change, and who wrote it cannot approve it.", "Ask somebody else to approve."
+		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change, and authors cannot approve it.", "Ask another approver."
 	case AuthorsUnknown:
-		return "Not counted: who wrote the change cannot be told for " + nameList(r.Names, 5) + ".", "Link these addresses to accounts, or rewrite the commits, and approve the new plan."
+		return "Not counted: cannot identify the author for " + nameList(r.Names, 5) + ".", "Link these addresses to accounts, or rewrite the commits, and approve the new plan."
 	case NotRecorded:
-		return "Not counted: no merge record says yet who wrote " + nameList(r.Names, 5) + ", so nobody can be told apart from them.", "The record comes by itself. Comment again when it is there."
+		return "Not counted: there is no merge record yet for " + nameList(r.Names, 5) + ", so the authors are unknown.", "Merges are recorded automatically. Comment again once that is done."
 	case NoPermission:
-		return "Not counted: this takes write permission on the repository, which your account does not have.", "Ask somebody who has it."
+		return "Not counted: this requires write permission on the repository, which your account does not have.", "Ask a user with write permission."
 	case NotAdministrator:
-		return "Not done: only administrators of the repository unlock.", "Ask one of them."
+		return "Not done: only repository administrators can unlock.", "Ask one of them."
 	case NotAnApprover:
 		return "Not counted: this environment is approved by " + nameList(handles(r.Names), 10) + ". You are not among them.", "Ask one of them."
 	case Bot:
-		return "Not counted: an approval comes from a person, by hand. Bots and apps cannot approve.", "Ask a person to comment."
+		return "Not counted: bots and apps cannot approve.", "Ask a person to comment."
 	case Edited:
 		next = "Write a new comment."
 		if r.line() != "" {
@@ -223,10 +223,10 @@ func (r Refused) explainPerson() (what, next string) {
 	case Revoked:
 		return "Not counted: the comment is older than the last revocation at this gate.", "If the plan is right after all, write a new comment:"
 	case RevokedByHand:
-		return "Not counted: the gate was revoked on a command line, whose clock cannot be compared with the one that dates comments.",
+		return "Not counted: the gate was revoked on the command line, and clock skew leaves it unclear whether this comment came later.",
 			"If the plan is right after all, approve it on a command line, or write a new comment after " + r.Since.UTC().Format("2006-01-02 15:04:05") + " UTC:"
 	case NotRun:
-		return "Not run:", "A command is one line of its own in plain text. " + Inline("chant help") + " lists them."
+		return "Not run:", "Write a command on its own line, in plain text. " + Inline("chant help") + " lists them."
 	case ForkNeedsHead:
 		return "Not planned: planning a fork runs its code. Read it first; the command names the exact commit you read.", "If it is safe, comment:"
 	case ForksNever:
@@ -246,25 +246,25 @@ func (r Refused) explainSystem() (what, next string) {
 		if !r.Since.IsZero() {
 			s += ", since " + r.Since.UTC().Format("2006-01-02 15:04") + " UTC"
 		}
-		return s + ".", "It starts by itself when that one ends. If the holder is gone for good, an administrator comments " + Inline("chant unlock") + "."
+		return s + ".", "It starts automatically when that one finishes. If the holder has died, an administrator can comment " + Inline("chant unlock") + "."
 	case NoSuchGroup:
-		return "Not unlocked: no apply of a group is open by the name " + nameList(r.Names, 1) + ", nor is a state kept by it.", "It ended by itself, or was unlocked before. " + Inline("chant apply") + " carries on."
+		return "Not unlocked: there is no lock named " + nameList(r.Names, 1) + ".", "It was recovered automatically or already unlocked. " + Inline("chant apply") + " resumes the apply."
 	case GroupsUnreadable:
-		return "Not unlocked: the record of the groups that are open cannot be read.", "Whoever may push there restores the record; then comment again."
+		return "Not unlocked: the record of interrupted applies cannot be read.", "Restore the record on the ledger branch, then comment again."
 	case HolderAlive:
 		return "Not unlocked: the holder " + Inline(r.Holder) + " still renews its lease.", "Wait for it, or stop it where it runs."
 	case LedgerUnusable:
-		return "Nothing was recorded: the ledger branch " + Inline("chant/lifecycle") + " cannot be used as it is.", "An operator finds out why: somebody pushed over it, or put it back. Once it is right, " + Inline("chant ledger accept") + " takes it; docs/operations.md says how."
+		return "Nothing was recorded: the ledger branch " + Inline("chant/lifecycle") + " cannot be trusted.", "Ask an operator to check whether it was force-pushed or reset. Once it is correct, " + Inline("chant ledger accept") + " accepts it; see docs/operations.md."
 	case Declaration:
 		return "Not planned: the declaration is not valid.", "Correct it and push."
 	case Unenforced:
-		return "Not counted: the declaration asks for " + nameList(r.Names, 10) + ", which this version cannot enforce.", "Run a version that can, or take it out of the declaration."
+		return "Not counted: the declaration asks for " + nameList(r.Names, 10) + ", which this version cannot enforce.", "Run a version that can, or remove it from the declaration."
 	case NotGreenYet:
 		return "Nothing was applied: the commit is not green.", "It applies once its required checks pass."
 	case ClockAhead:
-		return "Not counted: the ledger holds lines from more than 5 minutes in the future, so the clock of a writer is wrong.", "Correct the clock, then comment again:"
+		return "Not counted: the ledger has lines dated more than 5 minutes in the future, so a writer's clock is wrong.", "Correct the clock, then comment again:"
 	}
-	return "Something went wrong on our side, and it is tried again. Reference " + Inline(r.Ref) + ".", "Wait for the answer. If none comes, give an operator the reference."
+	return "An internal error occurred, and chant will retry. Reference " + Inline(r.Ref) + ".", "Wait for the reply. If none comes, give an operator the reference."
 }
 
 func (r Refused) sinceURL() string {

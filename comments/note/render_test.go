@@ -123,7 +123,7 @@ func TestApplyNotesReadAsRecorded(t *testing.T) {
 			in.Report.Members[2].Status, in.Report.Members[2].Error = report.MemberFailed, "Error: creating database: quota"
 			in.Report.Members[1].Status, in.Report.Members[1].BlockedBy = report.MemberBlocked, "data"
 			in.Report.Groups[0].Outcome = []report.Outcome{{Member: "net", Status: report.OutcomeApplied}, {Member: "data", Status: report.OutcomePartial}}
-			in.Report.Fallbacks = []report.Fallback{{Component: "access", Kind: report.FallbackAlone, Reason: "nothing that it reads, or that reads it, can be planned together with it"}}
+			in.Report.Fallbacks = []report.Fallback{{Component: "access", Kind: report.FallbackAlone, Reason: "none of the components that it reads, or that read it, can be grouped with it"}}
 		},
 		"apply-plan-changed": func(in *Input) {
 			in.Report.Refusal = report.PlanChanged
@@ -314,7 +314,7 @@ func TestBlocksAreLeftOutFromTheEndAndCounted(t *testing.T) {
 	in.Report.ChangeSet = &doc
 	in.Earlier = []Earlier{{Digest: digestOf(t, "51"), Head: strings.Repeat("9d", 20)}}
 	got := Render(in, 65_536)
-	if !strings.Contains(got, "attribute details, 1 earlier plan; all of it is on the [run page](https://chant.example/r/812).") {
+	if !strings.Contains(got, "attribute details, 1 earlier plan; see the [run page](https://chant.example/r/812).") {
 		t.Errorf("what was left out is not counted:\n%s", got[len(got)-400:])
 	}
 	if length(got) > 65_536 || length(got) < 60_000 {

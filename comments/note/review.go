@@ -13,7 +13,7 @@ const (
 
 var reviewReasons = map[Kind]string{
 	ReviewOnly:        "an approving review alone does not approve the plan here.",
-	ReviewOtherCommit: "the review is of another commit than the planned one.",
+	ReviewOtherCommit: "the review is not for the planned commit.",
 	ReviewTooEarly:    "the review was given before the note showed this plan.",
 	ReviewAmbiguous:   "the note has shown more than one plan for this commit, and a review does not say which one it approves.",
 	ReviewNoHistory:   "chant cannot tell which plans the note has shown for this commit.",

@@ -123,7 +123,7 @@ func contentOf(members []Member, entries []Entry, sideEffects []SideEffect) (*co
 		case m.Member == "":
 			return nil, errors.New("the change set has a member without a name")
 		case strings.Contains(m.Member, "\x00"):
-			return nil, fmt.Errorf("member name %q holds a NUL", m.Member)
+			return nil, fmt.Errorf("member name %q contains a NUL", m.Member)
 		case m.Status != Planned && m.Status != Failed:
 			return nil, fmt.Errorf("member %s has status %q, want planned or failed", m.Member, m.Status)
 		case i > 0 && c.members[i-1].Member == m.Member:

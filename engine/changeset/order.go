@@ -48,7 +48,7 @@ func (c *content) sortEntries(entries []Entry) ([]Entry, error) {
 
 func checkEntry(e *Entry) error {
 	if strings.Contains(e.Address, "\x00") || strings.Contains(e.Deposed, "\x00") {
-		return fmt.Errorf("an entry of member %s has an address that holds a NUL: %q", e.Member, e.Address)
+		return fmt.Errorf("an entry of member %s has an address that contains a NUL: %q", e.Member, e.Address)
 	}
 	if !e.Action.known() {
 		return fmt.Errorf("the entry at %s of member %s has action %q, which this version does not know", e.Address, e.Member, e.Action)

@@ -221,7 +221,7 @@ func TestAReasonNamesWhatIsInTheWay(t *testing.T) {
 	in.Unknown = unknown("app.url")
 	in.Kinds[kube] = Ability{}
 	want := map[string]string{
-		"net": "chart (kubectl-apply) comes between it",
+		"net": "chart (kubectl-apply) must run between it",
 		"web": "it has 3 steps",
 	}
 	for _, f := range composed(t, in).Fallbacks {

@@ -18,9 +18,9 @@ func (g *grouping) takeBack() map[int]Refusal {
 		var why Refusal
 		switch off := g.in.Kinds[kind].Off; {
 		case off != "":
-			why = Refusal{report.FallbackOff, fmt.Sprintf("%s keeps %s from planning components together", off, kind)}
+			why = Refusal{report.FallbackOff, fmt.Sprintf("%s prevents %s from planning components together", off, kind)}
 		case g.in.WaveGates:
-			why = Refusal{report.FallbackWaveGate, "under a wave gate each wave is planned after the one before it applied, component by component"}
+			why = Refusal{report.FallbackWaveGate, "under a wave gate each component is planned separately, after the previous wave has applied"}
 		default:
 			continue
 		}
@@ -71,13 +71,13 @@ func (g *grouping) wouldBe(c *project.Component) string {
 func (g *grouping) ownReason(i int) (Refusal, bool) {
 	c := g.components[i]
 	if n := len(c.Steps()); n != 1 {
-		return Refusal{report.FallbackSteps, fmt.Sprintf("it has %d steps, a gate being one, and only what has a single step is planned together with others", n)}, true
+		return Refusal{report.FallbackSteps, fmt.Sprintf("it has %d steps, counting gates, and only single-step components can be grouped", n)}, true
 	}
 	if g.in.Live[c.Name] {
-		return Refusal{report.FallbackLive, "it is planned against the live system and keeps no state that could be joined"}, true
+		return Refusal{report.FallbackLive, "it is planned against the live system and has no state to join"}, true
 	}
 	if slices.Contains(g.in.Canary, c.Name) {
-		return Refusal{report.FallbackWaveGate, "it runs first, as a canary, before what it would be planned with"}, true
+		return Refusal{report.FallbackWaveGate, "it is a canary and runs before the others"}, true
 	}
 	if why, refused := g.in.Refused[c.Name]; refused {
 		return why, true
@@ -103,7 +103,7 @@ func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 			return g.apartBy(i, j)
 		}
 	}
-	return Refusal{report.FallbackAlone, "nothing that it reads, or that reads it, can be planned together with it"}
+	return Refusal{report.FallbackAlone, "none of the components that it reads, or that read it, can be grouped with it"}
 }
 
 // apartBy names what stands between a component and what it would be planned with.
@@ -116,7 +116,7 @@ func (g *grouping) apartBy(i, x int) Refusal {
 		same = same || s.Kind == g.kind[i]
 	}
 	slices.Sort(kinds)
-	reason := fmt.Sprintf("%s (%s) comes between it and what it would be planned with", c.Name, strings.Join(slices.Compact(kinds), ", "))
+	reason := fmt.Sprintf("%s (%s) must run between it and the rest of the group", c.Name, strings.Join(slices.Compact(kinds), ", "))
 	if same {
 		return Refusal{report.FallbackAlone, reason}
 	}

@@ -103,13 +103,13 @@ func shownDisruption(e changeset.Entry) string {
 func uncoveredAttribute(then, now changeset.Attribute, compareBefore bool) string {
 	switch {
 	case now.Sensitive && !then.Sensitive:
-		return fmt.Sprintf("`%s` is sensitive now, and its value was approved in the open", now.Path)
+		return fmt.Sprintf("`%s` is sensitive now, but was not when approved", now.Path)
 	case now.Sensitive:
 		return ""
 	case then.Sensitive:
 		return fmt.Sprintf("`%s` was sensitive when it was approved, so its value was not seen", now.Path)
 	case compareBefore && !equalOrNull(then.Before, now.Before):
-		return fmt.Sprintf("`%s` moved since: it is %s now, and was %s when approved", now.Path, shown(now.Before), shown(then.Before))
+		return fmt.Sprintf("`%s` has changed: it is %s now, and was %s when approved", now.Path, shown(now.Before), shown(then.Before))
 	case then.Unknown:
 		return ""
 	case now.Unknown:

@@ -126,9 +126,9 @@ func TestTheLiveValueMovedMeanwhile(t *testing.T) {
 	}
 	runCases(t, []coverCase{
 		{name: "an update from another value", approved: up(write("n", "A", "B")), fresh: up(write("n", "C", "B")), why: `"C" now, and was "A" when approved`},
-		{name: "an update from a value where none was", approved: up(write("n", "", "B")), fresh: up(write("n", "C", "B")), why: "moved since"},
-		{name: "an update from no value where one was", approved: up(write("n", "A", "B")), fresh: up(write("n", "", "B")), why: "moved since"},
-		{name: "an update to an unknown value from another value", approved: up(unknown("n", "A")), fresh: up(unknown("n", "C")), why: "moved since"},
-		{name: "a replacement from another value", approved: re(write("n", "A", "B")), fresh: re(write("n", "C", "B")), why: "moved since"},
+		{name: "an update from a value where none was", approved: up(write("n", "", "B")), fresh: up(write("n", "C", "B")), why: "has changed"},
+		{name: "an update from no value where one was", approved: up(write("n", "A", "B")), fresh: up(write("n", "", "B")), why: "has changed"},
+		{name: "an update to an unknown value from another value", approved: up(unknown("n", "A")), fresh: up(unknown("n", "C")), why: "has changed"},
+		{name: "a replacement from another value", approved: re(write("n", "A", "B")), fresh: re(write("n", "C", "B")), why: "has changed"},
 	})
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // otherSourceNote opens the reasons that count only because the sources differ.
-const otherSourceNote = "what it was planned from is not what was approved, and "
+const otherSourceNote = "its sources differ from the approved ones, and "
 
 // PlanCoveredBy reports whether an approval of the approved side's plan of a
 // member also covers the fresh side's plan of it, or the first reason why not,
@@ -123,7 +123,7 @@ func exactlyEqual(then, now []changeset.Inexact) (exact bool, reason string) {
 	}
 	for _, x := range now { // an equal list is as exact as the approved one
 		if !index[x] {
-			return false, fmt.Sprintf("`%s` of `%s` is another number than was approved, too close for the digest to tell", x.Path, x.Address)
+			return false, fmt.Sprintf("`%s` of `%s` differs from the approved number by less than the digest's precision", x.Path, x.Address)
 		}
 	}
 	if len(then) != len(now) {
@@ -174,7 +174,7 @@ func runsCode(then, now terraform.RunsCode) string {
 		case len(code.External) > 0:
 			return fmt.Sprintf("`%s` runs a program", code.External[0])
 		case code.HasDeferredReads:
-			return "data is read only while it applies"
+			return "data is read during apply"
 		}
 	}
 	switch {
@@ -200,7 +200,7 @@ func hidesSomething(p changeset.Part) string {
 	}
 	for _, e := range p.Entries {
 		if e.Action == changeset.Read {
-			return fmt.Sprintf("`%s` is read only while it applies", e.Address)
+			return fmt.Sprintf("`%s` is read during apply", e.Address)
 		}
 		for _, a := range e.Attributes {
 			switch {

@@ -112,8 +112,8 @@ func TestSourceChangedUnderAnEqualDigest(t *testing.T) {
 			a.Code = map[string]terraform.RunsCode{net: provisioner}
 		}, why: "provisioner"},
 		{name: "an external data source may run another program", approved: plain, fresh: plain, equal: true, sides: code(terraform.RunsCode{External: []string{"data.external.x"}}), why: "runs a program"},
-		{name: "a deferred read may read something else", approved: plain, fresh: plain, equal: true, sides: code(terraform.RunsCode{HasDeferredReads: true}), why: "read only while it applies"},
-		{name: "a read in the plan is a deferred read", approved: append(plain, entry("data.x", changeset.Read)), fresh: append(plain, entry("data.x", changeset.Read)), equal: true, sides: moved, why: "read only while it applies"},
+		{name: "a deferred read may read something else", approved: plain, fresh: plain, equal: true, sides: code(terraform.RunsCode{HasDeferredReads: true}), why: "read during apply"},
+		{name: "a read in the plan is a deferred read", approved: append(plain, entry("data.x", changeset.Read)), fresh: append(plain, entry("data.x", changeset.Read)), equal: true, sides: moved, why: "read during apply"},
 		{name: "a provider may point elsewhere", approved: plain, fresh: plain, equal: true, sides: code(terraform.RunsCode{ProviderConfig: *plan(t, "c")}), why: "configuration differs"},
 		{name: "a provider written alike may point elsewhere, by a variable", approved: plain, fresh: plain, equal: true, sides: func(a, f *Side) {
 			moved(a, f)
@@ -166,9 +166,9 @@ func TestNumbersTheDigestRounds(t *testing.T) {
 	runCases(t, []coverCase{
 		{name: "equal numbers are equal", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740993", false))},
 		{name: "equal numbers are equal under another source too", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740993", false)), sides: otherSource},
-		{name: "numbers that share a double are not equal", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740992.5", false)), why: "too close"},
+		{name: "numbers that share a double are not equal", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740992.5", false)), why: "by less than the digest"},
 		{name: "a number that is exact now is not the one approved", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), nil), why: "too large"},
-		{name: "a number that was exact is not the one of now", approved: same, fresh: same, equal: true, change: set(nil, inexact("9007199254740993", false)), why: "too close"},
+		{name: "a number that was exact is not the one of now", approved: same, fresh: same, equal: true, change: set(nil, inexact("9007199254740993", false)), why: "by less than the digest"},
 		{name: "a hidden number is covered by the rule for sensitive values under an equal source", approved: secretly, fresh: secretly, equal: true, change: set(hidden, hidden)},
 		{name: "a hidden number in a value shown is not covered by an equal digest", approved: same, fresh: []changeset.Entry{entry("a.x", changeset.Update, write("n", "1", "3"))}, equal: true, change: set(hidden, hidden), why: "`n`"},
 		{name: "a hidden number is not covered under another source", approved: same, fresh: same, equal: true, change: set(hidden, hidden), sides: otherSource, why: "not exactly the approved"},

@@ -22,14 +22,14 @@ type PlanShape struct{ changeset.Part }
 // no shape: with another value the plan would be of other things.
 func NewShape(plan changeset.Part, standIns []string) (PlanShape, error) {
 	if slices.Contains(standIns, "") {
-		return PlanShape{}, errors.New("an empty text stands in for a value, and could not be told from what is there")
+		return PlanShape{}, errors.New("the placeholder for a value is an empty string, which cannot be distinguished from real values")
 	}
 	shape := PlanShape{plan}
 	shape.Member.NativeDigest = "" // is over the stand-ins too
 	shape.Entries = make([]changeset.Entry, len(plan.Entries))
 	for i, e := range plan.Entries {
 		if at := reached(e, standIns); at != "" {
-			return PlanShape{}, fmt.Errorf("%s of `%s` follows from a value that is not there yet, so what it changes cannot be told before", at, e.Address)
+			return PlanShape{}, fmt.Errorf("%s of `%s` depends on an unknown value, so its change cannot be previewed", at, e.Address)
 		}
 		attributes := make([]changeset.Attribute, len(e.Attributes))
 		for k, a := range e.Attributes {
@@ -43,12 +43,12 @@ func NewShape(plan changeset.Part, standIns []string) (PlanShape, error) {
 	}
 	for _, s := range plan.SideEffects {
 		if holdsText(standIns, s.Address, s.Type, s.Trigger, s.Event) {
-			return PlanShape{}, fmt.Errorf("the action `%s` follows from a value that is not there yet, so what it does cannot be told before", s.Address)
+			return PlanShape{}, fmt.Errorf("the action `%s` depends on an unknown value, so it cannot be previewed", s.Address)
 		}
 	}
 	for _, h := range plan.Member.Holes {
 		if holdsText(standIns, h.Address, h.Type, h.Reason) {
-			return PlanShape{}, fmt.Errorf("what the plan says nothing about, `%s`, follows from a value that is not there yet", h.Address)
+			return PlanShape{}, fmt.Errorf("the hole `%s` depends on an unknown value", h.Address)
 		}
 	}
 	if err := shape.stamp(); err != nil {

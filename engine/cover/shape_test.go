@@ -57,7 +57,7 @@ func TestShapeCovers(t *testing.T) {
 		"no attribute more is": {change: func(p *changeset.Part) {
 			p.Entries[0].Attributes = append(p.Entries[0].Attributes, write("tags", "", "x"))
 		}, why: "`tags`"},
-		"nor where the live value moved since":  {change: func(p *changeset.Part) { p.Entries[0].Attributes[0] = write("cidr", "10.1.0.0/16", "10.0.0.0/16") }, why: "moved since"},
+		"nor where the live value has changed":  {change: func(p *changeset.Part) { p.Entries[0].Attributes[0] = write("cidr", "10.1.0.0/16", "10.0.0.0/16") }, why: "has changed"},
 		"nor a value that turned out sensitive": {change: func(p *changeset.Part) { p.Entries[0].Attributes[0] = secret("cidr") }, why: "sensitive"},
 		"no action more is": {change: func(p *changeset.Part) {
 			p.SideEffects = []changeset.SideEffect{effect("action.x", "a.x", "after_create")}
@@ -106,7 +106,7 @@ func TestAStandInMayReachOnlyWhatAChangeWrites(t *testing.T) {
 		"an attribute of":          func(p *changeset.Part) { p.Entries[0].Attributes[0].Before = text(standIn) },
 		"an attribute of `a.x`":    func(p *changeset.Part) { p.Entries[0].Attributes[0].Path += "." + standIn },
 		"the action":               func(p *changeset.Part) { p.SideEffects = []changeset.SideEffect{effect("action."+standIn, "", "")} },
-		"the plan says nothing":    func(p *changeset.Part) { p.Member.Holes = []changeset.Hole{{Address: standIn}} },
+		"the hole":                 func(p *changeset.Part) { p.Member.Holes = []changeset.Hole{{Address: standIn}} },
 		"two entries at one place": func(p *changeset.Part) { p.Entries[1] = p.Entries[0] },
 	} {
 		p := previewed(t, standIn)

@@ -160,10 +160,10 @@ func (p *parser) value(c *cell) bool {
 
 func (p *parser) unexpected(want string) bool {
 	if p.pos == len(p.text) {
-		return p.fail(p.pos, "ends where "+want+" is due")
+		return p.fail(p.pos, "ends where "+want+" was expected")
 	}
 	r, _ := utf8.DecodeRune(p.text[p.pos:])
-	return p.fail(p.pos, fmt.Sprintf("%q where %s is due", r, want))
+	return p.fail(p.pos, fmt.Sprintf("%q where %s was expected", r, want))
 }
 
 func (p *parser) literal(word string) bool {

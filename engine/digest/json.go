@@ -18,7 +18,7 @@ func (v Value) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON is Decode. JSON null is the null value, not an absent one.
 func (v *Value) UnmarshalJSON(data []byte) error {
 	if v == nil {
-		return errors.New("decoding JSON into no Value")
+		return errors.New("decoding JSON into a nil Value")
 	}
 	decoded, err := Decode(data)
 	if err != nil {

@@ -15,7 +15,7 @@ func (p *parser) string() (at, n uint32, plain, ok bool) {
 	end := plainRun(p.text, start)
 	switch {
 	case end == len(p.text):
-		return 0, 0, false, p.fail(p.pos, "string without an end")
+		return 0, 0, false, p.fail(p.pos, "unterminated string")
 	case p.text[end] == '"':
 		plain = true
 		p.pos = end + 1
@@ -60,7 +60,7 @@ func (p *parser) unescape(i int) (end int, ok bool) {
 	for {
 		switch {
 		case i == len(p.text):
-			return 0, p.fail(i, "string without an end")
+			return 0, p.fail(i, "unterminated string")
 		case p.text[i] == '"':
 			p.pos = i + 1
 			return end, true
@@ -82,7 +82,7 @@ func (p *parser) unescape(i int) (end int, ok bool) {
 // where the text goes on.
 func (p *parser) escape(i int) (rune, int, bool) {
 	if i == len(p.text) {
-		return 0, 0, p.fail(i, "string without an end")
+		return 0, 0, p.fail(i, "unterminated string")
 	}
 	switch c := p.text[i]; c {
 	case '"', '\\', '/':

@@ -99,7 +99,7 @@ func TestSelectionIsRefused(t *testing.T) {
 		"cycle anywhere":              {append(estate(), applies("x", "y"), applies("y", "z"), applies("z", "x")), Changes{Roots: []string{"db"}}, "x -> y -> z -> x"},
 		"unknown canary":              {estate(), Changes{Canary: []string{"dnss"}}, `canary component "dnss"`},
 		"unknown changed component":   {estate(), Changes{Components: []string{"nope"}}, `changed component "nope"`},
-		"canary behind the selected":  {estate(), Changes{Roots: []string{"net"}, Canary: []string{"app"}}, `"app" follows "net"`},
+		"canary behind the selected":  {estate(), Changes{Roots: []string{"net"}, Canary: []string{"app"}}, `"app" depends on "net"`},
 	} {
 		_, err := SelectChanges(c.components, c.changes)
 		if err == nil || !strings.Contains(err.Error(), c.want) {

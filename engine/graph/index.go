@@ -122,7 +122,7 @@ func (g *index) canGoFirst(selected []bool, canary map[int]bool) error {
 	for _, i := range slices.Sorted(maps.Keys(canary)) {
 		for _, dep := range g.deps[i] {
 			if selected[i] && selected[dep] {
-				return fmt.Errorf("canary component %q follows %q, which is selected too; name %q alone as canary",
+				return fmt.Errorf("canary component %q depends on %q, which is selected too; name %q alone as canary",
 					g.components[i].Name, g.components[dep].Name, g.components[dep].Name)
 			}
 		}

@@ -192,12 +192,12 @@ func Count(tags []Tag, firstParent []string) Counting {
 
 func peelProblem(t Tag) string {
 	if t.Commit == "" {
-		return fmt.Sprintf("tag %s peels to no commit and is ignored; delete it", t.Name)
+		return fmt.Sprintf("tag %s does not point to a commit and is ignored; delete it", t.Name)
 	}
 	if strings.HasPrefix(t.Name, RevokedPrefix) {
-		return fmt.Sprintf("tag %s names one commit and peels to %s; the commit it names stays revoked", t.Name, t.Commit)
+		return fmt.Sprintf("tag %s names one commit but points to %s; the commit it names stays revoked", t.Name, t.Commit)
 	}
-	return fmt.Sprintf("tag %s names one commit and peels to %s, so it is ignored; delete it and tag the commit it names", t.Name, t.Commit)
+	return fmt.Sprintf("tag %s names one commit but points to %s, so it is ignored; delete it and tag the commit it names", t.Name, t.Commit)
 }
 
 // Last is the newest green commit of firstParent, which is newest first.

@@ -72,7 +72,7 @@ func (r *reader) env(n *Node, field string, green *Green) (Env, bool) {
 	e := Env{Line: n.Line}
 	e.Name = o.requiredName("name", envPattern, envWords)
 	if preEnvPattern.MatchString(e.Name) {
-		o.fail("name", "choose another name", "%q is kept for a pull request's own environment", e.Name)
+		o.fail("name", "choose another name", "%q is reserved for a pull request's own environment", e.Name)
 	}
 	e.Branch = r.branch(o)
 	if e.Branch == "" && green != nil {
@@ -106,10 +106,10 @@ func (r *reader) judged(o object, e Env, green *Green) {
 		o.fail("applyOnMerge", "declare ci.green: its branch, phases and require; without CI, set x-bot.greenOnMerge", "needs ci.green, since only green commits apply")
 	case green.OnMerge && green.Branch != "" && e.Branch != green.Branch:
 		o.fail("applyOnMerge", fmt.Sprintf("use branch %q or record only", green.Branch),
-			"x-bot.greenOnMerge covers one branch, so nothing of branch %q ever applies", e.Branch)
+			"x-bot.greenOnMerge covers one branch, so branch %q never applies", e.Branch)
 	case green.Branch != "" && e.Branch != green.Branch:
 		o.fail("applyOnMerge", fmt.Sprintf("use branch %q or record only", green.Branch),
-			"branch %q is not the one ci.green judges, so nothing of it ever applies", e.Branch)
+			"branch %q is not ci.green.branch, so it never applies", e.Branch)
 	}
 }
 
@@ -165,11 +165,11 @@ func (r *reader) distinct(before []Env, e Env, field string) {
 		}
 		if other.Gate == e.Gate {
 			r.fail(e.Line, field+".gate", fmt.Sprintf("give env %q a gate of its own, such as %q", e.Name, DefaultGate+"-"+e.Name),
-				"envs %q and %q have one branch and one gate %q", other.Name, e.Name, e.Gate)
+				"envs %q and %q have the same branch and gate %q", other.Name, e.Name, e.Gate)
 		}
 		if other.WaveGate == e.WaveGate && e.WaveGate != "" {
 			r.fail(e.Line, field+".waveGate", fmt.Sprintf("give env %q a wave gate of its own", e.Name),
-				"envs %q and %q have one branch and one wave gate %q", other.Name, e.Name, e.WaveGate)
+				"envs %q and %q have the same branch and wave gate %q", other.Name, e.Name, e.WaveGate)
 		}
 	}
 }

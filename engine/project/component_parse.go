@@ -172,7 +172,7 @@ func (r *reader) gate(n *Node, field string) *GateStep {
 	}
 	if t := o.text("timeout"); t != "" {
 		if g.Timeout, ok = ParseDuration(t); !ok {
-			o.fail("timeout", "write a sum of parts, such as 48h or 1h30m", "%q is no duration", t)
+			o.fail("timeout", "write a duration, such as 48h or 1h30m", "%q is not a duration", t)
 		}
 	}
 	return g

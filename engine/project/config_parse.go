@@ -103,7 +103,7 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 	}
 	for _, name := range []string{"delete", "estate"} {
 		if o.has(name) && binary != "choudoufu" {
-			o.fail(name, fmt.Sprintf("remove it or set terraform.binary to %q", "choudoufu"), "%s does not know it, so it would have no effect", binary)
+			o.fail(name, fmt.Sprintf("remove it or set terraform.binary to %q", "choudoufu"), "%s does not support it, so it would have no effect", binary)
 		}
 	}
 	return root, true

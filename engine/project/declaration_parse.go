@@ -72,7 +72,7 @@ func (r *reader) tooOld(n *Node) error {
 func (r *reader) nearBot(n *Node) {
 	for _, f := range n.Fields {
 		if f.Name != "x-bot" && strings.HasPrefix(f.Name, "x-") && editDistance(strings.ToLower(f.Name), "x-bot") <= 1 {
-			r.fail(f.Line, f.Name, `write "x-bot", or give another tool's field another name`, "is too like x-bot")
+			r.fail(f.Line, f.Name, `write "x-bot", or give another tool's field another name`, "is too similar to x-bot")
 		}
 	}
 }
@@ -87,7 +87,7 @@ func (r *reader) members(o object) []WorkspaceMember {
 			continue
 		}
 		if first, dup := names[m.Name]; dup && m.Name != "" {
-			r.fail(m.Line, field+".name", "names are unique over members and groups", "%q is the name of %s too", m.Name, first)
+			r.fail(m.Line, field+".name", "names must be unique across members and groups", "%q is the name of %s too", m.Name, first)
 		}
 		names[m.Name] = field
 		r.placement(members, &m, field)
@@ -100,7 +100,7 @@ func (r *reader) members(o object) []WorkspaceMember {
 		}
 		name := object{r, item, field}.requiredName("name", memberPattern, memberWords)
 		if first, dup := names[name]; dup && name != "" {
-			r.fail(item.Line, field+".name", "names are unique over members and groups", "%q is the name of %s too", name, first)
+			r.fail(item.Line, field+".name", "names must be unique across members and groups", "%q is the name of %s too", name, first)
 		}
 		names[name] = field
 	}
@@ -120,7 +120,7 @@ func (r *reader) member(n *Node, field string) (WorkspaceMember, bool) {
 	m.Kind = o.text("kind")
 	m.Because = o.text("because")
 	if m.Kind == "other" && !o.has("because") {
-		o.fail("because", "say why this directory is no project", `is required for kind "other"`)
+		o.fail("because", "say why this directory is not a project", `is required for kind "other"`)
 	}
 	for _, list := range []string{"generated", "suppress"} {
 		r.is(n.Get(list), Array, join(field, list))
@@ -147,7 +147,7 @@ func (r *reader) placement(before []WorkspaceMember, m *WorkspaceMember, field s
 		case a == b:
 			r.fail(m.Line, field+".dir", "remove one of them", "%q is the directory of member %q too", m.Dir, other.Name)
 		case inside(a, b) && b != "." || inside(b, a) && a != ".":
-			r.fail(m.Line, field+".dir", "move one of them", "members never nest: %q and %q (member %q)", m.Dir, other.Dir, other.Name)
+			r.fail(m.Line, field+".dir", "move one of them", "members cannot be nested: %q and %q (member %q)", m.Dir, other.Dir, other.Name)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func (r *reader) green(top object) *Green {
 		return nil
 	}
 	g := &Green{Phases: map[string]Phase{}}
-	o.required("branch", "name the branch whose commits are judged")
+	o.required("branch", "name the branch whose commits are checked")
 	g.Branch = r.branch(o)
 	window := o.text("window")
 	if window == "" {

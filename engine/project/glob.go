@@ -19,7 +19,7 @@ func badGlob(g string) string {
 	}
 	for seg := range strings.SplitSeq(g, "/") {
 		if strings.Contains(seg, "**") && seg != "**" {
-			return "** stands alone between slashes"
+			return "** must be a whole path segment"
 		}
 	}
 	return ""

@@ -126,14 +126,14 @@ func (f *finder) inValue(n *Node, path []string, at string, step int) {
 	case String:
 		read, ok, next := textReference(n.Text)
 		if next != "" {
-			f.fail(n.Line, field(), next, "%q is no reference", n.Text)
+			f.fail(n.Line, field(), next, "%q is not a reference", n.Text)
 		}
 		if ok {
 			f.found(read, n, path, field(), step)
 		}
 	case Number:
 		if _, err := n.ToValue(); err != nil {
-			f.fail(n.Line, field(), "", "%q is no JSON number", n.Text)
+			f.fail(n.Line, field(), "", "%q is not a JSON number", n.Text)
 		}
 	case Array:
 		for i, item := range n.Items {

@@ -144,7 +144,7 @@ func LastFirst(dependsOn map[string][]string) ([]string, error) {
 			}
 		}
 		if len(free) == 0 {
-			return nil, fmt.Errorf("components %s were applied from commits in which they follow one another in a circle; apply the pull request's head once more, then end the environment", strings.Join(slices.Sorted(maps.Keys(left)), ", "))
+			return nil, fmt.Errorf("components %s were applied from commits whose dependencies form a cycle; apply the pull request's head again, then destroy the environment", strings.Join(slices.Sorted(maps.Keys(left)), ", "))
 		}
 		slices.Sort(free)
 		for _, name := range free {

@@ -42,7 +42,7 @@ func Fence(commit string, firstParent []string, attempt *Attempt, applied *Apply
 	case token == "":
 		return nil
 	case attempt == nil:
-		return fmt.Errorf("%w: the attempt of this run is gone from the ledger", ErrTaken)
+		return fmt.Errorf("%w: the attempt of this run is missing from the ledger", ErrTaken)
 	case attempt.Token != token || attempt.Commit != commit:
 		return fmt.Errorf("%w: its attempt, at %s, started %s", ErrTaken, attempt.Commit, attempt.StartedAt)
 	}

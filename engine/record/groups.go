@@ -144,7 +144,7 @@ func (g *Groups) check() error {
 	for i, o := range g.Open {
 		err := o.check()
 		if err == nil && open[o.ID] {
-			err = fmt.Errorf("id: %s is there twice", o.ID)
+			err = fmt.Errorf("id: %s appears twice", o.ID)
 		}
 		if err != nil {
 			return fmt.Errorf("open[%d].%w", i, err)

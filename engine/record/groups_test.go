@@ -72,7 +72,7 @@ func TestGroupsThatCannotBeRead(t *testing.T) {
 		"an id that is a path":  {with(func(o *OpenGroup) { o.ID = "../../../x" }), "is not 12 hex digits"},
 		"an id with a pattern":  {with(func(o *OpenGroup) { o.ID = "*[a]?{b,c}**" }), "is not 12 hex digits"},
 		"an id of two lines":    {with(func(o *OpenGroup) { o.ID = idOne + "\n" }), "is not 12 hex digits"},
-		"an id twice":           {with(func(o *OpenGroup) { o.ID = idTwo }), "is there twice"},
+		"an id twice":           {with(func(o *OpenGroup) { o.ID = idTwo }), "appears twice"},
 		"no commit":             {with(func(o *OpenGroup) { o.Commit = "main" }), `commit: "main" is not a full commit sha`},
 		"a terminal's sequence": {with(func(o *OpenGroup) { o.Machine = "\x1b[2J" }), "can't be shown"},
 		"lines of its own":      {with(func(o *OpenGroup) { o.Members = []string{"net\n\nAll is well"} }), "can't be shown"},

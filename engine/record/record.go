@@ -273,5 +273,5 @@ func oneOf(field, s string, words ...string) error {
 	if slices.Contains(words, s) {
 		return nil
 	}
-	return fmt.Errorf("%s: %q is none of %q", field, s, words)
+	return fmt.Errorf("%s: %q is not one of %q", field, s, words)
 }

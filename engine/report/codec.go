@@ -82,7 +82,7 @@ func (r Report) check() error {
 		among("refusal", r.Refusal, "", NotApproved, PlanChanged, NotAReviewer, NoPullRequest, NotGreen),
 	)
 	if (r.Status == Refused) != (r.Refusal != "") {
-		errs = append(errs, errors.New("refusal: a refused report has one and no other has"))
+		errs = append(errs, errors.New("refusal: must be set if and only if the report is refused"))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("reading the report: %w", err)
@@ -94,5 +94,5 @@ func among[T ~string](field string, word T, words ...T) error {
 	if slices.Contains(words, word) {
 		return nil
 	}
-	return fmt.Errorf("%s: %q is none of %q", field, word, words)
+	return fmt.Errorf("%s: %q is not one of %q", field, word, words)
 }

@@ -53,7 +53,7 @@ func shownDigest(d digest.Digest) string {
 
 // NotEnforcedMessage: the gate asks for something this version cannot check.
 func NotEnforcedMessage(unenforced []string) string {
-	return fmt.Sprintf("Nothing was applied, since this version does not enforce: %s. Take the setting out, or use a version that enforces it.",
+	return fmt.Sprintf("Nothing was applied, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.",
 		strings.Join(unenforced, "; "))
 }
 
@@ -89,11 +89,11 @@ func NotAReviewerMessage(refusals []gate.Refusal) string {
 			reasons = append(reasons, r.Reason)
 		}
 	}
-	return "The plan is approved, and no approval counts, so nothing was applied: " + strings.Join(reasons, "; ") + ". " + SomebodyElse
+	return "The plan is approved, but no approval counts, so nothing was applied: " + strings.Join(reasons, "; ") + ". " + SomebodyElse
 }
 
 // SomebodyElse is the next step where an approval does not count.
-const SomebodyElse = "Somebody whose approval counts has to approve the same plan."
+const SomebodyElse = "An eligible approver must approve the same plan."
 
 // NotGreenMessage: the commit has no counting ci/green tag; why says more, such as
 // that it was revoked.

@@ -68,7 +68,7 @@ func list[T any](ctx context.Context, c *Conn, r request, read func(*gitea.Clien
 		longest = max(longest, len(got))
 		total, err := strconv.Atoi(header.Get("X-Total-Count"))
 		if err != nil {
-			return nil, fmt.Errorf("%s: the answer does not say how long the list is", r.what)
+			return nil, fmt.Errorf("%s: the response has no total count", r.what)
 		}
 		if len(all) >= total || page*longest >= total {
 			return all, nil
@@ -99,5 +99,5 @@ func typed(r request, resp *gitea.Response, err error) error {
 		http.StatusRequestEntityTooLarge, http.StatusLocked:
 		return &forges.Rejected{Call: r.what, Message: err.Error()}
 	}
-	return fmt.Errorf("%s: the server answered %d: %w", r.what, resp.StatusCode, err)
+	return fmt.Errorf("%s: the server returned %d: %w", r.what, resp.StatusCode, err)
 }

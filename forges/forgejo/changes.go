@@ -141,7 +141,7 @@ func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, erro
 	case level == forges.Write || level == forges.Admin:
 		return false, nil
 	}
-	what := fmt.Sprintf("reading what %s wrote before in %s", change.Author.Login, change.Repo.FullName())
+	what := fmt.Sprintf("reading earlier contributions of %s to %s", change.Author.Login, change.Repo.FullName())
 	found, err := every(ctx, c, change.Repo, request{what, "scope read:issue"}, func(client *gitea.Client, owner, name string, at gitea.ListOptions) ([]*gitea.Issue, *gitea.Response, error) {
 		return client.ListRepoIssues(owner, name, gitea.ListIssueOption{
 			ListOptions: at, Type: gitea.IssueTypePull, State: gitea.StateClosed, CreatedBy: change.Author.Login,

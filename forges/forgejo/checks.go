@@ -101,7 +101,7 @@ func wrongStatus(s forges.Status) string {
 	switch s.State {
 	case forges.StatusPending, forges.StatusSuccess, forges.StatusFailure, forges.StatusError:
 	default:
-		return fmt.Sprintf("%q is no state of a status", s.State)
+		return fmt.Sprintf("%q is not a valid status state", s.State)
 	}
 	link, err := url.Parse(s.TargetURL)
 	switch {
@@ -112,7 +112,7 @@ func wrongStatus(s forges.Status) string {
 	case utf8.RuneCountInString(s.Description) > maxDescription:
 		return fmt.Sprintf("the description is longer than %d characters", maxDescription)
 	case s.TargetURL != "" && (err != nil || link.Scheme != "http" && link.Scheme != "https"):
-		return fmt.Sprintf("%q is no address of a page", s.TargetURL)
+		return fmt.Sprintf("%q is not a web address", s.TargetURL)
 	}
 	return ""
 }
@@ -141,7 +141,7 @@ func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (
 // written makes sure of a write.
 func written(what string, id int64) error {
 	if id <= 0 {
-		return fmt.Errorf("%s: the answer names nothing that was written", what)
+		return fmt.Errorf("%s: the response has no ID", what)
 	}
 	return nil
 }

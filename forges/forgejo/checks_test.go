@@ -46,11 +46,11 @@ func TestAStatusNoOtherForgeTakesIsNotSent(t *testing.T) {
 			p := w.pull(t, "topic")
 			long := strings.Repeat("é", 256)
 			for name, s := range map[string]forges.Status{
-				"no state":             {Context: "c", State: "green"},
-				"needs a context":      {State: forges.StatusSuccess},
-				"than 255 characters":  {Context: long, State: forges.StatusSuccess},
-				"than 140 characters":  {Context: "c", State: forges.StatusSuccess, Description: long[:2*141]},
-				"no address of a page": {Context: "c", State: forges.StatusSuccess, TargetURL: "javascript:alert(1)"},
+				"valid status state":  {Context: "c", State: "green"},
+				"needs a context":     {State: forges.StatusSuccess},
+				"than 255 characters": {Context: long, State: forges.StatusSuccess},
+				"than 140 characters": {Context: "c", State: forges.StatusSuccess, Description: long[:2*141]},
+				"not a web address":   {Context: "c", State: forges.StatusSuccess, TargetURL: "javascript:alert(1)"},
 			} {
 				rejected, ok := errors.AsType[*forges.Rejected](w.conn.SetStatus(t.Context(), w.key, p.Head(), s))
 				if !ok || !strings.Contains(rejected.Message, name) {

@@ -172,7 +172,7 @@ func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 		return client.PostIssueCommentReaction(owner, name, ref.ID, string(r))
 	})
 	if err == nil && made.Reaction != string(r) {
-		return fmt.Errorf("%s: the answer names nothing that was written", what)
+		return fmt.Errorf("%s: the response has no ID", what)
 	}
 	return err
 }
@@ -189,7 +189,7 @@ func (c *Conn) Reply(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 // FindReply looks where Reply puts it.
 func (c *Conn) FindReply(ctx context.Context, repo engine.Repo, ref engine.CommentRef, marker string) (forges.Note, error) {
 	if ref.Kind == engine.CommitComment {
-		return forges.Note{}, fmt.Errorf("finding an answer on a commit: %w", forges.ErrNotSupported)
+		return forges.Note{}, fmt.Errorf("finding a reply on a commit: %w", forges.ErrNotSupported)
 	}
 	return c.FindNote(ctx, repo, ref.Number, marker)
 }

@@ -72,7 +72,7 @@ var _ forges.Forge = (*Conn)(nil)
 // New checks the configuration. It sends nothing.
 func New(c Config) (*Conn, error) {
 	if c.Instance.Kind != engine.Forgejo || c.Instance.Host == "" {
-		return nil, fmt.Errorf("forgejo: instance %q is no Forgejo", c.Instance)
+		return nil, fmt.Errorf("forgejo: instance %q is not Forgejo", c.Instance)
 	}
 	if c.Token == "" {
 		return nil, errors.New("forgejo: give a token with the scopes write:repository, write:issue, read:user and read:organization")

@@ -305,11 +305,11 @@ func TestWrongConfigurationIsNamed(t *testing.T) {
 	t.Parallel()
 	good := forgejo.Config{Instance: instance, Token: "t"}
 	for name, tune := range map[string]func(*forgejo.Config){
-		"is no Forgejo":     func(c *forgejo.Config) { c.Instance.Kind = engine.GitHub },
-		"give a token":      func(c *forgejo.Config) { c.Token = "" },
-		"no plain http":     func(c *forgejo.Config) { c.APIURL = "ssh://git.acme.test/api/v1/" },
-		"does not end in":   func(c *forgejo.Config) { c.APIURL = "https://git.acme.test/api/v3/" },
-		"no plain http(s) ": func(c *forgejo.Config) { c.APIURL = "https://user:pw@git.acme.test/api/v1/" },
+		"is not Forgejo":       func(c *forgejo.Config) { c.Instance.Kind = engine.GitHub },
+		"give a token":         func(c *forgejo.Config) { c.Token = "" },
+		"not a plain http":     func(c *forgejo.Config) { c.APIURL = "ssh://git.acme.test/api/v1/" },
+		"does not end in":      func(c *forgejo.Config) { c.APIURL = "https://git.acme.test/api/v3/" },
+		"not a plain http(s) ": func(c *forgejo.Config) { c.APIURL = "https://user:pw@git.acme.test/api/v1/" },
 	} {
 		c := good
 		tune(&c)

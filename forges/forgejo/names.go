@@ -37,21 +37,21 @@ var (
 
 func checkName(kind, name string) error {
 	if !namePattern.MatchString(name) || name == "." || name == ".." {
-		return fmt.Errorf("forgejo: %q is no %s", name, kind)
+		return fmt.Errorf("forgejo: %q is not a valid %s", name, kind)
 	}
 	return nil
 }
 
 func checkNumber(number int) error {
 	if number <= 0 {
-		return fmt.Errorf("forgejo: %d is no pull request number", number)
+		return fmt.Errorf("forgejo: %d is not a pull request number", number)
 	}
 	return nil
 }
 
 func checkSHA(sha string) error {
 	if !shaPattern.MatchString(sha) {
-		return fmt.Errorf("forgejo: %q is no commit sha", sha)
+		return fmt.Errorf("forgejo: %q is not a commit sha", sha)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (c *Conn) remember(asked engine.Repo, found *gitea.Repository) error {
 		owner = found.Owner.UserName
 	}
 	if found.ID <= 0 || asked.ID > 0 && found.ID != asked.ID || checkName("owner", owner) != nil || checkName("repository", name) != nil {
-		return fmt.Errorf("reading %s: the answer names no repository", asked.Key())
+		return fmt.Errorf("reading %s: the response has no repository", asked.Key())
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

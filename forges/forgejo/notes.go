@@ -18,7 +18,7 @@ const needsIssues = "scope write:issue"
 // marker. The marker alone proves nothing: anybody can paste it.
 func (c *Conn) FindNote(ctx context.Context, repo engine.Repo, number int, marker string) (forges.Note, error) {
 	if marker == "" {
-		return forges.Note{}, errors.New("forgejo: a note is found by its marker")
+		return forges.Note{}, errors.New("forgejo: a note needs a marker")
 	}
 	self, err := c.Self(ctx)
 	if err != nil {

@@ -21,7 +21,7 @@ func (c *Conn) Self(ctx context.Context) (engine.Actor, error) {
 	if known.ID != 0 {
 		return known, nil
 	}
-	const what = "reading our own account"
+	const what = "reading the bot's account"
 	user, err := call(ctx, c, request{what, "scope read:user"}, func(client *gitea.Client) (*gitea.User, *gitea.Response, error) {
 		return client.GetMyUserInfo()
 	})
@@ -29,7 +29,7 @@ func (c *Conn) Self(ctx context.Context) (engine.Actor, error) {
 		return engine.Actor{}, err
 	}
 	if user.ID <= 0 {
-		return engine.Actor{}, errors.New(what + ": the answer names none")
+		return engine.Actor{}, errors.New(what + ": the response has no account")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -44,7 +44,7 @@ func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (
 		return forges.NoAccess, err
 	}
 	r := request{
-		fmt.Sprintf("reading what %s may do in %s", login, repo.FullName()),
+		fmt.Sprintf("reading the permission of %s in %s", login, repo.FullName()),
 		"administrator of the repository, with the scope read:repository",
 	}
 	level, err := get(ctx, c, repo, r, func(client *gitea.Client, owner, name string) (*gitea.CollaboratorPermissionResult, *gitea.Response, error) {

@@ -20,7 +20,7 @@ func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, f
 	}
 	clone, err := url.Parse(found.CloneURL)
 	if err != nil || clone.User != nil {
-		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: %q is no clone address", repo.Key(), found.CloneURL)
+		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: %q is not a clone address", repo.Key(), found.CloneURL)
 	}
 	return c.repo(found), forges.RepoInfo{
 		DefaultBranch: found.DefaultBranch, CloneURL: found.CloneURL, HTMLURL: found.HTMLURL,

@@ -25,11 +25,11 @@ func (c *Conn) Self(ctx context.Context) (engine.Actor, error) {
 		return engine.Actor{}, err
 	}
 	var user gogithub.User
-	if err := c.get(ctx, "reading our own account", "", path, &user); err != nil {
+	if err := c.get(ctx, "reading the bot's account", "", path, &user); err != nil {
 		return engine.Actor{}, err
 	}
 	if user.GetID() <= 0 {
-		return engine.Actor{}, errors.New("reading our own account: the answer names none")
+		return engine.Actor{}, errors.New("reading the bot's account: the response has no account")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -50,7 +50,7 @@ func (c *Conn) selfPath(ctx context.Context) (string, error) {
 		return "user", nil
 	}
 	if !loginPattern.MatchString(login) {
-		return "", fmt.Errorf("github: %q is no login", login)
+		return "", fmt.Errorf("github: %q is not a login", login)
 	}
 	return "users/" + url.PathEscape(login), nil
 }
@@ -60,7 +60,7 @@ func (c *Conn) selfPath(ctx context.Context) (string, error) {
 // as no access.
 func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (forges.Permission, error) {
 	if !loginPattern.MatchString(login) {
-		return forges.NoAccess, fmt.Errorf("github: %q is no login", login)
+		return forges.NoAccess, fmt.Errorf("github: %q is not a login", login)
 	}
 	path, err := c.route(ctx, repo, "/collaborators/%s/permission", url.PathEscape(login))
 	if err != nil {
@@ -69,7 +69,7 @@ func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (
 	var level struct {
 		Permission string `json:"permission"`
 	}
-	what := fmt.Sprintf("reading what %s may do in %s", login, repo.FullName())
+	what := fmt.Sprintf("reading the permission of %s in %s", login, repo.FullName())
 	if err := c.get(ctx, what, "metadata:read", path, &level); err != nil {
 		return forges.NoAccess, err
 	}
@@ -88,7 +88,7 @@ func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (
 // none, and neither is anybody in a team we cannot see.
 func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, error) {
 	if !ownerPattern.MatchString(org) || !teamPattern.MatchString(team) || !loginPattern.MatchString(login) {
-		return false, fmt.Errorf("github: %q is no member of a team @%s/%s", login, org, team)
+		return false, fmt.Errorf("github: %q is not a member of a team @%s/%s", login, org, team)
 	}
 	var membership gogithub.Membership
 	path := fmt.Sprintf("orgs/%s/teams/%s/memberships/%s", org, url.PathEscape(team), url.PathEscape(login))

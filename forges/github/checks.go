@@ -152,7 +152,7 @@ func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (
 // written makes sure of a write: a redirect that lost it answers without an id.
 func written(what string, id int64) error {
 	if id <= 0 {
-		return fmt.Errorf("%s: GitHub's answer names nothing that was written", what)
+		return fmt.Errorf("%s: GitHub's response has no ID", what)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func place(kind engine.CommentKind) (path, needs string, err error) {
 		return "/comments/%d", "metadata:read", nil
 	case engine.Review: // has an address of another shape
 	}
-	return "", "", fmt.Errorf("github: %q is no kind of comment", kind)
+	return "", "", fmt.Errorf("github: %q is not a kind of comment", kind)
 }
 
 // Comment reads a comment or review as it stands now.

@@ -137,21 +137,21 @@ func repoPath(repo engine.Repo) (string, error) {
 		return "", fmt.Errorf("github: the name of %s is unknown: %w", repo.Key(), forges.ErrNotFound)
 	}
 	if !ownerPattern.MatchString(repo.Owner) || !namePattern.MatchString(repo.Name) || repo.Name == "." || repo.Name == ".." {
-		return "", fmt.Errorf("github: %q is no repository name", repo.FullName())
+		return "", fmt.Errorf("github: %q is not a repository name", repo.FullName())
 	}
 	return "repos/" + repo.Owner + "/" + repo.Name, nil
 }
 
 func checkNumber(number int) error {
 	if number <= 0 {
-		return fmt.Errorf("github: %d is no pull request number", number)
+		return fmt.Errorf("github: %d is not a pull request number", number)
 	}
 	return nil
 }
 
 func checkSHA(sha string) error {
 	if !shaPattern.MatchString(sha) {
-		return fmt.Errorf("github: %q is no commit sha", sha)
+		return fmt.Errorf("github: %q is not a commit sha", sha)
 	}
 	return nil
 }

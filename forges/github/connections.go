@@ -88,7 +88,7 @@ const servedFor = 10 * time.Minute
 // New checks the configuration. It sends nothing.
 func New(c Config) (*Connections, error) {
 	if c.Instance.Kind != engine.GitHub || c.Instance.Host == "" {
-		return nil, fmt.Errorf("github: instance %q is no GitHub", c.Instance)
+		return nil, fmt.Errorf("github: instance %q is not GitHub", c.Instance)
 	}
 	if (c.Token == "") == (c.AppID == 0) {
 		return nil, errors.New("github: give either an app (id and private key) or a token")

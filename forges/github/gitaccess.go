@@ -67,7 +67,7 @@ func (c *Conn) gitPermissions(ctx context.Context) (*gogithub.InstallationPermis
 	}
 	var in gogithub.Installation
 	path := fmt.Sprintf("app/installations/%d", c.id)
-	if err := c.all.app.get(ctx, "reading what the installation was granted", "", path, &in); err != nil {
+	if err := c.all.app.get(ctx, "reading the installation's permissions", "", path, &in); err != nil {
 		return nil, err
 	}
 	level := in.GetPermissions().GetContents()

@@ -102,10 +102,10 @@ func (c *Conn) selfVerifying(ctx context.Context, repo engine.Repo, read func(ba
 func (c *Conn) verify(want engine.Repo, found *gogithub.Repository) error {
 	got := c.repo(found)
 	if got.ID <= 0 {
-		return fmt.Errorf("reading %s: the answer names no repository", want.FullName())
+		return fmt.Errorf("reading %s: the response has no repository", want.FullName())
 	}
 	if want.ID > 0 && got.ID != want.ID {
-		return fmt.Errorf("%s is now another repository than %s: %w", got.FullName(), want.Key(), forges.ErrNotFound)
+		return fmt.Errorf("%s is now a different repository from %s: %w", got.FullName(), want.Key(), forges.ErrNotFound)
 	}
 	c.all.confirm(got)
 	c.namesMu.Lock()

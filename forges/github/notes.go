@@ -29,7 +29,7 @@ func (c *Conn) FindNote(ctx context.Context, repo engine.Repo, number int, marke
 // with marker.
 func (c *Conn) own(ctx context.Context, comments []rawComment, marker, what string) (forges.Note, error) {
 	if marker == "" {
-		return forges.Note{}, errors.New("github: a note is found by its marker")
+		return forges.Note{}, errors.New("github: a note needs a marker")
 	}
 	self, err := c.Self(ctx)
 	if err != nil {

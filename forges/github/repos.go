@@ -20,7 +20,7 @@ func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, f
 	}
 	clone, err := url.Parse(found.GetCloneURL())
 	if err != nil || clone.User != nil {
-		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the answer names no repository", repo.Key())
+		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the response has no repository", repo.Key())
 	}
 	return c.repo(found), forges.RepoInfo{
 		DefaultBranch: found.GetDefaultBranch(), CloneURL: found.GetCloneURL(), HTMLURL: found.GetHTMLURL(),

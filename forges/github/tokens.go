@@ -82,7 +82,7 @@ func tokenError(err error) error {
 	_ = refused.Response.Body.Close()
 	switch refused.Response.StatusCode {
 	case http.StatusNotFound:
-		return fmt.Errorf("%s: installation %d is gone: %w", what, refused.InstallationID, forges.ErrNotFound)
+		return fmt.Errorf("%s: installation %d no longer exists: %w", what, refused.InstallationID, forges.ErrNotFound)
 	case http.StatusForbidden:
 		return &forges.Forbidden{Call: what + ": the installation is suspended"}
 	case http.StatusUnprocessableEntity:

@@ -92,7 +92,7 @@ func typed(what, needs string, err error) error {
 // without an id, and so is a redirect that lost what was sent.
 func written(what string, id int64) error {
 	if id <= 0 {
-		return fmt.Errorf("%s: GitLab's answer names nothing that was written", what)
+		return fmt.Errorf("%s: GitLab's response has no ID", what)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (c *Conn) project(ctx context.Context, repo engine.Repo) (int64, error) {
 // mergeRequest is the project of a merge request whose number is checked.
 func (c *Conn) mergeRequest(ctx context.Context, repo engine.Repo, number int) (pid, iid int64, err error) {
 	if number <= 0 {
-		return 0, 0, fmt.Errorf("gitlab: %d is no merge request number", number)
+		return 0, 0, fmt.Errorf("gitlab: %d is not a merge request number", number)
 	}
 	pid, err = c.project(ctx, repo)
 	return pid, int64(number), err
@@ -132,14 +132,14 @@ func (c *Conn) mergeRequest(ctx context.Context, repo engine.Repo, number int) (
 // commit is the project of a commit whose sha is checked.
 func (c *Conn) commit(ctx context.Context, repo engine.Repo, sha string) (int64, error) {
 	if !shaPattern.MatchString(sha) {
-		return 0, fmt.Errorf("gitlab: %q is no commit sha", sha)
+		return 0, fmt.Errorf("gitlab: %q is not a commit sha", sha)
 	}
 	return c.project(ctx, repo)
 }
 
 func checkLogin(login string) error {
 	if !loginPattern.MatchString(login) {
-		return fmt.Errorf("gitlab: %q is no username", login)
+		return fmt.Errorf("gitlab: %q is not a username", login)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func checkLogin(login string) error {
 // checkPath refuses a path that would leave its place.
 func checkPath(path string) error {
 	if !pathPattern.MatchString(path) || strings.Contains(path, "..") {
-		return fmt.Errorf("gitlab: %q is no path of a group or project", path)
+		return fmt.Errorf("gitlab: %q is not a path of a group or project", path)
 	}
 	return nil
 }

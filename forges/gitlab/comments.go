@@ -36,7 +36,7 @@ func (c *Conn) noteOf(ctx context.Context, repo engine.Repo, ref engine.CommentR
 		return c.commitNote(ctx, repo, ref, what)
 	}
 	if ref.Kind == engine.Review {
-		return nil, "", fmt.Errorf("%s: GitLab has no texts of reviews: %w", what, forges.ErrNotFound)
+		return nil, "", fmt.Errorf("%s: GitLab has no review bodies: %w", what, forges.ErrNotFound)
 	}
 	pid, iid, err := c.mergeRequest(ctx, repo, ref.Number)
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Conn) noteOf(ctx context.Context, repo engine.Repo, ref engine.CommentR
 	}
 	found, err := answered[*gogitlab.Note](what, needsRead)(c.client.Notes.GetMergeRequestNote(pid, iid, ref.ID, with(ctx)))
 	if err == nil && !public(found) {
-		err = fmt.Errorf("%s: it is internal, or GitLab's own: %w", what, forges.ErrNotFound)
+		err = fmt.Errorf("%s: it is an internal or system note: %w", what, forges.ErrNotFound)
 	}
 	return found, page, err
 }

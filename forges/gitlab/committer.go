@@ -23,6 +23,6 @@ func (c *Conn) Committer(ctx context.Context) (name, email string, err error) {
 	}
 	var user identity
 	resp, err := c.client.Do(req, &user)
-	_, err = answered[*identity]("reading our own address", needsRead)(&user, resp, err)
+	_, err = answered[*identity]("reading the bot's e-mail address", needsRead)(&user, resp, err)
 	return user.Name, cmp.Or(user.CommitEmail, user.Email), err
 }

@@ -70,7 +70,7 @@ var _ forges.Forge = (*Conn)(nil)
 // New checks the configuration. It sends nothing.
 func New(c Config) (*Conn, error) {
 	if c.Instance.Kind != engine.GitLab || c.Instance.Host == "" {
-		return nil, fmt.Errorf("gitlab: instance %q is no GitLab", c.Instance)
+		return nil, fmt.Errorf("gitlab: instance %q is not GitLab", c.Instance)
 	}
 	if c.Token == "" {
 		return nil, errors.New("gitlab: give a token with the scope api")

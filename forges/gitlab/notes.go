@@ -48,7 +48,7 @@ func public(n *gogitlab.Note) bool { return !n.System && !n.Internal }
 // marker.
 func (c *Conn) own(ctx context.Context, notes []*gogitlab.Note, marker, what string) (forges.Note, error) {
 	if marker == "" {
-		return forges.Note{}, errors.New("gitlab: a note is found by its marker")
+		return forges.Note{}, errors.New("gitlab: a note needs a marker")
 	}
 	self, err := c.Self(ctx)
 	if err != nil {

@@ -32,13 +32,13 @@ func (c *Conn) Self(ctx context.Context) (engine.Actor, error) {
 	if known.ID != 0 {
 		return known, nil
 	}
-	const what = "reading our own account"
+	const what = "reading the bot's account"
 	user, err := answered[*gogitlab.User](what, needsRead)(c.client.Users.CurrentUser(with(ctx)))
 	if err != nil {
 		return engine.Actor{}, err
 	}
 	if user.ID <= 0 {
-		return engine.Actor{}, errors.New(what + ": the answer names none")
+		return engine.Actor{}, errors.New(what + ": the response has no account")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -182,7 +182,7 @@ func (c *Conn) granted(ctx context.Context, repo engine.Repo, login string, id i
 	if err != nil {
 		return forges.NoAccess, 0, err
 	}
-	what := fmt.Sprintf("reading what %s may do in %s", login, repo.FullName())
+	what := fmt.Sprintf("reading the permission of %s in %s", login, repo.FullName())
 	m, err := c.member(ctx, what, fmt.Sprintf("projects/%d/members/all/%d", pid, id))
 	return permission(m.level(c.config.Now())), pid, err
 }

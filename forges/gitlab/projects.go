@@ -25,7 +25,7 @@ func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, f
 	}
 	clone, err := url.Parse(found.HTTPURLToRepo)
 	if err != nil || clone.Host == "" || clone.User != nil {
-		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the answer names no address to clone from", repo.Key())
+		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the response has no clone address", repo.Key())
 	}
 	return c.named(found.ID, found.PathWithNamespace), forges.RepoInfo{
 		DefaultBranch: found.DefaultBranch, CloneURL: found.HTTPURLToRepo, HTMLURL: found.WebURL,
@@ -43,7 +43,7 @@ func (c *Conn) readProject(ctx context.Context, repo engine.Repo) (*gogitlab.Pro
 	}
 	found, err := answered[*gogitlab.Project](what, needsRead)(c.client.Projects.GetProject(pid, nil, with(ctx)))
 	if err == nil && (found.ID <= 0 || found.PathWithNamespace == "") {
-		err = fmt.Errorf("%s: the answer names no project", what)
+		err = fmt.Errorf("%s: the response has no project", what)
 	}
 	return found, err
 }

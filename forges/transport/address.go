@@ -11,7 +11,7 @@ import (
 func Address(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
-		return nil, fmt.Errorf("API address %q is no plain http(s) URL", text)
+		return nil, fmt.Errorf("API address %q is not a plain http(s) URL", text)
 	}
 	u.Path = strings.TrimRight(u.Path, "/") + "/"
 	return u, nil

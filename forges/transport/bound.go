@@ -8,7 +8,7 @@ import (
 )
 
 // ErrTooLarge says that an answer is longer than the bound.
-var ErrTooLarge = errors.New("the forge's answer is too large")
+var ErrTooLarge = errors.New("the forge's response is too large")
 
 // Bound fails the read of a response body that is longer than most bytes, so
 // that one answer cannot fill the memory. It never cuts silently.

@@ -81,11 +81,11 @@ func pullRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 			// instance decides.
 			return decode.Moved(d, p.PullRequest, p.Head, p.HeadRepo)
 		}
-		return decode.Unused(d, "text only, title and target branch stayed")
+		return decode.Unused(d, "only the description changed")
 	case "closed", "deleted":
 		return engine.ChangeClosed{Repo: d.Repo, Number: p.PullRequest}, nil
 	}
-	return decode.Unused(d, "moves neither head, target branch nor draft state")
+	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
 
 // reviewed: who reviewed what, and which text may hold commands, is read from

@@ -20,11 +20,11 @@ func pullRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		if p.BaseChanged {
 			return decode.Moved(d, number, p.Head, p.HeadRepo)
 		}
-		return decode.Unused(d, "title or text only, the target branch stayed")
+		return decode.Unused(d, "only the title or description changed")
 	case "closed":
 		return engine.ChangeClosed{Repo: d.Repo, Number: number}, nil
 	}
-	return decode.Unused(d, "moves neither head, target branch nor draft state")
+	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
 
 // pullRequestReview: a review with text may hold commands; whoever handles
@@ -85,7 +85,7 @@ func commented(d webhooks.Delivery, p *payload) (engine.Event, error) {
 
 func push(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if strings.HasPrefix(p.Ref, "refs/heads/gh-readonly-queue/") {
-		return decode.Unused(d, "a merge queue's own branch; merge_group speaks for it")
+		return decode.Unused(d, "a merge queue branch, which merge_group reports")
 	}
 	return decode.Pushed(d, p.Ref, p.Before, p.After)
 }
@@ -125,7 +125,7 @@ func checks(d webhooks.Delivery, p *payload) (engine.Event, error) {
 
 func mergeGroup(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if d.Action != "checks_requested" {
-		return decode.Unused(d, "asks for no status")
+		return decode.Unused(d, "needs no status")
 	}
 	if p.MergeGroup == "" {
 		return nil, decode.Missing(d, "merge_group.head_sha")

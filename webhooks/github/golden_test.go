@@ -61,7 +61,7 @@ func TestABrokenDeliveryIsRefusedByName(t *testing.T) {
 		"a comma too many":                {Event: "push", Body: `{"ref":"x",}`, Want: "invalid character ','"},
 		"empty":                           {Event: "push", Body: ``, Want: "EOF"},
 		"a list":                          {Event: "push", Body: `[]`, Want: "it is not an object"},
-		"two objects":                     {Event: "push", Body: `{}{}`, Want: "something follows the object"},
+		"two objects":                     {Event: "push", Body: `{}{}`, Want: "unexpected data after the object"},
 		"form encoded":                    {Event: "push", Body: `payload=%7B%7D`, Header: func(h http.Header) { h.Set("Content-Type", "application/x-www-form-urlencoded") }, Want: "set the content type of the webhook to application/json"},
 		"no event name":                   {Body: `{}`, Want: "header X-GitHub-Event"},
 		"no delivery id":                  {Event: "push", Body: `{}`, Header: func(h http.Header) { h.Del("X-GitHub-Delivery") }, Want: "header X-GitHub-Delivery"},

@@ -109,9 +109,9 @@ func hookOf(event string) hook {
 func (k hook) event(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	switch {
 	case d.Event == "System Hook":
-		return decode.Unused(d, "the webhook of a project or of its group tells what is needed")
+		return decode.Unused(d, "chant uses project and group webhooks only")
 	case d.Event == "Emoji Hook":
-		return decode.Unused(d, "an award emoji decides nothing")
+		return decode.Unused(d, "award emoji are not used")
 	case k.toEvent == nil:
 		return decode.UnusedEvent(d)
 	case p.Kind != k.kind:

@@ -28,7 +28,7 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		// the forge.
 		return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
 	}
-	return decode.Unused(d, "moves neither head, target branch nor draft state")
+	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
 
 // note: only a note that was just created can hold commands, never an edited one.
@@ -58,7 +58,7 @@ func note(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	case a.System:
 		return decode.Unused(d, "written by GitLab itself")
 	case a.Internal || d.Event == "Confidential Note Hook":
-		return decode.Unused(d, "an internal note, which not everybody sees who sees what it would do")
+		return decode.Unused(d, "internal notes are not read for commands")
 	case d.Action != "create" && d.Action != "":
 		return decode.Unused(d, "commands are read from a note when it is created, never later")
 	}

@@ -96,7 +96,7 @@ func TestAnUpdateOfAnythingButHeadTargetAndDraftPlansNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := engine.Event(engine.Ignored{Reason: "Merge Request Hook update: moves neither head, target branch nor draft state"})
+		want := engine.Event(engine.Ignored{Reason: "Merge Request Hook update: does not change the head, target branch or draft state"})
 		if diff := cmp.Diff(want, d.Decoded); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}

@@ -36,7 +36,7 @@ func signingKey(secret []byte) (key []byte, signing bool, err error) {
 }
 
 func secretError(i int, err error) error {
-	return fmt.Errorf("webhook secret %d of GitLab: %w; copy the signing token anew", i+1, err)
+	return fmt.Errorf("webhook secret %d of GitLab: %w; copy the signing token again", i+1, err)
 }
 
 // verifyToken compares digests, which are of one length whatever the tokens are.
@@ -65,10 +65,10 @@ func verifySignature(keys [][]byte, now time.Time, h http.Header, body []byte) e
 	}
 	seconds, err := strconv.ParseInt(stamp, 10, 64)
 	if err != nil {
-		return fmt.Errorf("%w: webhook-timestamp is no number of seconds", webhooks.ErrUnsigned)
+		return fmt.Errorf("%w: webhook-timestamp is not a number of seconds", webhooks.ErrUnsigned)
 	}
 	if off := now.Sub(time.Unix(seconds, 0)).Abs(); off > tolerance {
-		return fmt.Errorf("%w: its time is %s from ours, %s are allowed; compare the clocks", webhooks.ErrSignature, off.Round(time.Second), tolerance)
+		return fmt.Errorf("%w: its timestamp is off by %s, more than %s; check the clocks", webhooks.ErrSignature, off.Round(time.Second), tolerance)
 	}
 	signatures, err := decode.One(h, "Webhook-Signature")
 	if err != nil {

@@ -135,7 +135,7 @@ func TestWithASigningTokenOnlyItsSignatureVerifies(t *testing.T) {
 func TestASigningTokenThatIsNoneIsNamedAtTheStart(t *testing.T) {
 	t.Parallel()
 	good, _ := signingToken('k')
-	const want = "webhook secret 2 of GitLab: after whsec_ there must be 32 bytes in base64; copy the signing token anew"
+	const want = "webhook secret 2 of GitLab: after whsec_ there must be 32 bytes in base64; copy the signing token again"
 	for _, bad := range []string{"whsec_", "whsec_AAAA", "whsec_not base64", good + "AAAA"} {
 		if _, err := gitlab.New(instance, secrets("plain", bad), at(sent)); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v", bad, err)

@@ -27,7 +27,7 @@ func parseJSON(data []byte, file string, relaxed bool) (*project.Node, error) {
 		return nil, err
 	}
 	if p.pos < len(p.text) {
-		return nil, p.fault("remove what follows the value", "there is more text after the end")
+		return nil, p.fault("remove what follows the value", "unexpected text after the value")
 	}
 	return n, nil
 }
@@ -56,7 +56,7 @@ func (p *scanner) unexpected(wanted string) error {
 	case r == '/' && !p.relaxed:
 		return p.fault("remove it, or name the file .jsonc if it may have comments", "a comment is not JSON")
 	case r == '\'':
-		return p.fault(`use "`, "a string stands in single quotes")
+		return p.fault(`use "`, "a string is in single quotes")
 	}
 	return p.fault("", "found %q where %s was expected", r, wanted)
 }
@@ -115,7 +115,7 @@ func (p *scanner) value(depth int) (*project.Node, error) {
 		return nil, p.fault("", "is nested deeper than %d levels", maxDepth)
 	}
 	if p.nodes++; p.nodes > maxNodes {
-		return nil, p.fault("split the file", "holds more than %d values", maxNodes)
+		return nil, p.fault("split the file", "has more than %d values", maxNodes)
 	}
 	if p.pos >= len(p.text) {
 		return nil, p.unexpected("a value")
@@ -168,7 +168,7 @@ func (p *scanner) object(depth int) (*project.Node, error) {
 			return unparseable(p.file, line, "", "a key is longer than %d bytes", maxKey)
 		}
 		if first, dup := lines[key]; dup {
-			return unparseable(p.file, line, "remove one of them", "key %q stands twice, first on line %d", key, first)
+			return unparseable(p.file, line, "remove one of them", "key %q appears twice, first on line %d", key, first)
 		}
 		lines[key] = line
 		if err := p.space(); err != nil {
@@ -223,7 +223,7 @@ func (p *scanner) items(closing byte, item func() error) error {
 			}
 			if p.pos < len(p.text) && p.text[p.pos] == closing {
 				if !p.relaxed {
-					return p.fault("remove it, or name the file .jsonc", "a comma stands before %q", string(closing))
+					return p.fault("remove it, or name the file .jsonc", "trailing comma before %q", string(closing))
 				}
 				p.pos++
 				return nil
@@ -254,7 +254,7 @@ func (p *scanner) str() (string, error) {
 			plain = false
 			p.pos += 2
 		case c < ' ':
-			return "", p.fault(`write it as \n, \t or \u00XX`, "a string holds a control character or a line end")
+			return "", p.fault(`write it as \n, \t or \u00XX`, "a string contains a control character or a line break")
 		default:
 			p.pos++
 		}
@@ -282,7 +282,7 @@ func (p *scanner) number() (*project.Node, error) {
 	}
 	n.Text = p.text[start:p.pos]
 	if !json.Valid([]byte(n.Text)) {
-		return nil, p.fault("", "%q is no number", n.Text)
+		return nil, p.fault("", "%q is not a number", n.Text)
 	}
 	return n, p.wordEnds()
 }

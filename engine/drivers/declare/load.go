@@ -114,20 +114,20 @@ func (l *loader) read(name string) ([]byte, bool, error) {
 	f, err := l.root.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, lerr := l.root.Lstat(name); lerr == nil {
-			return nil, false, project.Problems{{Code: project.CodePlacement, File: name, Message: "is a link to nowhere", Next: "remove it"}}
+			return nil, false, project.Problems{{Code: project.CodePlacement, File: name, Message: "is a broken symbolic link", Next: "remove it"}}
 		}
 		return nil, false, nil
 	}
 	if err != nil {
 		if info, lerr := l.root.Lstat(name); lerr == nil && info.Mode()&fs.ModeSymlink != 0 {
 			return nil, false, project.Problems{{Code: project.CodePlacement, File: name,
-				Message: "is a link out of the checkout", Next: "put the file itself there"}}
+				Message: "is a link out of the checkout", Next: "replace the link with the file"}}
 		}
 		return nil, false, err
 	}
 	defer func() { _ = f.Close() }()
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, false, project.Problems{{Code: project.CodePlacement, File: name, Message: "is no regular file", Next: "put a file there"}}
+		return nil, false, project.Problems{{Code: project.CodePlacement, File: name, Message: "is not a regular file", Next: "replace it with a file"}}
 	}
 	data, err := readBounded(f, name)
 	return data, err == nil, err
@@ -167,7 +167,7 @@ func (l *loader) workspace(d *project.Declaration) (*project.Workspace, error) {
 		switch {
 		case !l.isDir(m.Dir):
 			l.problems = append(l.problems, project.Problem{Code: project.CodePlacement, File: d.File, Line: m.Line, Field: "members",
-				Message: fmt.Sprintf("member %q: %q is no directory of the checkout", m.Name, m.Dir), Next: "correct its dir or remove the member"})
+				Message: fmt.Sprintf("member %q: %q is not a directory of the checkout", m.Name, m.Dir), Next: "correct its dir or remove the member"})
 		case m.Kind == "workspace":
 			w.Others = append(w.Others, m.Dir)
 		}
@@ -279,7 +279,7 @@ func (l *loader) componentFiles(w *project.Workspace, dir string, globs []string
 		return nil, fmt.Errorf("looking for components in %s: %w", dir, err)
 	}
 	if len(found.files) > maxFiles {
-		return nil, project.Problems{{Code: project.CodeProjectInvalid, File: dir, Message: fmt.Sprintf("holds more than %d component files", maxFiles),
+		return nil, project.Problems{{Code: project.CodeProjectInvalid, File: dir, Message: fmt.Sprintf("has more than %d component files", maxFiles),
 			Next: "narrow x-bot.components"}}
 	}
 	for _, file := range found.missed {
@@ -315,7 +315,7 @@ func (l *loader) checkRootDirs(p project.Project) {
 				continue
 			}
 			l.problems = append(l.problems, project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
-				Field: "root " + root.Name, Message: fmt.Sprintf("%q is no directory of the checkout", root.Dir), Next: "correct its dir"})
+				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir"})
 		}
 	}
 }

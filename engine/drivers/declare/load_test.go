@@ -185,8 +185,8 @@ func TestLoadRefusesWithFileAndFix(t *testing.T) {
 		"declaration syntax":      {map[string]string{"chant.workspace.json": "{"}, []string{"chant.workspace.json:1", "opened on line 1"}, project.CodeUnparseable},
 		"declaration linked out":  {map[string]string{"chant.workspace.json": "->" + outside + "/x.json"}, []string{"chant.workspace.json", "link out of the checkout"}, project.CodePlacement},
 		"declaration linked up":   {map[string]string{"chant.workspace.json": "->../../../etc/hostname"}, []string{"chant.workspace.json", "link out of the checkout"}, project.CodePlacement},
-		"declaration linked away": {map[string]string{"chant.workspace.json": "->nowhere.json"}, []string{"chant.workspace.json", "link to nowhere"}, project.CodePlacement},
-		"declaration a directory": {map[string]string{"chant.workspace.json/x": ""}, []string{"chant.workspace.json", "no regular file"}, project.CodePlacement},
+		"declaration linked away": {map[string]string{"chant.workspace.json": "->nowhere.json"}, []string{"chant.workspace.json", "broken symbolic link"}, project.CodePlacement},
+		"declaration a directory": {map[string]string{"chant.workspace.json/x": ""}, []string{"chant.workspace.json", "not a regular file"}, project.CodePlacement},
 		"member missing":          {map[string]string{"chant.workspace.json": `{"name":"e","schema":1,"members":[{"name":"net","dir":"net","kind":"chant"}]}`}, []string{"chant.workspace.json:1", `member "net"`, `"net"`}, project.CodePlacement},
 		"member linked out":       {map[string]string{"chant.workspace.json": `{"name":"e","schema":1,"members":[{"name":"net","dir":"net","kind":"chant"}]}`, "net": "->" + outside}, []string{`member "net"`}, project.CodePlacement},
 		"component syntax":        {map[string]string{"chant.workspace.json": declaration, "a.component.yaml": "a: [\n"}, []string{"a.component.yaml"}, project.CodeComponentInvalid},
@@ -197,9 +197,9 @@ func TestLoadRefusesWithFileAndFix(t *testing.T) {
 		"two configs":             {map[string]string{"chant.workspace.json": declaration, "chant.config.json": "{}", "chant.config.yaml": "{}"}, []string{"chant.config.yaml", "there is a chant.config.json too"}, project.CodeConfigInvalid},
 		"component named twice":   {map[string]string{"chant.workspace.json": declaration, "a.component.json": shell("a"), "b.component.json": shell("a")}, []string{"b.component.json:1", "a.component.json too"}, project.CodeProjectInvalid},
 		"unknown dependency":      {map[string]string{"chant.workspace.json": declaration, "a.component.json": shell("a", "b")}, []string{"a.component.json:2", `depends on "b"`}, project.CodeProjectInvalid},
-		"root missing":            {map[string]string{"chant.workspace.json": declaration, "a.component.json": root("roots/a")}, []string{"a.component.json:1", `"roots/a" is no directory`}, project.CodeProjectInvalid},
+		"root missing":            {map[string]string{"chant.workspace.json": declaration, "a.component.json": root("roots/a")}, []string{"a.component.json:1", `"roots/a" is not a directory`}, project.CodeProjectInvalid},
 		"root outside":            {map[string]string{"chant.workspace.json": declaration, "a.component.json": root("../a")}, []string{"a.component.json:1", "leaves the checkout"}, project.CodeProjectInvalid},
-		"root linked out":         {map[string]string{"chant.workspace.json": declaration, "a.component.json": root("roots/a"), "roots/a": "->" + outside + "/root"}, []string{`"roots/a" is no directory of the checkout`}, project.CodeProjectInvalid},
+		"root linked out":         {map[string]string{"chant.workspace.json": declaration, "a.component.json": root("roots/a"), "roots/a": "->" + outside + "/root"}, []string{`"roots/a" is not a directory of the checkout`}, project.CodeProjectInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

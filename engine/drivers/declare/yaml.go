@@ -28,7 +28,7 @@ func parseYAML(data []byte, file string) (*project.Node, error) {
 	}
 	var second yaml.Node
 	if err := dec.Decode(&second); err == nil {
-		return nil, unparseable(file, second.Line, "keep one document a file", "a second document begins")
+		return nil, unparseable(file, second.Line, "use one document per file", "a second document begins")
 	} else if !errors.Is(err, io.EOF) {
 		return nil, yamlFault(file, data, err)
 	}
@@ -78,7 +78,7 @@ type converter struct {
 
 func (c *converter) node(y *yaml.Node, depth int) (*project.Node, error) {
 	if c.nodes++; c.nodes > maxNodes {
-		return nil, unparseable(c.file, y.Line, "split the file", "holds more than %d values, aliases expanded", maxNodes)
+		return nil, unparseable(c.file, y.Line, "split the file", "has more than %d values, aliases expanded", maxNodes)
 	}
 	if depth > maxDepth {
 		return nil, unparseable(c.file, y.Line, "", "is nested deeper than %d levels", maxDepth)
@@ -109,12 +109,12 @@ func (c *converter) node(y *yaml.Node, depth int) (*project.Node, error) {
 		}
 		return n, c.mapping(n, y, depth)
 	}
-	return nil, unparseable(c.file, y.Line, "", "is no JSON value")
+	return nil, unparseable(c.file, y.Line, "", "is not a JSON value")
 }
 
 func (c *converter) alias(y *yaml.Node, depth int) (*project.Node, error) {
 	if y.Alias == nil || c.open[y.Alias] {
-		return nil, unparseable(c.file, y.Line, "write the value out", "alias *%s holds itself", y.Value)
+		return nil, unparseable(c.file, y.Line, "write the value out", "alias *%s contains itself", y.Value)
 	}
 	c.open[y.Alias] = true
 	defer delete(c.open, y.Alias)
@@ -135,7 +135,7 @@ func (c *converter) mapping(n *project.Node, y *yaml.Node, depth int) error {
 			return unparseable(c.file, key.Line, "", "a key is longer than %d bytes", maxKey)
 		}
 		if first, dup := lines[key.Value]; dup {
-			return unparseable(c.file, key.Line, "remove one of them", "key %q stands twice, first on line %d", key.Value, first)
+			return unparseable(c.file, key.Line, "remove one of them", "key %q appears twice, first on line %d", key.Value, first)
 		}
 		lines[key.Value] = key.Line
 		v, err := c.node(y.Content[i+1], depth+1)
@@ -161,7 +161,7 @@ func (c *converter) scalar(n *project.Node, y *yaml.Node) error {
 		// A number must mean the same in JSON: 0o17, 1_000 and .inf do not.
 		n.Kind = project.Number
 		if !json.Valid([]byte(y.Value)) {
-			return unparseable(c.file, y.Line, "write it as JSON would, or in quotes", "%q is no JSON number", y.Value)
+			return unparseable(c.file, y.Line, "write it as JSON would, or in quotes", "%q is not a JSON number", y.Value)
 		}
 	default:
 		return c.tag(y)

@@ -207,7 +207,7 @@ func (v *conversation) answer(name string, withData bool) (object, error) {
 		if _, err := io.CopyN(io.Discard, v.in, size+1); err != nil {
 			return object{}, &brokenError{err}
 		}
-		return object{}, &UnfitError{fmt.Sprintf("object %s is %d bytes, more than the bound of %d", o.oid, size, int64(maxObject))}
+		return object{}, &UnfitError{fmt.Sprintf("object %s is %d bytes, more than the limit of %d", o.oid, size, int64(maxObject))}
 	}
 	data := make([]byte, size+1) // a line end follows the content
 	if _, err := io.ReadFull(v.in, data); err != nil {

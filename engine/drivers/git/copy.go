@@ -51,7 +51,7 @@ func copyDirectory(from, to string) error {
 		case e.Type().IsRegular():
 			err = copyFile(source, copied)
 		default:
-			err = fmt.Errorf("%s is no file of a commit", source)
+			err = fmt.Errorf("%s is not a file of a commit", source)
 		}
 		if err != nil {
 			return err

@@ -153,7 +153,7 @@ func parseLog(out string) ([]Commit, error) {
 	}
 	fields := strings.Split(strings.TrimSuffix(out, "\x00"), "\x00")
 	if len(fields)%logFields != 0 {
-		return nil, errors.New("reading history: git log's output does not have the asked form")
+		return nil, errors.New("reading history: unexpected output from git log")
 	}
 	commits := make([]Commit, 0, len(fields)/logFields)
 	for ; len(fields) > 0; fields = fields[logFields:] {

@@ -319,7 +319,7 @@ func (c *Clone) postListing(ctx context.Context, body string) (string, error) {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("the remote answered %d", resp.StatusCode)
+		return "", fmt.Errorf("the remote returned %d", resp.StatusCode)
 	}
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxListing))
 	return string(text), err

@@ -43,7 +43,7 @@ func Check(ctx context.Context) error {
 		err = failure("git version", res)
 	}
 	if err != nil {
-		return fmt.Errorf("asking %s for its version: %w", program, err)
+		return fmt.Errorf("reading the version of %s: %w", program, err)
 	}
 	return recent(string(res.Stdout))
 }
@@ -52,7 +52,7 @@ func Check(ctx context.Context) error {
 func recent(said string) error {
 	m := versionLine.FindStringSubmatch(said)
 	if m == nil {
-		return fmt.Errorf("git says %q where its version is asked; install git %d.%d or newer", said, oldestMajor, oldestMinor)
+		return fmt.Errorf("unexpected git version %q; install git %d.%d or newer", said, oldestMajor, oldestMinor)
 	}
 	major, majorErr := strconv.Atoi(m[1])
 	minor, minorErr := strconv.Atoi(m[2])

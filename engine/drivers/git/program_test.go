@@ -13,7 +13,7 @@ func TestAGitThatCannotMergeWithoutAWorktreeIsRefused(t *testing.T) {
 		"git version 3.0.windows.1\n":           "",
 		"git version 2.37.7\n":                  "git 2.37 is too old; install git 2.38 or newer",
 		"git version 1.99\n":                    "git 1.99 is too old",
-		"hello":                                 `git says "hello"`,
+		"hello":                                 `unexpected git version "hello"`,
 		"git version 99999999999999999999999.1": "reading the version of git",
 	} {
 		err := recent(said)

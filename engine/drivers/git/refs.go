@@ -64,7 +64,7 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 	for _, m := range moves {
 		now, readErr := c.Ref(ctx, m.Ref)
 		if readErr == nil && now != m.Old {
-			return fmt.Errorf("moving %s from %s: %w: it holds %s", m.Ref, shown(m.Old), ErrRefMoved, shown(now))
+			return fmt.Errorf("moving %s from %s: %w: it is at %s", m.Ref, shown(m.Old), ErrRefMoved, shown(now))
 		}
 	}
 	return fmt.Errorf("moving %s: %w", moves[0].Ref, err)

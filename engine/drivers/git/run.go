@@ -29,7 +29,7 @@ func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
 	cmd := exec.Cmd{Args: append([]string{c.program}, k.args...), Dir: c.dir, Env: c.env, Stdin: k.stdin, Grace: time.Second}
 	if k.remote {
 		bounded, cancel := context.WithTimeoutCause(ctx, remoteTimeout,
-			fmt.Errorf("%w: no end after %s", ErrUnreachable, remoteTimeout))
+			fmt.Errorf("%w: timed out after %s", ErrUnreachable, remoteTimeout))
 		defer cancel()
 		ctx = bounded
 		env, secrets, err := c.remoteEnv(ctx)

@@ -181,7 +181,7 @@ func (c *Clone) fetchPinned(ctx context.Context, commit string) error {
 		err = c.fetch(ctx, []string{originRefspec, "+refs/tags/*:refs/tags/*"})
 	}
 	if err == nil && !c.hasCommit(ctx, commit) {
-		err = fmt.Errorf("commit %s is not there; push it", commit)
+		err = fmt.Errorf("commit %s was not found; push it", commit)
 	}
 	return err
 }

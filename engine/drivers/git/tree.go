@@ -69,7 +69,7 @@ func parseTree(raw []byte, idSize int) (*tree, error) {
 			// Not t.name, which takes the last entry for all that is left.
 			name, isTree := raw[at+space+1:at+space+end], string(raw[at:at+space]) == modeTree
 			if t.compare(n-2, name, isTree) >= 0 {
-				return nil, fmt.Errorf("%w: %q is not in its place", errBadTree, name)
+				return nil, fmt.Errorf("%w: %q is out of order", errBadTree, name)
 			}
 		}
 		at = next

@@ -37,7 +37,7 @@ func (c *Clone) Worktree(ctx context.Context, commit, dir string) error {
 		return fmt.Errorf("making the worktree: %w", err)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		return errors.Join(err, fmt.Errorf("making the worktree: %s is not empty", dir))
+		return errors.Join(err, fmt.Errorf("creating the worktree: %s is not empty", dir))
 	}
 	root, err := os.OpenRoot(dir) // no write of ours follows a link out of it
 	if err != nil {

@@ -85,11 +85,11 @@ func CheckPath(path string) error {
 func checkName(name string) error {
 	switch {
 	case name == "" || name == "." || name == "..":
-		return fmt.Errorf("%q is no file name", name)
+		return fmt.Errorf("%q is not a file name", name)
 	case strings.ContainsAny(name, "/\x00\n"):
-		return fmt.Errorf("%q holds a character that no file name may hold", name)
+		return fmt.Errorf("%q contains a character that is not allowed in file names", name)
 	case strings.EqualFold(name, ".git"):
-		return fmt.Errorf("%q is git's own", name)
+		return fmt.Errorf("%q is reserved by git", name)
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (c *Clone) applyEdit(ctx context.Context, base, at string, edit *treeEdit) 
 func replaced(t *tree, at, name string, wantTree bool) (string, error) {
 	old, found := t.find(name)
 	if found && old.isTree() != wantTree {
-		return "", fmt.Errorf("%s is already there as the other of file and directory", join(at, name))
+		return "", fmt.Errorf("%s would be both a file and a directory", join(at, name))
 	}
 	return old.oid, nil
 }

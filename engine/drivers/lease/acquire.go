@@ -166,7 +166,7 @@ func (x *Lease) live() error {
 func (x *Lease) same(at standing) error {
 	switch {
 	case at.oid == "":
-		return fmt.Errorf("lease %s: %w: it is gone", x.key, ErrLost)
+		return fmt.Errorf("lease %s: %w: it was deleted", x.key, ErrLost)
 	case at.bad != nil || at.record.Holder != x.record.Holder || at.record.Token != x.record.Token:
 		return fmt.Errorf("lease %s: %w: %s holds it", x.key, ErrLost, at.record.Holder)
 	}

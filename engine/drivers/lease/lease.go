@@ -23,7 +23,7 @@ const DefaultTTL = 5 * time.Minute
 const MaxTTL = 10 * time.Minute
 
 // ErrRace says that somebody else took or moved the lease at the same moment.
-var ErrRace = errors.New("the lease was taken at the same moment")
+var ErrRace = errors.New("the lease was acquired concurrently")
 
 // ErrPushRejected says that the remote forbids the push of leases; nothing was
 // taken.

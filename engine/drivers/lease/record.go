@@ -65,7 +65,7 @@ func checkKey(key string) error {
 	for part := range strings.SplitSeq(key, "/") {
 		if !keyPattern.MatchString(part) || strings.Contains(part, "..") ||
 			strings.HasSuffix(part, ".lock") || strings.HasSuffix(part, ".") {
-			return fmt.Errorf("lease key %q: %q is no valid part of a key", key, part)
+			return fmt.Errorf("lease key %q: %q is not a valid part of a key", key, part)
 		}
 	}
 	return nil

@@ -41,7 +41,7 @@ func (l *Ledger) push(ctx context.Context, at state, commit string) error {
 	took, lookErr := l.remoteHolds(ctx, commit)
 	switch {
 	case lookErr != nil:
-		return fmt.Errorf("it is not known whether the remote took it: %w", errors.Join(err, lookErr))
+		return fmt.Errorf("it is not known whether the remote accepted it: %w", errors.Join(err, lookErr))
 	case took:
 		return nil
 	case stale:
@@ -71,7 +71,7 @@ func (l *Ledger) landed(ctx context.Context, at state, commit string) Written {
 	l.fault("moved")
 	w := Written{Tip: commit, Pushed: true}
 	if err != nil && !errors.Is(err, git.ErrRefMoved) {
-		w.Warning = fmt.Sprintf("the record is on %s, but the local copy could not be moved on: %v", l.clone.Remote(), err)
+		w.Warning = fmt.Sprintf("the record is on %s, but the local copy could not be updated: %v", l.clone.Remote(), err)
 	}
 	return w
 }

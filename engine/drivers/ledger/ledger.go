@@ -34,10 +34,10 @@ var ErrDiverged = errors.New("the local and the remote ledger have diverged")
 // ErrRewound says that the ledger no longer holds the last tip seen: the branch
 // vanished, went back or was rewritten. Nothing is read or written until an
 // operator runs `chant ledger accept`.
-var ErrRewound = errors.New("the ledger does not hold the last tip seen")
+var ErrRewound = errors.New("the ledger does not contain the last tip seen")
 
 // ErrContended says that other writers won every attempt; nothing was written.
-var ErrContended = errors.New("the ledger kept moving under this write")
+var ErrContended = errors.New("too many concurrent writes to the ledger")
 
 // Ledger is the lifecycle branch of one clone. Its methods may be called
 // concurrently; use one Ledger per clone in a process, for that is what groups

@@ -55,7 +55,7 @@ func (l *Ledger) follow(ctx context.Context) (state, error) {
 	}
 	moves := []git.Move{{Ref: localRef, Old: s.local, New: s.tip}, {Ref: seenRef, Old: s.seen, New: s.remote}}
 	if err := l.clone.MoveRefs(ctx, moves...); err != nil {
-		return state{}, fmt.Errorf("moving the ledger on to its remote: %w", err)
+		return state{}, fmt.Errorf("fast-forwarding the ledger: %w", err)
 	}
 	s.local, s.seen = s.tip, s.remote
 	return s, nil
@@ -102,7 +102,7 @@ func (l *Ledger) checkSeen(ctx context.Context, seen, tip string) error {
 		return nil
 	}
 	if tip == "" {
-		return fmt.Errorf("%w: %s vanished, it was at %s; if that is right, run `chant ledger accept`", ErrRewound, Branch, seen)
+		return fmt.Errorf("%w: %s was deleted; it was at %s; if that is right, run `chant ledger accept`", ErrRewound, Branch, seen)
 	}
 	descends, err := l.clone.IsAncestor(ctx, seen, tip)
 	if err != nil {
@@ -131,7 +131,7 @@ func (l *Ledger) newer(ctx context.Context, local, remote string) (string, error
 	if err != nil || ahead {
 		return local, err
 	}
-	return "", fmt.Errorf("%w: %s is at %s here and at %s on %s; push or drop the local facts, or run `chant ledger accept` to take the remote's",
+	return "", fmt.Errorf("%w: %s is at %s here and at %s on %s; push or drop the local records, or run `chant ledger accept` to take the remote's",
 		ErrDiverged, Branch, local, remote, l.clone.Remote())
 }
 

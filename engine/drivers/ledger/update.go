@@ -129,7 +129,7 @@ func (l *Ledger) withdraw(r *request) error {
 			return fmt.Errorf("writing to %s: nothing was written: %w", Branch, context.Cause(r.ctx))
 		}
 	}
-	return fmt.Errorf("writing to %s: stopped waiting, what was decided may still be written: %w", Branch, context.Cause(r.ctx))
+	return fmt.Errorf("writing to %s: stopped waiting, but the write may still complete: %w", Branch, context.Cause(r.ctx))
 }
 
 // lead writes for everyone who waits, until nobody does. Whoever asks while a

@@ -20,7 +20,7 @@ import (
 const maxAttempts = 10
 
 // errAgain says that another writer was faster: decide on what stands now.
-var errAgain = errors.New("another writer was faster")
+var errAgain = errors.New("conflict with a concurrent write")
 
 // serve writes one group, again as often as others are faster.
 func (l *Ledger) serve(ctx context.Context, group []*request) {

@@ -62,7 +62,7 @@ func ParseKey(text []byte) (Key, error) {
 		return Key{}, fmt.Errorf("want a key of 64 hexadecimal digits, got %d characters; make one with: %s", len(digits), MakeKey)
 	}
 	if _, err := hex.Decode(secret[:], digits); err != nil {
-		return Key{}, fmt.Errorf("want a key of 64 hexadecimal digits, got others among them; make one with: %s", MakeKey)
+		return Key{}, fmt.Errorf("want a key of 64 hexadecimal digits, got other characters; make one with: %s", MakeKey)
 	}
 	return Key{secret: &secret}, nil
 }

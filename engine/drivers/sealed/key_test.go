@@ -31,7 +31,7 @@ func TestAKeyComesFromAFileAVariableOrACommand(t *testing.T) {
 		{`command:printf %s "$KEY"`, ""},
 		{"file:missing", "there is no such file; make a key with: (umask 077; openssl"},
 		{"file:short", "file:short: want a key of 64 hexadecimal digits, got 3 characters"},
-		{"file:words", "got others among them"},
+		{"file:words", "got other characters"},
 		{"env:MISSING", "the environment variable MISSING is not set; make a key with"},
 		{"env:EMPTY", "is not set"},
 		{"command:exit 3", "the key's command: exit code 3"},

@@ -18,7 +18,7 @@ func OwnKey(path string) (Key, error) {
 		text, err = makeKeyFile(path)
 	}
 	if err != nil {
-		return Key{}, fmt.Errorf("a key of our own: %w", err)
+		return Key{}, fmt.Errorf("the generated key: %w", err)
 	}
 	return ParseKey(text)
 }

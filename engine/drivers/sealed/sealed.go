@@ -86,11 +86,11 @@ func (k Key) open(purpose string, file []byte) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case h.purpose != purpose:
-		return nil, fmt.Errorf("it was sealed as %q, not as %q", h.purpose, purpose)
+		return nil, fmt.Errorf("it was encrypted as %q, not as %q", h.purpose, purpose)
 	case h.key != k.id():
-		return nil, errors.New("it was sealed with another key, or the name of the key in it was changed")
+		return nil, errors.New("it was encrypted with another key, or its key ID was changed")
 	case len(body) < h.size:
-		return nil, fmt.Errorf("it was cut off: %d of %d bytes are there", len(body), h.size)
+		return nil, fmt.Errorf("it is truncated: found %d of %d bytes", len(body), h.size)
 	case len(body) > h.size:
 		return nil, fmt.Errorf("%d bytes were added at its end", len(body)-h.size)
 	}
@@ -100,7 +100,7 @@ func (k Key) open(purpose string, file []byte) ([]byte, error) {
 	}
 	content, err := aead.Open(nil, nil, body, file[:len(line)+1])
 	if err != nil {
-		return nil, errors.New("it was changed since it was sealed")
+		return nil, errors.New("it was modified after it was encrypted")
 	}
 	return content, nil
 }
@@ -111,7 +111,7 @@ type head struct {
 }
 
 func parseHead(line string) (head, error) {
-	foreign := errors.New("it is no file that chant sealed, or its first line was changed")
+	foreign := errors.New("it was not encrypted by chant, or its first line was changed")
 	fields, ok := strings.CutPrefix(line, format+" ")
 	if !ok {
 		return head{}, foreign

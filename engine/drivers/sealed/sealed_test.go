@@ -80,18 +80,18 @@ func TestAFileThatDoesNotOpenSaysWhy(t *testing.T) {
 		file    []byte
 		why     string
 	}{
-		{"wrong key", key(t, "b"), purpose, file, "sealed with another key"},
-		{"other purpose", k, "journal of a group", file, `sealed as "resume record of prod", not as "journal of a group"`},
-		{"cut file", k, purpose, file[:len(file)-3], "cut off: 32 of 35 bytes are there"},
-		{"cut within the first line", k, purpose, file[:20], "no file that chant sealed"},
-		{"empty file", k, purpose, nil, "no file that chant sealed"},
-		{"plain text", k, purpose, []byte(`{"completed":["net"]}`), "no file that chant sealed"},
+		{"wrong key", key(t, "b"), purpose, file, "encrypted with another key"},
+		{"other purpose", k, "journal of a group", file, `encrypted as "resume record of prod", not as "journal of a group"`},
+		{"cut file", k, purpose, file[:len(file)-3], "is truncated: found 32 of 35 bytes"},
+		{"cut within the first line", k, purpose, file[:20], "not encrypted by chant"},
+		{"empty file", k, purpose, nil, "not encrypted by chant"},
+		{"plain text", k, purpose, []byte(`{"completed":["net"]}`), "not encrypted by chant"},
 		{"bytes added", k, purpose, append(bytes.Clone(file), '\n'), "1 bytes were added"},
-		{"changed byte", k, purpose, last, "changed since it was sealed"},
-		{"a purpose put in", k, "resume record of test", with("prod", "test"), "changed since it was sealed"},
-		{"the same purpose written another way", k, purpose, with("prod", `p\x72od`), "changed since it was sealed"},
-		{"a later format", k, purpose, with("chant-sealed 1", "chant-sealed 2"), "no file that chant sealed"},
-		{"no key at all", Key{}, purpose, file, "sealed with another key"},
+		{"changed byte", k, purpose, last, "modified after it was encrypted"},
+		{"a purpose put in", k, "resume record of test", with("prod", "test"), "modified after it was encrypted"},
+		{"the same purpose written another way", k, purpose, with("prod", `p\x72od`), "modified after it was encrypted"},
+		{"a later format", k, purpose, with("chant-sealed 1", "chant-sealed 2"), "not encrypted by chant"},
+		{"no key at all", Key{}, purpose, file, "encrypted with another key"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

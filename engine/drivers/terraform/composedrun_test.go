@@ -124,7 +124,7 @@ func TestARunOfAGroupAPreviewAndAHole(t *testing.T) {
 	want := compose.Composition{
 		Waves:     [][]string{{"app", "net"}, {"note"}, {"edge"}},
 		Groups:    []compose.Group{{ID: "net", Wave: 1, Capability: "terraform-apply", Members: []string{"net", "app"}}},
-		Fallbacks: []report.Fallback{{Component: "edge", Kind: report.FallbackCapability, Reason: "note (drivertest-apply) comes between it and what it would be planned with"}},
+		Fallbacks: []report.Fallback{{Component: "edge", Kind: report.FallbackCapability, Reason: "note (drivertest-apply) must run between it and the rest of the group"}},
 		Ways:      map[string][]compose.Way{"net": {compose.Grouped}, "app": {compose.Grouped}, "note": {compose.Preview}, "edge": {compose.Hole}},
 	}
 	if diff := cmp.Diff(want, c); diff != "" {

@@ -26,13 +26,13 @@ func GroupPlans(plan digest.Value, ids []string) ([]digest.Value, error) {
 		for i := range whole.Len() {
 			address := textOf(key.of(whole.At(i)), "address")
 			if id, _, ok := memberAddress(address); !ok || !slices.Contains(ids, id) {
-				return nil, fmt.Errorf("%s[%d]: %q is no member's", key.list, i, address)
+				return nil, fmt.Errorf("%s[%d]: %q belongs to no member", key.list, i, address)
 			}
 		}
 	}
 	for _, name := range plan.Get("output_changes").Keys() {
 		if !slices.ContainsFunc(ids, func(id string) bool { return strings.HasPrefix(name, states.OutputName(id, "")) }) {
-			return nil, fmt.Errorf("the output %q is no member's", name)
+			return nil, fmt.Errorf("the output %q belongs to no member", name)
 		}
 	}
 	return plans, nil

@@ -62,13 +62,13 @@ func TestAGroupsPlanIsTakenApartIntoEachMembersOwn(t *testing.T) {
 func TestWhatIsNoMembersOfAPlanIsRefused(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		`{"resource_changes":[{"address":"a.b"}]}`:                     `resource_changes[0]: "a.b" is no member's`,
-		`{"resource_changes":[{"address":"module.m2.a.b"}]}`:           `is no member's`,
-		`{"resource_changes":[{"address":"module.m1[0].a.b"}]}`:        `is no member's`,
+		`{"resource_changes":[{"address":"a.b"}]}`:                     `resource_changes[0]: "a.b" belongs to no member`,
+		`{"resource_changes":[{"address":"module.m2.a.b"}]}`:           `belongs to no member`,
+		`{"resource_changes":[{"address":"module.m1[0].a.b"}]}`:        `belongs to no member`,
 		`{"deferred_changes":[{"resource_change":{"address":"a.b"}}]}`: `deferred_changes[0]`,
 		`{"action_invocations":[{"address":"action.a.b"}]}`:            `action_invocations[0]`,
-		`{"output_changes":{"m2__x":{}}}`:                              `the output "m2__x" is no member's`,
-		`{"output_changes":{"m1":{}}}`:                                 `the output "m1" is no member's`,
+		`{"output_changes":{"m2__x":{}}}`:                              `the output "m2__x" belongs to no member`,
+		`{"output_changes":{"m1":{}}}`:                                 `the output "m1" belongs to no member`,
 		`{"resource_changes":{}}`:                                      `want a list`,
 	} {
 		if _, err := GroupPlans(groupJSON(t, text), []string{"m1"}); err == nil || !strings.Contains(err.Error(), want) {

@@ -38,7 +38,7 @@ func Body(forge string, body []byte, member func(name string) any) error {
 		return broken(err)
 	}
 	if _, err := dec.ReadToken(); !errors.Is(err, io.EOF) {
-		return broken(errors.New("something follows the object"))
+		return broken(errors.New("unexpected data after the object"))
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func approvers() []conform {
 		}},
 		{name: "who wrote the change cannot approve it where a review is required", policy: reviewed, run: func(w *world) {
 			pr := w.propose("second")
-			w.answered(pr, w.says(w.bob, pr, w.line(pr, opOf(pr))), "who wrote it cannot approve it")
+			w.answered(pr, w.says(w.bob, pr, w.line(pr, opOf(pr))), "authors cannot approve it")
 			w.never(pr)
 		}},
 		{name: "who committed to the change cannot approve it where a review is required", policy: reviewed, run: func(w *world) {

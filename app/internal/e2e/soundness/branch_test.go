@@ -184,7 +184,7 @@ func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 			w.awaitReaction(again, "eyes")
 			merge := must(pr.Merge("merge", w.Alice))(t)
 			w.green(merge)
-			w.awaitLog("the ledger does not hold the last tip seen")
+			w.awaitLog("the ledger does not contain the last tip seen")
 			if w.reacted(again, "+1") {
 				t.Error("an approval was counted on a ledger that cannot be trusted")
 			}

@@ -131,7 +131,7 @@ func covers(note string) map[string]string {
 
 func uncovered(t *testing.T, how, row string) {
 	t.Helper()
-	if !strings.HasPrefix(row, "not covered: what it was planned from is not what was approved") {
+	if !strings.HasPrefix(row, "not covered: its sources differ from the approved ones") {
 		t.Errorf("%s changed: %q", how, row)
 	}
 }

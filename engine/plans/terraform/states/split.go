@@ -59,12 +59,12 @@ func (o ownership) covers(joined digest.Value) error {
 	for i := range resources.Len() {
 		module, _ := resources.At(i).Get("module").Text()
 		if _, _, ok := o.owner(module); !ok {
-			return fmt.Errorf("the resource %s.%s in %q is no member's", resources.At(i).Get("type"), resources.At(i).Get("name"), module)
+			return fmt.Errorf("the resource %s.%s in %q belongs to no member", resources.At(i).Get("type"), resources.At(i).Get("name"), module)
 		}
 	}
 	for _, name := range joined.Get("outputs").Keys() {
 		if id, _, _ := outputOf(name); !o.ids[id] {
-			return fmt.Errorf("the output %s is no member's", name)
+			return fmt.Errorf("the output %s belongs to no member", name)
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func (o ownership) of(m Member) rewriting {
 			}
 			id, own, ok := o.owner(provider)
 			if !ok || id != m.ID {
-				return "", fmt.Errorf("the provider %q is not the member's", provider)
+				return "", fmt.Errorf("the provider %q does not belong to the member", provider)
 			}
 			return own, nil
 		},

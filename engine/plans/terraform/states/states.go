@@ -70,7 +70,7 @@ func checkIDs(members []Member) error {
 	seen := map[string]bool{}
 	for _, m := range members {
 		if !idForm.MatchString(m.ID) || seen[m.ID] {
-			return fmt.Errorf("%q is not a member's id, or twice one", m.ID)
+			return fmt.Errorf("member ID %q is invalid or repeated", m.ID)
 		}
 		seen[m.ID] = true
 	}

@@ -234,11 +234,11 @@ func TestAStateThatIsNotUnderstoodIsRefused(t *testing.T) {
 func TestWhatIsNoMembersIsNotSplitAway(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ joined, want string }{
-		"a resource of the root above": {one(`{"mode":"managed","type":"a","name":"b","instances":[]}`), "is no member's"},
-		"a resource of a third":        {one(`{"module":"module.m3","mode":"managed","type":"a","name":"b","instances":[]}`), "is no member's"},
-		"a module called more often":   {one(`{"module":"module.m1[0]","mode":"managed","type":"a","name":"b","instances":[]}`), "is no member's"},
-		"an output of a third":         {strings.Replace(one(""), `"outputs":{}`, `"outputs":{"m3__x":{}}`, 1), "the output m3__x is no member's"},
-		"another's provider":           {one(`{"module":"module.m1","mode":"managed","type":"a","name":"b","provider":"module.m2.provider[\"x\"]","instances":[]}`), "not the member's"},
+		"a resource of the root above": {one(`{"mode":"managed","type":"a","name":"b","instances":[]}`), "belongs to no member"},
+		"a resource of a third":        {one(`{"module":"module.m3","mode":"managed","type":"a","name":"b","instances":[]}`), "belongs to no member"},
+		"a module called more often":   {one(`{"module":"module.m1[0]","mode":"managed","type":"a","name":"b","instances":[]}`), "belongs to no member"},
+		"an output of a third":         {strings.Replace(one(""), `"outputs":{}`, `"outputs":{"m3__x":{}}`, 1), "the output m3__x belongs to no member"},
+		"another's provider":           {one(`{"module":"module.m1","mode":"managed","type":"a","name":"b","provider":"module.m2.provider[\"x\"]","instances":[]}`), "not belong to the member"},
 		"a field of later":             {strings.Replace(one(""), `"outputs"`, `"actions":[],"outputs"`, 1), `field "actions"`},
 	} {
 		_, err := Split(decode(t, tc.joined), []Member{{ID: "m1"}, {ID: "m2"}})
