@@ -27,6 +27,9 @@ type Kubernetes struct {
 // and the user "limited" only what the test grants.
 func StartKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
+	// The kubectl that matches the server comes first, for the code under test too.
+	path := filepath.Join(Dir(), "env", "kubectl", "bin") + string(os.PathListSeparator) + os.Getenv("PATH")
+	check(t, os.Setenv("PATH", path)) //nolint:usetesting // t.Setenv forbids parallel tests
 	ports := freePorts(t, 3)
 	k := &Kubernetes{URL: "https://127.0.0.1:" + ports[0], dir: t.TempDir(), kubectl: Program(t, "kubectl")}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
