@@ -27,6 +27,9 @@ const (
 	// pipeGrace is how long streams are read on after the child has ended,
 	// for grandchildren that left its group and keep a pipe open.
 	pipeGrace = 2 * time.Second
+	// launchTime is how old a sandboxed command must be before it gets SIGINT. As process 1
+	// of its namespace, it loses signals until it has installed a handler.
+	launchTime = 500 * time.Millisecond
 )
 
 // Cmd is one process to run. The zero value of every field but Args is valid.
@@ -160,6 +163,7 @@ type process struct {
 	cmd   *osexec.Cmd
 	grace time.Duration
 	inner bool
+	began time.Time
 	done  chan struct{}
 	err   error // of waiting, other than a non-zero exit; valid after done
 }
@@ -177,7 +181,7 @@ func start(c Cmd, stdout, stderr io.Writer, extra ...*os.File) (*process, error)
 	if c.UID != 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: c.UID, Gid: c.GID, Groups: []uint32{}}
 	}
-	p := &process{cmd: cmd, grace: c.Grace, inner: c.Launcher, done: make(chan struct{})}
+	p := &process{cmd: cmd, grace: c.Grace, inner: c.Launcher, began: time.Now(), done: make(chan struct{})}
 	if p.grace <= 0 {
 		p.grace = defaultGrace
 	}
@@ -241,6 +245,13 @@ func (p *process) await(ctx context.Context, over <-chan error) error {
 
 // stop asks the group to end, then ends it.
 func (p *process) stop() {
+	if p.inner {
+		select {
+		case <-p.done:
+			return
+		case <-time.After(launchTime - time.Since(p.began)):
+		}
+	}
 	p.signal(syscall.SIGINT)
 	timer := time.NewTimer(p.grace)
 	defer timer.Stop()

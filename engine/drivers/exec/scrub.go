@@ -34,9 +34,12 @@ func newScrubber(values []string) *scrubber {
 }
 
 // Mask hides values in a text as Cmd.Scrub does in a stream.
-func Mask(text string, values []string) string {
+func Mask(text string, values []string) string { return Masker(values)(text) }
+
+// Masker is Mask for many texts. The function is not safe for concurrent use.
+func Masker(values []string) func(text string) string {
 	s := newScrubber(values)
-	return string(append(s.next([]byte(text)), s.rest()...))
+	return func(text string) string { return string(append(s.next([]byte(text)), s.rest()...)) }
 }
 
 // unwrapped turns line breaks into spaces, so that a value also matches where a tool

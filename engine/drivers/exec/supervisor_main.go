@@ -75,7 +75,10 @@ func supervise(spec io.Reader) error {
 	if err != nil {
 		rec.Error = err.Error()
 	} else {
-		_ = p.await(ctx, nil)
+		running, interrupt := context.WithCancel(ctx)
+		defer interrupt()
+		go func() { awaitInterrupt(running, s.Dir); interrupt() }()
+		_ = p.await(running, nil)
 		rec.ExitCode = p.exitCode()
 	}
 	if err := errors.Join(stdout.close(), stderr.close()); err != nil {

@@ -64,14 +64,12 @@ type warning struct {
 func (w *workdir) readMessages(stdout []byte) (log, errs string) {
 	var all, failed strings.Builder
 	for line := range strings.Lines(string(stdout)) {
-		var m struct {
-			Text       string      `json:"@message"`
-			Diagnostic *diagnostic `json:"diagnostic"`
-		}
+		var m message
 		err := json.Unmarshal([]byte(line), &m)
 		switch d := m.Diagnostic; {
 		case err != nil:
 			all.WriteString(line)
+		case m.isProgress(): // already logged
 		case d == nil:
 			all.WriteString(m.Text + "\n")
 		case d.Severity == "warning":

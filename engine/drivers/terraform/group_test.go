@@ -324,7 +324,7 @@ output "again" { value = var.from }
 	if len(digests) != 2 {
 		t.Errorf("plans with other secrets have the digests %v", digests)
 	}
-	if strings.Contains(s.lines.text(), "hidden-") || !strings.Contains(s.lines.text(), "told reads ***") {
+	if strings.Contains(s.lines.text(), "hidden-") || !strings.Contains(s.lines.text(), "(local-exec): ***") {
 		t.Errorf("the log shows it:\n%s", s.lines.text())
 	}
 }

@@ -110,7 +110,7 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		return engine.GroupOutcome{}, errors.Join(err, grp.drop(journal, j))
 	}
 	grp.g.passed(stepBegun)
-	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", grp.withoutSecrets())
+	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", withoutDerivedValues(grp.sink, grp.readsSecrets))
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
 	case !started:
@@ -258,24 +258,9 @@ func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journal
 	return j, "", nil
 }
 
-// withoutSecrets is the sink without what may show a secret that the apply only makes:
-// the outputs that the tool shows at the end, and what provisioners of a member that
-// reads one say.
-func (grp *group) withoutSecrets() engine.Sink {
-	if grp.sink == nil {
-		return nil
-	}
-	over := false
-	return func(line string) {
-		if over = over || line == "Outputs:"; !over && !grp.provisions(line) {
-			grp.sink(line)
-		}
-	}
-}
-
-// provisions tells whether a provisioner of a member that may show a secret says it.
-func (grp *group) provisions(line string) bool {
-	return strings.Contains(line, "-exec): ") && slices.ContainsFunc(grp.members, func(m *member) bool {
+// readsSecrets reports whether a line of the apply is about a member that reads a sensitive output.
+func (grp *group) readsSecrets(line string) bool {
+	return slices.ContainsFunc(grp.members, func(m *member) bool {
 		return grp.hides[m.Target.Member] && strings.HasPrefix(line, "module."+m.id+".")
 	})
 }

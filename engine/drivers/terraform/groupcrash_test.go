@@ -96,7 +96,16 @@ func (s *site) groupServer(p engine.PlannedGroup, dieAt string, after int) *osex
 	if err := server.Start(); err != nil {
 		s.t.Fatal(err)
 	}
-	s.t.Cleanup(func() { _ = server.Process.Kill() })
+	s.t.Cleanup(func() {
+		_ = server.Process.Kill()
+		// The consoles that hold the state locks outlive the server.
+		members, _ := filepath.Glob(filepath.Join(p.Target.RunDir, "members", "*"))
+		for _, dir := range members {
+			if err := (&workdir{t: engine.Target{RunDir: dir}}).releaseAll(context.Background()); err != nil {
+				s.t.Error(err)
+			}
+		}
+	})
 	return server
 }
 

@@ -2,6 +2,7 @@ package terraform
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +43,7 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 		all[m.at] = s
 		return err
 	})
-	if err != nil {
+	if err = cmp.Or(context.Cause(ctx), err); err != nil { // an interruption is not a fallback
 		return engine.PlannedGroup{}, err
 	}
 	p := engine.PlannedGroup{Target: t, Engine: grp.root.engine, File: filepath.Join(t.RunDir, planFile)}
@@ -53,7 +54,7 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 	if err == nil && fallback == nil {
 		fallback, err = grp.plan(ctx, &p, all)
 	}
-	if err != nil {
+	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return engine.PlannedGroup{}, err
 	}
 	if fallback != nil {
@@ -246,7 +247,11 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	if err := w.afterPlan(before, handover{}); err != nil {
 		return nil, err
 	}
-	return whole(report.FallbackPlan, grp.describe(p, made.json, all))
+	if err = grp.describe(p, made.json, all); err == nil {
+		readsSecrets := slices.ContainsFunc(grp.members, func(m *member) bool { return grp.hides[m.Target.Member] })
+		w.offerText(ctx, made, readsSecrets, grp.names, grp.sink)
+	}
+	return whole(report.FallbackPlan, err)
 }
 
 // describe fills in what the plan JSON says of each member.

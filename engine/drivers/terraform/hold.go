@@ -134,15 +134,17 @@ func (h *hold) await(ctx context.Context) (ended *exec.Result, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the input of a console: %w", err)
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	// A console that is abandoned while it starts would take the lock and never release it.
+	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(endTime, cancel) })()
 	type end struct {
 		st  exec.Status
 		err error
 	}
 	ends := make(chan end, 1)
 	go func() {
-		st, err := exec.AwaitRecovered(ctx, h.dir)
+		st, err := exec.AwaitRecovered(lasting, h.dir)
 		ends <- end{st, err}
 	}()
 	read := make(chan error, 1) // for one that nobody waits for

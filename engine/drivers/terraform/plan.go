@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -56,6 +57,7 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	if p, err = w.d.describe(p, made.json); err != nil {
 		return engine.Planned{}, err
 	}
+	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
@@ -71,7 +73,7 @@ type madePlan struct {
 }
 
 // plan saves a plan under a name in the run directory. It takes no state lock, so read-only
-// credentials are enough. The log comes at the end, when the plan's secrets are known.
+// credentials are enough. Diagnostics are logged at the end, when the plan's secrets are known.
 func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (madePlan, error) {
 	vars, err := w.variables()
 	if err != nil {
@@ -82,7 +84,7 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 		args = append(args, "-destroy")
 	}
 	out := filepath.Join(w.scratch, savedPlan)
-	c := call{args: append(append(args, vars...), "-out="+out), exact: true}
+	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink)}
 	res, err := w.run(ctx, c)
 	if err != nil {
 		return madePlan{}, err

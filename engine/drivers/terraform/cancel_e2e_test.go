@@ -1,0 +1,68 @@
+//go:build e2e
+
+package terraform
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+)
+
+func TestCancelledGroupApplyStoresStatesAndReleasesLocks(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil)
+	ready, goOn := s.fifo("ready"), s.fifo("go-on")
+	s.write(s.checkout, waitingGroup(ready, goOn, "true"))
+	g := s.grouper(func(c *Config) { c.LockTimeout = 1 })
+	p := s.planGroup(g, s.netAndApp())
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { await(t, ready); cancel() }()
+	out, err := g.ApplyGroup(ctx, p, s.lines.add)
+	if err != nil || out.Unknown || out.Fault != nil || statuses(out) != "net applied, app partial" {
+		t.Fatalf("%s: %+v, %v", statuses(out), out, err)
+	}
+	s.placed(map[string]string{"net": "net", "app": "app", "waits": "app"})
+	s.write(s.checkout, groupRoots())
+	if out := s.applyGroup(g, s.planGroup(g, s.netAndApp())); out.Error != "" {
+		t.Errorf("the next apply failed: %s", out.Error)
+	}
+}
+
+func TestCancelledGroupPlanDoesNotFallBack(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, groupRoots())
+	cause := engine.Tell(errors.New("cancelled by a test"))
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	p, err := s.grouper().PlanGroup(ctx, s.netAndApp(), func(string) { cancel(cause) })
+	if !errors.Is(err, cause) || len(p.Fallbacks) > 0 {
+		t.Errorf("fallbacks %+v, error %v", p.Fallbacks, err)
+	}
+}
+
+func TestApplyOfKilledServerCanBeInterrupted(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil)
+	ready := s.fifo("ready")
+	s.write(s.checkout, map[string]string{"roots/net/main.tf": waitingRoot(ready, s.fifo("go-on"))})
+	d := s.driver()
+	p := s.plan(d)
+	server := s.startServer(p)
+	await(t, ready)
+	if err := errors.Join(server.Process.Kill(), exec.Interrupt(filepath.Join(p.Target.RunDir, applyDir))); err != nil {
+		t.Fatal(err)
+	}
+	_ = server.Wait()
+	if out, found, err := d.Recover(t.Context(), p); err != nil || !found || out.Unknown || out.Error == "" {
+		t.Errorf("recovered %+v, %v, %v", out, found, err)
+	}
+	if state, err := os.ReadFile(s.statePath("net")); err != nil || !strings.Contains(string(state), "tainted") {
+		t.Errorf("the state is %q, %v", state, err)
+	}
+}

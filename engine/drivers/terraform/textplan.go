@@ -1,0 +1,98 @@
+package terraform
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// TextPlan is a saved plan that can be rendered after its checkout is gone.
+// Rendering starts every provider again, which takes seconds, so the caller
+// chooses when.
+type TextPlan struct {
+	Name string // member or group
+
+	driver      *Driver
+	engine      string
+	file        []byte
+	pins        providers.Lock
+	credentials []string
+	secrets     []string
+	names       *strings.Replacer
+}
+
+// TextPlanFunc receives a plan that has changes, and its JSON form. It must not block.
+type TextPlanFunc func(plan *TextPlan, planJSON digest.Value)
+
+type textPlanKey struct{}
+
+// WithTextPlans returns a context under which Plan and PlanGroup call f.
+func WithTextPlans(ctx context.Context, f TextPlanFunc) context.Context {
+	return context.WithValue(ctx, textPlanKey{}, f)
+}
+
+// offerText passes a plan to the context's TextPlanFunc. A plan that reads another root's
+// sensitive output has no text, because Terraform does not know which values derive from it.
+func (w *workdir) offerText(ctx context.Context, made madePlan, readsSecrets bool, names *strings.Replacer, sink engine.Sink) {
+	receive, wanted := ctx.Value(textPlanKey{}).(TextPlanFunc)
+	if !wanted || made.noChanges {
+		return
+	}
+	if readsSecrets {
+		w.log(sink, "chant: no text plan: this plan reads a sensitive output of another root")
+		return
+	}
+	file, err := os.ReadFile(made.file)
+	if err != nil {
+		w.log(sink, "chant: no text plan: "+w.withoutPaths(err.Error()))
+		return
+	}
+	receive(&TextPlan{
+		Name: w.t.Member, driver: w.d, engine: w.engine, file: file, pins: w.pins,
+		credentials: w.t.Credentials, secrets: slices.Clone(w.secrets), names: names,
+	}, made.json)
+}
+
+// Size is the number of bytes that the plan holds in memory.
+func (p *TextPlan) Size() int { return len(p.file) }
+
+// Render runs terraform show in the sandbox and returns its output with known secrets
+// masked. It needs the providers in Config.CacheDir, and takes no slot of the pool.
+func (p *TextPlan) Render(ctx context.Context) (string, error) {
+	dir, err := os.MkdirTemp(p.driver.cfg.TempDir, "chant-show-")
+	if err != nil {
+		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
+	}
+	defer os.RemoveAll(dir)
+	d := *p.driver
+	d.cfg.Pool = nil
+	w, err := d.openWith(ctx, engine.Target{
+		Member: p.Name, Root: project.Root{Name: p.Name, Dir: ".", File: composeDir},
+		ProjectDir: dir, Worktree: dir, RunDir: dir, Credentials: p.credentials,
+	}, p.engine)
+	if err != nil {
+		return "", err
+	}
+	defer w.close()
+	w.pins, w.secrets = p.pins, p.secrets
+	if err := errors.Join(w.link(d.cache().Allowed(p.pins)), w.private.WriteFile(savedPlan, p.file, 0o400)); err != nil {
+		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
+	}
+	res, err := w.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.scratch, savedPlan)}})
+	if err != nil {
+		return "", err
+	}
+	return string(res.Stdout), nil
+}
+
+// WithMemberNames replaces the generated names in the text of a group's plan with its members' names.
+func (p *TextPlan) WithMemberNames(text string) string { return p.names.Replace(text) }
