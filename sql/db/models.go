@@ -17,6 +17,13 @@ type Audit struct {
 	Detail   string
 }
 
+type CancelRequest struct {
+	JobID        int64
+	JobCreatedAt int64
+	RequestedBy  string
+	Superseded   bool
+}
+
 type Comment struct {
 	RepoKey    string
 	Kind       string
@@ -117,6 +124,19 @@ type RunEvent struct {
 	Seq   int64
 	At    int64
 	Event []byte
+}
+
+type StepLog struct {
+	ID        int64
+	LogKey    string
+	Subject   string
+	Title     string
+	StartedAt int64
+	UpdatedAt int64
+	Done      bool
+	HeadSize  int64
+	Omitted   int64
+	Tail      string
 }
 
 type Subject struct {

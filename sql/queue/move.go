@@ -3,6 +3,7 @@ package queue
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -10,12 +11,14 @@ import (
 )
 
 // Jobs that have not ended, as SQLite keeps them.
-const unendedJobs = `SELECT kind, queue, json(args), priority, max_attempts, unique_key, unique_states FROM river_job
+const unendedJobs = `SELECT kind, queue, json(args), priority, max_attempts, unique_key, unique_states,
+	id, CAST(round(unixepoch(created_at, 'subsec') * 1000) AS INTEGER) FROM river_job
 	WHERE state IN ('available', 'pending', 'retryable', 'running', 'scheduled') ORDER BY id`
 
 // One of them, to run now. What makes it unique is counted alike in both.
-const insertJob = `INSERT INTO river_job (kind, queue, args, priority, max_attempts, unique_key, unique_states, state)
-	VALUES ($1, $2, $3, $4, $5, $6, $7::int::bit(8), 'available')`
+// Cancel requests refer to its ID and creation time.
+const insertJob = `INSERT INTO river_job (kind, queue, args, priority, max_attempts, unique_key, unique_states, state, id, created_at)
+	VALUES ($1, $2, $3, $4, $5, $6, $7::int::bit(8), 'available', $8, $9)`
 
 // Move returns what store.Move adds to its transaction: the jobs that have not
 // ended, in from, an SQLite database.
@@ -30,17 +33,21 @@ func Move(from *store.DB) func(context.Context, pgx.Tx) (store.Table, error) {
 		for ; rows.Next(); jobs.Rows++ {
 			var kind, name, args string
 			var priority, attempts int
+			var id, created int64
 			var key []byte
 			var states *int
-			if err := rows.Scan(&kind, &name, &args, &priority, &attempts, &key, &states); err != nil {
+			if err := rows.Scan(&kind, &name, &args, &priority, &attempts, &key, &states, &id, &created); err != nil {
 				return jobs, fmt.Errorf("reading a job: %w", err)
 			}
-			if _, err := target.Exec(ctx, insertJob, kind, name, args, priority, attempts, key, states); err != nil {
+			if _, err := target.Exec(ctx, insertJob, kind, name, args, priority, attempts, key, states, id, time.UnixMilli(created)); err != nil {
 				return jobs, fmt.Errorf("moving a job of kind %s: %w", kind, err)
 			}
 		}
 		if err := rows.Err(); err != nil {
 			return jobs, fmt.Errorf("reading the jobs: %w", err)
+		}
+		if _, err := target.Exec(ctx, `SELECT setval(pg_get_serial_sequence('river_job', 'id'), max(id)) FROM river_job`); err != nil {
+			return jobs, fmt.Errorf("numbering the jobs: %w", err)
 		}
 		return jobs, nil
 	}

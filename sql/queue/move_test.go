@@ -46,9 +46,11 @@ func installed(t *testing.T, d *store.DB) {
 		run, created := store.NewRuns(d).Create(ctx, tx, target, "c", store.RunState{Status: "running", Summary: "s", State: []byte("{}")}, at)
 		_, appended := store.NewRuns(d).Append(ctx, tx, run, []byte("{}"), at)
 		_, received := store.NewComments(d).Receive(ctx, tx, repo.Key(), ref, at)
-		_, queued := c.InsertTx(ctx, tx, args{"unique"}, unique())
+		job, queued := c.InsertTx(ctx, tx, args{"unique"}, unique())
 		_, done := c.InsertTx(ctx, tx, args{"done"}, nil)
-		return errors.Join(raised, planned, created, appended, received, queued, done,
+		_, logged := store.NewStepLogs(d).Save(ctx, tx, store.StepLog{Key: "k", HeadSize: 4, Tail: "tail"}, "head")
+		return errors.Join(raised, planned, created, appended, received, queued, done, logged,
+			store.NewCancels(d).Add(ctx, tx, job.Job.ID, job.Job.CreatedAt, store.CancelRequest{By: "alice"}),
 			store.NewRepos(d).Upsert(ctx, tx, store.Repo{Repo: repo, UpdatedAt: at}),
 			store.NewRuns(d).Carries(ctx, tx, target, run, []string{"m"}),
 			store.NewPosts(d).Put(ctx, tx, repo.Key(), "note", store.Post{Hash: "h", PostedAt: at}),
@@ -93,6 +95,13 @@ func TestAMoveTakesEveryRowAlongAndGoesOnNumbering(t *testing.T) {
 				list[i].Outcome = "" // a text that PostgreSQL does not take as it is
 			}
 			return list, err
+		},
+		"cancel requests": func(d *store.DB) (any, error) {
+			job, err := client(t, d, nil).JobGet(t.Context(), 1)
+			if err != nil {
+				return nil, err
+			}
+			return store.NewCancels(d).Get(t.Context(), job.ID, job.CreatedAt)
 		},
 		"subjects": func(d *store.DB) (any, error) { return store.NewSubjects(d).ToSettle(t.Context()) },
 		"plans":    func(d *store.DB) (any, error) { return store.NewPlans(d).Get(t.Context(), 1) },

@@ -23,12 +23,14 @@ type Table struct {
 func moved() []string {
 	return []string{
 		"deliveries", "delivery_contents", "repos", "subjects", "plans", "runs", "run_events", "run_merges",
-		"posts", "comments", "audit", "settings", "reports",
+		"posts", "comments", "audit", "settings", "reports", "step_logs", "step_log_chunks", "cancel_requests",
 	}
 }
 
 // numbered are those of them that number their rows.
-func numbered() []string { return []string{"deliveries", "plans", "runs", "audit", "reports"} }
+func numbered() []string {
+	return []string{"deliveries", "plans", "runs", "audit", "reports", "step_logs"}
+}
 
 // OccupiedError says that the target of a move holds rows already.
 type OccupiedError struct{ Tables []string }
