@@ -157,15 +157,16 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, stage *usecase.Stage,
 	}
 	j.Settler = &settle.Settler{
 		Stage: stage, Facts: kept, Next: j, Poster: &settle.Poster{Posts: kept, Warn: s.notTaken},
-		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Reviews: kept,
+		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Reviews: loggedAudit{kept, s.log},
 	}
 	kept.Started = j.Settler.ApplyStarted
 	j.Commander = &settle.Commander{
-		Settler: j.Settler, Requests: j, Audit: kept,
+		Settler: j.Settler, Requests: j, Audit: j.Settler.Reviews,
 	}
 	return j, j.Open(jobs.Config{
 		Settles: 8, Plans: max(2, s.config.Workers), Applies: max(2, s.config.Workers),
-		Sweep: s.config.SweepInterval.Std(),
+		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
+		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(),
 	})
 }
 

@@ -20,13 +20,7 @@ import (
 // done twice. by is who asks, for the audit. It returns the delivery in words, and
 // whether it was queued: one that waits for its turn is left to it.
 func Replay(ctx context.Context, c *config.Config, id int64, by string) (what string, queued bool, err error) {
-	source := c.DataSource()
-	if !store.IsURL(source) {
-		if _, err := os.Stat(source); err != nil {
-			return "", false, fmt.Errorf("opening the server's database: %w; give the configuration the server runs with", err)
-		}
-	}
-	d, err := store.Open(ctx, source)
+	d, err := openExisting(ctx, c)
 	if err != nil {
 		return "", false, err
 	}
@@ -49,4 +43,15 @@ func Replay(ctx context.Context, c *config.Config, id int64, by string) (what st
 		what += " of " + delivery.Repo.FullName()
 	}
 	return what, queued, err
+}
+
+// openExisting opens the server's database without creating one.
+func openExisting(ctx context.Context, c *config.Config) (*store.DB, error) {
+	source := c.DataSource()
+	if !store.IsURL(source) {
+		if _, err := os.Stat(source); err != nil {
+			return nil, fmt.Errorf("opening the server's database: %w; give the configuration the server runs with", err)
+		}
+	}
+	return store.Open(ctx, source)
 }

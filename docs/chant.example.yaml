@@ -137,6 +137,18 @@ terraform: terraform
 terraformDownload: false
 # terraformMirror: https://mirror.example.com/releases
 
+timeouts:
+  # Time after which the plan or apply of one root or group is interrupted.
+  # For apply, 0s means no limit. See logs.md.
+  plan: 2h
+  apply: 0s
+
+logs:
+  # Size limit of one step's log, at least 65536. The middle of a longer log is dropped.
+  maxBytes: 4194304
+  # How long logs are stored.
+  retention: 720h
+
 deliveries:
   # How long webhook deliveries are kept, at least 192h. While one is kept it is
   # known when it is sent again.

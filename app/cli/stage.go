@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -35,6 +36,10 @@ type RunOptions struct {
 	TerraformDir      []string `env:"CHANT_TERRAFORM_DIRS" placeholder:"DIR" help:"Directory with further terraform and tofu versions, for roots that need one. May be repeated."`
 	TerraformDownload bool     `env:"CHANT_TERRAFORM_DOWNLOAD" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `env:"CHANT_TERRAFORM_MIRROR" placeholder:"URL" help:"Download versions from here instead of the vendors' release sites."`
+
+	PlanOutput   string        `placeholder:"WHEN" help:"Print the log and text of each plan to standard error: auto, always or never. Default: auto, which prints them in CI."`
+	PlanTimeout  time.Duration `placeholder:"DURATION" help:"Interrupt the plan of a root or group after this time, such as 30m. Default: no limit."`
+	ApplyTimeout time.Duration `placeholder:"DURATION" help:"Interrupt the apply of a root or group after this time, such as 2h. Default: no limit."`
 }
 
 // check refuses what nothing can be planned with, before a planner says so in its

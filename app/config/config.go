@@ -52,6 +52,9 @@ type Config struct {
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `yaml:"terraformMirror" help:"URL to download versions from. Empty: the vendors' release sites."`
 
+	Logs     Logs     `yaml:"logs" help:"Stored output of plans and applies."`
+	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`
+
 	privateFiles []string
 }
 
@@ -106,6 +109,8 @@ func Default() Config {
 		Deliveries:    Deliveries{Retention: Duration(30 * 24 * time.Hour)},
 		SweepInterval: Duration(5 * time.Minute),
 		LogLevel:      "info",
+		Logs:          Logs{MaxBytes: 4 << 20, Retention: Duration(30 * 24 * time.Hour)},
+		Timeouts:      Timeouts{Plan: Duration(2 * time.Hour)},
 	}
 }
 

@@ -50,6 +50,7 @@ func (c *Config) server(v *validator) {
 	v.check(!strings.HasSuffix(c.ExternalURL, "/"), "externalUrl", "leave the slash at its end out")
 	v.check(filepath.IsAbs(c.StateDir), "stateDir", "want an absolute path")
 	c.database(v)
+	c.runLimits(v)
 	v.check(c.Workers > 0, "workers", "want at least 1")
 	v.check(c.Terraform != "", "terraform", "name the binary, terraform or tofu")
 	v.check(c.Deliveries.Retention.Std() >= minRetention, "deliveries.retention",

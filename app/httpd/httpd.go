@@ -83,6 +83,8 @@ func (s *Server) Handler() http.Handler {
 			r.Get("/reports/{id}", s.page(s.reported))
 			r.Get("/reports/{id}/events", s.follow(s.ofReport))
 			r.Get("/plans/{id}", s.page(s.plan))
+			r.Get("/logs/{key:[0-9a-f]+}", s.page(s.logs))
+			r.Get("/logs/{key:[0-9a-f]+}/{id}", s.stepLog)
 			r.Get("/gates", s.page(s.gates))
 			r.Get("/deliveries", s.page(s.deliveries))
 			r.Get("/deliveries/{id}", s.page(s.delivery))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/report"
@@ -32,9 +33,12 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 		PR: row.Number, PRURL: pullURL(repo, row.Number), Head: row.Head, Base: row.BaseTip,
 		Digest: kept.Report.Digest.String(), Groups: web.GroupsOf(kept.Report), Fallbacks: web.FallbacksOf(kept.Report),
 	}
+	subject := steplog.OfPlan(repo.Repo, row.Number, row.Head)
 	if kept.Document == nil {
-		return web.Message{Frame: page.Frame, Text: planProblem(kept.Report)}, nil
+		page.Notice = planProblem(kept.Report)
+		return s.logPage(r, subject, page.Frame)
 	}
+	page.LogURL = subject.Path()
 	page.Query, page.Warnings = r.URL.Query().Get("q"), kept.Report.Warnings
 	page.Fill(kept.Document, kept.Report.Details)
 	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))

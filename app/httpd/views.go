@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
@@ -216,11 +217,14 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	}
 	page.Held = heldReads(a)
 	if kept.Status == settle.RunRunning {
-		page.Refresh = 2
+		page.Refresh, page.Every = followOutput, followOutput
 	} else {
 		page.Ended = row.Updated
 	}
 	if err := s.runGates(r, &page, shown); err != nil {
+		return nil, err
+	}
+	if page.Output, err = s.output(r, steplog.OfApply(repo.Repo, row.Env, row.Member, row.Commit), &page.Frame); err != nil {
 		return nil, err
 	}
 	last, err := s.runLog(r, &page, row.ID)

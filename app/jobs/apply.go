@@ -15,6 +15,8 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
@@ -34,7 +36,9 @@ type applyWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*applyWorker) Timeout(*river.Job[ApplyArgs]) time.Duration { return applyTimeout }
+func (w *applyWorker) Timeout(*river.Job[ApplyArgs]) time.Duration {
+	return applyTimeout + w.config.ApplyTimeout
+}
 
 // Work carries an interrupted apply on, or makes a new one, and settles what it
 // carried.
@@ -49,8 +53,13 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	if err != nil {
 		return w.later(err)
 	}
+	ctx, control, err := w.control(ctx, job.JobRow)
+	if err != nil {
+		return err
+	}
+	defer control.stop()
 	start := time.Now()
-	done, journal, err := w.apply(ctx, site, a)
+	done, journal, err := w.apply(ctx, site, a, control)
 	var held *lease.Held
 	var refusal *usecase.Refusal
 	switch {
@@ -66,7 +75,14 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
 	}
-	err = finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+	markApplyCancelled(done, runctl.Cancelled(ctx))
+	return w.save(ctx, site, job, done, journal, time.Since(start))
+}
+
+// save stores the result and completes the job.
+func (w *applyWorker) save(ctx context.Context, site *usecase.Site, job *river.Job[ApplyArgs], done *usecase.Apply, journal *facts.Journal, took time.Duration) error {
+	a := job.Args
+	err := finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
 		if err := journal.SaveTx(ctx, tx, done); err != nil {
 			return err
 		}
@@ -86,7 +102,9 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	if err != nil || done.Report.Status == report.Planned { // it is carried on, and ends then
 		return err
 	}
-	w.Metrics.Applied(string(done.Report.Status), time.Since(start))
+	w.Metrics.Applied(string(done.Report.Status), took)
+	w.Log.InfoContext(ctx, "apply", "commit", done.Report.Head, "status", done.Report.Status,
+		"digest", done.Report.Digest.String(), "took", took.Round(time.Millisecond))
 	dropRun(done.Dir)
 	return nil
 }
@@ -111,17 +129,24 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *usecase.Site,
 	return w.Facts.AuditTx(ctx, tx, site.Repo, row)
 }
 
-func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs) (*usecase.Apply, *facts.Journal, error) {
+func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs, c *control) (*usecase.Apply, *facts.Journal, error) {
 	in := usecase.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}
 	kept, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
 	if err != nil {
 		return nil, nil, err
 	}
 	if found && kept.Status == settle.RunRunning {
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, kept.Apply.Report.Head)
+		dir := kept.Apply.Dir
+		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 		return w.resume(ctx, in, kept)
 	}
 	if err := w.Settler.Ready(ctx, in, a.asked()); err != nil {
 		return nil, nil, err
+	}
+	in.Found = func(commit string) error {
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		return nil
 	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))

@@ -187,8 +187,7 @@ func unhurried() river.InsertOpts {
 	return opts
 }
 
-// How long one job may take before the queue gives it up. Children of a plan
-// and an apply have bounds of their own.
+// Time limits of a job. The timeout of one step is added, so that it comes first.
 const (
 	settleTimeout = 5 * time.Minute
 	planTimeout   = 2 * time.Hour

@@ -57,16 +57,18 @@ func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 
 // named are the arguments of the kinds of jobs that say what a job is about.
 type named struct {
-	Repo     json.RawMessage   `json:"repo"` // a key, or of deliveries that wait an id
-	Instance engine.Instance   `json:"instance"`
-	Number   int               `json:"number"`
-	Subject  store.SubjectKind `json:"subject"`
-	Name     string            `json:"name"`
-	Branch   string            `json:"branch"`
-	Env      string            `json:"env"`
-	Member   string            `json:"member"`
-	Delivery string            `json:"delivery"`
-	Ref      engine.CommentRef `json:"ref"`
+	Repo       json.RawMessage   `json:"repo"` // a key, or of deliveries that wait an id
+	Instance   engine.Instance   `json:"instance"`
+	Number     int               `json:"number"`
+	Head       string            `json:"head"`
+	BaseBranch string            `json:"baseBranch"`
+	Subject    store.SubjectKind `json:"subject"`
+	Name       string            `json:"name"`
+	Branch     string            `json:"branch"`
+	Env        string            `json:"env"`
+	Member     string            `json:"member"`
+	Delivery   string            `json:"delivery"`
+	Ref        engine.CommentRef `json:"ref"`
 }
 
 // about is what a job is and what it is about. What its arguments don't say is

@@ -9,12 +9,14 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/metrics"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
@@ -78,17 +80,27 @@ type Jobs struct {
 	client  *river.Client[*sql.Tx]
 	replica *queue.Replica
 	swept   *sweepMemory
+	config  Config
+
+	recorder  *steplog.Recorder
+	textPlans *steplog.TextPlans
+	planning  atomic.Int64 // running plan jobs
+	stopLogs  func()
 }
 
 // Config is how many jobs run at once and how often the sweep comes.
 type Config struct {
 	Settles, Plans, Applies int
 	Sweep                   time.Duration
+	// PlanTimeout and ApplyTimeout limit one step; zero is no limit.
+	PlanTimeout, ApplyTimeout time.Duration
+	LogBytes                  int           // stored of one step
+	LogRetention              time.Duration // zero: logs are never deleted
 }
 
 // Open registers the workers. Nothing runs before Start.
 func (j *Jobs) Open(c Config) error {
-	j.swept = newSweepMemory()
+	j.swept, j.config, j.stopLogs = newSweepMemory(), c, func() {}
 	workers := river.NewWorkers()
 	river.AddWorker(workers, &eventWorker{Jobs: j})
 	river.AddWorker(workers, &settleWorker{Jobs: j})
@@ -148,11 +160,13 @@ func (j *Jobs) Start(ctx context.Context) error {
 	if err := j.dropLeftovers(ctx); err != nil {
 		return err
 	}
+	j.stopLogs = j.startLogs(ctx)
 	return j.client.Start(ctx)
 }
 
 // Stop lets running jobs end, and cancels those that have not when ctx is done.
 func (j *Jobs) Stop(ctx context.Context) error {
+	defer j.stopLogs()
 	err := j.client.Stop(ctx)
 	hard, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/riverqueue/river"
+
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -23,7 +25,7 @@ func Replay(ctx context.Context, d *store.DB, id int64, done func(*sql.Tx, store
 	if len(delivery.Body) == 0 {
 		return delivery, false, fmt.Errorf("delivery %d: its body was not kept, for its repository was not served when it came; have the forge send it again", id)
 	}
-	wake, err := waker(d)
+	client, err := idleClient(d)
 	if err != nil {
 		return delivery, false, err
 	}
@@ -34,22 +36,18 @@ func Replay(ctx context.Context, d *store.DB, id int64, done func(*sql.Tx, store
 		if err := done(tx, delivery); err != nil {
 			return err
 		}
-		_, err := wake(ctx, tx)
+		_, err := queue.Wake(d, client, queueEvent, EventArgs{})(ctx, tx)
 		return err
 	})
 	return delivery, queued, err
 }
 
-// waker is Jobs.Wake for a process that works nothing off.
-func waker(d *store.DB) (store.Wake, error) {
+// idleClient is a queue client that runs no jobs.
+func idleClient(d *store.DB) (*river.Client[*sql.Tx], error) {
 	quiet := slog.New(slog.DiscardHandler)
 	replica, err := queue.NewReplica(d, quiet)
 	if err != nil {
 		return nil, err
 	}
-	client, err := queue.New(replica, queue.Config(quiet))
-	if err != nil {
-		return nil, err
-	}
-	return queue.Wake(d, client, queueEvent, EventArgs{}), nil
+	return queue.New(replica, queue.Config(quiet))
 }

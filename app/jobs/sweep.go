@@ -49,6 +49,12 @@ func (w *sweepWorker) forget(ctx context.Context) error {
 		w.DB.InTx(ctx, func(tx *sql.Tx) error {
 			return store.Retention{}.Reports(ctx, tx, now.Add(-runRetention))
 		}),
+		w.DB.InTx(ctx, func(tx *sql.Tx) error {
+			return store.NewCancels(w.DB).DeleteBefore(ctx, tx, now.Add(-runRetention))
+		}),
+	}
+	if w.config.LogRetention > 0 {
+		errs = append(errs, store.NewStepLogs(w.DB).DeleteBefore(ctx, now.Add(-w.config.LogRetention)))
 	}
 	if w.Retention > 0 {
 		errs = append(errs, w.forgetDeliveries(ctx, now.Add(-w.Retention)))

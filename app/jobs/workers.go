@@ -14,6 +14,8 @@ import (
 	"github.com/riverqueue/river/riverdriver/riversqlite"
 	"github.com/riverqueue/river/rivertype"
 
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
@@ -105,7 +107,9 @@ type planWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*planWorker) Timeout(*river.Job[PlanArgs]) time.Duration { return planTimeout }
+func (w *planWorker) Timeout(*river.Job[PlanArgs]) time.Duration {
+	return planTimeout + w.config.PlanTimeout
+}
 
 // Work plans the head if it still is the head, stores the plans and settles the
 // pull request.
@@ -115,22 +119,45 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	if err != nil {
 		return w.later(err)
 	}
+	ctx, control, err := w.control(ctx, job.JobRow)
+	if err != nil {
+		return err
+	}
+	defer control.stop()
+	control.subject = steplog.OfPlan(site.Repo, a.Number, a.Head)
+	w.planning.Add(1)
+	defer w.planning.Add(-1)
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()
 	wish := settle.PlanWish{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
 	done, err := usecase.Survive(func() (*settle.PlannedChange, error) { return w.Settler.PlanChange(ctx, site, wish, dir) })
-	if err != nil {
-		return w.brokenAt(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
+	if done != nil {
+		defer done.Wait()
 	}
-	if done == nil {
+	cancelled := runctl.Cancelled(ctx)
+	switch {
+	case control.superseded.Load():
+		// Nothing is stored, so the head is planned if it becomes current again.
+		w.Log.InfoContext(ctx, "plan", "commit", a.Head, "status", "superseded")
+		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, settle.PullOf(a.Number))) })
+	case err != nil:
+		return w.brokenAt(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
+	case done == nil:
 		return nil
 	}
-	defer done.Wait()
+	if err := markPlansCancelled(done.Plans, a, cancelled); err != nil {
+		return err
+	}
+	return w.save(ctx, site, job, done, time.Since(start))
+}
+
+// save stores the plans and completes the job.
+func (w *planWorker) save(ctx context.Context, site *usecase.Site, job *river.Job[PlanArgs], done *settle.PlannedChange, took time.Duration) error {
+	a := job.Args
 	logs.Add(ctx, slog.Int("plans", len(done.Plans)))
-	took := time.Since(start)
 	stored := w.Settler.HandOver(site.Repo, a.Number, done)
-	err = w.Facts.SavePlans(ctx, site.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
+	err := w.Facts.SavePlans(ctx, site.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
 		if err := w.raiseTx(ctx, tx, subjectOf(a.RepoKey, settle.PullOf(a.Number))); err != nil {
 			return err
 		}
@@ -143,6 +170,8 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	}
 	for _, p := range done.Plans {
 		w.Metrics.Planned(string(p.Report.Status), took)
+		w.Log.InfoContext(ctx, "plan", "env", p.Report.Env, "member", p.Member, "commit", a.Head,
+			"status", p.Report.Status, "digest", p.Report.Digest.String(), "took", took.Round(time.Millisecond))
 	}
 	return nil
 }
@@ -179,7 +208,9 @@ type recordWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration { return planTimeout }
+func (w *recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration {
+	return planTimeout + w.config.PlanTimeout
+}
 
 // Work records what the branch's tip carries and settles the branch and the
 // pull requests that were merged.
@@ -197,7 +228,10 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	in := usecase.RecordInput{
 		Site: site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
-	records, err := usecase.Survive(func() ([]record.Merge, error) { return w.Stage.Record(ctx, in) })
+	records, err := usecase.Survive(func() ([]record.Merge, error) { return w.Stage.Record(runctl.With(ctx, w.timeouts()), in) })
+	for _, m := range records {
+		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)
+	}
 	if unplanned, ok := errors.AsType[*usecase.Unplanned](err); ok {
 		return w.doubted(ctx, site, job, records, unplanned)
 	}

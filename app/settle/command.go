@@ -201,6 +201,8 @@ func (c *Commander) run(ctx context.Context, site *usecase.Site, at asked, cmd c
 		return c.plan(ctx, site, comment, cmd)
 	case command.Apply:
 		return c.applyAgain(ctx, site, comment)
+	case command.Cancel:
+		return c.cancel(ctx, site, comment)
 	case command.Unlock:
 		if cmd.Mark != "" {
 			return c.unlockGroup(ctx, site, comment, cmd.Mark, permission)

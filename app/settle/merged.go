@@ -1,6 +1,7 @@
 package settle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -180,7 +182,7 @@ func (m merged) derive(ctx context.Context) (view, error) {
 // beforeRun is the state of a recorded merge that no stored run includes.
 func (m merged) beforeRun(ctx context.Context) (view, error) {
 	if starting, err := m.starting(ctx); err != nil || starting != "" {
-		return m.progress(false, note.Pending, starting), err
+		return m.startingView(starting), err
 	}
 	state, description, err := m.awaiting(ctx)
 	if err != nil {
@@ -229,7 +231,7 @@ func (m merged) addPlan(ctx context.Context, v view) (view, error) {
 	return v.withPlan(plan, in), err
 }
 
-// starting describes an apply of the merge that is queued or planning, "" when there is
+// starting returns the commit of an apply of the merge that is queued or planning, "" when there is
 // none. A run is stored only once it has planned.
 func (m merged) starting(ctx context.Context) (string, error) {
 	if green, err := m.site.GreenSince(ctx, m.change.BaseBranch, m.change.MergeCommit); err != nil || !green {
@@ -239,7 +241,13 @@ func (m merged) starting(ctx context.Context) (string, error) {
 	if err != nil || !due {
 		return "", err
 	}
-	return startingWords(commit), nil
+	return commit, nil
+}
+
+func (m merged) startingView(commit string) view {
+	v := m.progress(false, note.Pending, startingWords(commit))
+	v.note.LogURL = m.logURL(steplog.OfApply(m.site.Repo, m.policy.Env.Name, m.at.Member, commit))
+	return v
 }
 
 func startingWords(commit string) string {
@@ -250,7 +258,7 @@ func startingWords(commit string) string {
 func (m merged) unlessStarting(ctx context.Context, run KeptRun) (view, error) {
 	if run.stopped() {
 		if starting, err := m.starting(ctx); err != nil || starting != "" {
-			return m.progress(false, note.Pending, starting), err
+			return m.startingView(starting), err
 		}
 	}
 	return m.runView(m.site, m.at, m.policy, run), nil
@@ -260,6 +268,7 @@ func (s *Settler) runView(site *usecase.Site, at usecase.StatusPlace, p usecase.
 	state, description := applyStatus(run)
 	v := view{at: at, note: s.applyNote(p, run), runID: run.ID, done: run.applied(), statuses: []status{{project.StageApply, state, description}}}
 	v.note.Forge = site.Repo.Instance
+	v.note.LogURL = s.logURL(steplog.OfApply(site.Repo, at.Env.Name, at.Member, run.Apply.Report.Head))
 	if run.Status == RunRunning {
 		v.note.Progress = description
 	}
@@ -326,7 +335,7 @@ func applyStatus(run KeptRun) (state, description string) {
 	state, description = note.Status(run.Apply.Total())
 	switch {
 	case run.onCommand():
-		description = note.WithHint(description, retryHint)
+		description = note.WithHint(cmp.Or(run.cancellation(), description), retryHint)
 	case state == note.Pending && len(run.Apply.Policy.Refuse) > 0:
 		description = note.WithHint(description, shutHint)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -53,7 +54,11 @@ func (s *Settler) unplannedViews(ctx context.Context, repo engine.Repo, change e
 	case running == planningKey(change):
 		description = "plan is running"
 	}
-	return progressViews(places, project.StagePlan, state, description), nil
+	views := progressViews(places, project.StagePlan, state, description)
+	for i := 0; why == "" && i < len(views); i++ {
+		views[i].note.LogURL = s.logURL(steplog.OfPlan(repo, change.Number, change.Head))
+	}
+	return views, nil
 }
 
 // ApplyStarted has a running apply shown on its commit and pull requests. A failure is only

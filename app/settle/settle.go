@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -152,6 +153,9 @@ func (s *Settler) SettlePull(ctx context.Context, site *usecase.Site, number int
 	}
 	if err != nil {
 		return false, fmt.Errorf("reading #%d: %w", number, err)
+	}
+	if err := s.cancelSuperseded(ctx, site.Repo, change); err != nil {
+		return false, err
 	}
 	switch change.State {
 	case engine.Open:
@@ -327,7 +331,7 @@ func (s *Settler) storedNote(site *usecase.Site, change engine.Change, plan Kept
 	return note.Input{
 		Report: r, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt,
 		RunURL: s.planURL(plan.ID), BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, Forge: site.Repo.Instance,
-		NothingDue: plan.NothingDue, NotIsolated: s.NotIsolated,
+		NothingDue: plan.NothingDue, NotIsolated: s.NotIsolated, LogURL: s.logURL(steplog.OfPlan(site.Repo, change.Number, plan.Head)),
 	}
 }
 
@@ -355,6 +359,13 @@ func (s *Settler) earlier(ctx context.Context, site *usecase.Site, change engine
 func (s *Settler) planURL(id int64) string { return s.page("plans", id) }
 
 func (s *Settler) runURL(id int64) string { return s.page("runs", id) }
+
+func (s *Settler) logURL(subject steplog.Subject) string {
+	if s.Pages == "" {
+		return ""
+	}
+	return s.Pages + subject.Path()
+}
 
 func (s *Settler) page(kind string, id int64) string {
 	if s.Pages == "" || id == 0 {

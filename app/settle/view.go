@@ -1,6 +1,7 @@
 package settle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -39,6 +40,7 @@ func progressView(at usecase.StatusPlace, stage, state, description string) view
 // withPlan shows a plan below the view's one line.
 func (v view) withPlan(plan KeptPlan, in note.Input) view {
 	in.Progress = v.note.Progress
+	in.LogURL = cmp.Or(v.note.LogURL, in.LogURL)
 	v.plan, v.note = plan, in
 	return v
 }
@@ -69,7 +71,7 @@ func (s *Settler) showView(ctx context.Context, site *usecase.Site, change engin
 	statuses := func() error {
 		var failed []error
 		for _, st := range v.statuses {
-			failed = append(failed, s.say(ctx, site, change.Head, st.stage, v.at, st.state, st.description, v.note.RunURL))
+			failed = append(failed, s.say(ctx, site, change.Head, st.stage, v.at, st.state, st.description, cmp.Or(v.note.RunURL, v.note.LogURL)))
 		}
 		return errors.Join(failed...)
 	}

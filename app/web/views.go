@@ -92,6 +92,7 @@ type Run struct {
 	Gates          []Gate // what it applied under
 	Held           []Read // what held members read, where no round asks for them yet
 	Rounds         []Round
+	Output         []StepOutput
 	Approvals      []Approval
 	Log            []LogLine
 	LogLeftOut     int // lines before the first shown
@@ -204,7 +205,7 @@ type Plan struct {
 	PR                 int // 0 for the plan of an apply
 	PRURL              string
 	Head, Base         string // commits; without Base the plan is of Head alone
-	RunURL             string
+	RunURL, LogURL     string
 	Digest             string
 	Weight             Weight
 	Query              string // filter over names, types and attributes

@@ -34,14 +34,22 @@ type runPlanCmd struct {
 
 // Run implements the command.
 func (c *runPlanCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.JobPlan(ctx, h, c.PlanOptions)
+	return h.Control(ctx, c.PlanOptions.Run, cli.FollowOptions{}, func(ctx context.Context) error {
+		return cli.JobPlan(ctx, h, c.PlanOptions)
+	})
 }
 
 type runRecordCmd struct{ cli.RecordOptions }
 
 // Run implements the command.
 func (c *runRecordCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.JobRecord(ctx, h, c.RecordOptions)
+	return h.Control(ctx, c.RecordOptions.Run, cli.FollowOptions{}, func(controlled context.Context) error {
+		// Stop at once: an interrupted plan must not be recorded as a failed one.
+		controlled, stop := context.WithCancel(controlled)
+		defer stop()
+		defer context.AfterFunc(ctx, stop)()
+		return cli.JobRecord(controlled, h, c.RecordOptions)
+	})
 }
 
 type runApplyCmd struct {
@@ -51,7 +59,9 @@ type runApplyCmd struct {
 
 // Run implements the command.
 func (c *runApplyCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.JobApply(ctx, h, c.ApplyOptions)
+	return h.Control(ctx, c.ApplyOptions.Run, c.FollowOptions, func(ctx context.Context) error {
+		return cli.JobApply(ctx, h, c.ApplyOptions)
+	})
 }
 
 type tickCmd struct{ cli.TickOptions }

@@ -28,7 +28,9 @@ type prPlanCmd struct {
 
 // Run implements the command.
 func (c *prPlanCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.PlanPull(ctx, h, c.PlanOptions)
+	return h.Control(ctx, c.PlanOptions.Run, cli.FollowOptions{}, func(ctx context.Context) error {
+		return cli.PlanPull(ctx, h, c.PlanOptions)
+	})
 }
 
 // laterApply are the flags of an apply that later versions bring.
@@ -43,5 +45,7 @@ type prApplyCmd struct {
 
 // Run implements the command.
 func (c *prApplyCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.ApplyGreen(ctx, h, c.ApplyOptions)
+	return h.Control(ctx, c.ApplyOptions.Run, c.FollowOptions, func(ctx context.Context) error {
+		return cli.ApplyGreen(ctx, h, c.ApplyOptions)
+	})
 }

@@ -22,7 +22,9 @@ type fanOutCmd struct {
 
 // Run implements the command.
 func (c *fanOutCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.FanOut(ctx, h, c.FanOutOptions)
+	return h.Control(ctx, c.FanOutOptions.Run, c.FollowOptions, func(ctx context.Context) error {
+		return cli.FanOut(ctx, h, c.FanOutOptions)
+	})
 }
 
 type runCmd struct {
@@ -34,7 +36,9 @@ type runCmd struct {
 
 // Run implements the command.
 func (c *runCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.RunComponents(ctx, h, c.RunOfOptions)
+	return h.Control(ctx, c.RunOfOptions.Run, c.FollowOptions, func(ctx context.Context) error {
+		return cli.RunComponents(ctx, h, c.RunOfOptions)
+	})
 }
 
 type releaseCmd struct{ cli.ReleaseOptions }
@@ -55,7 +59,9 @@ type pullEnvCmd struct{ cli.PullEnvOptions }
 
 // Run implements the command.
 func (c *pullEnvCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.PullEnv(ctx, h, c.PullEnvOptions)
+	return h.Control(ctx, c.PullEnvOptions.Run, cli.FollowOptions{}, func(ctx context.Context) error {
+		return cli.PullEnv(ctx, h, c.PullEnvOptions)
+	})
 }
 
 type promoteCmd struct {
@@ -72,5 +78,7 @@ type promoteCmd struct {
 
 // Run implements the command.
 func (c *promoteCmd) Run(ctx context.Context, h *cli.Host) error {
-	return cli.Promote(ctx, h, c.PromoteOptions)
+	return h.Control(ctx, c.PromoteOptions.Run, c.FollowOptions, func(ctx context.Context) error {
+		return cli.Promote(ctx, h, c.PromoteOptions)
+	})
 }

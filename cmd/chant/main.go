@@ -28,6 +28,7 @@ type commands struct {
 	CI         ciCmd         `cmd:"" name:"ci" help:"Run CI stages and tag green commits."`
 	Approve    approveCmd    `cmd:"" help:"Approve exactly one plan at a gate."`
 	Revoke     revokeCmd     `cmd:"" help:"Revoke all existing approvals at a gate."`
+	Cancel     cancelCmd     `cmd:"" help:"Cancel a queued or running plan or apply on the server."`
 	Unlock     unlockCmd     `cmd:"" help:"Unlock roots after an interrupted apply whose state cannot be recovered."`
 	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
 	Ledger     ledgerCmd     `cmd:"" help:"Manage the branch that stores approvals and records."`

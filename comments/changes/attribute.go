@@ -88,7 +88,7 @@ func readable(v digest.Value) []string {
 	if !isString {
 		return pretty(v)
 	}
-	if inner := embedded(text); len(inner) > 1 {
+	if inner := embedded(text); len(inner) > 1 || len(inner) == 1 && strings.Contains(inner[0], redact.Mark) {
 		return inner
 	}
 	text = redact.Text(text)

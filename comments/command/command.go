@@ -20,12 +20,13 @@ const (
 	Revoke  Verb = "revoke"
 	Plan    Verb = "plan"
 	Apply   Verb = "apply"
+	Cancel  Verb = "cancel"
 	Unlock  Verb = "unlock"
 	Explain Verb = "explain"
 	Help    Verb = "help"
 )
 
-var verbs = []Verb{Approve, Revoke, Plan, Apply, Unlock, Explain, Help}
+var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help}
 
 // Command is one line that asks for something.
 type Command struct {

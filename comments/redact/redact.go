@@ -67,7 +67,7 @@ var (
 )
 
 // progress is what Terraform prints after a resource's address, as in "random_password.db: Creating...".
-var progress = regexp.MustCompile(`^((Creating|Modifying|Destroying|Reading|Importing|Refreshing state|Still [a-z]+)\.\.\.(\s|$)|(Creation|Modifications|Destruction|Read|Import) complete\b|Provisioning with ')`)
+var progress = regexp.MustCompile(`^((Creating|Modifying|Destroying|Reading|Importing|Refreshing( state)?|Still [a-z]+)\.\.\.(\s|$)|(Creation|Modifications|Destruction|Read|Refresh|Import) complete\b|Provisioning with '|Plan to [a-z]+\b|Drift detected \()`)
 
 // setting is an empty value or a switch, as in EC2's "http_tokens": "required".
 var setting = regexp.MustCompile(`^("(required|optional|enabled|disabled|)"|\[\]|\{\})([\s,}]|$)`)

@@ -78,6 +78,9 @@ func (s *Signal) Cancel(by string) {
 	s.cancel(engine.Tell(fmt.Errorf("%w by %s", ErrCancelled, by)))
 }
 
+// OnCancel calls f in a goroutine when the signal is triggered, unless stop is called first.
+func (s *Signal) OnCancel(f func()) (stop func() bool) { return context.AfterFunc(s.ctx, f) }
+
 // Cancelled returns an *engine.Told once the run has been cancelled, else nil.
 func Cancelled(ctx context.Context) error {
 	if s := From(ctx).Cancel; s != nil {
@@ -105,10 +108,10 @@ func Begin(ctx context.Context, phase Phase, name string) (context.Context, *Ste
 	ctx, cancel := context.WithCancelCause(ctx)
 	var stops []func() bool
 	if o.Cancel != nil {
-		stops = append(stops, context.AfterFunc(o.Cancel.ctx, func() { cancel(Cancelled(ctx)) }))
+		stops = append(stops, o.Cancel.OnCancel(func() { cancel(Cancelled(ctx)) }))
 	}
 	if err := Cancelled(ctx); err != nil {
-		cancel(err) // AfterFunc is asynchronous
+		cancel(err) // OnCancel is asynchronous
 	}
 	if timeout.After > 0 {
 		stops = append(stops, time.AfterFunc(timeout.After, func() {

@@ -14,7 +14,7 @@
     const open = [...before.querySelectorAll("details")].map((e) => e.open);
     before.replaceWith(document.adoptNode(now));
     now.querySelectorAll(".wide").forEach((e, i) => { e.scrollLeft = scrolled[i] || 0; });
-    now.querySelectorAll("details").forEach((e, i) => { e.open = open[i] || e.open; });
+    now.querySelectorAll("details").forEach((e, i) => { e.open = open[i] ?? e.open; });
   };
   const refresh = async () => {
     if (busy) { due = true; return; }

@@ -1,0 +1,23 @@
+package config
+
+// Logs configures the stored output of plans and applies.
+type Logs struct {
+	MaxBytes  int      `yaml:"maxBytes" help:"Size limit of one step's log. The middle of a longer log is dropped."`
+	Retention Duration `yaml:"retention" help:"How long logs are stored."`
+}
+
+// Timeouts limit the plan or apply of one root or group.
+type Timeouts struct {
+	Plan  Duration `yaml:"plan" help:"Time after which the plan of one root or group is interrupted."`
+	Apply Duration `yaml:"apply" help:"Time after which the apply of one root or group is interrupted. 0s: no limit."`
+}
+
+// minLogBytes leaves room for a log's start as well as its end.
+const minLogBytes = 64 << 10
+
+func (c *Config) runLimits(v *validator) {
+	v.check(c.Logs.MaxBytes >= minLogBytes, "logs.maxBytes", "want at least %d", minLogBytes)
+	v.check(c.Logs.Retention > 0, "logs.retention", "want a positive duration, such as 720h")
+	v.check(c.Timeouts.Plan > 0, "timeouts.plan", "want a positive duration, such as 2h")
+	v.check(c.Timeouts.Apply >= 0, "timeouts.apply", "want a positive duration, or 0s for no limit")
+}

@@ -1,0 +1,80 @@
+package httpd
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-chi/chi/v5"
+
+	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+const (
+	maxSteps      = 1000    // on one page
+	maxPageOutput = 2 << 20 // bytes; older steps are only linked
+	followOutput  = 2       // seconds between updates of a page with new output
+)
+
+// output returns the steps of a subject, and makes the page update while they are active.
+func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Frame) ([]web.StepOutput, error) {
+	logs, err := store.NewStepLogs(s.Facts.DB).List(r.Context(), subject.Key, maxSteps)
+	steps, size := make([]web.StepOutput, len(logs)), 0
+	for i, l := range slices.Backward(logs) {
+		steps[i] = web.StepOutput{
+			Title: l.Title, URL: fmt.Sprintf("%s/%d", subject.Path(), l.ID), Started: l.Started, Done: l.Done, Text: l.Tail,
+		}
+		if size += len(l.Tail); size > maxPageOutput {
+			steps[i].Text, steps[i].Partial = "", true
+		} else if l.HeadSize+l.Omitted > 0 {
+			_, steps[i].Text, _ = strings.Cut(l.Tail, "\n")
+			steps[i].Partial = true
+		}
+		// The log of a killed server is never closed.
+		if age := time.Since(l.Updated); age < 10*time.Second || !l.Done && age < 24*time.Hour {
+			frame.Refresh, frame.Every = followOutput, followOutput
+		}
+		if frame.Title == "" {
+			frame.Title = l.Subject
+		}
+	}
+	return steps, err
+}
+
+func (s *Server) logs(r *http.Request) (web.Page, error) {
+	return s.logPage(r, steplog.Subject{Key: logKey(r)}, s.frame("", "runs"))
+}
+
+func (s *Server) logPage(r *http.Request, subject steplog.Subject, frame web.Frame) (web.Page, error) {
+	frame.Refresh, frame.Every = lookAgain, lookAgain
+	steps, err := s.output(r, subject, &frame)
+	if frame.Title == "" { // the job is probably queued
+		frame.Title, frame.Refresh, frame.Every = "Log", followOutput, followOutput
+	}
+	return web.Logs{Frame: frame, Output: steps}, err
+}
+
+func logKey(r *http.Request) string { return chi.URLParam(r, "key") }
+
+// stepLog serves the whole log of one step as plain text.
+func (s *Server) stepLog(w http.ResponseWriter, r *http.Request) {
+	id, _ := pathID(r) // no log has the ID 0
+	log, head, err := store.NewStepLogs(s.Facts.DB).Get(r.Context(), logKey(r), id)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		plain(w, http.StatusNotFound, "no such log; it may have expired")
+	case err != nil:
+		s.Log.Error("reading a step log", "path", r.URL.Path, "error", err)
+		plain(w, http.StatusInternalServerError, "cannot read the log; see the server log")
+	default:
+		if log.Omitted > 0 {
+			head += fmt.Sprintf("\n[%d bytes omitted; raise logs.maxBytes]\n", log.Omitted)
+		}
+		plain(w, http.StatusOK, strings.TrimSuffix(head+log.Tail, "\n"))
+	}
+}

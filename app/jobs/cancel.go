@@ -1,0 +1,102 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+var _ settle.Canceller = (*Jobs)(nil)
+
+// Cancel is Jobs.Cancel for a process that runs no jobs.
+func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which settle.CancelFilter, by string) ([]string, error) {
+	client, err := idleClient(d)
+	if err != nil {
+		return nil, err
+	}
+	return (&Jobs{DB: d, client: client}).Cancel(ctx, repo, which, by)
+}
+
+// Cancel implements settle.Canceller.
+func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which settle.CancelFilter, by string) ([]string, error) {
+	list := river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...)
+	return j.cancelJobs(ctx, list, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
+		return a.repoKey() == repo.Key() && a.Number == which.Number &&
+			(which.Branch == "" || a.Branch == which.Branch) && (which.Env == "" || a.Env == which.Env) &&
+			(which.Before.IsZero() || job.CreatedAt.Before(which.Before))
+	})
+}
+
+// CancelSuperseded implements settle.Canceller. Queued plans check the pull request themselves.
+func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
+	request := store.CancelRequest{By: "an update of the pull request", Superseded: true}
+	if change.State != engine.Open {
+		request.By = "closing the pull request"
+	}
+	list := river.NewJobListParams().Queues(queuePlan).States(rivertype.JobStateRunning)
+	_, err := j.cancelJobs(ctx, list, request, func(_ *rivertype.JobRow, a named) bool {
+		return a.repoKey() == repo.Key() && a.Number == change.Number &&
+			(change.State != engine.Open || a.Head != change.Head || a.BaseBranch != change.BaseBranch)
+	})
+	return err
+}
+
+// cancelJobs stores the request for the listed jobs that match, and describes them.
+func (j *Jobs) cancelJobs(ctx context.Context, list *river.JobListParams, request store.CancelRequest, match func(*rivertype.JobRow, named) bool) ([]string, error) {
+	found, err := j.listJobs(ctx, list)
+	found = slices.DeleteFunc(found, func(job *rivertype.JobRow) bool { return !match(job, argsOf(job)) })
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	var names []string
+	err = j.DB.InTx(ctx, func(tx *sql.Tx) error {
+		for _, job := range found {
+			if err := store.NewCancels(j.DB).Add(ctx, tx, job.ID, job.CreatedAt, request); err != nil {
+				return err
+			}
+			names = append(names, argsOf(job).describe())
+		}
+		return nil
+	})
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+// listJobs reads all pages of a list without taking SQLite's one write connection.
+func (j *Jobs) listJobs(ctx context.Context, list *river.JobListParams) (all []*rivertype.JobRow, err error) {
+	const pageSize = 1000
+	tx, err := j.DB.Read.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
+	if err != nil {
+		return nil, fmt.Errorf("listing jobs: %w", err)
+	}
+	defer func() { _ = tx.Rollback() }()
+	for {
+		page, err := j.client.JobListTx(ctx, tx, list.First(pageSize))
+		if err != nil {
+			return nil, fmt.Errorf("listing jobs: %w", err)
+		}
+		if all = append(all, page.Jobs...); len(page.Jobs) < pageSize {
+			return all, nil
+		}
+		list = list.After(page.LastCursor)
+	}
+}
+
+// describe names a plan or apply job for users.
+func (a named) describe() string {
+	switch {
+	case a.Number != 0:
+		return fmt.Sprintf("plan of #%d", a.Number)
+	case a.Member != "":
+		return fmt.Sprintf("apply of %s to %s", a.Member, a.Env)
+	}
+	return "apply to " + a.Env
+}

@@ -1,0 +1,130 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// cancelPoll is how often a running job looks for a cancel request.
+const cancelPoll = 250 * time.Millisecond
+
+// startLogs starts storing step logs and rendering text plans.
+func (j *Jobs) startLogs(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	j.recorder = steplog.NewRecorder(j.DB, j.config.LogBytes)
+	j.textPlans = steplog.NewTextPlans(ctx, func() bool { return j.planning.Load() > 0 }, j.Stage.Fault)
+	stopRecorder := j.recorder.Start(ctx, j.Log)
+	return sync.OnceFunc(func() {
+		cancel()
+		j.textPlans.Wait()
+		stopRecorder()
+	})
+}
+
+func (j *Jobs) timeouts() runctl.Options {
+	return runctl.Options{
+		PlanTimeout:  runctl.Timeout{After: j.config.PlanTimeout, Setting: "timeouts.plan"},
+		ApplyTimeout: runctl.Timeout{After: j.config.ApplyTimeout, Setting: "timeouts.apply"},
+	}
+}
+
+// control connects a running plan or apply job to its log and its cancel request.
+type control struct {
+	subject    steplog.Subject // must be set before the first step
+	signal     *runctl.Signal
+	superseded atomic.Bool
+	stop       func()
+}
+
+// control returns the context for a job's steps. A job that was cancelled while queued
+// still runs: its steps fail at once, and that stored result keeps it from being queued again.
+func (j *Jobs) control(ctx context.Context, job *rivertype.JobRow) (context.Context, *control, error) {
+	c := &control{signal: runctl.NewSignal(ctx)}
+	// An apply outlives the job's context, and can still be cancelled then.
+	polling, stop := context.WithCancel(context.WithoutCancel(ctx))
+	c.stop = stop
+	if err := c.poll(ctx, j.DB, job); err != nil {
+		stop()
+		return nil, nil, err
+	}
+	go func() {
+		for time.Sleep(cancelPoll); polling.Err() == nil; time.Sleep(cancelPoll) {
+			_ = c.poll(polling, j.DB, job) // the next poll retries
+		}
+	}()
+	o := j.timeouts()
+	o.Cancel = c.signal
+	o.Log = func(phase runctl.Phase, name string) runctl.StepLog {
+		return j.recorder.Open(c.subject, name+": "+string(phase))
+	}
+	return j.textPlans.With(runctl.With(ctx, o), func(name string) runctl.StepLog {
+		return j.recorder.Open(c.subject, name+": text plan")
+	}), c, nil
+}
+
+func (c *control) poll(ctx context.Context, db *store.DB, job *rivertype.JobRow) error {
+	request, err := store.NewCancels(db).Get(ctx, job.ID, job.CreatedAt)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	if err == nil {
+		c.superseded.Store(request.Superseded)
+		c.signal.Cancel(request.By)
+	}
+	return err
+}
+
+// interruptApplies interrupts what an earlier server process started in a run's directory.
+func (j *Jobs) interruptApplies(ctx context.Context, dir string) {
+	for _, pattern := range []string{supervised, "groups/*/apply"} {
+		started, _ := fs.Glob(os.DirFS(dir), pattern) // the pattern is well formed
+		for _, s := range started {
+			if err := exec.Interrupt(filepath.Join(dir, s)); err != nil {
+				j.Log.ErrorContext(ctx, "cannot interrupt the apply", "error", err)
+			}
+		}
+	}
+}
+
+// markPlansCancelled replaces incomplete plans with the reason. Without their
+// sources, a change of the base branch does not restart them either.
+func markPlansCancelled(plans []usecase.PullPlan, a PlanArgs, cancelled error) (err error) {
+	for i := 0; cancelled != nil && err == nil && i < len(plans); i++ {
+		if p := &plans[i]; p.Report.Status == report.PlanFailed {
+			p.Set = nil
+			p.Report, err = usecase.PullInput{Head: a.Head, Number: a.Number}.FailedReport(p.Policy, p.Member, p.Report.Base, cancelled)
+		}
+	}
+	return err
+}
+
+// markApplyCancelled puts the reason first in the message of an incomplete apply, and
+// prevents an automatic retry.
+func markApplyCancelled(a *usecase.Apply, cancelled error) {
+	r := &a.Report
+	if cancelled == nil || !a.Fresh && r.Status != report.Failed && r.Status != report.PlanFailed {
+		return
+	}
+	if a.Fresh {
+		a.Fresh, r.Status = false, report.Failed
+	}
+	if !strings.HasPrefix(r.Message, cancelled.Error()) {
+		r.Message = strings.TrimSpace(cancelled.Error() + "\n\n" + r.Message)
+	}
+}
