@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/examples"
 )
 
@@ -94,21 +94,17 @@ func row(cells []string) string {
 
 func TestEachFallbackIsExplained(t *testing.T) {
 	t.Parallel()
-	code, err := os.ReadFile(filepath.Join("..", "..", "engine", "report", "report.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "composed.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	kinds := regexp.MustCompile(`FallbackKind = "(.+)"`).FindAllSubmatch(code, -1)
-	for _, kind := range kinds {
-		if !strings.Contains(string(doc), row([]string{string(kind[1])})) {
-			t.Errorf("docs/composed.md does not say what to do about %s", kind[1])
+	for _, kind := range []report.FallbackKind{
+		report.FallbackWaveGate, report.FallbackSteps, report.FallbackCapability, report.FallbackAlone,
+		report.FallbackOff, report.FallbackLive, report.FallbackEngine, report.FallbackBackend, report.FallbackProvider,
+		report.FallbackConfig, report.FallbackRemoteState, report.FallbackReads, report.FallbackPlan,
+	} {
+		if !strings.Contains(string(doc), row([]string{string(kind)})) {
+			t.Errorf("docs/composed.md does not say what to do about %s", kind)
 		}
-	}
-	if len(kinds) < 13 {
-		t.Errorf("%d kinds are found in the code", len(kinds))
 	}
 }

@@ -77,7 +77,7 @@ func walkStates(w *world) {
 	late := w.says(w.alice, pr, older)
 	w.answered(pr, late, "#since)")
 	since := w.pageAt(planPath.FindString(w.answers(pr, late.ID)))
-	if _, list, _ := strings.Cut(since, `id="since"`); !strings.Contains(list, "terraform_data.service in app: writes other values to input") {
+	if _, list, _ := strings.Cut(since, `id="since"`); !strings.Contains(list, "terraform_data.service in app: writes different values to input") {
 		w.t.Errorf("the link leads to no differences:\n%s", since)
 	}
 	w.approved(pr)
