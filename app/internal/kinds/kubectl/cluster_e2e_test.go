@@ -194,6 +194,9 @@ func (c cluster) ownership(t *testing.T) {
 // limitedRights plans with the documented verbs on one type, and applies with more.
 func (c cluster) limitedRights(t *testing.T) {
 	t.Helper()
+	policy, err := os.ReadFile("../../../../docs/kubernetes-plan-policy.yaml")
+	check(t, err)
+	c.Kubectl(t, "create", "-f", c.target(t, "policy", texts{"a.yaml": strings.ReplaceAll(string(policy), "chant-plan", "limited")}).ProjectDir)
 	c.Kubectl(t, "create", "namespace", "team")
 	c.Kubectl(t, "-n=team", "create", "role", "plan", "--verb=get,list,create,patch", "--resource=configmaps")
 	c.Kubectl(t, "-n=team", "create", "rolebinding", "plan", "--role=plan", "--user=limited")
@@ -206,12 +209,23 @@ func (c cluster) limitedRights(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "kubeconfig")
 	check(t, os.WriteFile(other, []byte("clusters: [{name: test, cluster: {server: '"+c.URL+"/other'}}]"), 0o600))
 	p.Target.Credentials = []string{"KUBECONFIG=" + other + ":" + c.Kubeconfig(t, "admin", "")}
-	_, err := c.Apply(t.Context(), p, nil)
+	_, err = c.Apply(t.Context(), p, nil)
 	wantError(t, err, "use one server URL")
 
 	p.Target.Credentials = c.admin
 	c.apply(t, p)
 	c.Kubectl(t, "-n=team", "get", "secret/a", "configmap/a")
+
+	for range 30 { // the server loads a policy in the background
+		target.RunDir = t.TempDir()
+		out, err := c.Apply(t.Context(), c.plan(t, target), nil)
+		check(t, err)
+		if strings.Contains(out.Error, "may only make dry runs") {
+			c.plan(t, target)
+			return
+		}
+	}
+	t.Error("the documented policy lets the plan credentials apply")
 }
 
 func (c cluster) errors(t *testing.T) {

@@ -25,9 +25,15 @@ const (
 // Kind returns the step kind.
 func Kind() kinds.Kind {
 	return kinds.Kind{
-		Name: kindName, Planner: planner, Lexicon: lexicon, Inputs: inputs,
-		Open: func(rt kinds.Runtime) (kinds.Driver, error) { return driver{rt}, nil },
+		Name: kindName, Planner: planner, Lexicon: lexicon, Inputs: inputs, Open: open,
 	}
+}
+
+func open(rt kinds.Runtime) (kinds.Driver, error) {
+	if rt.Sandbox == nil {
+		return nil, userError("kubectl-apply needs a sandbox, and this program configured none; use the chant command or server")
+	}
+	return driver{rt}, nil
 }
 
 type driver struct{ rt kinds.Runtime }
@@ -42,8 +48,8 @@ func inputs(repo fs.FS, projectDir string, input map[string]digest.Value) ([]str
 	if err != nil {
 		return nil, err
 	}
-	if s.Manifest == "" { // an upstream output may name any file
-		return []string{"."}, nil
+	if s.Manifest == "" { // it waits for an upstream output
+		return []string{path.Clean(projectDir)}, nil
 	}
 	src, err := readSource(repo, projectDir, s.Manifest)
 	if err != nil {

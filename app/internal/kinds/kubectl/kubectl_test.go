@@ -128,6 +128,8 @@ transformers: [plugin]`)},
 // The runtime has no sandbox, so kubectl cannot start even if a check is missing.
 func TestRefusedBeforeKubectlStarts(t *testing.T) {
 	t.Parallel()
+	_, err := Kind().Open(kinds.Runtime{})
+	wantError(t, err, "needs a sandbox")
 	for _, c := range []struct{ kubeconfig, field, value, config, want string }{
 		{want: "set KUBECONFIG"},
 		{kubeconfig: "missing", want: "existing file"},
