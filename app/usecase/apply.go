@@ -106,13 +106,13 @@ type Journal interface {
 	Save(ctx context.Context, a *Apply) error
 }
 
-// leaseTTL is how long a dead holder blocks an environment (pr-loop §9).
+// leaseTTL is how long a dead holder blocks an environment.
 const leaseTTL = 5 * time.Minute
 
 // Apply plans the green commit, decides under whose approval it may apply, and
-// applies it wave by wave (pr-loop §6.4). What it decided is in the returned
-// apply's report; an error means that nothing could be decided and the job is
-// to be tried again. One apply of an environment runs at a time.
+// applies it wave by wave. What it decided is in the returned apply's report; an
+// error means that nothing could be decided and the job is to be tried again. One
+// apply of an environment runs at a time.
 func (st *Stage) Apply(ctx context.Context, in ApplyInput) (*Apply, error) {
 	return st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (*Apply, error) {
 		a, checkout, err := st.decideApply(ctx, in)
@@ -139,9 +139,9 @@ func (st *Stage) leased(ctx context.Context, site *Site, env, member string, do 
 }
 
 // keepRenewed renews a lease at intervals until stop is called, so that planning
-// and waves may take longer than the lease lasts (pr-loop §9). A renewal that
-// fails is tried again soon. It ends nothing that runs: whoever is about to start
-// a step asks the lease itself.
+// and waves may take longer than the lease lasts. A renewal that fails is tried
+// again soon. It ends nothing that runs: whoever is about to start a step asks the
+// lease itself.
 func keepRenewed(ctx context.Context, renew func(context.Context) error, every time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})

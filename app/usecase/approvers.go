@@ -15,8 +15,8 @@ import (
 )
 
 // Approvers answers, for one gate and one moment, why a principal's approval
-// does not count. It reads the forge as it stands now (soundness I1, I2): a
-// permission taken away takes the approval with it. Not safe for concurrent use.
+// does not count. It reads the forge as it stands now: a permission taken away
+// takes the approval with it. Not safe for concurrent use.
 type Approvers struct {
 	forge forges.Forge
 	repo  engine.Repo
@@ -27,7 +27,7 @@ type Approvers struct {
 	// where the rule has them.
 	reviewers func(context.Context) ([]string, error)
 	// until is the stamp of the merge's record: what is approved on a pull
-	// request after it merged does not count (decision 4). Empty is no bound.
+	// request after it merged does not count. Empty is no bound.
 	until string
 
 	reasons map[string]string
@@ -168,8 +168,8 @@ func (a *Approvers) listed(ctx context.Context, list []string, principal string)
 // not known. No principal starts like it.
 const unresolvedAuthor = "unresolved:"
 
-// ReviewRule reads who wrote a pull request and who reviewed it (pr-loop
-// §5.10). Authors come from git, whole, and are joined with the forge's logins.
+// ReviewRule reads who wrote a pull request and who reviewed it. Authors come from
+// git, whole, and are joined with the forge's logins.
 func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
 	authors, err := s.Authors(ctx, change, base)
 	if err != nil {

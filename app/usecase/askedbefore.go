@@ -8,7 +8,7 @@ import (
 
 // heldByLedger notes the members that a round was asked for with exactly the plan that
 // they have now: they were held back, though neither a row nor a record may know of it
-// any more, and merges that would cover them by now spare no round (pr-loop §7.5).
+// any more, and merges that would cover them by now spare no round.
 func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error {
 	if a.Release != nil { // it keeps them on the ledger by name
 		return nil

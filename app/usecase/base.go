@@ -10,13 +10,12 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// baseOf is where the change is measured from (pr-loop §6.4, step 2): the commit
-// last applied. Where nothing was applied yet it is the furthest back of what the
-// ledger and the caller name, so that what waited, failed or was tried before
-// stays part of the change until it is applied; a wider range plans more and
-// applies nothing twice, since what is applied already plans empty. Only where
-// none of them is below the commit is it the green commit before, else the
-// parent.
+// baseOf is where the change is measured from (step 2): the commit last applied.
+// Where nothing was applied yet it is the furthest back of what the ledger and the
+// caller name, so that what waited, failed or was tried before stays part of the
+// change until it is applied; a wider range plans more and applies nothing twice,
+// since what is applied already plans empty. Only where none of them is below the
+// commit is it the green commit before, else the parent.
 func baseOf(commit, given string, line []git.Commit, attempt *record.Attempt, applied *record.Apply, first *record.Base, counting green.Counting) string {
 	if applied != nil {
 		return applied.Commit
@@ -63,7 +62,7 @@ func readBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 
 // recordedFrom is the commit before the furthest back of those that are recorded,
 // nil for none: what they merged before anything went green would else be no part
-// of the first change (soundness I8).
+// of the first change.
 func recordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) (*record.Base, error) {
 	var first *record.Base
 	since := 0
@@ -85,8 +84,8 @@ func recordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) 
 // keepBase writes from where an env of which nothing was applied yet is measured,
 // before anything is planned, once. Without it §6.4 step 2 would measure the next
 // green commit from this one, whatever becomes of this one, and its changes would
-// be lost (soundness I8). It is in the ledger, where a server and a pipeline that
-// take turns both see it, and means nothing any more once something was applied.
+// be lost. It is in the ledger, where a server and a pipeline that take turns both
+// see it, and means nothing any more once something was applied.
 func (st *Stage) keepBase(ctx context.Context, in ApplyInput, t Target) error {
 	if !t.first || t.Done {
 		return nil

@@ -9,9 +9,8 @@ import (
 )
 
 // Before is what the applies of the same commit before this one came to: its
-// record, as far as one more apply of it needs it (pr-loop §5.12). It opens
-// nothing: what is covered or approved is decided on the ledger, and everything is
-// planned again.
+// record, as far as one more apply of it needs it. It opens nothing: what is
+// covered or approved is decided on the ledger, and everything is planned again.
 type Before struct {
 	// Applied are the members that ended well, with what they read.
 	Applied map[string][]run.InputRead `json:"applied,omitempty"`
@@ -31,7 +30,7 @@ type Before struct {
 }
 
 // follow takes over where the apply before this one stopped. One of another commit,
-// base or gate has nothing to say (pr-loop §5.12).
+// base or gate has nothing to say.
 func (a *Apply) follow(earlier *Apply) {
 	if earlier == nil || earlier.Report.Head != a.Report.Head {
 		return

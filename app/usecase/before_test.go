@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// pr-loop §5.12: what an apply came to counts for the next one of the same commit,
-// base and gate alone.
+// What an apply came to counts for the next one of the same commit, base and gate
+// alone.
 func TestAnApplyFollowsTheOneBeforeOfTheSameCommitOnly(t *testing.T) {
 	t.Parallel()
 	earlier := kept(t)

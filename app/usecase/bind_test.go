@@ -8,7 +8,7 @@ import (
 
 // Neither the base of the applied range nor the branch's tip alone says who may
 // approve: a change can loosen the one by being merged, the other by not being
-// merged yet (decision 2).
+// merged yet.
 func TestTheStricterOfBaseAndTipBindsAnApply(t *testing.T) {
 	t.Parallel()
 	declaring := func(approvers ...string) *project.Declaration {

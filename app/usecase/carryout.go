@@ -137,8 +137,8 @@ func (ex *execution) prepare(ctx context.Context) error {
 }
 
 // claim pushes the attempt, which proves that the ledger can be written and
-// fences older commits off (decision 18). A resumed apply finds its own; one that
-// finds another's, which was not there when it planned, is over: ErrTaken.
+// fences older commits off. A resumed apply finds its own; one that finds
+// another's, which was not there when it planned, is over: ErrTaken.
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
@@ -167,10 +167,9 @@ func (ex *execution) claim(ctx context.Context) error {
 
 // standing reads everything again that the next wave rests on: the lease, the
 // green tag and the checks behind it, the fence, and every approval it applies
-// under, with the permissions and reviews behind it (decision 5, soundness I2,
-// I4, I5). It returns why nothing more may start; an
-// error says that it could not be read, and then nothing starts either and the
-// apply is carried on later.
+// under, with the permissions and reviews behind it. It returns why nothing more
+// may start; an error says that it could not be read, and then nothing starts
+// either and the apply is carried on later.
 func (ex *execution) standing(ctx context.Context) (string, error) {
 	if err := ex.lease.Renew(ctx); err != nil {
 		return "", fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
@@ -257,7 +256,7 @@ func (ex *execution) step(ctx context.Context, member string) error {
 		return err
 	}
 	// It may wait long for a free place, and a holder that can't renew starts no
-	// new step (pr-loop §9).
+	// new step.
 	var lost error
 	target.Ready = func() error { lost = ex.lease.Live(); return lost }
 	plan := planned.Planned
@@ -300,8 +299,7 @@ func (ex *execution) change(ctx context.Context, move func(*run.State) error) er
 	return ex.in.Journal.Save(context.WithoutCancel(ctx), ex.apply)
 }
 
-// movedInputs compares what the member was planned with against what stands now
-// (pr-loop §7.5, soundness I7).
+// movedInputs compares what the member was planned with against what stands now.
 func (ex *execution) movedInputs(ctx context.Context, m *PlannedMember) ([]run.InputRead, error) {
 	var moved []run.InputRead
 	for _, read := range m.Unknown {

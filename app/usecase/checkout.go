@@ -61,9 +61,9 @@ func makePassage(dir string) error { return os.MkdirAll(dir, 0o711) } //nolint:g
 
 // trees are the files the members of one phase run in, each member its own copy of
 // what its code may write to: the code of one can't change what another plans or
-// applies, and no apply runs where a plan's code ran before (soundness I1, I13).
-// All else of the commit they see in the one checkout, read-only, where the
-// planner can show it to them; where it can't, they have copies of that too.
+// applies, and no apply runs where a plan's code ran before. All else of the
+// commit they see in the one checkout, read-only, where the planner can show it to
+// them; where it can't, they have copies of that too.
 type trees struct {
 	planner engine.Planner
 	from    string // directory of a Checkout

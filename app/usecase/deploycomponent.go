@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// StepStatus is how a step ended (components §2.3).
+// StepStatus is how a step ended.
 type StepStatus string
 
 // The ends of a step. RollbackOptedOut: it was carried out, the component failed
@@ -224,7 +224,7 @@ func (r *componentRun) askGate(ctx context.Context, phase string, s project.Step
 }
 
 // askAgain asks the gates that were passed once more where a step ended meanwhile: an
-// approval that was taken back stops what has not started (soundness I2).
+// approval that was taken back stops what has not started.
 func (r *componentRun) askAgain(ctx context.Context, phase string, s project.Step) fanout.Status {
 	var passed []project.Step
 	r.note(func() {
@@ -272,10 +272,10 @@ func componentQuestion(c *project.Component, s project.Step, about digest.Digest
 
 // unwind takes back what the component did, the last step first, then runs its
 // rollback phases from the last to the first. Neither stops at an error, and what
-// other components did stays (components §2.3, seed 001). No rollback phase runs where
-// nothing was applied, beside an apply that may still run, for whoever interrupts, under
-// a gate of plans, since nobody approved what it would do, and in the environment of a
-// pull request, which ends as a whole.
+// other components did stays. No rollback phase runs where nothing was applied, beside
+// an apply that may still run, for whoever interrupts, under a gate of plans, since
+// nobody approved what it would do, and in the environment of a pull request, which ends
+// as a whole.
 func (r *componentRun) unwind(ctx context.Context) {
 	for _, done := range slices.Backward(r.done) {
 		why := "a terraform-apply has no rollback; what it applied stays"

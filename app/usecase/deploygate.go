@@ -42,7 +42,7 @@ type question struct {
 	timeout  time.Duration
 	what     string // description, for who approves
 	// side is the plan the digest is of, nil where it is of no plan; an approval then
-	// has to be given for the sources it was made from (pr-loop §5.11).
+	// has to be given for the sources it was made from.
 	side    *cover.Side
 	nothing map[string]bool
 }

@@ -17,14 +17,14 @@ import (
 
 // DeployInput is one project at one commit, to be deployed because somebody who holds
 // the credentials says so: no pull request and no green commit, but the gates they ask
-// for and those the components have (components §2).
+// for and those the components have.
 type DeployInput struct {
 	Site   *Site
 	Commit string // what is deployed: its files, never those of a working tree
 	Member string // workspace member, "" for the root project
 	Env    string
 	// Binds is the declaration that binds gates: of the base branch, never of the
-	// commit deployed (pr-loop decision 2).
+	// commit deployed.
 	Binds    *project.Declaration
 	Dir      string
 	Progress func(line string)
@@ -260,7 +260,7 @@ func (d *Deployment) member(c *project.Component, index int, step project.Step) 
 }
 
 // Deploy holds the environment's lease while do runs, and hands out what planning and
-// applying need. No other apply of the environment runs meanwhile (pr-loop §9).
+// applying need. No other apply of the environment runs meanwhile.
 func (d *Deployment) Deploy(ctx context.Context, do func() error) error {
 	_, err := d.leased(ctx, d.in.Site, d.in.Env, d.in.Member, func(held *lease.Lease) (*Apply, error) {
 		if err := d.begin(ctx, held); err != nil {

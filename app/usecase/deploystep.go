@@ -40,7 +40,7 @@ func (d *Deployment) planStep(ctx context.Context, m *member, phases map[string]
 }
 
 // resolve replaces every reference of a step by its value. One without a value fails
-// the step: it is never planned as if it were not there (soundness I7).
+// the step: it is never planned as if it were not there.
 func (d *Deployment) resolve(m *member, phases map[string]digest.Value) (map[string]digest.Value, error) {
 	values, missing, err := d.values(m, phases)
 	if err != nil || len(missing) == 0 {
@@ -126,7 +126,7 @@ func phaseOutput(outputs map[string]engine.Output) digest.Value {
 }
 
 // mergePhase adds a step's output to those of its phase: the later step wins, field by
-// field (components §2.3).
+// field.
 func mergePhase(before, after digest.Value) digest.Value {
 	merged := map[string]digest.Value{}
 	for _, v := range []digest.Value{before, after} {

@@ -15,7 +15,7 @@ import (
 )
 
 // finish records the end. A commit is recorded as applied only when every
-// member ended applied or without changes (soundness I10).
+// member ended applied or without changes.
 func (ex *execution) finish(ctx context.Context) error {
 	a := ex.apply
 	ctx = context.WithoutCancel(ctx)

@@ -15,8 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Policy is what binds one env's gates, from the trusted declarations (pr-loop
-// decision 2).
+// Policy is what binds one env's gates, from the trusted declarations.
 type Policy struct {
 	Env project.Env `json:"env"`
 	// ReviewRules: only people who reviewed and did not write the change count.
@@ -113,8 +112,8 @@ func decideOrWait(ctx context.Context, site *Site, prefix string, q gate.Query, 
 
 // approvedSide loads from the ledger what an approval of d was shown: the
 // document, and by the hash the approval carries, the sources. Without sources
-// coverage treats the source as another one (pr-loop §3.2). Its Doc is nil when
-// the document is not there or does not verify.
+// coverage treats the source as another one. Its Doc is nil when the document is
+// not there or does not verify.
 func approvedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash string) (side cover.Side, err error) {
 	data, found, err := snap.Read(record.DocumentPath(prefix, d))
 	if err != nil || !found {

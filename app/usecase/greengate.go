@@ -13,7 +13,7 @@ import (
 )
 
 // decideGate asks the green commit's own gate for the digest of the whole plan
-// and, when it is not open, records that it waits (pr-loop §6.4, step 6).
+// and, when it is not open, records that it waits (step 6).
 func (st *Stage) decideGate(ctx context.Context, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
 	q, who, err := st.question(ctx, in.Site, a, Opened{Gate: t.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set)
 	if err != nil {
@@ -51,8 +51,8 @@ func (st *Stage) decideGate(ctx context.Context, in ApplyInput, t Target, a *App
 }
 
 // greenRule excludes whoever wrote one of the pull requests the commit carries;
-// the reviews were each pull request's own business (pr-loop §5.10). Who wrote a
-// commit that has no record is not known, and nobody counts until it has one.
+// the reviews were each pull request's own business. Who wrote a commit that has
+// no record is not known, and nobody counts until it has one.
 func (a *Apply) greenRule() *gate.ReviewRule {
 	if !a.Policy.ReviewRules {
 		return nil

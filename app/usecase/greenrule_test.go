@@ -13,7 +13,7 @@ import (
 )
 
 // Who wrote a merge is read when it is recorded. Until then its author would be taken
-// for anybody else at the green commit's gate (pr-loop §5.10, §6.4 step 7).
+// for anybody else at the green commit's gate.
 func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	t.Parallel()
 	const one, two = "1111111111111111111111111111111111111111", "2222222222222222222222222222222222222222"

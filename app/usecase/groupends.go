@@ -58,9 +58,9 @@ type groupEnds struct {
 }
 
 // endGroups ends what is left of groups: what they applied is in no state yet, and a plan
-// made now would make it again (soundness I12). The members of one that can't be ended
-// here, or that is marked on the ledger and whose journal is elsewhere, are not to be
-// planned. run is the token of the run that asks, whose own marks it knows about.
+// made now would make it again. The members of one that can't be ended here, or that is
+// marked on the ledger and whose journal is elsewhere, are not to be planned. run is the
+// token of the run that asks, whose own marks it knows about.
 func (st *Stage) endGroups(ctx context.Context, in ApplyInput, env project.Env, proj project.Project, run string) (openGroups, error) {
 	e, err := st.groupEnds(ctx, in, env, proj)
 	if err != nil {

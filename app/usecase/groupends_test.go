@@ -145,7 +145,7 @@ func TestARenamedRootOfAnOpenGroupIsNotPlanned(t *testing.T) {
 }
 
 // A run that is carried on starts nothing that reads outputs of a group which another run
-// left open, though it is no member of it: they may not stand any more (soundness I7).
+// left open, though it is no member of it: they may not stand any more.
 func TestAReaderOfAnOpenGroupIsNotCarriedOn(t *testing.T) {
 	t.Parallel()
 	r, _ := rolledOut(t)

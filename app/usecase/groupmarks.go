@@ -156,7 +156,7 @@ func (o openGroups) add(members []string, mark string, why error) {
 
 // spread has everything that is declared wait where one that waits is not declared any
 // more: renamed, it would be planned by another name from the state that lacks what its
-// group made (soundness I12).
+// group made.
 func (o openGroups) spread(declared []string) {
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		if slices.Contains(declared, name) {

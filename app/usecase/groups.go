@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// GroupPlan is one plan of several members of a PlanSet (pr-loop §8.2).
+// GroupPlan is one plan of several members of a PlanSet.
 type GroupPlan struct {
 	ID         string `json:"id"`
 	Wave       int    `json:"wave"`
@@ -112,8 +112,8 @@ func (in PlanInput) composeOff() string {
 	return ""
 }
 
-// live are the components of which a root may be live (components §4): those of a project
-// that choudoufu applies, since which of its roots are is not told by all of their files.
+// live are the components of which a root may be live: those of a project that choudoufu
+// applies, since which of its roots are is not told by all of their files.
 func (p *planner) live() map[string]bool {
 	live := map[string]bool{}
 	if c := p.in.Project.Config; c == nil || c.Terraform == nil || c.Terraform.Binary != "choudoufu" {

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// pr-loop §8.2, soundness I6: each member of a group ends for itself, and one that was
-// not reached is tried again only where another failed instead of it.
+// Each member of a group ends for itself, and one that was not reached is tried again
+// only where another failed instead of it.
 func TestAMemberOfAGroupEndsForItself(t *testing.T) {
 	t.Parallel()
 	end := func(member string, status report.OutcomeStatus) engine.MemberOutcome {
@@ -66,8 +66,8 @@ func TestAMemberOfAGroupEndsForItself(t *testing.T) {
 	}
 }
 
-// pr-loop §8.1: what its group would have passed on to a member was approved whatever
-// it comes to; a value it was planned with from elsewhere was not.
+// What its group would have passed on to a member was approved whatever it comes to;
+// a value it was planned with from elsewhere was not.
 func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 	t.Parallel()
 	read := func(from, hash string) run.InputRead { return run.InputRead{From: from, Output: "id", Hash: hash} }
@@ -90,9 +90,9 @@ func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 	}
 }
 
-// pr-loop §7.5: a hole always has a round, also when it is planned again in a group that
-// passes on what it waited for; and what any plan of this apply was made with counts,
-// not the newest alone.
+// A hole always has a round, also when it is planned again in a group that passes on
+// what it waited for; and what any plan of this apply was made with counts, not the
+// newest alone.
 func TestWhatAnyPlanOfTheApplyWasMadeWithMayHaveMoved(t *testing.T) {
 	t.Parallel()
 	known := func(hash string) *PlannedMember {
@@ -126,8 +126,8 @@ func TestWhatAnyPlanOfTheApplyWasMadeWithMayHaveMoved(t *testing.T) {
 	}
 }
 
-// soundness I7: what is applied with a member waits with it, and so does all that
-// follows from either.
+// What is applied with a member waits with it, and so does all that follows from
+// either.
 func TestWhatIsAppliedTogetherWaitsTogether(t *testing.T) {
 	t.Parallel()
 	set := &PlanSet{Members: map[string]*PlannedMember{

@@ -28,7 +28,7 @@ func (p *PlanSet) groupOf(member string) *GroupPlan {
 }
 
 // whole adds to members everything that can only be applied with one of them: the
-// plan of a group is applied as it is or not at all (soundness I7).
+// plan of a group is applied as it is or not at all.
 func (p *PlanSet) whole(members []string) []string {
 	out := slices.Clone(members)
 	for _, name := range members {
@@ -170,7 +170,7 @@ func (in PlanInput) savedGroup(g *GroupPlan, steps []project.Step, credentials [
 }
 
 // settleGroup stores how each member ended. What its group did not reach is planned
-// again; of what nobody saw end nothing is repeated (soundness I6).
+// again; of what nobody saw end nothing is repeated.
 func (ex *execution) settleGroup(ctx context.Context, g *GroupPlan, o engine.GroupOutcome) error {
 	o = ex.inWords(ctx, g, o)
 	statuses := map[string]report.OutcomeStatus{}

@@ -22,7 +22,7 @@ type HandApproval struct {
 	Member      string // workspace member the op belongs to
 	// Approval says what is approved, and by whom. Without a digest it is the
 	// standing fact's; without an env the standing fact's, else that of the only
-	// env that declares the gate (pr-loop §3.5).
+	// env that declares the gate.
 	Approval gate.Approval
 	// Document and Shown are what the approver was shown. Without them the approval is
 	// for the plan that the waiting gate stored, if there is one.
@@ -66,7 +66,7 @@ func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApprov
 			return nil, err
 		}
 		// No forge says when a person acted on a command line: they did before
-		// whatever came onto the ledger while this was being written (pr-loop §1.5).
+		// whatever came onto the ledger while this was being written.
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
 			return nil, Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is right after all", approval.Op, approval.Gate, r.RevokedBy)
 		}
@@ -94,7 +94,7 @@ func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApprov
 }
 
 // bindsDocument tells that a digest is the document's, or, as a wave's gate has it,
-// that of the set of its members (decision 14).
+// that of the set of its members.
 func bindsDocument(doc *changeset.Document, d digest.Digest) bool {
 	set, err := changeset.SetDigest(doc.Members)
 	return digest.Same(doc.Digest, d) || err == nil && digest.Same(set, d)

@@ -27,8 +27,7 @@ func siteOf(t *testing.T, remote string) *Site {
 }
 
 // An approval by hand has no time of the forge's: what came onto the ledger while
-// it was being written came after it, whatever the clocks say (pr-loop §1.5,
-// soundness I3).
+// it was being written came after it, whatever the clocks say.
 func TestAnApprovalByHandNeverPassesARevocationThatWasFaster(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

@@ -34,7 +34,7 @@ func (st *Stage) handRule(ctx context.Context, in HandApproval, env project.Env,
 }
 
 // pullRule is the rule of a pull request's own gate, which an approval opens until the
-// merge (decision 4).
+// merge.
 func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int) (*gate.ReviewRule, error) {
 	site := in.Site
 	change, err := site.Forge.Change(ctx, site.Repo, number)

@@ -25,7 +25,7 @@ func (pulls) Change(_ context.Context, _ engine.Repo, number int) (engine.Change
 }
 
 // An approval by hand that its gate would not count, whoever gives it, is refused when it
-// is given, as one in a comment is (decision 4).
+// is given, as one in a comment is.
 func TestAnApprovalByHandIsRefusedWhereItsGateIsOver(t *testing.T) {
 	t.Parallel()
 	open := &project.Declaration{}

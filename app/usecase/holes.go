@@ -9,8 +9,7 @@ import (
 )
 
 // isHole tells that a member reads what has no value yet. Its plan is never
-// applied: it is held, and planned again once what it reads is applied (pr-loop
-// §7.5, §8.1).
+// applied: it is held, and planned again once what it reads is applied.
 func (a *Apply) isHole(member string) bool { return len(a.Set.Members[member].Unknown) > 0 }
 
 // withoutHoles leaves holes out of a coverage where something else of the plan

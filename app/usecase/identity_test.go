@@ -21,8 +21,8 @@ func identified(gates ...string) *project.Declaration {
 	return d
 }
 
-// pr-loop §3.7, §7.5: the rule for a gate holds for the rounds and the waves of it,
-// wherever one is asked.
+// The rule for a gate holds for the rounds and the waves of it, wherever one is
+// asked.
 func TestIdentityShutsTheRoundsAndWavesOfAGate(t *testing.T) {
 	t.Parallel()
 	st := &Stage{Now: time.Now}

@@ -28,7 +28,7 @@ func (k *keeping) Keeps(id string) (bool, error) {
 }
 
 // A state that no backend took keeps its root from being planned wherever it is not, until it
-// is stored or somebody answers for the present one (soundness I12, adr/0025).
+// is stored or somebody answers for the present one (adr/0025).
 func TestAKeptStateIsKnownToEveryMachine(t *testing.T) {
 	t.Parallel()
 	site, ctx := siteOf(t, gittest.Bare(t)), t.Context()

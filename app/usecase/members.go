@@ -24,7 +24,7 @@ type PlanInput struct {
 	// Envs are all declared environments. Nil means that Env is the only one.
 	Envs []project.Env
 	// Base and Head bound the change: what differs between them selects the
-	// components (pr-loop §5.2).
+	// components.
 	Base, Head string
 	// Tried are commits between the two whose apply did not finish. What they changed may
 	// stand, so that what differs from one of them is part of the change, too.
@@ -32,7 +32,7 @@ type PlanInput struct {
 	// Only are the members to plan, of those the change selects; nil is all.
 	Only []string
 	// WaveByWave: each wave is planned after the one before it applied, so nothing is
-	// planned together (pr-loop §8.2).
+	// planned together.
 	WaveByWave bool
 	// Applied are components that an earlier apply of the commit applied: a group is of
 	// the others, and reads what stands of these.
@@ -67,7 +67,7 @@ type PlanInput struct {
 // PlanMembers plans every selected component against the outputs standing now.
 // Nothing here fails a plan as a whole but a broken graph or a clone that can't
 // be read: what goes wrong with one member is that member's failure, said in
-// the document (pr-loop §5.4).
+// the document.
 func (st *Stage) PlanMembers(ctx context.Context, in PlanInput) (*PlanSet, error) {
 	if err := in.resolve(ctx); err != nil {
 		return nil, err

@@ -11,8 +11,7 @@ import (
 
 // moved are the members that were planned with other values than the ones they read
 // now, here or in the apply before, with those reads. Nothing that was approved
-// before covers such a member (pr-loop §7.5). again is a set that is planned again,
-// nil for none.
+// before covers such a member. again is a set that is planned again, nil for none.
 func (a *Apply) moved(again *PlanSet) map[string][]run.InputRead {
 	out := map[string][]run.InputRead{}
 	add := func(member string, reads []run.InputRead) {
@@ -67,7 +66,7 @@ func (a *Apply) lastPlan(member string) *PlannedMember {
 
 // movedSince are the reads that have another value now than an earlier plan of the
 // member was made with. A hole has read nothing, so that each of its reads moved, also
-// where a group passes the value on by now (pr-loop §7.5: a hole always has a round).
+// where a group passes the value on by now (a hole always has a round).
 func (m *PlannedMember) movedSince(earlier *PlannedMember) []run.InputRead {
 	var out []run.InputRead
 	for _, now := range m.Reads {

@@ -110,8 +110,8 @@ func readers(t *testing.T, compose string, written ...string) map[string][]byte 
 	return files
 }
 
-// pr-loop §8.1, decision 8: no reader outside the group keeps a plan made with a value
-// that its upstream's plan moves.
+// No reader outside the group keeps a plan made with a value that its upstream's plan
+// moves.
 func TestAReaderOfWhatAPlanMovesIsAHole(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

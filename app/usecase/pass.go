@@ -15,7 +15,7 @@ import (
 // Pass is a set of members planned at one time, what it may be applied under, and
 // how applying it stands. An apply is a sequence of them: the main one plans every
 // member, and each one after it what was held back, against the outputs that stand
-// by then (pr-loop §7.4, §7.5).
+// by then.
 type Pass struct {
 	Set   *PlanSet  `json:"set,omitempty"`
 	State run.State `json:"state"`

@@ -25,7 +25,7 @@ type PlanSet struct {
 	// planned together.
 	FanOut   digest.Digest       `json:"fanOut"`
 	Document *changeset.Document `json:"document"`
-	// Sources is the hash of what each member was planned from (pr-loop §5.11).
+	// Sources is the hash of what each member was planned from.
 	Sources map[string]string         `json:"sources"`
 	Members map[string]*PlannedMember `json:"members"` // by change-set member
 	// SourcesV1 is Sources in version 1 of the hash.
@@ -75,7 +75,7 @@ func (p *PlanSet) Side() cover.Side {
 	return side
 }
 
-// Nothing tells which members have nothing to apply (decision 15).
+// Nothing tells which members have nothing to apply.
 func (p *PlanSet) Nothing() map[string]bool {
 	out := map[string]bool{}
 	for name, m := range p.Members {
@@ -137,7 +137,7 @@ func (p *PlanSet) holes() []string {
 }
 
 // digestOf is the digest of the set of some members, which is what the gate of a
-// round or a wave binds (decision 14).
+// round or a wave binds.
 func (p *PlanSet) digestOf(members []string) (digest.Digest, error) {
 	return changeset.WaveDigest(slices.DeleteFunc(slices.Clone(p.Document.Members), func(m changeset.Member) bool {
 		return !slices.Contains(members, m.Member)

@@ -70,7 +70,7 @@ func (s *Site) BoundNow(ctx context.Context, branch string) (b Bound, tip string
 }
 
 // BoundFor is the base branch's declaration, or the head's where the base has
-// none that reads (decision 2).
+// none that reads.
 func (s *Site) BoundFor(ctx context.Context, baseTip string, change engine.Change) (Bound, error) {
 	b, err := s.BoundAt(ctx, baseTip)
 	if err == nil || ForPeople(err) == nil {

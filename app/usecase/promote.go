@@ -13,8 +13,8 @@ import (
 const PromoteOp = "promote"
 
 // PromoteInput is an environment to which what was merged is deployed by hand, where
-// merges only record (components §1.3). Its Gate is asked for everything before any of it
-// is deployed, and its WaveGate for each wave; "" for neither, and never both.
+// merges only record. Its Gate is asked for everything before any of it is deployed, and
+// its WaveGate for each wave; "" for neither, and never both.
 type PromoteInput struct {
 	ApplyInput
 
@@ -24,8 +24,7 @@ type PromoteInput struct {
 // Promote plans everything that was merged since the last release, as one document, and
 // deploys it as an apply does, pass by pass: a component with gates of its own when
 // these are open for the document, any other at once, and one that was planned with an
-// input which is not known, or is another by then, in a round. Nothing is rolled back
-// (decision 16).
+// input which is not known, or is another by then, in a round. Nothing is rolled back.
 func (st *Stage) Promote(ctx context.Context, in PromoteInput) (*Apply, error) {
 	return st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (*Apply, error) {
 		a, checkout, err := st.decideRelease(ctx, in)
@@ -168,8 +167,8 @@ func (a *Apply) sayRelease(d *Deployment) {
 }
 
 // bindsRelease is the declaration that binds gates: of the branch's tip and of the
-// commit released before, the stricter of the two (decision 2). One that did not read
-// then bound nothing.
+// commit released before, the stricter of the two. One that did not read then bound
+// nothing.
 func (s *Site) bindsRelease(ctx context.Context, branch, base string) (*project.Declaration, error) {
 	tip, _, err := s.lineOf(ctx, branch)
 	if err != nil {

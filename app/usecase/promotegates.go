@@ -16,7 +16,7 @@ import (
 )
 
 // Release is what an apply is more where it is a promote: its components have gates of
-// their own, which bind the document of everything (components §1.3).
+// their own, which bind the document of everything.
 type Release struct {
 	// AppliesOnMerge: merges deploy to the env by themselves too.
 	AppliesOnMerge bool `json:"appliesOnMerge"`
@@ -85,7 +85,7 @@ func (r *Release) gatesBefore(m *PlannedMember) []gateStep {
 
 // holdAtGates holds back those of the members about to start that wait at a gate of a
 // component. Gates are asked every time, so that an approval taken back stops what has
-// not started (soundness I2).
+// not started.
 func (ex *execution) holdAtGates(ctx context.Context, next []string) (held bool, err error) {
 	if ex.apply.Release == nil {
 		return false, nil

@@ -99,7 +99,7 @@ func TestWhatOnlyARoundMayApplyIsKept(t *testing.T) {
 	}
 }
 
-// components §1.3: each gate has rounds of its own, so that two of them have one number.
+// Each gate has rounds of its own, so that two of them have one number.
 func TestEachRoundEndsByItself(t *testing.T) {
 	t.Parallel()
 	a := released(t, [][]string{{"app", "shop"}}, map[string][]string{"app": {"root"}, "shop": {"root"}})

@@ -18,7 +18,7 @@ import (
 // PullInput is a pull request to plan.
 type PullInput struct {
 	Site *Site
-	// Head is planned merged into BaseTip (pr-loop decision 1).
+	// Head is planned merged into BaseTip.
 	Head, BaseTip, BaseBranch string
 	Number                    int
 	// Env keeps to one env, "" plans all of the branch.
@@ -42,8 +42,7 @@ type PullPlan struct {
 	Report report.Report
 }
 
-// Trust says what a pull request's own declaration could not change yet
-// (pr-loop decision 2).
+// Trust says what a pull request's own declaration could not change yet.
 type Trust struct {
 	Declaration *project.Declaration
 	// Changed: the head changes identity, security or x-bot; it counts after the

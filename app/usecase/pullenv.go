@@ -19,8 +19,8 @@ import (
 	"github.com/chant-bot/chant/engine/pullenv"
 )
 
-// PullEnvInput is the environment that a pull request has of its own (components
-// decision 6): what it changes is applied there as merged, without a gate.
+// PullEnvInput is the environment that a pull request has of its own: what it
+// changes is applied there as merged, without a gate.
 type PullEnvInput struct {
 	Site   *Site
 	Number int
@@ -130,7 +130,7 @@ func noGate(context.Context, *project.Component, project.Step, digest.Digest) (G
 }
 
 // ownCredentials refuses an environment that has none of its own: a pull request is
-// never applied with those of a declared one (soundness I13).
+// never applied with those of a declared one.
 func (st *Stage) ownCredentials(ctx context.Context, site *Site, env string) error {
 	for _, kind := range []CredentialKind{ForPlan, ForApply} {
 		pairs, err := st.Credentials.For(ctx, site.Repo, env, kind)

@@ -65,10 +65,10 @@ type RecordInput struct {
 }
 
 // Record writes the merge record of every first-parent commit of the branch
-// that has none yet, oldest first, for every env and project of the branch
-// (pr-loop decision 4, §6.1). It deploys nothing, and recording a commit twice
-// writes nothing. It returns the records it wrote, also with an error. One that
-// is an *Unplanned says that what is missing can be recorded later.
+// that has none yet, oldest first, for every env and project of the branch. It
+// deploys nothing, and recording a commit twice writes nothing. It returns the
+// records it wrote, also with an error. One that is an *Unplanned says that what
+// is missing can be recorded later.
 func (st *Stage) Record(ctx context.Context, in RecordInput) ([]record.Merge, error) {
 	if err := in.Site.fetchTip(ctx, in.Branch, in.Tip); err != nil {
 		return nil, err

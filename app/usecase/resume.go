@@ -14,9 +14,9 @@ import (
 )
 
 // Resume carries an apply on that a crash interrupted: what a supervisor saw end
-// is taken, what nobody saw end is not repeated (soundness I6), the rest applies
-// under the approvals that still stand. Where its saved plans are gone the run
-// ends there, and a fresh apply is due.
+// is taken, what nobody saw end is not repeated, the rest applies under the
+// approvals that still stand. Where its saved plans are gone the run ends there,
+// and a fresh apply is due.
 func (st *Stage) Resume(ctx context.Context, in ApplyInput, a *Apply) (*Apply, error) {
 	return st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (*Apply, error) {
 		if err := in.Site.FetchBranch(ctx, a.Branch); err != nil {
@@ -44,8 +44,8 @@ func (st *Stage) Resume(ctx context.Context, in ApplyInput, a *Apply) (*Apply, e
 	})
 }
 
-// Abandon ends an apply that can't be carried on. What may have run is unknown
-// (soundness I6); a fresh plan decides about everything.
+// Abandon ends an apply that can't be carried on. What may have run is unknown; a
+// fresh plan decides about everything.
 func (a *Apply) Abandon(cause string) {
 	state := &a.current().State
 	state.Recover()
@@ -92,7 +92,7 @@ func (st *Stage) forgetGroups(ctx context.Context, in ApplyInput, a *Apply, chec
 
 // stopBehindGroups ends what the run may still apply where a group that another run
 // applied meanwhile left its members without their states: one of them, or what reads
-// outputs that may not stand any more (soundness I7, I12).
+// outputs that may not stand any more.
 func (st *Stage) stopBehindGroups(ctx context.Context, in ApplyInput, a *Apply, checkout *Checkout) error {
 	proj, err := findProject(checkout.Workspace, in.Member)
 	if err != nil {

@@ -60,7 +60,7 @@ type rollout struct {
 }
 
 // RollOut runs what is due, wave by wave, the components of a wave side by side. A
-// failure blocks what follows it and nothing else (pr-loop §7.3).
+// failure blocks what follows it and nothing else.
 func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (Rollout, error) {
 	r := &rollout{Deployment: d, in: in, refused: map[string]compose.Refusal{}, composed: in.Run.Plan.Waves}
 	d.warnOnce(d.scope.warningsFor(in.Run.Plan.Order()))
@@ -183,7 +183,7 @@ func (r *rollout) save() error {
 
 // setGate asks the gate of everything, whose digest names what is rolled out and what
 // that is made from. It is asked before every wave, so that an approval taken back
-// stops what has not started (soundness I2).
+// stops what has not started.
 func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	if r.in.Gate == "" {
 		return true, nil

@@ -17,7 +17,7 @@ func (d *Deployment) tell(e run.Event) {
 	d.in.Follow(e)
 }
 
-// eventOf is the word of an end in events (pr-loop §7.3).
+// eventOf is the word of an end in events.
 func eventOf(s fanout.Status) run.EventStatus {
 	switch s {
 	case fanout.OK:

@@ -84,9 +84,9 @@ func TestAMemberThatWaitsForItsStateIsPlannedNowhere(t *testing.T) {
 	}
 }
 
-// pr-loop §8.2, soundness I6: within a fan-out each member of a group ends for itself. A
-// member that was not reached is planned again, in the same run, unless it follows one
-// that failed; and nothing that follows one that failed counts as done.
+// Within a fan-out each member of a group ends for itself. A member that was not reached
+// is planned again, in the same run, unless it follows one that failed; and nothing that
+// follows one that failed counts as done.
 func TestTheEndsOfAGroupInAFanOut(t *testing.T) {
 	t.Parallel()
 	const applied, failed, partial = report.OutcomeApplied, report.OutcomeFailed, report.OutcomePartial
@@ -143,7 +143,7 @@ func TestTheEndsOfAGroupInAFanOut(t *testing.T) {
 	}
 }
 
-// pr-loop §8.2, components decision 6: who in a fan-out is planned together.
+// Who in a fan-out is planned together.
 func TestWhoJoinsAGroupInAFanOut(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -17,7 +17,7 @@ import (
 )
 
 // WavePlan is a wave planned as a whole, for one gate: its digest is that of the set
-// of its members' plans (decision 14).
+// of its members' plans.
 type WavePlan struct {
 	Document *changeset.Document
 	Digest   digest.Digest
@@ -31,7 +31,7 @@ type WavePlan struct {
 // Shown is what an approver of the wave sees beside the document.
 func (w *WavePlan) Shown() Shown { return Shown{Sources: w.sources.current, Code: w.code} }
 
-// allNothing tells that no member has anything to apply (decision 15).
+// allNothing tells that no member has anything to apply.
 func (w *WavePlan) allNothing() bool {
 	for _, m := range w.Document.Members {
 		if !w.nothing[m.Member] {
@@ -42,7 +42,7 @@ func (w *WavePlan) allNothing() bool {
 }
 
 // gatedWave plans every step of a wave, asks the wave's gate about exactly these
-// plans, and applies them when it is open (pr-loop §7.4).
+// plans, and applies them when it is open.
 func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool, err error) {
 	w, err := r.planWave(ctx, due)
 	if err != nil {
@@ -133,7 +133,7 @@ func (r *rollout) planWave(ctx context.Context, due []string) (*WavePlan, error)
 }
 
 // waveMembers are the steps of a component that are planned; one that has none is one
-// member of its own name (pr-loop §5.4).
+// member of its own name.
 func (r *rollout) waveMembers(c *project.Component) []*member {
 	if members := r.rootMembers(c); len(members) > 0 {
 		return members
@@ -152,7 +152,7 @@ func (r *rollout) planInWave(ctx context.Context, m *member) error {
 	return err
 }
 
-// failPlan ends a component that could not be planned (components §2.1).
+// failPlan ends a component that could not be planned.
 func (r *rollout) failPlan(ctx context.Context, name string, err error) {
 	words := r.Words(ctx, err)
 	r.say("planning %s failed: %s", name, words)

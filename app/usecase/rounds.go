@@ -107,10 +107,9 @@ func withNew(names, more []string) []string {
 }
 
 // nextPass plans what was held back again, against the outputs that stand now, once
-// everything else settled (pr-loop §7.5). What is covered is the next pass; where
-// nothing is, the rest is, once the gate of its round opens. nil means that no pass
-// follows: nothing is held, the round waits, or nothing gives a value to what is
-// read.
+// everything else settled. What is covered is the next pass; where nothing is, the
+// rest is, once the gate of its round opens. nil means that no pass follows:
+// nothing is held, the round waits, or nothing gives a value to what is read.
 func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	a := ex.apply
 	passes := a.Passes()
@@ -161,8 +160,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 
 // planHeld plans members that were held back again, and gives those of them that are
 // still held. Where one that can't be planned takes others of a group with it, what is
-// left of that group is planned once more: its plan is applied whole or not at all
-// (soundness I7).
+// left of that group is planned once more: its plan is applied whole or not at all.
 func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []string) (*PlanSet, []string, error) {
 	for {
 		ex.say("planning again what was held back: %s", strings.Join(held, ", "))

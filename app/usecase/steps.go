@@ -14,7 +14,7 @@ import (
 )
 
 // memberName is the change-set member a step plans: a root by its name, any
-// other step by its component's (pr-loop §5.4).
+// other step by its component's.
 func memberName(c *project.Component, step project.Step) string {
 	if root := step.RootOf(); root != "" {
 		return root
@@ -30,8 +30,7 @@ func (in PlanInput) isAsked(c *project.Component, index int) bool {
 	return in.Gated && steps[index].Gate != nil && (more || index > 0)
 }
 
-// planGates makes a member of a component that has gates and nothing to plan (pr-loop
-// §5.4).
+// planGates makes a member of a component that has gates and nothing to plan.
 func (p *planner) planGates(m *member) error {
 	d, err := m.component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, "")
 	m.planned.Planned.NoChanges = true
@@ -92,8 +91,8 @@ func failedPart(name, message string) changeset.Part {
 	}}
 }
 
-// hole is a member whose inputs have no value yet (pr-loop §8.1): its digest is
-// the component's own, one hole a read, and no approval ever covers it.
+// hole is a member whose inputs have no value yet: its digest is the component's
+// own, one hole a read, and no approval ever covers it.
 func (p *planner) hole(m *member, unknown []project.Read) (changeset.Part, error) {
 	d, err := m.component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, "")
 	if err != nil {

@@ -23,8 +23,8 @@ func (f checked) CheckRuns(context.Context, engine.Repo, string) ([]green.CheckR
 	return []green.CheckRun{{ID: 1, Name: "test", Status: "completed", Conclusion: f.conclusion}}, nil
 }
 
-// Decision 5: a tag says what the checks were. They are read again where an apply begins
-// and before each of its steps, and one that failed since stops it.
+// A tag says what the checks were. They are read again where an apply begins and before
+// each of its steps, and one that failed since stops it.
 func TestAGreenTagIsNotBelievedOverAFailedCheck(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

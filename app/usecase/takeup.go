@@ -17,9 +17,9 @@ import (
 
 // takeUp carries on the apply that stopped part way, when its record is accepted:
 // what applied is not applied again, and the rest applies under the approvals that
-// one had (pr-loop §5.12, decision 13). Taken says that it decided. A record that
-// is refused changes nothing, and what follows decides as if there were none: unused
-// says why, where a record was handed in.
+// one had. Taken says that it decided. A record that is refused changes nothing, and
+// what follows decides as if there were none: unused says why, where a record was
+// handed in.
 func (st *Stage) takeUp(ctx context.Context, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) (taken bool, unused []string, err error) {
 	r := in.stopped()
 	if r == nil || r.Empty() {
@@ -47,8 +47,7 @@ func (st *Stage) takeUp(ctx context.Context, in ApplyInput, t Target, a *Apply, 
 }
 
 // owesRound names a member that a record would let apply and that has its round, since
-// it moved in an apply before: also where it reads by now what it did (pr-loop §7.5). ""
-// for none.
+// it moved in an apply before: also where it reads by now what it did. "" for none.
 func (a *Apply) owesRound(covered cover.Report) string {
 	if a.gated() || a.Release != nil { // those wait where they are asked
 		return ""
@@ -81,8 +80,7 @@ func (a *Apply) place() resume.Place {
 
 // followRecord takes from a record of this apply what it applied, with what that
 // read, and what else was planned with another value than it reads now, whether or not
-// the rest of it can be carried on: that waits for its round, whoever runs the apply
-// (pr-loop §7.5).
+// the rest of it can be carried on: that waits for its round, whoever runs the apply.
 func (a *Apply) followRecord(r *resume.Record) {
 	if r == nil || r.Of(a.place()) != "" {
 		return

@@ -133,9 +133,9 @@ func TestWhatWasCarriedOverStaysCompleted(t *testing.T) {
 	}
 }
 
-// pr-loop §7.5: what was planned with another value than it reads now has its round in
-// each apply of the commit that follows, until it applied: the record tells it on, and so
-// does what is kept of the apply before, also of a member that failed or was blocked.
+// What was planned with another value than it reads now has its round in each apply of
+// the commit that follows, until it applied: the record tells it on, and so does what is
+// kept of the apply before, also of a member that failed or was blocked.
 func TestWhatMovedWaitsForItsRoundUntilItApplied(t *testing.T) {
 	t.Parallel()
 	earlier := stoppedAfterARound(t) // db failed, and was planned with the old value
@@ -169,8 +169,8 @@ func TestWhatMovedWaitsForItsRoundUntilItApplied(t *testing.T) {
 	}
 }
 
-// pr-loop §7.5: a record lets nothing apply that an apply before held back, also where it
-// reads by now what it was approved with. Waves and promotes ask for it elsewhere.
+// A record lets nothing apply that an apply before held back, also where it reads by now
+// what it was approved with. Waves and promotes ask for it elsewhere.
 func TestARecordSparesNoRound(t *testing.T) {
 	t.Parallel()
 	covered := cover.Report{Members: []cover.Verdict{{Member: "app", Status: cover.NothingToDo}, {Member: "db", Status: cover.Covered}}}

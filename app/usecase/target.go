@@ -33,8 +33,7 @@ type Target struct {
 }
 
 // GreenTarget finds the commit to apply, proves that it counts as green and
-// that it is not older than what was applied or tried before (pr-loop §6.4,
-// decisions 5 and 18).
+// that it is not older than what was applied or tried before.
 func (st *Stage) GreenTarget(ctx context.Context, in ApplyInput) (Target, error) {
 	var t Target
 	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
@@ -114,7 +113,7 @@ func (st *Stage) measure(ctx context.Context, in ApplyInput, t *Target, declarat
 }
 
 // judgeAgain reads the checks once more where this server makes the tags itself,
-// and says why the commit is not green after all (decision 5).
+// and says why the commit is not green after all.
 func (st *Stage) judgeAgain(ctx context.Context, site *Site, commit string, d *project.Declaration) (string, error) {
 	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
 		return "", nil
@@ -145,7 +144,7 @@ func (s *Site) fetchAgain(ctx context.Context, branch string) error {
 }
 
 // bind reads the env's policy from the branch tip and the base of the applied
-// range, the stricter of the two (decision 2).
+// range, the stricter of the two.
 func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Declaration) error {
 	d := tip
 	if base != nil {
@@ -303,7 +302,7 @@ func (st *Stage) coverMerge(ctx context.Context, site *Site, snap *ledger.Snapsh
 }
 
 // mergeStands asks the pull request's own gate whether the approval the merge
-// was recorded with still stands (pr-loop §6.4, step 4).
+// was recorded with still stands (step 4).
 func (st *Stage) mergeStands(ctx context.Context, site *Site, snap *ledger.Snapshot, prefix string, p Policy, m record.Merge) (bool, error) {
 	rule, err := site.standingRule(ctx, p, m)
 	if err != nil {

@@ -38,10 +38,10 @@ type Judged struct {
 }
 
 // Tick judges the first-parent commits of the branch's window by their checks
-// and makes the tags due, pushed one at a time (pr-loop §4.3). Tags are never
-// moved, and a tick that finds nothing new writes nothing. It returns the tags
-// it made, or on a dry run would have made. The caller has fetched the branch
-// and its ci tags. A rejected tag is an error, but the other tags are still pushed.
+// and makes the tags due, pushed one at a time. Tags are never moved, and a tick
+// that finds nothing new writes nothing. It returns the tags it made, or on a dry
+// run would have made. The caller has fetched the branch and its ci tags. A
+// rejected tag is an error, but the other tags are still pushed.
 func (st *Stage) Tick(ctx context.Context, in TickInput) ([]green.TagDue, error) {
 	return tagsOf(st.tick(ctx, in))
 }
@@ -169,8 +169,7 @@ func (s *Site) branchRef(branch string) string {
 	return "refs/heads/" + branch
 }
 
-// FetchBranch brings a branch and the ci tags up to date, removed tags included
-// (pr-loop §4.3).
+// FetchBranch brings a branch and the ci tags up to date, removed tags included.
 func (s *Site) FetchBranch(ctx context.Context, branch string) error {
 	if s.Clone.Remote() == "" || s.fetched[branch] {
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // The policy of an apply is read at the base of its range and at the tip, and the
-// stricter counts, whichever of the two is (decision 2).
+// stricter counts, whichever of the two is.
 func TestAPolicyIsReadAtTheBaseAndAtTheTip(t *testing.T) {
 	t.Parallel()
 	weak := project.Env{Name: "prod", Branch: "main", Gate: "pr-apply", ApplyOnMerge: true, MinApprovals: 1}
@@ -71,7 +71,7 @@ func (c carriers) ChangesOfCommit(context.Context, engine.Repo, string) ([]engin
 }
 
 // A commit is the merge of the one pull request that it merged, and of no other
-// that carries it too, merged before or later (decision 4).
+// that carries it too, merged before or later.
 func TestACommitIsTheMergeOfThePullRequestThatItMergedOnly(t *testing.T) {
 	t.Parallel()
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 42}

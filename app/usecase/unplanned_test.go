@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// A failure of the planner is recorded as the merge's own only when that is known
-// (soundness I8, I15): the record must not say what was not found.
+// A failure of the planner is recorded as the merge's own only when that is known:
+// the record must not say what was not found.
 func TestAMergeThatDidNotPlanIsRecordedOnceItIsKnownWhy(t *testing.T) {
 	t.Parallel()
 	planned := func(members ...string) draftRecord { return draftRecord{planned: members} }

@@ -100,7 +100,7 @@ func (u *upstreams) shownAs(names ...string) map[string]outputs {
 }
 
 // readUpstreams reads the outputs of every component the selection reads from,
-// once each (pr-loop §5.4).
+// once each.
 func (p *planner) readUpstreams(ctx context.Context, order []string) {
 	names := readBy(p.components, order...)
 	u := newUpstreams(p.driver, p.in, p.components, func(ctx context.Context, name string) (outputs, error) {

@@ -80,7 +80,7 @@ type Driver interface {
 }
 
 // Drivers gives the driver of one repository and env: what it may write to and
-// which runs exclude each other differ between them (soundness I4, I11).
+// which runs exclude each other differ between them.
 type Drivers interface {
 	// binary is what the project's configuration names, "" for the default. kind
 	// is what the driver's runs hold: those that plan and those that apply share
@@ -111,7 +111,7 @@ type Refusal struct{ Message string } //nolint:errname // reads as what it is
 func (r *Refusal) Error() string { return r.Message }
 
 // landed makes a write that stayed in a person's checkout an error, where what
-// comes next may run elsewhere and rests on it (decisions 4 and 18).
+// comes next may run elsewhere and rests on it.
 func landed(w ledger.Written, err error) error {
 	if err == nil && !w.Pushed && w.Warning != "" {
 		return errors.New(w.Warning)

@@ -47,8 +47,8 @@ func (st *Stage) question(ctx context.Context, site *Site, a *Apply, g Opened, s
 
 // RuleAt is the review rule of one of the apply's gates. At a round the approver
 // also needs a standing approving review on a pull request of the range that
-// changed one of the round's members (pr-loop §5.10), as its document names them; nil
-// where they are not known, and then any pull request of the range will do.
+// changed one of the round's members, as its document names them; nil where they are
+// not known, and then any pull request of the range will do.
 func (st *Stage) RuleAt(ctx context.Context, site *Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	rule := a.greenRule()
 	if rule == nil || gateName == a.Policy.Env.Gate {
@@ -72,7 +72,7 @@ func (st *Stage) RuleAt(ctx context.Context, site *Site, a *Apply, gateName stri
 }
 
 // Opens tells whether a decision lets a pass apply: there is an approval, and it was
-// given for the sources that the plans are made from (pr-loop §3.2).
+// given for the sources that the plans are made from.
 func (a *Apply) Opens(p *Pass, d gate.Decision) bool {
 	return d.Satisfied && a.withoutHoles(cover.UnderApproval(p.Set.Side(), d.Record.Sources, p.Set.Nothing())).Complete()
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// gated tells that each wave after the first is a pass of its own, with a gate
-// (pr-loop §7.4). Such an apply asks for no rounds.
+// gated tells that each wave after the first is a pass of its own, with a gate.
+// Such an apply asks for no rounds.
 func (a *Apply) gated() bool { return a.Policy.Env.WaveGate != "" }
 
 // keepWaves holds the waves after the first back in the main pass: each is planned
@@ -147,7 +147,7 @@ func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set 
 
 // mainStands tells why an approval that the first wave applied under no longer
 // stands, "" while all do: nothing of a later wave applies then, whoever approved
-// it (pr-loop §7.4).
+// it.
 func (st *Stage) mainStands(ctx context.Context, site *Site, snap *ledger.Snapshot, a *Apply) (string, error) {
 	return st.stillStand(ctx, site, snap, a, a.under(), a.Set, func(merge string) bool {
 		return len(a.Covering[merge]) > 0 || slices.Contains(a.Before.Covering, merge)

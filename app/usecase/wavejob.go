@@ -13,7 +13,7 @@ import (
 )
 
 // waveRecord refuses a wave that has no record of those before it: nobody can say what
-// they came to, nor under what they applied (pr-loop §7.4).
+// they came to, nor under what they applied.
 func (in ApplyInput) waveRecord() error {
 	if in.Wave > 1 && in.Resume == nil {
 		return Refusef("wave %d has no record of the waves before it, so nothing of it is applied; run them first, with the same resume record", in.Wave)
