@@ -2,15 +2,14 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/driverpool"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -23,21 +22,21 @@ import (
 // apply may take hours and a pull request many plans, and neither is to wait for
 // the other.
 type drivers struct {
+	driverpool.Pool
 	config *config.Config
 	wall   exec.Wall
 	pools  map[usecase.CredentialKind]*exec.Pool
-
-	mu   sync.Mutex
-	made map[string]usecase.Driver
 }
 
 func newDrivers(c *config.Config, wall exec.Wall) *drivers {
-	return &drivers{
-		config: c, wall: wall, made: map[string]usecase.Driver{},
+	d := &drivers{
+		config: c, wall: wall,
 		pools: map[usecase.CredentialKind]*exec.Pool{
 			usecase.ForPlan: exec.NewPool(c.Workers), usecase.ForApply: exec.NewPool(c.Workers),
 		},
 	}
+	d.Settings, d.Key, d.Hint = d.settings, d.groupKey, " on the machine that plans; install it there, or have the project name another"
+	return d
 }
 
 // running is how many planners' processes run, by what they do.
@@ -47,38 +46,6 @@ func (d *drivers) running() map[string]int {
 		out[string(kind)] = pool.Running()
 	}
 	return out
-}
-
-// For implements usecase.Drivers. A project that names tofu gets it from PATH;
-// any other gets the binary the operator configured.
-func (d *drivers) For(repo engine.Repo, env, binary string, kind usecase.CredentialKind) (usecase.Driver, error) {
-	path := d.config.Terraform
-	if binary == "tofu" && !strings.HasPrefix(filepath.Base(path), "tofu") {
-		path = "tofu"
-	}
-	key := strings.Join([]string{repo.Key(), env, string(kind), path}, " ")
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if made := d.made[key]; made != nil {
-		return made, nil
-	}
-	made, err := terraform.New(d.settings(repo, env, path, kind))
-	if told, ok := errors.AsType[*engine.Told](err); ok {
-		return nil, engine.Tell(fmt.Errorf("%w on the machine that plans; install it there, or have the project name another", told))
-	}
-	if err != nil {
-		return nil, err
-	}
-	seal, err := d.groupKey()
-	if err != nil {
-		return nil, err
-	}
-	composer, err := made.Composer(seal)
-	if err != nil {
-		return nil, err
-	}
-	d.made[key] = composer
-	return composer, nil
 }
 
 // groupKey is the key that the server seals the journals of its groups with: the one
@@ -117,6 +84,10 @@ func (d *drivers) unendedGroups() ([]engine.UnendedGroup, error) {
 func (d *drivers) locksDir() string { return filepath.Join(d.config.StateDir, "locks") }
 
 func (d *drivers) settings(repo engine.Repo, env, binary string, kind usecase.CredentialKind) terraform.Config {
+	// A project that names tofu gets it from PATH; any other gets the configured binary.
+	if binary != "tofu" || strings.HasPrefix(filepath.Base(d.config.Terraform), "tofu") {
+		binary = d.config.Terraform
+	}
 	downloads := ""
 	if d.config.TerraformDownload {
 		downloads = filepath.Join(d.config.StateDir, "terraform")

@@ -176,6 +176,9 @@ func (h *Host) finishDeploy(e ended) error {
 	switch {
 	case e.failure != nil:
 		return e.failure
+	case e.out.Status == fanout.Fail && !slices.ContainsFunc(e.out.Results, func(r usecase.ComponentResult) bool { return r.Status == fanout.Fail && !r.Moved }):
+		h.progress("a target changed after it was planned; run the same command again for a new plan")
+		return &ExitError{Code: Refused}
 	case e.out.Status == fanout.Fail:
 		h.progress(toGoOn(approvable(waiting)))
 		return &ExitError{Code: Failed}
@@ -299,51 +302,6 @@ func (h *Host) keepWaiting(dir string, doc *changeset.Document, what usecase.Sho
 		}
 	}
 	return nil
-}
-
-// readRecord reads an attempt record, nil where there is no file yet.
-func (h *Host) readRecord(file string) (*fanout.Record, error) {
-	if file == "" {
-		return nil, nil
-	}
-	text, err := os.ReadFile(h.path(file))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("--resume: %w", err)
-	}
-	record, err := fanout.ParseRecord(text)
-	if err != nil {
-		return nil, fmt.Errorf("--resume %s: %w", file, err)
-	}
-	return &record, nil
-}
-
-// saveRecord replaces an attempt record whole, so that whoever reads it meets an old
-// or a new one and never a half. It holds outputs, so it is its owner's alone.
-func (h *Host) saveRecord(file string) func(fanout.Record) error {
-	if file == "" {
-		return nil
-	}
-	return func(r fanout.Record) error {
-		text, err := r.JSON()
-		if err != nil {
-			return err
-		}
-		path := h.path(file)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // a directory
-			return fmt.Errorf("writing the attempt record: %w", err)
-		}
-		half := fmt.Sprintf("%s.%d.tmp", path, os.Getpid())
-		if err := os.WriteFile(half, text, 0o600); err != nil {
-			return fmt.Errorf("writing the attempt record: %w", err)
-		}
-		if err := os.Rename(half, path); err != nil {
-			return fmt.Errorf("writing the attempt record: %w", err)
-		}
-		return nil
-	}
 }
 
 // documented tells that the gates of an op bind plans that a report directory holds.

@@ -33,6 +33,7 @@ type FanOutOptions struct {
 	Wave         int      `placeholder:"N" help:"Run only this wave, counting from 1. Needs --wave-gate."`
 	Canary       []string `placeholder:"NAME" help:"Component to deploy before all others. May be repeated."`
 	Resume       string   `placeholder:"FILE" help:"File that stores progress. Components that it lists as completed are skipped."`
+	ResumeKey    string   `placeholder:"SOURCE" help:"Encrypt that file with this key: file:PATH, env:NAME or command:LINE."`
 	DryRun       bool     `help:"Print what would run, without running it."`
 	Output       string   `placeholder:"DIR" default:".chant/fan-out" help:"Directory for the plans of a wave that waits. Default: .chant/fan-out."`
 }
@@ -69,42 +70,24 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 	if err != nil {
 		return err
 	}
-	names := selection.Order()
-	if err := d.Runnable(names); err != nil {
-		return err
+	r, err := h.newRollOut(ctx, d.Deployment, DeployResumeOptions{o.Resume, o.ResumeKey})
+	if err == nil {
+		err = r.plan(ctx, h, selection)
 	}
-	sources, err := d.Sources(ctx, names)
 	if err != nil {
 		return err
 	}
-	plan, err := fanout.Derive(d.Components(), selection, sources)
-	if err != nil {
-		return err
-	}
-	record, err := h.readRecord(o.Resume)
-	if err != nil {
-		return err
-	}
-	run, same := fanout.NewRun(plan, record)
-	if !same {
-		h.warnf("%s is the record of another fan-out and is ignored: everything runs", o.Resume)
-	}
-	h.sayPlan(run)
+	h.sayPlan(r.Run)
 	if o.DryRun {
-		return h.finishDryRun(o, plan)
+		return h.finishDryRun(o, r.Run.Plan)
 	}
-	d.warn(h, names)
-	var out usecase.Rollout
-	err = h.whenFree(ctx, func() (err error) {
-		out, err = d.RollOut(ctx, usecase.RolloutInput{
-			Run: run, Sources: sources, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Canary: o.Canary, Save: h.saveRecord(o.Resume),
-		})
-		return err
-	})
-	if err == nil && out.Waiting != nil {
-		err = h.keepWaiting(o.Output, out.Waiting.Document, out.Waiting.Shown())
+	d.warn(h, selection.Order())
+	r.Gate, r.WaveGate, r.Wave, r.Canary = o.Gate, o.WaveGate, o.Wave, o.Canary
+	e := r.execute(ctx, h, o.DeployOptions, "fan-out")
+	if e.from = o.Output; e.failure == nil && e.out.Waiting != nil {
+		e.failure = h.keepWaiting(o.Output, e.out.Waiting.Document, e.out.Waiting.Shown())
 	}
-	return h.finishDeploy(ended{options: o.DeployOptions, run: run, out: out, from: o.Output, failure: err, what: "fan-out"})
+	return h.finishDeploy(e)
 }
 
 func (h *Host) finishDryRun(o FanOutOptions, plan fanout.Plan) error {
@@ -119,9 +102,6 @@ func (h *Host) selectFanOut(ctx context.Context, d *deployment, o FanOutOptions)
 	s, err := h.changedBy(ctx, d, o)
 	if err != nil {
 		return s, err
-	}
-	for _, unit := range s.Unclaimed {
-		h.warnf("%s changed and no component claims it", unit)
 	}
 	if len(o.Canary) == 0 {
 		return s, nil
@@ -169,9 +149,6 @@ func (h *Host) sayPlan(run *fanout.Run) {
 	not := p.Skipped
 	for _, name := range run.Earlier {
 		not = append(not, fanout.Skip{Component: name, Reason: fanout.AlreadyApplied})
-	}
-	if len(run.Earlier) > 0 {
-		h.progress("  completed by an earlier run: " + strings.Join(run.Earlier, ", "))
 	}
 	h.sayNotRunning(not)
 	h.progress("  plan: " + p.Digest.String())

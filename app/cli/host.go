@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -31,6 +32,8 @@ type Host struct {
 	Environ        []string // KEY=VALUE
 	Version        string   // of this program
 	Now            func() time.Time
+
+	kinds kinds.Registry // besides the built-in ones
 }
 
 // The exit codes of every command.

@@ -1,16 +1,18 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/dotenv"
+	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/pullenv"
 )
 
@@ -25,6 +27,8 @@ type PullEnvOptions struct {
 	Forge       string `placeholder:"FORGE" help:"Check with this forge that the pull request is open and not from a fork: github, gitlab or forgejo."`
 	JSON        bool   `name:"json" help:"Print the result as one line of JSON."`
 
+	FollowOptions
+	DeployResumeOptions
 	Run RunOptions `embed:""`
 }
 
@@ -34,6 +38,8 @@ func (o PullEnvOptions) check() error {
 		return Misuse("--pr %d is not a pull request", o.PR)
 	case o.Base == "" && !o.Destroy:
 		return Misuse("--base: name the commit that the pull request merges into")
+	case o.Destroy && (o.Resume+o.ResumeKey != ""):
+		return Misuse("--destroy stores its progress on the ledger; omit --resume and run it again to resume")
 	case len(o.Run.PassEnv) > 0:
 		return Misuse("--pass-env is not allowed: a pull request environment never gets the job's variables; unset CHANT_PASS_ENV and use --credentials")
 	}
@@ -87,6 +93,11 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 		return err
 	}
 	defer remove()
+	f := h.follow(ctx, o.FollowOptions, reports.Run{Repo: c.name(), Env: pullenv.Name(o.PR), Commit: cmp.Or(in.Head, in.BaseTip), Stage: "run"})
+	defer f.wait()
+	if in.Follow = f.deployed; o.ProgressJSON {
+		in.Progress = nil
+	}
 	if o.Destroy {
 		end, err := stage.EndPullEnv(ctx, in)
 		return h.finishPullEnvEnd(o, end, err)
@@ -157,28 +168,25 @@ func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, stage *usecas
 	if err != nil {
 		return err
 	}
-	for _, unit := range selection.Unclaimed {
-		h.warnf("%s changed and no component claims it", unit)
-	}
-	names := selection.Order()
-	if err := d.Runnable(names); err != nil {
-		return err
-	}
-	sources, err := d.Sources(ctx, names)
+	r, err := h.newRollOut(ctx, d, o.DeployResumeOptions)
 	if err != nil {
 		return err
 	}
-	plan, err := fanout.Derive(d.Components(), selection, sources)
-	if err != nil {
+	if r.earlier != nil { // the environment may have been destroyed or redeployed since
+		deployed, err := in.Deployed(ctx)
+		if err != nil {
+			return err
+		}
+		r.earlier.Completed = slices.DeleteFunc(r.earlier.Completed, func(name string) bool { return !slices.Contains(deployed, name) })
+	}
+	if err := r.plan(ctx, h, selection); err != nil {
 		return err
 	}
-	run, _ := fanout.NewRun(plan, nil)
-	h.progress(fmt.Sprintf("%s: %d components", pullenv.Name(o.PR), len(names)))
-	for i, wave := range plan.Waves {
+	h.progress(fmt.Sprintf("%s: %d components", pullenv.Name(o.PR), len(selection.Order())))
+	for i, wave := range selection.Waves {
 		h.progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
 	}
-	out, err := d.RollOut(ctx, usecase.RolloutInput{Run: run, Sources: sources})
-	return h.finishDeploy(ended{options: DeployOptions{JSON: o.JSON}, run: run, out: out, failure: err, what: pullenv.Name(o.PR)})
+	return h.finishDeploy(r.execute(ctx, h, DeployOptions{JSON: o.JSON}, pullenv.Name(o.PR)))
 }
 
 // finishPullEnvEnd says what is gone and what is not.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -15,6 +16,12 @@ import (
 type ResumeOptions struct {
 	Resume    string `placeholder:"FILE" help:"Encrypted file that stores progress. A failed apply resumes from it with its original approval."`
 	ResumeKey string `placeholder:"SOURCE" help:"Key of the resume record: file:PATH, env:NAME or command:LINE. Default: env:CHANT_RESUME_KEY."`
+}
+
+// DeployResumeOptions are ResumeOptions for a run whose record holds no approval and no secret.
+type DeployResumeOptions struct {
+	Resume    string `placeholder:"FILE" help:"File that stores progress. Components that it lists as completed are skipped."`
+	ResumeKey string `placeholder:"SOURCE" help:"Encrypt that file with this key: file:PATH, env:NAME or command:LINE."`
 }
 
 // resumeKey is the variable that holds the key where no other source is named.
@@ -52,15 +59,14 @@ func (o ResumeOptions) ofPromote(h *Host, c *checkout, output string) (ResumeOpt
 const (
 	applyRecord   = "resume record of pr-apply"
 	promoteRecord = "resume record of promote"
+	deployRecord  = "resume record of a deployment"
 )
 
 // keptRecord is the file of a resume record, as a journal of the apply. Without a
 // path it keeps nothing.
 type keptRecord struct {
 	next   usecase.Journal
-	path   string
-	key    sealed.Key
-	of     string         // what it is a record of
+	file   recordFile
 	record *resume.Record // as read, nil for none
 }
 
@@ -68,19 +74,12 @@ type keptRecord struct {
 // and is warned of; that its file can't be reached is an error, since how far this
 // apply comes could not be written either.
 func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*keptRecord, error) {
-	if o.Resume == "" {
-		return &keptRecord{}, nil
-	}
-	from := o.ResumeKey
-	if from == "" {
-		from = "env:" + resumeKey
-	}
-	key, err := sealed.Source{Ref: from, Dir: h.Dir, Environ: h.Environ}.Key(ctx)
+	file, err := h.recordFile(ctx, o.Resume, cmp.Or(o.ResumeKey, "env:"+resumeKey), of)
 	if err != nil {
-		return nil, Misuse("--resume needs a key to encrypt its record (--resume-key): %w", err)
+		return nil, err
 	}
-	kept := &keptRecord{path: h.path(o.Resume), key: key, of: of}
-	text, err := key.Read(kept.path, of)
+	kept := &keptRecord{file: file}
+	text, err := file.read()
 	broken, isBroken := errors.AsType[*sealed.BrokenError](err)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -103,12 +102,8 @@ func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*kep
 // Save implements usecase.Journal: the record is there before the first step
 // starts, and again as each one settles and at the end.
 func (k *keptRecord) Save(ctx context.Context, a *usecase.Apply) error {
-	if k.path != "" && len(a.State.Members) > 0 {
-		text, err := a.ResumeRecord().JSON()
-		if err != nil {
-			return err
-		}
-		if err := k.key.Write(k.path, k.of, text); err != nil {
+	if k.file.path != "" && len(a.State.Members) > 0 {
+		if err := k.file.write(a.ResumeRecord().JSON); err != nil {
 			return err
 		}
 	}

@@ -11,11 +11,20 @@ import (
 
 // The directories that hold the plans of a round or a wave that waits, for --from.
 func roundDir(output string, n int) string { return filepath.Join(output, fmt.Sprintf("round-%d", n)) }
+func gateDir(output, gate string) string   { return filepath.Join(output, "gate-"+gate) }
 func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sprintf("wave-%d", k)) }
 
 // keepPass leaves the plans of the round or wave that an apply waits at; those of a
 // wave also at the top level.
 func (h *Host) keepPass(output string, a *usecase.Apply) error {
+	for at, pass := range a.AllWaiting() {
+		if pass.Component == "" {
+			continue
+		}
+		if err := h.keepWaiting(gateDir(output, at.Gate), pass.Set.Document, pass.Set.Shown()); err != nil {
+			return err
+		}
+	}
 	_, pass, ok := a.Waiting()
 	switch {
 	case !ok:
@@ -39,7 +48,11 @@ func (h *Host) keepPass(output string, a *usecase.Apply) error {
 // waits, unless nothing does, which the report's message says.
 func (h *Host) passes(r report.Report, dir string, unenforced []string) {
 	for _, round := range r.Rounds {
-		h.sayf("round %d, %s:", round.Round, round.Status)
+		h.sayf("%s, %s:", round.Name(), round.Status)
+		from := roundDir(dir, round.Round)
+		if round.Component != "" {
+			from = gateDir(dir, round.Gate)
+		}
 		for _, m := range round.Members {
 			h.sayf("  %s", m.Member)
 			for _, read := range m.Reads {
@@ -47,7 +60,7 @@ func (h *Host) passes(r report.Report, dir string, unenforced []string) {
 			}
 		}
 		if round.Status == report.WaveWaiting && len(unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(round.Op, round.Gate, round.Digest, roundDir(dir, round.Round)))
+			h.sayf("  to approve it: %s", changeLine(round.Op, round.Gate, round.Digest, from))
 		}
 	}
 	for _, w := range r.Waves {

@@ -13,6 +13,7 @@ import (
 // RunOfOptions are those of `chant run --components`.
 type RunOfOptions struct {
 	DeployOptions
+	DeployResumeOptions
 
 	Components string `required:"" placeholder:"NAME" help:"Component to run without its dependents, or all for every enabled component."`
 	GatedExit  int    `default:"3" placeholder:"CODE" help:"Exit code of a run that stops at a gate. Default: 3."`
@@ -40,31 +41,25 @@ func (h *Host) runComponents(ctx context.Context, o RunOfOptions) error {
 	if err != nil {
 		return err
 	}
-	names := selection.Order()
-	sources, err := d.Sources(ctx, names)
+	r, err := h.newRollOut(ctx, d.Deployment, o.DeployResumeOptions)
+	if err == nil {
+		err = r.plan(ctx, h, selection)
+	}
 	if err != nil {
 		return err
 	}
-	plan, err := fanout.Derive(d.Components(), selection, sources)
-	if err != nil {
-		return err
-	}
-	run, _ := fanout.NewRun(plan, nil)
-	d.warn(h, names)
-	var out usecase.Rollout
-	err = h.whenFree(ctx, func() (err error) {
-		out, err = d.RollOut(ctx, usecase.RolloutInput{Run: run, Sources: sources, StopAfterFailure: true})
-		return err
-	})
-	err = h.finishDeploy(ended{options: o.DeployOptions, run: run, out: out, left: run.Due(names), failure: err, what: "run"})
-	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Code == Refused {
+	d.warn(h, selection.Order())
+	r.StopAfterFailure = true
+	e := r.execute(ctx, h, o.DeployOptions, "run")
+	e.left = r.Run.Due(selection.Order())
+	err = h.finishDeploy(e)
+	if exit, ok := errors.AsType[*ExitError](err); ok && e.out.Status == fanout.Gated {
 		exit.Code = o.GatedExit
 	}
 	return err
 }
 
-// selectRun selects the components of a run and refuses, before any of them runs, one
-// that this version can't run.
+// selectRun selects the components of a run.
 func (d *deployment) selectRun(name string) (graph.Selection, error) {
 	var enabled []string
 	for _, c := range d.Components() {
@@ -77,11 +72,7 @@ func (d *deployment) selectRun(name string) (graph.Selection, error) {
 	}
 	if name != allComponents {
 		// Alone: what it follows is not run, and its outputs are read as they stand.
-		return graph.Selection{Changed: []string{name}, Waves: [][]string{{name}}}, d.Runnable([]string{name})
+		return graph.Selection{Changed: []string{name}, Waves: [][]string{{name}}}, nil
 	}
-	s, err := graph.SelectChanges(d.Components(), graph.Changes{Components: enabled})
-	if err != nil {
-		return s, err
-	}
-	return s, d.Runnable(s.Order())
+	return graph.SelectChanges(d.Components(), graph.Changes{Components: enabled})
 }

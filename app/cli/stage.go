@@ -1,9 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/driverpool"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -99,8 +99,9 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	}
 	d := &drivers{
 		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ),
-		made: map[string]usecase.Driver{},
 	}
+	d.Settings, d.Hint = d.settings, "; install it, or name another with --terraform"
+	d.Key = func() (sealed.Key, error) { return sealed.OwnKey(filepath.Join(c.state, "groups.key")) }
 	for _, dir := range o.Writable {
 		d.writable = append(d.writable, h.path(dir))
 	}
@@ -114,7 +115,7 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 		d.downloads = filepath.Join(c.state, "terraform")
 	}
 	return &usecase.Stage{
-		Drivers: d, Credentials: credentials, Dir: filepath.Join(c.state, "runs"),
+		Drivers: d, Kinds: h.kinds, Credentials: credentials, Dir: filepath.Join(c.state, "runs"),
 		Version: h.Version, DefaultEnv: defaultEnv, Now: h.Now, NewID: uuid.NewString, Fault: h.fault,
 	}, d, nil
 }
@@ -140,6 +141,7 @@ func (h *Host) wall(ctx context.Context, want string) (exec.Wall, error) {
 
 // drivers makes one terraform driver an env and binary, all within one pool.
 type drivers struct {
+	driverpool.Pool
 	options  RunOptions
 	state    string
 	wall     exec.Wall
@@ -150,53 +152,22 @@ type drivers struct {
 
 	binaryDirs []string
 	downloads  string // "" forbids downloads
-
-	mu   sync.Mutex
-	made map[string]usecase.Driver
 }
 
 // notIsolated tells that nothing stands between planned code and this process.
 func (d *drivers) notIsolated() bool { return d.wall.Name() == exec.WallNone }
 
-// For implements usecase.Drivers.
-func (d *drivers) For(_ engine.Repo, env, binary string, kind usecase.CredentialKind) (usecase.Driver, error) {
-	if d.options.Terraform != "" {
-		binary = d.options.Terraform
-	}
-	if binary == "" {
-		binary = "terraform"
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	key := env + "\x00" + binary + "\x00" + string(kind)
-	if made := d.made[key]; made != nil {
-		return made, nil
-	}
+func (d *drivers) settings(_ engine.Repo, env, binary string, kind usecase.CredentialKind) terraform.Config {
+	binary = cmp.Or(d.options.Terraform, binary, "terraform")
 	// The state directory belongs to this checkout alone, so the env is scope
 	// enough, with and without a forge.
-	made, err := terraform.New(terraform.Config{
+	return terraform.Config{
 		Binary: binary, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
 		PeerCaches: filepath.Dir(d.cacheDir(env, kind)),
 		BinaryDirs: d.binaryDirs, DownloadDir: d.downloads, DownloadMirror: d.options.TerraformMirror, Private: []string{d.state},
-	})
-	if told, ok := errors.AsType[*engine.Told](err); ok {
-		return nil, engine.Tell(fmt.Errorf("%w; install it, or name another with --terraform", told))
 	}
-	if err != nil {
-		return nil, err
-	}
-	seal, err := sealed.OwnKey(filepath.Join(d.state, "groups.key"))
-	if err != nil {
-		return nil, err
-	}
-	composer, err := made.Composer(seal)
-	if err != nil {
-		return nil, err
-	}
-	d.made[key] = composer
-	return composer, nil
 }
 
 // cacheDir keeps downloaded providers, apart for what plans and what applies: the

@@ -51,7 +51,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	passes := append([]*usecase.Pass{&kept.Apply.Pass}, kept.Apply.Later...)
+	passes := append([]*usecase.Pass{&kept.Apply.Pass}, kept.Apply.Further()...)
 	n, err := strconv.Atoi(chi.URLParam(r, "pass"))
 	if err != nil || n < 0 || n >= len(passes) || passes[n].Set == nil {
 		return nil, store.ErrNotFound

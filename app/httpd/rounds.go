@@ -48,7 +48,7 @@ func (s shownRun) plan(pass int) string {
 func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
 	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL = name, digest, approve, nil, ""
-	for i, p := range s.a.Later {
+	for i, p := range s.a.Further() {
 		if p.Asked != nil && p.Asked.Gate == name && p.Set != nil {
 			g.PlanURL = s.plan(i + 1)
 		}
@@ -82,7 +82,7 @@ func (s shownRun) rounds(decided bool) []web.Round {
 }
 
 func roundOf(r report.Round, g web.Gate) web.Round {
-	round := web.Round{Number: r.Round, Gate: g, Waits: r.Status == report.WaveWaiting}
+	round := web.Round{Number: r.Round, Component: r.Component, Gate: g, Waits: r.Status == report.WaveWaiting}
 	for _, m := range r.Members {
 		for _, read := range m.Reads {
 			round.Reads = append(round.Reads, web.Read{Member: m.Member, From: read.From + "." + read.Output, Planned: read.Planned, Now: read.Now})

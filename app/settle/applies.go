@@ -132,8 +132,7 @@ func holds(commits []git.Commit, sha string) bool {
 
 // gateOpened asks the gate a run waits at again.
 func (s *Settler) gateOpened(ctx context.Context, site *usecase.Site, a *usecase.Apply) (bool, error) {
-	at, pass, ok := a.Waiting()
-	if !ok {
+	if _, _, ok := a.Waiting(); !ok {
 		return false, nil
 	}
 	snap, err := site.Snapshot(ctx)
@@ -143,8 +142,12 @@ func (s *Settler) gateOpened(ctx context.Context, site *usecase.Site, a *usecase
 	if relinked, err := a.Relinked(snap); err != nil || relinked {
 		return relinked, err
 	}
-	d, err := s.Ask(ctx, site, snap, a, at, pass.Set)
-	return err == nil && a.Opens(pass, d), err
+	for at, pass := range a.AllWaiting() {
+		if d, err := s.Ask(ctx, site, snap, a, at, pass.Set); err != nil || a.Opens(pass, d) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // showGreen says on the green commit itself how its apply stands.

@@ -57,8 +57,7 @@ func (c *Commander) candidates(ctx context.Context, site *usecase.Site, ref engi
 	}
 	for _, run := range runs {
 		a := run.Apply
-		waits, pass, ok := a.Waiting()
-		if !ok {
+		if _, _, ok := a.Waiting(); !ok {
 			continue
 		}
 		// A later merge may have changed who approves, and the gate is decided by that.
@@ -67,16 +66,18 @@ func (c *Commander) candidates(ctx context.Context, site *usecase.Site, ref engi
 			return at, err
 		}
 		a = &bound
-		rule, err := c.RuleAt(ctx, site, a, waits.Gate, pass.Set.Document)
-		if err != nil {
-			return at, err
+		for waits, pass := range a.AllWaiting() {
+			rule, err := c.RuleAt(ctx, site, a, waits.Gate, pass.Set.Document)
+			if err != nil {
+				return at, err
+			}
+			rep := a.Report
+			rep.Gate, rep.Digest = waits.Gate, waits.Digest
+			at.gates = append(at.gates, gateAt{
+				policy: a.Policy, prefix: a.Prefix, report: rep, document: pass.Set.Document, shown: pass.Set.Shown(),
+				rule: rule, pageURL: c.runURL(run.ID),
+			})
 		}
-		rep := a.Report
-		rep.Gate, rep.Digest = waits.Gate, waits.Digest
-		at.gates = append(at.gates, gateAt{
-			policy: a.Policy, prefix: a.Prefix, report: rep, document: pass.Set.Document, shown: pass.Set.Shown(),
-			rule: rule, pageURL: c.runURL(run.ID),
-		})
 	}
 	return at, nil
 }

@@ -145,7 +145,7 @@ func (c *Commander) runGates(ctx context.Context, repo engine.Repo, snap *ledger
 			continue
 		}
 		gates := run.Apply.Opened()
-		if waits, _, ok := run.Apply.Waiting(); ok {
+		for waits := range run.Apply.AllWaiting() {
 			gates = slices.Insert(gates, 0, waits)
 		}
 		for _, g := range gates {

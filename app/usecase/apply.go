@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/chant-bot/chant/engine/cover"
@@ -74,6 +73,10 @@ type Apply struct {
 	Merges []record.Merge `json:"merges,omitempty"` // of the range, newest first
 	// Before is what the apply before this one, of the same commit, came to.
 	Before Before `json:"before"`
+	// ComponentGates are the components' own gates that were checked, each with the plans behind
+	// it, and AtGate the members that wait at one. A promote has its gates in Release.
+	ComponentGates []*Pass  `json:"componentGates,omitempty"`
+	AtGate         []string `json:"atGate,omitempty"`
 	// Release is set where this is a promote.
 	Release *Release `json:"release,omitempty"`
 	// OnlyWave is the gated wave that this apply is of, 0 for all of them.
@@ -99,6 +102,8 @@ type Apply struct {
 	Tries int `json:"tries,omitempty"`
 	// Warnings are for whoever runs it: one sentence each.
 	Warnings []string `json:"warnings,omitempty"`
+
+	components map[string]*project.Component // while it runs
 }
 
 // Journal keeps an apply across restarts. Save returns only when it is durable.
@@ -114,23 +119,27 @@ const leaseTTL = 5 * time.Minute
 // error means that nothing could be decided and the job is to be tried again. One
 // apply of an environment runs at a time.
 func (st *Stage) Apply(ctx context.Context, in ApplyInput) (*Apply, error) {
-	return st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (*Apply, error) {
-		a, checkout, err := st.decideApply(ctx, in)
-		if err != nil || a.over() {
-			return a, err
+	var a *Apply
+	err := st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (err error) {
+		var session *Session
+		if a, session, err = st.decideApply(ctx, in); err != nil || a.over() {
+			return err
 		}
-		return a, st.carryOut(ctx, in, a, checkout, held)
+		return carryOut(ctx, in, a, session, held)
 	})
+	return a, err
 }
 
-func (st *Stage) leased(ctx context.Context, site *Site, env, member string, do func(*lease.Lease) (*Apply, error)) (*Apply, error) {
+// leased runs do while it holds an environment's lease. The error is a *lease.Held if another
+// run has it.
+func (st *Stage) leased(ctx context.Context, site *Site, env, member string, do func(*lease.Lease) error) error {
 	key := project.LeaseKey(env, member)
 	held, err := site.Leases.Acquire(ctx, key, "apply-"+env, leaseTTL)
 	if other, ok := errors.AsType[*lease.Held](err); ok {
-		return nil, other
+		return other
 	}
 	if err != nil {
-		return nil, fmt.Errorf("taking the lease %s: %w", key, err)
+		return fmt.Errorf("taking the lease %s: %w", key, err)
 	}
 	defer func() { _ = held.Release(context.WithoutCancel(ctx)) }()
 	// Steps outlive a cancelled job, and so must the lease.
@@ -172,7 +181,7 @@ func (a *Apply) over() bool { return a.Report.Status != report.Planned }
 
 // decideApply finds the commit, plans it and decides. Afterwards the report's
 // status is Planned when there is something to carry out.
-func (st *Stage) decideApply(ctx context.Context, in ApplyInput) (*Apply, *Checkout, error) {
+func (st *Stage) decideApply(ctx context.Context, in ApplyInput) (*Apply, *Session, error) {
 	t, err := st.GreenTarget(ctx, in)
 	if err == nil && in.Found != nil {
 		err = in.Found(t.Commit)
@@ -201,7 +210,7 @@ func (st *Stage) decideApply(ctx context.Context, in ApplyInput) (*Apply, *Check
 	if err := st.keepBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
-	checkout, err := st.planTarget(ctx, in, t, a)
+	session, err := st.planTarget(ctx, in, t, a)
 	if err == nil && a.Report.Status == report.PlanFailed {
 		err = st.carriesWhat(ctx, in, t, a)
 	}
@@ -214,7 +223,7 @@ func (st *Stage) decideApply(ctx context.Context, in ApplyInput) (*Apply, *Check
 	if err := st.decideCover(ctx, in, t, a); err != nil {
 		return nil, nil, err
 	}
-	return a, checkout, nil
+	return a, session, nil
 }
 
 // carriesWhat names the merges of a commit that did not plan: their pull requests show
@@ -236,25 +245,9 @@ func (a *Apply) address(t Target) {
 }
 
 // planTarget plans the green commit with plan credentials.
-func (st *Stage) planTarget(ctx context.Context, in ApplyInput, t Target, a *Apply) (*Checkout, error) {
-	checkout, err := in.Site.Checkout(ctx, t.Commit, filepath.Join(in.Dir, "tree"))
-	if err == nil {
-		var proj project.Project
-		var open openGroups
-		if proj, err = findProject(checkout.Workspace, in.Member); err == nil {
-			open, err = st.endGroups(ctx, in, t.Policy.Env, proj, "")
-		}
-		if err == nil {
-			a.Set, err = st.PlanMembers(ctx, PlanInput{
-				Site: in.Site, Checkout: checkout, Project: proj, Env: t.Policy.Env, Envs: t.Policy.Envs,
-				Base: t.base, Head: t.Commit, Tried: t.tried, RunDir: in.Dir, KeepTrees: true, Progress: in.Progress, Gated: a.Release != nil,
-				WaveByWave: t.Policy.Env.WaveGate != "", Applied: a.appliedBefore(in.Resume), Open: open,
-			})
-		}
-		if err == nil {
-			a.FanOut, a.Tried = a.Set.FanOut, t.tried
-		}
-	}
+func (st *Stage) planTarget(ctx context.Context, in ApplyInput, t Target, a *Apply) (*Session, error) {
+	a.Tried = t.tried
+	session, err := st.planAll(ctx, in, a)
 	if err != nil {
 		problem := ForPeople(err)
 		if problem == nil {
@@ -280,9 +273,42 @@ func (st *Stage) planTarget(ctx context.Context, in ApplyInput, t Target, a *App
 	default:
 		a.Report.Message = report.PlanFailedMessage(a.Report.Members)
 	}
-	return checkout, nil
+	return session, nil
 }
 
+func (st *Stage) planAll(ctx context.Context, in ApplyInput, a *Apply) (*Session, error) {
+	session, err := st.sessionOf(ctx, in, a, "tree")
+	if err != nil {
+		return nil, err
+	}
+	plan := session.Input()
+	if plan.Open, err = in.recovery(session).Run(ctx, ""); err != nil {
+		return nil, err
+	}
+	plan.Applied = a.appliedBefore(in.Resume)
+	if a.Set, err = st.PlanMembers(ctx, plan); err == nil {
+		a.FanOut = a.Set.FanOut
+	}
+	return session, err
+}
+
+// sessionOf checks the apply's commit out into a directory of the run.
+func (st *Stage) sessionOf(ctx context.Context, in ApplyInput, a *Apply, dir string) (*Session, error) {
+	session, err := st.SessionAt(ctx, a.Report.Head, in.Member, dir, PlanInput{
+		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Report.Base, Head: a.Report.Head, Tried: a.Tried,
+		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated(),
+	})
+	if err == nil {
+		a.components = session.Components()
+	}
+	return session, err
+}
+
+func (in ApplyInput) recovery(session *Session) Recovery {
+	return Recovery{Session: session, DryRun: in.DryRun}
+}
+
+// findProject returns the project of a workspace member.
 func findProject(w *project.Workspace, member string) (project.Project, error) {
 	for _, p := range w.Projects {
 		if p.Member == member {
@@ -405,6 +431,6 @@ func (a *Apply) allow(via string, covering map[string][]string) {
 func (a *Apply) machine(set *PlanSet, d digest.Digest) (run.State, error) {
 	return run.New(run.Config{
 		Commit: a.Report.Head, Base: a.Report.Base, Env: a.Report.Env, Member: a.Member, Digest: d,
-		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units,
+		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions,
 	})
 }

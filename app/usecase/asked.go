@@ -11,7 +11,7 @@ import (
 // whoever approves one has to see. The report has the plan of the whole apply alone.
 func (a *Apply) Asked() []note.Asked {
 	var out []note.Asked
-	for _, p := range a.Later {
+	for _, p := range a.Further() {
 		if p.Asked != nil {
 			out = append(out, note.Asked{Gate: p.Asked.Gate, Document: p.Set.Document, RunsCode: p.Set.runsCode(), Details: p.Set.Details()})
 		}

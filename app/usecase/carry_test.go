@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -148,8 +149,13 @@ func TestAStepWhoseFilesAreGoneIsNotTakenForOneThatNeverStarted(t *testing.T) {
 	if !a.plansGone() {
 		t.Fatal("the plans are gone, and nobody sees it")
 	}
-	ex := newExecution(&Stage{}, ApplyInput{Journal: noKeeping{}}, a, nil, nil)
-	move(t, ex.recoverStep(t.Context(), "net"))
+	net := StepRef{Component: &project.Component{Name: "net", Deploy: []project.DeployPhase{{Steps: []project.Step{{}}}}}}
+	session := &Session{}
+	ex := &Executor{
+		Session: session, Outputs: session.Outputs(), State: &a.State, Tasks: map[string]*Task{"net": {StepRef: net, Set: a.Set}},
+		Save: func(context.Context) error { return nil },
+	}
+	move(t, ex.Recover(t.Context()))
 	a.State.Halt("superseded")
 	a.conclude()
 	if got := a.State.Members["net"].Status; got != run.Unknown {

@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,9 +12,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
-
-// FanOutOp is the op of the gates of a fan-out.
-const FanOutOp = "fan-out"
 
 // GateAnswer is how a gate of a deployment stands.
 type GateAnswer struct {
@@ -35,24 +33,39 @@ type GateAnswer struct {
 	earlier digest.Digest // the document approved, where it is another one
 }
 
-// question is one gate asked about one digest.
-type question struct {
-	op, gate string
-	digest   digest.Digest
-	timeout  time.Duration
-	what     string // description, for who approves
-	// side is the plan the digest is of, nil where it is of no plan; an approval then
-	// has to be given for the sources it was made from.
+// Question is one gate, checked for one digest.
+type Question struct {
+	Site        *Site
+	Member      string // of the workspace
+	Query       gate.Query
+	Approvers   *Approvers
+	Timeout     time.Duration
+	Description string
+
 	side    *cover.Side
 	nothing map[string]bool
 }
 
-// ask decides a gate on the ledger and, when it is shut, records that it waits.
-func (d *Deployment) ask(ctx context.Context, q question) (GateAnswer, error) {
-	answer := GateAnswer{Op: q.op, Gate: q.gate, Env: d.in.Env, Member: d.in.Member, Digest: q.digest}
-	policy := d.gatePolicy(q.gate)
-	query := d.Query(policy, q.op, q.digest)
-	decision, waits, warning, err := decideOrWait(ctx, d.in.Site, project.LedgerPrefix(d.in.Member), query, q.side, d.in.Site.Approvers(policy.Env, nil), q.timeout, q.what)
+// About names the plan that the digest is of. An approval then has to match its sources.
+func (q Question) About(plan cover.Side, nothing map[string]bool) Question {
+	q.side, q.nothing = &plan, nothing
+	return q
+}
+
+// AtStep takes the timeout and the description from a gate step.
+func (q Question) AtStep(g *project.GateStep) Question {
+	q.Timeout, q.Description = g.Timeout, g.Description
+	return q
+}
+
+func (q Question) unanswered() GateAnswer {
+	return GateAnswer{Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest}
+}
+
+// Ask evaluates the gate and, if it is closed, records on the ledger that it waits.
+func (q Question) Ask(ctx context.Context) (GateAnswer, error) {
+	answer, prefix := q.unanswered(), project.LedgerPrefix(q.Member)
+	decision, waits, warning, err := decideOrWait(ctx, q.Site, prefix, q.Query, q.side, q.Approvers, cmp.Or(q.Timeout, gate.DefaultTimeout), q.Description)
 	if err != nil {
 		return answer, err
 	}
@@ -62,28 +75,91 @@ func (d *Deployment) ask(ctx context.Context, q question) (GateAnswer, error) {
 	answer.Warning = warning
 	answer.take(decision, q)
 	if answer.Other != "" && q.side != nil {
-		answer.Reason += "." + whatDiffers(ctx, d.in.Site, project.LedgerPrefix(d.in.Member), decision, q.side.Doc)
+		answer.Reason += "." + whatDiffers(ctx, q.Site, prefix, decision, q.side.Doc)
 	}
 	return answer, nil
 }
 
-// noReviews keeps every gate of a deployment shut under the review rule.
+// AskFor is Ask, but also accepts an approval of an earlier plan that covers the members. What
+// an earlier attempt applied is missing from the new plan, which changes its digest.
+func (q Question) AskFor(ctx context.Context, members []string) (GateAnswer, error) {
+	if answer, err := q.askEarlier(ctx, members); err != nil || answer.Approved {
+		return answer, err
+	}
+	return q.Ask(ctx)
+}
+
+func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer, error) {
+	answer, prefix := q.unanswered(), project.LedgerPrefix(q.Member)
+	snap, err := q.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return answer, err
+	}
+	decision, _, err := Decide(ctx, snap, prefix, q.Query, q.Approvers)
+	if err != nil || decision.Satisfied || decision.Mismatch == nil {
+		return answer, err
+	}
+	earlier := decision.Mismatch.PlanDigest
+	q.Query.Digest = earlier
+	if decision, _, err = Decide(ctx, snap, prefix, q.Query, q.Approvers); err != nil || !decision.Satisfied {
+		return answer, err
+	}
+	side, err := approvedSide(snap, prefix, earlier, decision.Record.Sources)
+	if err != nil || side.Doc == nil {
+		return answer, err
+	}
+	for _, m := range members {
+		if ok, _ := cover.PlanCoveredBy(side, *q.side, m); !ok {
+			return answer, nil
+		}
+	}
+	answer.Approved, answer.ApprovedBy, answer.earlier = true, decision.ApprovedBy, earlier
+	answer.Reason = fmt.Sprintf("covered by the approval of %s", earlier)
+	return answer, nil
+}
+
+// covering is the digest whose approval opened the gate.
+func (a GateAnswer) covering() digest.Digest {
+	if a.earlier.IsZero() {
+		return a.Digest
+	}
+	return a.earlier
+}
+
+// noReviews closes every manual gate under the review rule.
 const noReviews = "requireReview, as there is no pull request whose reviews could count"
 
-// gatePolicy is the policy of one gate: the env's approvers, and every rule declared
-// for the gate or, of a wave's or a round's, for the gate it is one of.
-func (d *Deployment) gatePolicy(name string) Policy {
-	p := d.policy
-	p.Refuse = p.Env.Unenforced(d.in.Binds, name)
+// ManualGates are the gates of a run that has no pull request: promote, fan-out and run.
+type ManualGates struct {
+	*Stage
+	Site   *Site
+	Member string
+	Policy Policy
+	Binds  *project.Declaration // the trusted declaration
+}
+
+// Question applies the environment's approvers, and every rule declared for the gate.
+func (m ManualGates) Question(op, name string, d digest.Digest, description string) Question {
+	p := m.Policy
+	p.Refuse = p.Env.Unenforced(m.Binds, name)
 	if p.ReviewRules {
 		p.Refuse = append(p.Refuse, noReviews)
 	}
 	p.Env.Gate, p.Env.WaveGate = name, ""
-	return p
+	return Question{Site: m.Site, Member: m.Member, Query: m.Query(p, op, d), Approvers: m.Site.Approvers(p.Env, nil), Description: description}
+}
+
+// Composition checks a component's gate for its declaration and sources, when there is no plan yet.
+func (m ManualGates) Composition(ctx context.Context, c *project.Component, g *project.GateStep, source digest.Digest) (GateAnswer, error) {
+	composed, err := c.DeployDigest(m.Policy.Env.Name, m.Policy.Env.Vars, source.String())
+	if err != nil {
+		return GateAnswer{}, err
+	}
+	return m.Question(c.Name, g.Name, composed, "").AtStep(g).Ask(ctx)
 }
 
 // take says what a decision comes to.
-func (a *GateAnswer) take(d gate.Decision, q question) {
+func (a *GateAnswer) take(d gate.Decision, q Question) {
 	switch {
 	case d.Satisfied && q.uncovered(d.Record.Sources):
 		a.Reason = "the approval does not say for which sources it was given, or it was given for others; approve again with --from and the directory this run wrote"
@@ -95,7 +171,7 @@ func (a *GateAnswer) take(d gate.Decision, q question) {
 		a.Reason = report.NotAReviewerMessage(d.Refusals)
 	case d.Mismatch != nil:
 		a.Other = d.Mismatch.PlanDigest.String()
-		a.Reason = fmt.Sprintf("the plan changed after it was approved: approved %s, planned now %s", d.Mismatch.PlanDigest, q.digest)
+		a.Reason = fmt.Sprintf("the plan changed after it was approved: approved %s, planned now %s", d.Mismatch.PlanDigest, q.Query.Digest)
 	default:
 		a.Reason = "nobody approved it yet"
 	}
@@ -103,6 +179,6 @@ func (a *GateAnswer) take(d gate.Decision, q question) {
 
 // uncovered tells that an approval of the very digest does not say enough about the
 // plan to apply it.
-func (q question) uncovered(sources string) bool {
+func (q Question) uncovered(sources string) bool {
 	return q.side != nil && !cover.UnderApproval(*q.side, sources, q.nothing).Complete()
 }

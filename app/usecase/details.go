@@ -48,11 +48,3 @@ func (p *PlanSet) printWarnings(progress func(string)) {
 		progress("warning: " + w)
 	}
 }
-
-func (d *Deployment) printWarnings(members ...*member) {
-	for _, m := range members {
-		for _, w := range m.planned.details().Problems() {
-			d.say("warning: %s: %s", m.name, w)
-		}
-	}
-}

@@ -226,7 +226,7 @@ func (s *scope) sharesState(c *project.Component, old string, state stateID) boo
 // bindMove makes a move part of the member's plan, so that it needs an approval of its own
 // even if no resource changes.
 func (s *scope) bindMove(m *member) error {
-	move := s.moves[m.component.Name]
+	move := s.moves[m.Component.Name]
 	if move == "" || m.part.Member.PlanDigest == nil {
 		return nil
 	}

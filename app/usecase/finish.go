@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -27,11 +28,13 @@ func (ex *execution) finish(ctx context.Context) error {
 		return err
 	}
 	if open && a.Passes().Complete() {
+		a.reportComponentGates() // for their approvers
 		if err := ex.writeApplied(ctx, ex.in.Site, a, ex.line, a.State.Via); err != nil {
 			return err
 		}
 	}
 	a.conclude()
+	a.Fresh = a.Fresh && runctl.Cancelled(ctx) == nil
 	return ex.in.Journal.Save(ctx, a)
 }
 
@@ -54,6 +57,7 @@ func (a *Apply) stand() {
 	a.Report.Take(a.Passes())
 	a.reportGroups()
 	a.endRounds()
+	a.reportComponentGates()
 	a.Report.Waves = a.waveRows()
 }
 

@@ -145,3 +145,17 @@ func ApprovalOf(d gate.Decision) report.Approval {
 	}
 	return report.Approval{Status: report.Pending}
 }
+
+// deployPolicy is what binds the gates of a deployment. It has no pull request, so
+// where only reviewers may approve nobody can.
+func deployPolicy(d *project.Declaration, env string) (Policy, error) {
+	for _, e := range d.Envs(env) {
+		if e.Name != env {
+			continue
+		}
+		p := PolicyOf(d, e)
+		p.OnlyEnv = false // every env has these ops and gates
+		return p, nil
+	}
+	return Policy{}, Refusef("env %s is not declared on the branch whose declaration binds; merge its declaration first", env)
+}

@@ -15,11 +15,11 @@ import (
 // decideGate asks the green commit's own gate for the digest of the whole plan
 // and, when it is not open, records that it waits (step 6).
 func (st *Stage) decideGate(ctx context.Context, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
-	q, who, err := st.question(ctx, in.Site, a, Opened{Gate: t.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set)
+	q, err := st.question(ctx, in.Site, a, Opened{Gate: t.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set)
 	if err != nil {
 		return err
 	}
-	d, _, warning, err := decideOrWait(ctx, in.Site, t.Prefix, q, new(a.Set.Side()), who, gate.DefaultTimeout, a.describe())
+	d, _, warning, err := decideOrWait(ctx, in.Site, t.Prefix, q.Query, new(a.Set.Side()), q.Approvers, gate.DefaultTimeout, a.describe())
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (st *Stage) decideGate(ctx context.Context, in ApplyInput, t Target, a *App
 			return err
 		}
 		a.allow(record.ViaGate, nil)
-		a.Gates = []Opened{{Gate: q.Gate, Digest: q.Digest}}
+		a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest}}
 		return nil
 	}
 	a.wait(d, covered)

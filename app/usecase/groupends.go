@@ -39,39 +39,48 @@ func memoOf(u engine.UnendedGroup) (memo groupMemo, err error) {
 	return memo, err
 }
 
-// madeFrom opens what a group was applied from, with the driver that applies it.
-type madeFrom func(ctx context.Context, memo groupMemo) (PlanInput, Driver, error)
+// Recovery finishes the interrupted group applies of an environment whose lease is held. What
+// they created is in no state yet, so a new plan would create it again.
+type Recovery struct {
+	Session *Session
+	DryRun  bool
+	// Reopen is set for a pull request environment, whose commit has to be merged again.
+	Reopen func(ctx context.Context, memo groupMemo) (*Session, error)
+}
 
-// groupEnds ends the applies of groups that nobody works on any more, since the lease of
-// the environment is held.
+// groupEnds is one recovery in progress.
 type groupEnds struct {
+	Recovery
 	*Stage
-
-	in      ApplyInput
-	env     project.Env
-	proj    project.Project // whose members are to be planned
+	in      PlanInput
 	applier engine.Applier
 	grouper engine.Grouper // nil for a driver that applies no groups
-	from    madeFrom       // nil: what the commit declares
 	marks   record.Groups
 	waits   openGroups
 }
 
-// endGroups ends what is left of groups: what they applied is in no state yet, and a plan
-// made now would make it again. The members of one that can't be ended here, or that is
-// marked on the ledger and whose journal is elsewhere, are not to be planned. run is the
-// token of the run that asks, whose own marks it knows about.
-func (st *Stage) endGroups(ctx context.Context, in ApplyInput, env project.Env, proj project.Project, run string) (openGroups, error) {
-	e, err := st.groupEnds(ctx, in, env, proj)
+// Run recovers the groups whose journals are on this machine, and returns the members that
+// are still locked. Locks of the run with this token do not count.
+func (r Recovery) Run(ctx context.Context, token string) (openGroups, error) {
+	e, err := r.start(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return e.end(ctx, run)
+	return e.end(ctx, token)
 }
 
-func (st *Stage) groupEnds(ctx context.Context, in ApplyInput, env project.Env, proj project.Project) (*groupEnds, error) {
-	e := &groupEnds{Stage: st, in: in, env: env, proj: proj, waits: openGroups{}}
-	driver, err := st.driverOf(ctx, in.Site.Repo, env.Name, proj, ForApply)
+// DiscardUnlocked sets aside the journals of groups that an administrator unlocked.
+func (r Recovery) DiscardUnlocked(ctx context.Context) error {
+	e, err := r.start(ctx)
+	if err == nil {
+		_, err = e.left()
+	}
+	return err
+}
+
+func (r Recovery) start(ctx context.Context) (*groupEnds, error) {
+	e := &groupEnds{Recovery: r, Stage: r.Session.Stage, in: r.Session.Input(), waits: openGroups{}}
+	driver, err := e.driverOf(ctx, e.in.Site.Repo, e.in.Env.Name, e.in.Project, ForApply)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +90,7 @@ func (st *Stage) groupEnds(ctx context.Context, in ApplyInput, env project.Env, 
 	return e, err
 }
 
-func (e *groupEnds) at() groupsAt { return e.groupsOf(e.in.Site, e.in.Member, e.env.Name) }
+func (e *groupEnds) at() groupsAt { return e.groupsOf(e.in.Site, e.in.Project.Member, e.in.Env.Name) }
 
 func (e *groupEnds) end(ctx context.Context, run string) (openGroups, error) {
 	found, err := e.endLeft(ctx)
@@ -105,7 +114,7 @@ func (e *groupEnds) end(ctx context.Context, run string) (openGroups, error) {
 			e.waits.add(o.Members, o.ID, e.openElsewhere(o))
 		}
 	}
-	e.waits.spread(membersOf(e.proj))
+	e.waits.spread(membersOf(e.in.Project))
 	return e.waits, nil
 }
 
@@ -125,9 +134,9 @@ func (e *groupEnds) left() ([]engine.UnendedGroup, error) {
 		switch {
 		case !e.isVoid(u):
 			left = append(left, u)
-		case e.in.DryRun:
+		case e.DryRun:
 		default:
-			e.in.say("the journal %s is void, since its group was unlocked; it is put aside", u.Journal)
+			e.Session.Progress(fmt.Sprintf("the journal %s is void, since its group was unlocked; it is put aside", u.Journal))
 			if err := e.grouper.Forget(u); err != nil {
 				return nil, err
 			}
@@ -143,7 +152,7 @@ func (e *groupEnds) isVoid(u engine.UnendedGroup) bool {
 	if err != nil {
 		return slices.ContainsFunc(e.marks.Released, func(r record.ReleasedGroup) bool { return isOf(r.OpenGroup, u.Journal) })
 	}
-	return memo.Member == e.in.Member && e.marks.WasReleased(memo.Plan.mark())
+	return memo.Member == e.in.Project.Member && e.marks.WasReleased(memo.Plan.mark())
 }
 
 // isOf tells whether the mark of a group names a journal; no two have one name.
@@ -160,7 +169,7 @@ func (e *groupEnds) unreadable(journal string, why error) error {
 	}
 	o := e.marks.Open[i]
 	e.waits.add(o.Members, o.ID, Refusef("%s is neither planned nor applied in %s: an apply of it at commit %s did not end, and its journal %s can't be read: %v. Configure the key it was written with, and it ends by itself. %s",
-		o, e.env.Name, project.Short(o.Commit), journal, why, e.answerFor("that is lost", o.ID)))
+		o, e.in.Env.Name, project.Short(o.Commit), journal, why, e.answerFor("that is lost", o.ID)))
 	return nil
 }
 
@@ -178,14 +187,14 @@ func (e *groupEnds) endLeft(ctx context.Context) (found bool, err error) {
 			}
 			continue
 		}
-		if memo.Member != e.in.Member {
+		if memo.Member != e.in.Project.Member {
 			continue // another lease's
 		}
-		if e.in.DryRun {
+		if e.DryRun {
 			return found, Refusef("the apply of %s at commit %s did not end. Without --dry-run that would be ended first: its members get the states of what was applied, and are planned from those. A dry run ends nothing, so what would be deployed after it can't be told", memo.Plan, project.Short(memo.Commit))
 		}
 		found = true
-		e.in.say("the apply of %s at commit %s did not end; it is ended first", memo.Plan, project.Short(memo.Commit)) // which takes as long as what lives of it
+		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s did not end; it is ended first", memo.Plan, project.Short(memo.Commit))) // which takes as long as what lives of it
 		if err := e.endGroup(ctx, memo); err != nil {
 			if ctx.Err() != nil {
 				return found, ctx.Err()
@@ -210,60 +219,32 @@ func (e *groupEnds) notGiven(memo groupMemo, mark, why, journal string) error {
 	return Refusef("%s; mend that and run it again. %s", text, e.answerFor("that can't be mended", mark))
 }
 
-func (in ApplyInput) say(format string, args ...any) {
-	if in.Progress != nil {
-		in.Progress(fmt.Sprintf(format, args...))
+func (e *groupEnds) reopen(ctx context.Context, memo groupMemo) (*Session, error) {
+	if e.Reopen != nil {
+		return e.Reopen(ctx, memo)
 	}
+	return e.SessionAt(ctx, memo.Commit, memo.Member, "group-"+e.NewID(), PlanInput{Site: e.in.Site, Env: e.in.Env, RunDir: e.in.RunDir})
 }
 
-// declaredAt is what the commit of a group declares.
-func (e *groupEnds) declaredAt(ctx context.Context, memo groupMemo) (plan PlanInput, driver Driver, err error) {
-	in := e.in
-	checkout, err := in.Site.Checkout(ctx, memo.Commit, filepath.Join(in.Dir, "group-"+e.NewID()))
-	if err != nil {
-		return plan, nil, err
-	}
-	proj, err := findProject(checkout.Workspace, in.Member)
-	if err != nil {
-		return plan, nil, err
-	}
-	if driver, err = e.driverOf(ctx, in.Site.Repo, e.env.Name, proj, ForApply); err != nil {
-		return plan, nil, err
-	}
-	plan = PlanInput{Site: in.Site, Checkout: checkout, Project: proj, Env: e.env, RunDir: in.Dir}
-	plan.keeper = e.keeper(plan)
-	plan.trees, err = e.newTrees(checkout, driver, in.Dir, "ending")
-	return plan, driver, err
-}
-
-// endGroup ends one, in a checkout of the commit that was applied.
+// endGroup recovers one group, in a checkout of the commit that was applied.
 func (e *groupEnds) endGroup(ctx context.Context, memo groupMemo) error {
-	from := e.from
-	if from == nil {
-		from = e.declaredAt
+	session, err := e.reopen(ctx, memo)
+	if err == nil {
+		session, err = session.Open(ctx, ForApply)
 	}
-	plan, driver, err := from(ctx, memo)
 	if err != nil {
 		return err
 	}
-	credentials, err := e.Credentials.For(ctx, e.in.Site.Repo, e.env.Name, ForApply)
-	if err != nil {
-		return fmt.Errorf("apply credentials of env %s: %w", e.env.Name, err)
+	grouper, planned, err := session.SavedGroup(memo.Plan)
+	if err == nil {
+		err = Track(ctx, session, memo, "", &planned.Target)
 	}
-	steps := make([]project.Step, len(memo.Plan.Members))
-	for i, name := range memo.Plan.Members {
-		if steps[i], err = stepOf(plan.Project, name); err != nil {
-			return err
-		}
-	}
-	planned, err := plan.savedGroup(memo.Plan, steps, credentials)
 	if err != nil {
 		return err
 	}
-	e.at().mark(ctx, memo.Plan, memo.Commit, "", &planned.Target)
-	outcome, _, err := driver.(engine.Grouper).RecoverGroup(ctx, planned) //nolint:forcetypeassert // every driver of the stage has groups, or none
+	outcome, _, err := grouper.RecoverGroup(ctx, planned)
 	for _, m := range outcome.Members {
-		e.in.say("an earlier apply of %s is ended: %s", m.Member, strings.TrimSuffix(string(m.Status)+": "+m.Error, ": "))
+		e.Session.Progress(fmt.Sprintf("an earlier apply of %s is ended: %s", m.Member, strings.TrimSuffix(string(m.Status)+": "+m.Error, ": ")))
 	}
 	return errors.Join(err, outcome.Fault)
 }
@@ -273,24 +254,11 @@ func (e *groupEnds) endGroup(ctx context.Context, memo groupMemo) error {
 func membersOf(proj project.Project) []string {
 	var names []string
 	for _, c := range proj.Components {
-		undo := &project.Component{Deploy: c.Rollback}
-		for _, s := range slices.Concat(c.Steps(), undo.Steps()) {
+		for _, s := range c.WithRollback().Steps() {
 			if s.RootOf() != "" {
-				names = append(names, memberName(c, s))
+				names = append(names, c.MemberOf(s))
 			}
 		}
 	}
 	return names
-}
-
-// stepOf is the step that plans a member.
-func stepOf(proj project.Project, member string) (project.Step, error) {
-	for _, c := range proj.Components {
-		for _, s := range c.Steps() {
-			if s.RootOf() != "" && memberName(c, s) == member {
-				return s, nil
-			}
-		}
-	}
-	return project.Step{}, Refusef("no component has the root %s", member)
 }

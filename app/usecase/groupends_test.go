@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
@@ -58,7 +60,7 @@ func TestAJournalThatCantBeReadKeepsItsOwnMembersWaiting(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			grouper := &sealedAway{left: []string{"/moved/groups/one"}}
-			e := &groupEnds{grouper: grouper, in: ApplyInput{DryRun: tt.dry}, env: project.Env{Name: "prod"}, marks: tt.marks, waits: openGroups{}}
+			e := &groupEnds{grouper: grouper, Recovery: Recovery{Session: &Session{}, DryRun: tt.dry}, in: PlanInput{Env: project.Env{Name: "prod"}}, marks: tt.marks, waits: openGroups{}}
 			_, err := e.endLeft(t.Context())
 			if diff := cmp.Diff(tt.forgotten, grouper.forgotten); diff != "" {
 				t.Fatalf("put aside (-want +got):\n%s", diff)
@@ -98,8 +100,8 @@ func TestAGroupThatCantBeEndedSaysHowToGoOn(t *testing.T) {
 	broken := engine.Tell(errors.New("its state can't be used"))
 	for _, marked := range []bool{true, false} {
 		e := &groupEnds{
-			Stage: &Stage{}, grouper: journaledHere{memo: memo}, env: project.Env{Name: "prod"}, waits: openGroups{},
-			from: func(context.Context, groupMemo) (PlanInput, Driver, error) { return PlanInput{}, nil, broken },
+			Stage: &Stage{}, grouper: journaledHere{memo: memo}, in: PlanInput{Env: project.Env{Name: "prod"}}, waits: openGroups{},
+			Recovery: Recovery{Session: &Session{}, Reopen: func(context.Context, groupMemo) (*Session, error) { return nil, broken }},
 		}
 		if marked {
 			e.marks.Begin(record.OpenGroup{ID: memo.Plan.mark(), Members: memo.Plan.Members})
@@ -148,7 +150,14 @@ func TestARenamedRootOfAnOpenGroupIsNotPlanned(t *testing.T) {
 // left open, though it is no member of it: they may not stand any more.
 func TestAReaderOfAnOpenGroupIsNotCarriedOn(t *testing.T) {
 	t.Parallel()
-	r, _ := rolledOut(t)
+	var proj project.Project
+	for _, name := range []string{"net", "app"} {
+		node, err := declare.Parse(fmt.Appendf(nil, `{"name":%q,"dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":%[1]q}]}]}`, name), "x.component.json")
+		move(t, err)
+		c, err := project.ParseComponent(node)
+		move(t, err)
+		proj.Components = append(proj.Components, c)
+	}
 	open := openGroups{}
 	open.add([]string{"net"}, "0123456789ab", Refusef("net is open"))
 	for name, tt := range map[string]struct {
@@ -160,7 +169,7 @@ func TestAReaderOfAnOpenGroupIsNotCarriedOn(t *testing.T) {
 		"data": {planned: PlannedMember{Unknown: []project.Read{{Component: "net", Output: "x"}}}, waits: true},
 		"web":  {planned: PlannedMember{Reads: []run.InputRead{{From: "app", Output: "x"}}}},
 	} {
-		if why := open.behind(r.project, name, &tt.planned); (why != nil) != tt.waits {
+		if why := open.behind(proj, name, &tt.planned); (why != nil) != tt.waits {
 			t.Errorf("%s: %v, want it to wait: %v", name, why, tt.waits)
 		}
 	}

@@ -3,7 +3,6 @@ package usecase
 import (
 	"context"
 	"errors"
-	"path/filepath"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -31,30 +30,25 @@ func LeftBy(u engine.UnendedGroup) (left LeftGroup, ok bool) {
 // whom others wait who can't. It needs no run, and nothing to apply. The error is
 // *lease.Held while somebody works on the environment.
 func (st *Stage) EndLeft(ctx context.Context, site *Site, left LeftGroup, dir string) error {
-	_, err := st.leased(ctx, site, left.Env, left.Member, func(*lease.Lease) (*Apply, error) {
+	return st.leased(ctx, site, left.Env, left.Member, func(*lease.Lease) error {
 		declaration, err := site.Declaration(ctx, left.commit)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		policy, err := deployPolicy(declaration, left.Env)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		checkout, err := site.Checkout(ctx, left.commit, filepath.Join(dir, "tree"))
+		session, err := st.SessionAt(ctx, left.commit, left.Member, "tree", PlanInput{Site: site, Env: policy.Env, RunDir: dir})
 		if err != nil {
-			return nil, err
+			return err
 		}
-		proj, err := findProject(checkout.Workspace, left.Member)
+		ends, err := Recovery{Session: session}.start(ctx)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		ends, err := st.groupEnds(ctx, ApplyInput{Site: site, Env: left.Env, Member: left.Member, Dir: dir}, policy.Env, proj)
-		if err != nil {
-			return nil, err
-		}
-		return nil, ends.all(ctx)
+		return ends.all(ctx)
 	})
-	return err
 }
 
 // all ends those whose journals are here, and is the reasons why some can't be.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -95,10 +96,11 @@ func (at groupsAt) change(ctx context.Context, message string, move func(*record
 	}))
 }
 
-// mark has everybody see the apply of a group from before it starts until its members
-// have their states: what it makes meanwhile is known to this machine alone. What ends it
-// after a crash takes the mark away too, by the same name.
-func (at groupsAt) mark(ctx context.Context, g *GroupPlan, commit, run string, t *engine.GroupTarget) {
+// Track makes a group's apply recoverable. It locks the members on the ledger from before the
+// apply starts until they have their states, and stores memo in the journal.
+func Track(ctx context.Context, session *Session, memo groupMemo, token string, t *engine.GroupTarget) (err error) {
+	in, g := session.Input(), memo.Plan
+	at := session.groupsOf(in.Site, in.Project.Member, in.Env.Name)
 	ctx = context.WithoutCancel(ctx)
 	t.Begun = func(journal string) error {
 		machine, err := os.Hostname()
@@ -107,8 +109,8 @@ func (at groupsAt) mark(ctx context.Context, g *GroupPlan, commit, run string, t
 		}
 		err = at.change(ctx, "Group apply begins", func(groups *record.Groups) bool {
 			return groups.Begin(record.OpenGroup{
-				ID: g.mark(), Group: g.ID, Members: g.Members, Commit: commit, Run: run,
-				Machine: machine, Journal: journal, StartedAt: gate.Timestamp(at.st.Now()),
+				ID: g.mark(), Group: g.ID, Members: g.Members, Commit: memo.Commit, Run: token,
+				Machine: machine, Journal: journal, StartedAt: gate.Timestamp(session.Now()),
 			})
 		})
 		if err != nil {
@@ -123,6 +125,8 @@ func (at groupsAt) mark(ctx context.Context, g *GroupPlan, commit, run string, t
 		}
 		return nil
 	}
+	t.Memo, err = json.Marshal(memo)
+	return err
 }
 
 // mark is the word by which everybody names the apply of the group: the name of its
@@ -189,7 +193,7 @@ func (o openGroups) behind(proj project.Project, name string, m *PlannedMember) 
 		reads := slices.ContainsFunc(m.Reads, func(r run.InputRead) bool { return r.From == c.Name }) ||
 			slices.ContainsFunc(m.Unknown, func(r project.Read) bool { return r.Component == c.Name })
 		for _, s := range c.Steps() {
-			if why := o.of(memberName(c, s)); reads && s.RootOf() != "" && why != nil {
+			if why := o.of(c.MemberOf(s)); reads && s.RootOf() != "" && why != nil {
 				return why
 			}
 		}
@@ -200,12 +204,12 @@ func (o openGroups) behind(proj project.Project, name string, m *PlannedMember) 
 // openElsewhere is what people are told of a mark whose journal is not here.
 func (e *groupEnds) openElsewhere(o record.OpenGroup) error {
 	again := "Start chant there again"
-	if e.from != nil {
+	if e.Reopen != nil {
 		again = "Run chant components pr-env for this pull request there again, to apply or with --destroy"
 	}
 	return Refusef("%s is neither planned nor applied in %s: an apply of it at commit %s%s, begun %s on %s, is not seen to have ended, and what it made is in no state. "+
 		"Its journal is %s of that machine. %s, on the same files, and it ends by itself. %s",
-		o, e.env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine, o.Journal, again, e.answerFor("the machine or those files are gone for good", o.ID))
+		o, e.in.Env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine, o.Journal, again, e.answerFor("the machine or those files are gone for good", o.ID))
 }
 
 // answerFor is how people go on where nothing can end a group any more.
@@ -216,7 +220,7 @@ func (e *groupEnds) answerFor(lost, mark string) string {
 // mendByHand is what is to be done where what was made is in no state. A pull request's
 // environment takes nothing over: what exists is not imported into it, but deleted.
 func (e *groupEnds) mendByHand() string {
-	if e.from != nil {
+	if e.Reopen != nil {
 		return "nothing else ends it: delete by hand what it made, since no state names that and --destroy does not find it"
 	}
 	return "compare the state of each of these roots with what exists, import what is missing"

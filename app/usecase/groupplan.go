@@ -2,12 +2,13 @@ package usecase
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
@@ -24,9 +25,10 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		RunDir: filepath.Join(p.in.RunDir, "groups", safeName(g.ID)+"-"+p.NewID()),
 	}}
 	targets := make([]engine.Target, len(g.Members))
+	outside := p.outputs.of(ctx, without(readBy(p.components, g.Members...), g.Members)...)
 	for i, name := range g.Members {
-		c := p.components[name]
-		m := &member{component: c, step: c.Steps()[0], name: memberName(c, c.Steps()[0]), planned: &PlannedMember{Component: name, Group: g.ID}}
+		m := newMember(StepRef{p.components[name], 0})
+		m.planned.Group = g.ID
 		if slices.Contains(one.plan.Members, m.name) {
 			return dissolved(g, fmt.Sprintf("two of %s apply root %s", strings.Join(g.Members, ", "), m.name))
 		}
@@ -35,12 +37,11 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 			one.refused[name] = compose.Refusal{Kind: report.FallbackPlan, Reason: "an earlier apply left it without its state"}
 			continue
 		}
-		vars, err := p.resolveInGroup(m, g, one.plan)
+		vars, err := p.resolveInGroup(m, g, one.plan, outside)
 		if err == nil {
-			targets[i], err = p.in.bareTarget(m.step, vars, p.credentials)
-			targets[i].Secrets = p.in.scope.secrets(m, p.outside(g))
+			targets[i], err = p.in.bareTarget(m.StepRef, vars, p.credentials)
+			targets[i].Secrets = p.in.scope.secrets(m.StepRef, outside)
 		}
-		one.secrets = append(one.secrets, targets[i].Secrets)
 		if err != nil {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackReads, Reason: p.Words(ctx, err)}
 		}
@@ -49,6 +50,9 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		return &plannedGroup{refused: one.refused}
 	}
 	planned, err := p.callPlanGroup(ctx, one.plan, targets)
+	if errors.Is(err, runctl.ErrCancelled) || errors.Is(err, runctl.ErrTimedOut) {
+		return &plannedGroup{interrupted: err}
+	}
 	if err != nil {
 		return dissolved(g, p.Words(ctx, err))
 	}
@@ -59,7 +63,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 	if len(one.refused) > 0 {
 		return &plannedGroup{refused: one.refused}
 	}
-	one.take(planned, p, g)
+	one.take(planned, outside, g)
 	return one
 }
 
@@ -73,7 +77,11 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 	target, err := p.in.groupTarget(plan, targets)
 	var planned engine.PlannedGroup
 	if err == nil {
-		planned, err = grouper.PlanGroup(ctx, target, func(string) {})
+		stepCtx, step := runctl.Begin(ctx, runctl.Plan, plan.tree())
+		planned, err = grouper.PlanGroup(stepCtx, target, step.Line)
+		if interrupted := step.End(); interrupted != nil && (err != nil || len(planned.Fallbacks) > 0) {
+			err = interrupted
+		}
 	}
 	if err != nil || !p.in.KeepTrees || len(planned.Fallbacks) > 0 {
 		p.in.trees.drop(tree)
@@ -82,13 +90,13 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 }
 
 // take gives each member of a group its part of the plan.
-func (one *plannedGroup) take(planned engine.PlannedGroup, p *planner, g compose.Group) {
+func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g compose.Group) {
 	planned.Target = engine.GroupTarget{} // its credentials and values are not kept with the plan
 	one.plan.Planned = planned
 	for i, m := range one.members {
 		own := planned.Members[i]
 		m.part = own.Part
-		for _, r := range p.reads(m) {
+		for _, r := range outside.reads(m.StepRef) {
 			if slices.Contains(g.Members, r.From) {
 				m.planned.Within = append(m.planned.Within, run.InputRead{From: r.From, Output: r.Output})
 			} else {
@@ -104,42 +112,32 @@ func (one *plannedGroup) take(planned engine.PlannedGroup, p *planner, g compose
 
 // resolveInGroup resolves a member's step as far as its values come from outside the
 // group, and notes what it reads within.
-func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan) (map[string]digest.Value, error) {
-	outside := p.outside(g)
-	for _, read := range m.component.Reads() {
-		if err := p.outputErr[read.Component]; blocksRead(read, err) && !slices.Contains(g.Members, read.Component) {
+func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, outside upstream) (map[string]digest.Value, error) {
+	for _, read := range m.Component.Reads() {
+		if err := outside.errs[read.Component]; blocksRead(read, err) {
 			return nil, err
 		}
 	}
-	values, missing, err := project.Resolve(m.step, project.Inputs{Outputs: plainValues(outside), Env: p.in.Env.Name, Vars: p.in.Env.Vars})
+	values, missing, err := outside.resolve(m.Step(), p.in.Env)
 	if err != nil {
 		return nil, err
 	}
 	within := map[string]bool{}
 	for _, read := range missing {
 		if read.Source != project.FromOutput || !slices.Contains(g.Members, read.Component) || len(read.Path) < 2 || read.Path[0] != "vars" {
-			return nil, Refusef("%s:%d: %s is no value that a group can pass to a variable", m.step.File, read.Line, read)
+			return nil, Refusef("%s:%d: %s is no value that a group can pass to a variable", m.Step().File, read.Line, read)
 		}
 		from := p.components[read.Component]
-		plan.Reads[m.name] = append(plan.Reads[m.name], engine.GroupRead{Member: memberName(from, from.Steps()[0]), Output: read.Output, Path: read.Path[1:]})
+		plan.Reads[m.name] = append(plan.Reads[m.name], engine.GroupRead{Member: from.MemberOf(from.Steps()[0]), Output: read.Output, Path: read.Path[1:]})
 		within[read.Component] = true
 	}
-	for _, dep := range m.component.Dependencies() {
+	for _, dep := range m.Component.Dependencies() {
 		if slices.Contains(g.Members, dep) && !within[dep] {
 			from := p.components[dep]
-			plan.After[m.name] = append(plan.After[m.name], memberName(from, from.Steps()[0]))
+			plan.After[m.name] = append(plan.After[m.name], from.MemberOf(from.Steps()[0]))
 		}
 	}
 	return values, nil
-}
-
-// outside are the outputs that stand of components outside a group.
-func (p *planner) outside(g compose.Group) map[string]map[string]engine.Output {
-	outputs := maps.Clone(p.outputs)
-	for _, name := range g.Members {
-		delete(outputs, name)
-	}
-	return outputs
 }
 
 // groupTarget is what the driver plans or applies, all members in one worktree.

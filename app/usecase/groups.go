@@ -10,10 +10,10 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // GroupPlan is one plan of several members of a PlanSet.
@@ -90,15 +90,15 @@ func (p *planner) planDue(ctx context.Context, in compose.Input, planned map[str
 	}
 }
 
-// composeInput is what groups follow from.
-func (p *planner) composeInput(selection graph.Selection) compose.Input {
-	_, can := p.driver.(engine.Grouper)
+// ComposeInput returns what decides the groups of a selection, but for unknown outputs.
+func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
+	_, can := s.driver.(engine.Grouper)
 	in := compose.Input{
-		Components: p.in.Project.Components, Selection: selection, WaveGates: p.in.WaveByWave,
-		Kinds:   map[string]compose.Ability{project.TerraformApply: {Groups: can, Off: p.in.composeOff()}},
-		Unknown: p.unknown(selection.Order()), Live: p.live(), Refused: map[string]compose.Refusal{},
+		Components: s.in.Project.Components, Selection: selection, WaveGates: s.in.WaveByWave,
+		Kinds: map[string]compose.Ability{project.TerraformApply: {Groups: can, Off: s.in.composeOff()}},
+		Live:  s.in.live(), Refused: map[string]compose.Refusal{},
 	}
-	for _, name := range p.in.Applied {
+	for _, name := range s.in.Applied {
 		in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "an earlier apply of this commit applied it"}
 	}
 	return in
@@ -114,23 +114,24 @@ func (in PlanInput) composeOff() string {
 
 // live are the components of which a root may be live: those of a project that choudoufu
 // applies, since which of its roots are is not told by all of their files.
-func (p *planner) live() map[string]bool {
+func (in PlanInput) live() map[string]bool {
 	live := map[string]bool{}
-	if c := p.in.Project.Config; c == nil || c.Terraform == nil || c.Terraform.Binary != "choudoufu" {
+	if c := in.Project.Config; c == nil || c.Terraform == nil || c.Terraform.Binary != "choudoufu" {
 		return live
 	}
-	for _, c := range p.in.Project.Components {
+	for _, c := range in.Project.Components {
 		live[c.Name] = true
 	}
 	return live
 }
 
 // unknown are the outputs that the selection reads and that have no value.
-func (p *planner) unknown(order []string) map[report.UnknownInput]bool {
+func (p *planner) unknown(ctx context.Context, order []string) map[report.UnknownInput]bool {
+	u := p.outputs.of(ctx, readBy(p.components, order...)...)
 	out := map[report.UnknownInput]bool{}
 	for _, name := range order {
 		for _, read := range p.components[name].Reads() {
-			if value, _ := lookup(p.outputs[read.Component], read.Output); value.IsAbsent() && read.State == "" {
+			if value, _ := u.lookup(read.Component, read.Output); value.IsAbsent() && read.State == "" {
 				out[report.UnknownInput{From: read.Component, Output: read.Output}] = true
 			}
 		}
@@ -140,10 +141,10 @@ func (p *planner) unknown(order []string) map[report.UnknownInput]bool {
 
 // plannedGroup is a group as it was planned, or why members of it fall back.
 type plannedGroup struct {
-	plan    *GroupPlan
-	members []*member
-	secrets [][]digest.Value           // by member, sensitive values from outside the group
-	refused map[string]compose.Refusal // by component
+	plan        *GroupPlan
+	members     []*member
+	interrupted error                      // by a cancel or a timeout
+	refused     map[string]compose.Refusal // by component
 }
 
 func groupKey(g compose.Group) string { return strings.Join(g.Members, " ") }
@@ -153,16 +154,21 @@ func groupKey(g compose.Group) string { return strings.Join(g.Members, " ") }
 func (p *planner) planNew(ctx context.Context, groups []compose.Group, planned map[string]*plannedGroup) error {
 	due := slices.DeleteFunc(slices.Clone(groups), func(g compose.Group) bool { return planned[groupKey(g)] != nil })
 	var mu sync.Mutex
-	each(p.driver.Parallel(), due, func(g compose.Group) {
-		p.progress("planning %s as one group", strings.Join(g.Members, ", "))
+	each(p.Parallel(), due, func(g compose.Group) {
+		p.Progress("planning " + strings.Join(g.Members, ", ") + " as one group")
 		one := p.planGroup(ctx, g)
 		if len(one.refused) > 0 {
-			p.progress("%s can't be planned as one group", strings.Join(g.Members, ", "))
+			p.Progress(strings.Join(g.Members, ", ") + " can't be planned as one group")
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		planned[groupKey(g)] = one
 	})
+	for _, g := range due {
+		if err := planned[groupKey(g)].interrupted; err != nil {
+			return Refusef("planning %s: %v", strings.Join(g.Members, ", "), err)
+		}
+	}
 	return ctx.Err()
 }
 
@@ -233,4 +239,41 @@ func (g *GroupPlan) noteEnds(ends map[string]report.OutcomeStatus) {
 
 func (g *GroupPlan) String() string {
 	return fmt.Sprintf("the group of %s", strings.Join(g.Members, ", "))
+}
+
+// groupOf is the group a member was planned in, nil for none.
+func (p *PlanSet) groupOf(member string) *GroupPlan {
+	m := p.Members[member]
+	if m == nil || m.Group == "" {
+		return nil
+	}
+	i := slices.IndexFunc(p.Groups, func(g *GroupPlan) bool { return g.ID == m.Group })
+	if i < 0 {
+		return nil
+	}
+	return p.Groups[i]
+}
+
+// whole adds to members everything that can only be applied with one of them: the
+// plan of a group is applied as it is or not at all.
+func (p *PlanSet) whole(members []string) []string {
+	out := slices.Clone(members)
+	for _, name := range members {
+		if g := p.groupOf(name); g != nil {
+			out = withNew(out, g.Members)
+		}
+	}
+	return out
+}
+
+// following are the members and everything that follows from one of them, or can only
+// be applied with one of those.
+func (p *PlanSet) following(passes run.Passes, members []string) []string {
+	for {
+		more := passes.Dependents(p.whole(members))
+		if len(more) == len(members) {
+			return more
+		}
+		members = more
+	}
 }

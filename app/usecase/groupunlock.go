@@ -35,7 +35,7 @@ func (st *Stage) UnlockGroup(ctx context.Context, site *Site, mark, by, url stri
 	if !ok {
 		return UnlockedGroup{}, noGroup(mark)
 	}
-	_, err = st.leased(ctx, site, found.Env, found.Member, func(*lease.Lease) (*Apply, error) {
+	err = st.leased(ctx, site, found.Env, found.Member, func(*lease.Lease) error {
 		was := false
 		err := st.groupsOf(site, found.Member, found.Env).change(ctx, "Group unlocked", func(groups *record.Groups) bool {
 			was = groups.Release(mark, by, gate.Timestamp(st.Now()), url)
@@ -44,7 +44,7 @@ func (st *Stage) UnlockGroup(ctx context.Context, site *Site, mark, by, url stri
 		if err == nil && !was {
 			err = noGroup(mark) // it ended meanwhile
 		}
-		return nil, err
+		return err
 	})
 	return found, err
 }

@@ -65,6 +65,8 @@ func (p *secretPaths) declaresSecret(component, output string) bool {
 			if declared := p.declaredBy(root); declared == nil || declared[name] {
 				return true
 			}
+		} else if step.Gate == nil {
+			return true
 		}
 	}
 	return false

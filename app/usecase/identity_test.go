@@ -44,15 +44,15 @@ func TestIdentityShutsTheRoundsAndWavesOfAGate(t *testing.T) {
 		env := d.Bot.Envs[0]
 		a := &Apply{Op: "green-1", Policy: PolicyOf(d, env)}
 		if c.release {
-			a.Release = &Release{deployment: &Deployment{in: DeployInput{Env: "prod", Binds: d}, policy: PolicyOf(d, env)}}
+			a.Release = &Release{gates: ManualGates{Stage: st, Site: &Site{}, Binds: d, Policy: PolicyOf(d, env)}}
 		}
 		// A resume record names the gate alone, not what it is a round or wave of.
-		q, _, err := st.question(t.Context(), &Site{}, a, Opened{Gate: c.gate}, &PlanSet{})
+		q, err := st.question(t.Context(), &Site{}, a, Opened{Gate: c.gate}, &PlanSet{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if q.Gate != c.gate || (len(q.Refuse) > 0) != c.shut {
-			t.Errorf("%s under a rule for %s: asked %s, refused for %v; want shut %v", c.gate, c.rule, q.Gate, q.Refuse, c.shut)
+		if q.Query.Gate != c.gate || (len(q.Query.Refuse) > 0) != c.shut {
+			t.Errorf("%s under a rule for %s: asked %s, refused for %v; want shut %v", c.gate, c.rule, q.Query.Gate, q.Query.Refuse, c.shut)
 		}
 	}
 }

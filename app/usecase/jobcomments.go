@@ -194,8 +194,9 @@ func (r commentReader) run(ctx context.Context, c forges.Comment, cmd command.Co
 }
 
 func (r commentReader) hasGate(name string) bool {
-	// A wave gate may come from a flag that this job does not have.
-	return strings.Contains(name, "-wave-") || slices.ContainsFunc(append([]project.Env{r.env}, r.envs...), func(e project.Env) bool {
+	// A wave gate may come from a flag that this job does not have, and a component's gate
+	// from a file that it has not read.
+	return strings.Contains(name, "-wave-") || strings.Contains(name, ".") || slices.ContainsFunc(append([]project.Env{r.env}, r.envs...), func(e project.Env) bool {
 		return name == e.Gate || project.RoundOf(e.Gate, name) > 0
 	})
 }

@@ -60,7 +60,7 @@ func (k keptMarks) Stored(ctx context.Context, id string) error {
 // keptHere tells that a mark is of a state that is kept on this machine: its driver plans
 // nothing of the root before that is dealt with, and sees when it is.
 func (e *groupEnds) keptHere(o record.OpenGroup) (bool, error) {
-	if !o.Kept {
+	if !o.Kept || e.applier == nil {
 		return false, nil
 	}
 	return e.applier.Keeps(o.ID)
@@ -71,5 +71,5 @@ func (e *groupEnds) keptElsewhere(o record.OpenGroup) error {
 	return Refusef("%s is neither planned nor applied in %s: the backend did not take its state after an apply at commit %s, %s on %s, and what that made is in no state. "+
 		"The state is kept in %s of that machine. Push that file by hand (state push), and then run chant on that machine again, or %s. "+
 		"If the machine or that file is gone for good, do this first: %s",
-		o, e.env.Name, project.Short(o.Commit), o.StartedAt, o.Machine, o.Journal, unlockLine(o.ID), e.mendByHand())
+		o, e.in.Env.Name, project.Short(o.Commit), o.StartedAt, o.Machine, o.Journal, unlockLine(o.ID), e.mendByHand())
 }

@@ -42,7 +42,7 @@ func TestAKeptStateIsKnownToEveryMachine(t *testing.T) {
 		}
 	}
 	waits := func(m *keeping) (openGroups, error) {
-		e := &groupEnds{Stage: st, in: ApplyInput{Site: site}, env: in.Env, applier: m, waits: openGroups{}}
+		e := &groupEnds{Stage: st, in: in, applier: m, waits: openGroups{}}
 		var err error
 		if e.marks, err = e.at().read(ctx); err != nil {
 			t.Fatal(err)

@@ -2,17 +2,15 @@ package usecase
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/run"
 )
 
 // PlanInput is one project of one checkout, to be planned into one env.
@@ -37,8 +35,7 @@ type PlanInput struct {
 	// Applied are components that an earlier apply of the commit applied: a group is of
 	// the others, and reads what stands of these.
 	Applied []string
-	// Gated: the gates of components are asked by who applies. A step that is one is no
-	// member then, but of a component that has nothing else.
+	// Gated has no effect: every apply checks the gates of components.
 	Gated bool
 	// Paths keep a pull request that touches none of them from being planned;
 	// empty means every path (x-bot.plan.paths).
@@ -52,10 +49,11 @@ type PlanInput struct {
 	// Open are members that are not planned, and whose outputs are not read.
 	Open openGroups
 
-	scope  *scope
-	trees  *trees
-	keeper engine.Keeper
-	apart  []project.Root // declared roots whose states must stay as they are
+	scope    *scope
+	trees    *trees
+	keeper   engine.Keeper
+	kinds    kinds.Registry
+	instance *Instance
 	// KeepTrees leaves the members' worktrees for an apply to take over what the
 	// plans wrote; they go with RunDir.
 	KeepTrees bool
@@ -69,33 +67,22 @@ type PlanInput struct {
 // be read: what goes wrong with one member is that member's failure, said in
 // the document.
 func (st *Stage) PlanMembers(ctx context.Context, in PlanInput) (*PlanSet, error) {
-	if err := in.resolve(ctx); err != nil {
-		return nil, err
-	}
-	selection, warnings, err := in.selectComponents(ctx)
+	s, err := st.NewSession(ctx, in, nil)
 	if err != nil {
 		return nil, err
 	}
-	credentials, err := st.Credentials.For(ctx, in.Site.Repo, in.Env.Name, ForPlan)
-	if err != nil {
-		return nil, fmt.Errorf("plan credentials of env %s: %w", in.Env.Name, err)
-	}
-	driver, err := st.driverOf(ctx, in.Site.Repo, in.Env.Name, in.Project, ForPlan)
+	selection, warnings, err := s.in.selectComponents(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if in.trees, err = st.newTrees(in.Checkout, driver, in.RunDir, "planning"); err != nil {
+	if s, err = s.Open(ctx, ForPlan); err != nil {
 		return nil, err
 	}
-	in.keeper = st.keeper(in)
-	in.planOnly, in.differingVars = !in.KeepTrees, st.differingVars(ctx, in, credentials)
-	p := &planner{Stage: st, in: in, driver: driver, credentials: credentials, components: map[string]*project.Component{}, alone: map[stepID]*member{}}
-	for _, c := range in.Project.Components {
-		p.components[c.Name] = c
+	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepID]*member{}}
+	in, selection.Waves = s.in, keep(selection.Waves, p.planned)
+	if err := p.prepare(ctx, selection.Order()); err != nil {
+		return nil, err
 	}
-	selection.Waves = keep(selection.Waves, p.planned)
-	order := selection.Order()
-	p.readUpstreams(ctx, order)
 	fanOut, err := graph.FanOutDigest(in.Project.Components, selection, nil)
 	if err != nil {
 		return nil, err
@@ -107,11 +94,19 @@ func (st *Stage) PlanMembers(ctx context.Context, in PlanInput) (*PlanSet, error
 	if len(groups.plans) > 0 {
 		selection.Waves = groups.Waves
 	}
-	set, err := p.compose(ctx, selection, members)
+	for _, m := range members {
+		if err := in.scope.bindMove(m); err != nil {
+			return nil, err
+		}
+	}
+	set, err := p.compose(members)
 	if err != nil {
 		return nil, err
 	}
-	set.FanOut, set.Groups, set.Fallbacks = fanOut, groups.plans, groups.Fallbacks
+	if err := p.addSources(ctx, set, members); err != nil {
+		return nil, err
+	}
+	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
 	set.Warnings = append(set.Warnings, warnings...)
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
@@ -119,42 +114,29 @@ func (st *Stage) PlanMembers(ctx context.Context, in PlanInput) (*PlanSet, error
 	return set, nil
 }
 
-// planner is the state of one PlanMembers call.
+// planner makes the plans of one set.
 type planner struct {
-	*Stage
-	in          PlanInput
-	driver      Driver
-	credentials []string
-	components  map[string]*project.Component
+	*Session
+	outputs *Outputs
 
-	outputs   map[string]outputs // by component
-	outputErr map[string]error
-
-	alone  map[stepID]*member // of no group, that were planned
+	alone  map[stepID]*member // planned outside a group
 	ending sync.Once
 }
 
-// stepID is one step of a component.
-type stepID struct {
-	component string
-	index     int
-}
-
-// member is one step on its way to a change-set member.
-type member struct {
-	name      string
-	component *project.Component
-	step      project.Step
-	index     int
-	planned   *PlannedMember
-	part      changeset.Part
-	made      func() // called once its plan is made, or it has none; any number of times
-	rejected  bool   // the planner ran and failed
-}
-
-// outputReads are the outputs that the step reads.
-func (m *member) outputReads() []project.Read {
-	return slices.DeleteFunc(m.component.Reads(), func(r project.Read) bool { return r.Step != m.index })
+// prepare checks the members' names, and reads outputs before any plan uses their worktrees.
+func (p *planner) prepare(ctx context.Context, components []string) error {
+	var members []*member
+	for _, name := range components {
+		for _, ref := range MembersOf(p.components[name]) {
+			members = append(members, newMember(ref))
+		}
+	}
+	if err := uniqueNames(members); err != nil {
+		return err
+	}
+	p.outputs.of(ctx, readBy(p.components, components...)...)
+	each(p.Parallel(), members, func(m *member) { p.outputs.forStep(ctx, m.StepRef) })
+	return nil
 }
 
 // planAll plans every step of the selection that is in no group and was not planned
@@ -163,17 +145,16 @@ func (m *member) outputReads() []project.Read {
 func (p *planner) planAll(ctx context.Context, order []string, grouped map[string]*member) []*member {
 	var all, due, together []*member
 	for _, name := range order {
-		c := p.components[name]
-		for i, step := range c.Steps() {
-			name := memberName(c, step)
+		for _, ref := range MembersOf(p.components[name]) {
+			name := ref.Member()
 			switch m := grouped[name]; {
 			case m != nil:
 				together = append(together, m)
-			case !p.in.plans(name) || p.in.isAsked(c, i):
+			case !p.in.plans(name):
 			default:
-				of := stepID{c.Name, i}
+				of := ref.id()
 				if p.alone[of] == nil {
-					p.alone[of] = &member{component: c, step: step, index: i, name: name}
+					p.alone[of] = newMember(ref)
 					due = append(due, p.alone[of])
 				}
 				all = append(all, p.alone[of])
@@ -181,11 +162,15 @@ func (p *planner) planAll(ctx context.Context, order []string, grouped map[strin
 		}
 	}
 	p.countDown(due)
-	each(p.driver.Parallel(), due, func(m *member) {
+	each(p.Parallel(), due, func(m *member) {
 		defer m.made()
-		m.planned = &PlannedMember{Component: m.component.Name, Step: m.index}
-		p.progress("planning %s", m.name)
+		p.Progress("planning " + m.name)
 		err := p.planStep(ctx, m)
+		if err == nil && len(m.planned.Unknown) > 0 {
+			if err = p.hole(m); err == nil && p.in.Only == nil { // else the first pass located it
+				err = p.locateState(ctx, m)
+			}
+		}
 		if !p.in.KeepTrees {
 			p.in.trees.drop(m.name)
 		}
@@ -193,7 +178,7 @@ func (p *planner) planAll(ctx context.Context, order []string, grouped map[strin
 			p.fail(ctx, m, err)
 			return
 		}
-		p.progress("planned %s", m.name)
+		p.Progress("planned " + m.name)
 	})
 	return append(all, together...)
 }
@@ -216,108 +201,23 @@ func (p *planner) countDown(members []*member) {
 func (p *planner) fail(ctx context.Context, m *member, err error) {
 	m.planned.Error, m.planned.cause = p.Words(ctx, err), err
 	m.part = failedPart(m.name, m.planned.Error)
-	p.progress("planning %s failed", m.name)
+	p.Progress("planning " + m.name + " failed")
 }
 
-func (p *planner) planStep(ctx context.Context, m *member) error {
-	switch {
-	case m.step.Gate != nil && p.in.Gated:
-		return p.planGates(m)
-	case m.step.RootOf() == "":
-		return refuseStep(m.step)
-	}
-	if err := p.in.Open.of(m.name); err != nil {
-		return err
-	}
-	for _, read := range m.outputReads() {
-		if err := p.outputErr[read.Component]; blocksRead(read, err) {
-			return err
-		}
-	}
-	if err := p.refuseUndeclared(m); err != nil {
-		return err
-	}
-	values, unresolved, err := project.Resolve(m.step, project.Inputs{
-		Outputs: plainValues(p.outputs), Env: p.in.Env.Name, Vars: p.in.Env.Vars,
-	})
-	if err != nil {
-		return err
-	}
-	for _, read := range unresolved {
-		if read.Source == project.FromEnv {
-			return Refusef("%s:%d: $env.%s has no value; declare it in x-bot.envs[].vars of env %s", m.step.File, read.Line, read.Output, p.in.Env.Name)
-		}
-	}
-	if len(unresolved) > 0 {
-		m.planned.Unknown = unresolved
-		if m.part, err = p.hole(m, unresolved); err == nil {
-			err = p.placeHole(ctx, m)
-		}
-		return err
-	}
-	m.planned.Reads = p.reads(m)
-	target, err := p.in.target(m.step, values, p.credentials)
-	if err != nil {
-		return err
-	}
-	target.Secrets, target.Made = p.in.scope.secrets(m, p.outputs), m.made
-	planned, err := p.driver.Plan(ctx, target, func(string) {})
-	if err != nil {
-		_, m.rejected = errors.AsType[*engine.Told](err)
-		return err
-	}
-	planned.Target = engine.Target{} // its credentials and values are not kept with the plan
-	m.planned.Planned, m.part = planned, planned.Part
-	return nil
-}
-
-// reads lists what the step was resolved with, for the apply to compare.
-func (p *planner) reads(m *member) []run.InputRead {
-	var out []run.InputRead
-	for _, read := range m.outputReads() {
-		value, sensitive := lookup(p.outputs[read.Component], read.Output)
-		switch {
-		case read.State == "":
-			out = append(out, run.PlannedRead(read.Component, read.Output, value, sensitive))
-		case p.outputErr[read.Component] == nil:
-			out = append(out, run.StateRead(read.Component, read.Output, value, sensitive))
-		}
-	}
-	return out
-}
-
-func (p *planner) progress(format string, args ...any) {
-	if p.in.Progress != nil {
-		p.in.Progress(fmt.Sprintf(format, args...))
-	}
-}
-
-func (p *planner) compose(ctx context.Context, selection graph.Selection, members []*member) (*PlanSet, error) {
-	set := &PlanSet{Selection: selection, Sources: map[string]string{}, Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}}
+// compose makes a set of planned members, without their sources.
+func (p *planner) compose(members []*member) (*PlanSet, error) {
+	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
 	parts := make([]changeset.Part, 0, len(members))
 	for _, m := range members {
-		if _, twice := set.Members[m.name]; twice {
-			return nil, Refusef("two steps plan member %q; give each step a root of its own", m.name)
-		}
-		if err := p.in.scope.bindMove(m); err != nil {
-			return nil, err
-		}
-		set.Members[m.name] = m.planned
-		parts = append(parts, m.part)
-		set.Units = append(set.Units, run.Unit{Member: m.name, Component: m.component.Name, Phase: m.component.PhaseOf(m.index), Step: m.step.Kind, Group: m.planned.Group})
-		set.DependsOn[m.component.Name] = m.component.Dependencies()
+		unit := m.Unit()
+		unit.Group = m.planned.Group
+		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
+		set.Units, parts = append(set.Units, unit), append(parts, m.part)
+		set.DependsOn[m.Component.Name] = m.Component.Dependencies()
 	}
-	doc, err := changeset.Compose(parts, p.Version)
-	if err != nil {
-		return nil, err
-	}
-	set.Document = doc
-	hashes, err := p.sources(ctx, members)
-	if err != nil {
-		return nil, err
-	}
-	set.Sources, set.SourcesV1 = hashes.current, hashes.v1
-	return set, nil
+	var err error
+	set.Document, err = changeset.Compose(parts, p.Version)
+	return set, err
 }
 
 // plans tells whether a member of the selection is to be planned.
@@ -327,6 +227,5 @@ func (in PlanInput) plans(member string) bool {
 
 // planned tells whether a component has a step that is to be planned.
 func (p *planner) planned(component string) bool {
-	c := p.components[component]
-	return slices.ContainsFunc(c.Steps(), func(s project.Step) bool { return p.in.plans(memberName(c, s)) })
+	return slices.ContainsFunc(MembersOf(p.components[component]), func(ref StepRef) bool { return p.in.plans(ref.Member()) })
 }

@@ -19,7 +19,8 @@ import (
 // plan with a value that will not stand: it is a hole. A group that it was a member of
 // is composed again without it. Each look finds more outputs that move or is the last.
 func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
-	in := p.composeInput(selection)
+	in := p.ComposeInput(selection)
+	in.Unknown = p.unknown(ctx, selection.Order())
 	valueless := in
 	in.Unknown = maps.Clone(in.Unknown)
 	planned := map[string]*plannedGroup{} // by their members
@@ -57,7 +58,7 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 func (p *planner) moves(members []*member) (map[string][]string, error) {
 	moves := map[string][]string{}
 	for _, m := range members {
-		name := m.component.Name
+		name := m.Component.Name
 		if len(m.planned.Planned.Moves) == 0 {
 			continue
 		}
@@ -88,22 +89,21 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 			same := func(r project.Read) bool {
 				return r.Component == read.Component && r.Output == read.Output && slices.Equal(r.Path, read.Path)
 			}
-			if moved[input] && !slices.ContainsFunc(unknown, same) {
+			if (moved[input] || !slices.Contains(p.in.Applied, m.Component.Name) && phaseMoves(members, m, read)) && !slices.ContainsFunc(unknown, same) {
 				unknown = append(unknown, read)
 			}
 		}
 		if len(unknown) == len(m.planned.Unknown) || m.rejected && !p.valid(ctx, m) {
 			continue
 		}
-		p.progress("%s waits for what it reads", m.name)
+		p.Progress(m.name + " waits for what it reads")
 		p.in.trees.drop(m.name)
 		failure := m.planned.Error
-		m.planned = &PlannedMember{Component: m.component.Name, Step: m.index, Unknown: unknown}
+		m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown}
 		if failure != "" {
 			m.planned.Planned.Warnings = []string{"It does not plan with the current inputs, and is planned again after they change: " + strings.TrimSpace(failure)}
 		}
-		var err error
-		if m.part, err = p.hole(m, unknown); err != nil {
+		if err := p.hole(m); err != nil {
 			p.fail(ctx, m, err)
 		}
 	}
@@ -112,11 +112,22 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 // valid reports whether a member's failure to plan can be due to its inputs.
 func (p *planner) valid(ctx context.Context, m *member) bool {
 	validator, can := p.driver.(engine.Validator)
-	if !can {
+	if !can || m.Step().RootOf() == "" {
 		return false
 	}
 	p.in.trees.drop(m.name) // the failed plan may have changed its files
 	defer p.in.trees.drop(m.name)
-	target, err := p.in.target(m.step, nil, p.credentials)
+	_, target, err := p.bind(m.StepRef, nil)
 	return err == nil && validator.Validate(ctx, target) == nil
+}
+
+// phaseMoves reports whether an earlier step of m's component changes the output that it reads.
+func phaseMoves(members []*member, m *member, read project.Read) bool {
+	phase, ok := strings.CutPrefix(read.Component, phasePrefix)
+	return ok && slices.ContainsFunc(members, func(from *member) bool {
+		return slices.Contains(m.stepsOfPhase(phase), from.StepRef) && slices.ContainsFunc(from.planned.Planned.Moves, func(move string) bool {
+			move = "outputs." + move + "."
+			return strings.HasPrefix(move, read.Output+".") || strings.HasPrefix(read.Output+".", move)
+		})
+	})
 }

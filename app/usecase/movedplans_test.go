@@ -199,9 +199,9 @@ func TestWhatIsNotAppliedAgainMovesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := &planner{Stage: &Stage{}, in: PlanInput{Applied: tt.applied}}
+			p := &planner{Session: &Session{Stage: &Stage{}, in: PlanInput{Applied: tt.applied}}}
 			moves, err := p.moves([]*member{{
-				name: "net", component: &project.Component{Name: "net"}, part: tt.part,
+				name: "net", StepRef: StepRef{Component: &project.Component{Name: "net"}}, part: tt.part,
 				planned: &PlannedMember{Planned: engine.Planned{Moves: []string{"stamp"}}},
 			}})
 			if err != nil || len(moves["net"]) != tt.want {

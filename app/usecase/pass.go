@@ -33,6 +33,10 @@ type Pass struct {
 	ApprovedBy []string `json:"approvedBy,omitempty"`
 	// Moved are the reads for which it was asked, by member.
 	Moved map[string][]run.InputRead `json:"moved,omitempty"`
+	// Component is set in Apply.ComponentGates, and Unenforced lists the rules for that gate
+	// which keep it closed.
+	Component  string   `json:"component,omitempty"`
+	Unenforced []string `json:"unenforced,omitempty"`
 }
 
 // waits tells that the gate of the pass is shut.
@@ -71,24 +75,24 @@ func (a *Apply) Passes() run.Passes {
 	return out
 }
 
-// use makes a pass the one that is carried out. What is read from then on is read
-// again.
-func (ex *execution) use(p *Pass) (err error) {
-	ex.pass = p
-	ex.upstreams = newUpstreams(ex.driver, ex.planInput(), ex.components, func(ctx context.Context, name string) (outputs, error) {
-		return componentOutputs(ctx, ex.driver, ex.planInput(), ex.components[name], ex.credentials)
-	})
-	if ex.trees, err = ex.newTrees(ex.checkout, ex.driver, ex.apply.Dir, "applying"); err == nil {
-		ex.trees.written = p.Set.Trees
-	}
-	return err
+// Further returns the plans after the main pass: the later passes, then the component gates.
+func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGates) }
+
+// begin makes a new pass the current one.
+func (ex *execution) begin(ctx context.Context, p *Pass) error {
+	ex.pass, ex.apply.Later = p, append(ex.apply.Later, p)
+	return ex.in.Journal.Save(ctx, ex.apply)
 }
 
 // passes carries out the pass at hand and those that follow from it, one after the
 // other.
 func (ex *execution) passes(ctx context.Context) error {
 	for {
-		if err := ex.waves(ctx); err != nil {
+		steps, err := ex.executor()
+		if err != nil {
+			return err
+		}
+		if err := steps.Run(ctx); err != nil {
 			return err
 		}
 		if err := ex.holdStaleReaders(ctx); err != nil {
@@ -98,11 +102,7 @@ func (ex *execution) passes(ctx context.Context) error {
 		if err != nil || next == nil {
 			return err
 		}
-		if err := ex.use(next); err != nil {
-			return err
-		}
-		ex.apply.Later = append(ex.apply.Later, next)
-		if err := ex.in.Journal.Save(ctx, ex.apply); err != nil {
+		if err := ex.begin(ctx, next); err != nil {
 			return err
 		}
 	}
@@ -149,7 +149,7 @@ func (st *Stage) stillStand(ctx context.Context, site *Site, snap *ledger.Snapsh
 // Opened are the gates whose approvals the apply rests on, of every pass.
 func (a *Apply) Opened() []Opened {
 	out := slices.Clone(a.Gates)
-	for _, p := range a.Later {
+	for _, p := range a.Further() {
 		out = append(out, p.Gates...)
 	}
 	return out

@@ -2,6 +2,8 @@ package usecase
 
 import (
 	"errors"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
@@ -33,6 +35,8 @@ type PlanSet struct {
 	// Units and DependsOn are what an apply runs, in order.
 	Units     []run.Unit          `json:"units"`
 	DependsOn map[string][]string `json:"dependsOn"`
+	// Positions say, by member, which steps may run at the same time.
+	Positions map[string]project.Position `json:"positions,omitempty"`
 	// Groups are planned, and applied, as one; Fallbacks say why others are not.
 	Groups    []*GroupPlan      `json:"groups,omitempty"`
 	Fallbacks []report.Fallback `json:"fallbacks,omitempty"`
@@ -42,6 +46,7 @@ type PlanSet struct {
 	Trees string `json:"trees"`
 
 	origin *Origin
+	dir    string // has the saved plans; in a stored set, that is the run directory
 }
 
 // PlannedMember is one member of a PlanSet, JSON-serialisable so that an apply
@@ -163,7 +168,7 @@ func (p *PlanSet) only(names []string) (*PlanSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	set := &PlanSet{Document: doc, Sources: map[string]string{}, SourcesV1: map[string]string{}, Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Trees: p.Trees, Groups: p.Groups}
+	set := &PlanSet{Document: doc, Sources: map[string]string{}, SourcesV1: map[string]string{}, Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Trees: p.Trees, Groups: p.Groups, Positions: p.Positions}
 	components := map[string]bool{}
 	for _, u := range p.Units {
 		if slices.Contains(names, u.Member) {
@@ -175,4 +180,19 @@ func (p *PlanSet) only(names []string) (*PlanSet, error) {
 	}
 	set.Selection.Waves = keep(p.Selection.Waves, func(name string) bool { return components[name] })
 	return set, nil
+}
+
+// has tells that a member of the component is in the set.
+func (p *PlanSet) has(component string) bool {
+	return slices.ContainsFunc(p.Units, func(u run.Unit) bool { return u.Component == component })
+}
+
+// PlanMissing reports whether a member's saved plan has been deleted.
+func (p *PlanSet) PlanMissing(member string) bool {
+	planned := p.Members[member].Planned
+	if planned.File == "" {
+		return false // a hole: nothing was saved
+	}
+	_, err := os.Stat(planned.File)
+	return errors.Is(err, fs.ErrNotExist)
 }

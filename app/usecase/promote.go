@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -26,18 +27,20 @@ type PromoteInput struct {
 // these are open for the document, any other at once, and one that was planned with an
 // input which is not known, or is another by then, in a round. Nothing is rolled back.
 func (st *Stage) Promote(ctx context.Context, in PromoteInput) (*Apply, error) {
-	return st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (*Apply, error) {
-		a, checkout, err := st.decideRelease(ctx, in)
-		if err != nil || a.over() || in.DryRun {
-			return a, err
+	var a *Apply
+	err := st.leased(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (err error) {
+		var session *Session
+		if a, session, err = st.decideRelease(ctx, in); err != nil || a.over() || in.DryRun {
+			return err
 		}
-		return a, st.carryOut(ctx, in.ApplyInput, a, checkout, held)
+		return carryOut(ctx, in.ApplyInput, a, session, held)
 	})
+	return a, err
 }
 
 // decideRelease finds the commit, plans it, and decides what may be decided before
 // anything is deployed.
-func (st *Stage) decideRelease(ctx context.Context, in PromoteInput) (*Apply, *Checkout, error) {
+func (st *Stage) decideRelease(ctx context.Context, in PromoteInput) (*Apply, *Session, error) {
 	t, err := st.GreenTarget(ctx, in.ApplyInput)
 	if err != nil {
 		return nil, nil, err
@@ -60,17 +63,17 @@ func (st *Stage) decideRelease(ctx context.Context, in PromoteInput) (*Apply, *C
 			return nil, nil, err
 		}
 	}
-	checkout, err := st.planTarget(ctx, in.ApplyInput, t, a)
+	session, err := st.planTarget(ctx, in.ApplyInput, t, a)
 	if err != nil {
 		return nil, nil, err
 	}
 	if a.Report.Status == report.PlanFailed {
 		return nil, nil, Refusef("%s", a.whyUnplanned())
 	}
-	if err := st.openRelease(ctx, in, t, a, checkout); err != nil || in.DryRun {
-		return a, checkout, err
+	if err := st.openRelease(ctx, in, t, a, session); err != nil || in.DryRun {
+		return a, session, err
 	}
-	return a, checkout, st.decideCover(ctx, in.ApplyInput, t, a)
+	return a, session, st.decideCover(ctx, in.ApplyInput, t, a)
 }
 
 // whyUnplanned says why a plan keeps the whole release back: nobody could approve all
@@ -114,23 +117,18 @@ func (st *Stage) newRelease(in PromoteInput, t *Target) (*Apply, error) {
 
 // openRelease reads what the gates of a release that is planned need, and says what it
 // is made of.
-func (st *Stage) openRelease(ctx context.Context, in PromoteInput, t Target, a *Apply, checkout *Checkout) error {
+func (st *Stage) openRelease(ctx context.Context, in PromoteInput, t Target, a *Apply, session *Session) error {
 	binds, err := in.Site.bindsRelease(ctx, in.Branch, t.base)
 	if err != nil {
 		return err
 	}
-	d, err := st.deploymentOf(ctx, DeployInput{
-		Site: in.Site, Commit: t.Commit, Member: in.Member, Env: in.Env, Binds: binds, Dir: in.Dir, Progress: in.Progress,
-	}, t.Policy, checkout, nil)
-	if err != nil {
-		return err
-	}
 	names := a.Set.Selection.Order()
-	if err := d.Runnable(names); err != nil {
+	if err := session.CheckRunnable(names); err != nil {
 		return err
 	}
-	a.Release.deployment = d
-	if a.Release.Sources, err = d.Sources(ctx, names); err != nil {
+	a.Release.gates = ManualGates{Stage: st, Site: in.Site, Member: in.Member, Policy: t.Policy, Binds: binds}
+	a.Release.components = session.Input().Project.Components
+	if a.Release.Sources, err = session.ComponentSources(ctx, names); err != nil {
 		return err
 	}
 	snap, err := in.Site.Snapshot(ctx)
@@ -141,28 +139,28 @@ func (st *Stage) openRelease(ctx context.Context, in PromoteInput, t Target, a *
 		return err
 	}
 	a.heldBefore()
-	a.sayRelease(d)
+	a.sayRelease(session)
 	return nil
 }
 
 // sayRelease says what the release is made of.
-func (a *Apply) sayRelease(d *Deployment) {
-	d.say("release of %s to %s, since %s", a.Report.Head, a.Report.Env, a.Report.Base)
+func (a *Apply) sayRelease(session *Session) {
+	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Report.Head, a.Report.Env, a.Report.Base))
 	for _, m := range a.Report.Green.Merges {
 		switch {
 		case m.PR == nil:
-			d.say("  %s, merged by no pull request", project.Short(m.Commit))
+			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
 		case len(m.ApprovedBy) > 0:
-			d.say("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", "))
+			session.Progress(fmt.Sprintf("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", ")))
 		default:
-			d.say("  %s, #%d", project.Short(m.Commit), *m.PR)
+			session.Progress(fmt.Sprintf("  %s, #%d", project.Short(m.Commit), *m.PR))
 		}
 	}
 	for i, wave := range a.Set.Selection.Waves {
-		d.say("  wave %d: %s", i+1, strings.Join(wave, ", "))
+		session.Progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
 	}
 	if !a.Report.Digest.IsZero() {
-		d.say("plan: %s", a.Report.Digest)
+		session.Progress(fmt.Sprintf("plan: %s", a.Report.Digest))
 	}
 }
 

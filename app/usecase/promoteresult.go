@@ -96,19 +96,11 @@ func (a *Apply) componentResult(name string) (result ComponentResult, settled bo
 		if u.Component != name || m == nil {
 			continue
 		}
-		step := StepRecord{Component: name, Phase: m.Phase, Kind: m.Step, Status: StepSkipped, Error: m.Error}
-		switch {
-		case m.Status == run.Applied || m.Status == run.NoChanges:
-			step.Status = StepOK
-		case m.Status == run.Failed || m.Status == run.Unknown:
-			step.Status, result.Status = StepFailed, fanout.Fail
-		case m.BlockedBy != "" && m.BlockedBy != name:
+		if m.BlockedBy != "" && m.BlockedBy != name {
 			return result, false
-		case result.Status == fanout.OK:
-			result.Status = fanout.Gated
 		}
+		result.add(m, 0, "")
 		waits = append(waits, readsOf(m)...)
-		result.Records = append(result.Records, step)
 	}
 	result.OK, result.Waits = result.Status == fanout.OK, strings.Join(waits, "; ")
 	return result, true

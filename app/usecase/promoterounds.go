@@ -70,20 +70,19 @@ func (a *Apply) isOpened(member string) bool {
 // roundGate is the gate at which a member's round is asked: the last one before it in
 // its component, else the first of the release, and none where nothing has a gate. All
 // of them bind the document of the first pass.
-func (a *Apply) roundGate(member string) []gateStep {
-	d := a.Release.deployment
+func (a *Apply) roundGate(member string) []StepRef {
 	m := a.Set.Members[member]
-	var own []gateStep
-	for _, g := range gatesOf(d.components[m.Component]) {
-		if g.index < m.Step {
-			own = []gateStep{g}
+	var own []StepRef
+	for _, g := range gatesIn(a.components[m.Component]) {
+		if g.Index < m.Step {
+			own = []StepRef{g}
 		}
 	}
 	if len(own) > 0 {
 		return own
 	}
 	for _, name := range a.Set.Selection.Order() {
-		if gates := gatesOf(d.components[name]); len(gates) > 0 {
+		if gates := gatesIn(a.components[name]); len(gates) > 0 {
 			return gates[:1]
 		}
 	}
@@ -93,13 +92,10 @@ func (a *Apply) roundGate(member string) []gateStep {
 // elsewhere are the held members that no next pass takes up: those that wait at a gate
 // of a component or at a round that was asked, and what follows from one of them.
 func (a *Apply) elsewhere(passes run.Passes) []string {
-	if a.Release == nil {
-		return nil
-	}
 	var names []string
 	for _, name := range passes.Held() {
 		asked := slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.waits() && p.Set.Members[name] != nil })
-		if asked || a.Release.AtGate[name] {
+		if asked || slices.Contains(a.AtGate, name) {
 			names = append(names, name)
 		}
 	}
@@ -109,10 +105,7 @@ func (a *Apply) elsewhere(passes run.Passes) []string {
 // atGates are the held members that wait at a gate of a component, and what follows from
 // one of them.
 func (a *Apply) atGates(passes run.Passes) []string {
-	if a.Release == nil {
-		return nil
-	}
-	names := slices.DeleteFunc(passes.Held(), func(name string) bool { return !a.Release.AtGate[name] })
+	names := slices.DeleteFunc(passes.Held(), func(name string) bool { return !slices.Contains(a.AtGate, name) })
 	return a.Set.following(passes, names)
 }
 
@@ -126,7 +119,7 @@ func (ex *execution) askRounds(ctx context.Context, passes run.Passes, set *Plan
 	byGate, order := map[Opened][]string{}, []Opened{}
 	for _, u := range set.Units {
 		g := a.roundGate(u.Member)[0]
-		at := Opened{Op: g.component.Name, Base: g.step.Gate.Name}
+		at := Opened{Op: g.Component.Name, Base: g.Step().Gate.Name}
 		if byGate[at] == nil {
 			order = append(order, at)
 		}

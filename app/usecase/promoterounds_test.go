@@ -16,8 +16,7 @@ import (
 // "root" a step that applies the member of the component's name.
 func released(t *testing.T, waves [][]string, steps map[string][]string) *Apply {
 	t.Helper()
-	d := &Deployment{components: map[string]*project.Component{}}
-	a := &Apply{Release: &Release{deployment: d, Rounds: map[string]int{}, AtGate: map[string]bool{}}}
+	a := &Apply{components: map[string]*project.Component{}, Release: &Release{Rounds: map[string]int{}, AtGate: map[string]bool{}}}
 	a.Set = &PlanSet{Selection: graph.Selection{Waves: waves}, Members: map[string]*PlannedMember{}}
 	for _, name := range a.Set.Selection.Order() {
 		c := &project.Component{Name: name, Deploy: []project.DeployPhase{{Name: "Apply"}}}
@@ -30,7 +29,7 @@ func released(t *testing.T, waves [][]string, steps map[string][]string) *Apply 
 			}
 			c.Deploy[0].Steps = append(c.Deploy[0].Steps, step)
 		}
-		d.components[name] = c
+		a.components[name] = c
 	}
 	var err error
 	if a.State, err = run.New(run.Config{Waves: waves, DependsOn: map[string][]string{}, Units: a.Set.Units}); err != nil {
@@ -49,7 +48,7 @@ func TestARoundIsAskedAtTheGateThatCoveredTheFirstPass(t *testing.T) {
 	got := map[string]string{}
 	for name := range a.Set.Members {
 		for _, g := range a.roundGate(name) {
-			got[name] = g.component.Name + " " + g.step.Gate.Name
+			got[name] = g.Component.Name + " " + g.Step().Gate.Name
 		}
 	}
 	want := map[string]string{"net": "web go-live", "web": "web go-live", "app": "web go-live", "shop": "shop second"}

@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/pullenv"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // PullEnvInput is the environment that a pull request has of its own: what it
@@ -29,13 +30,14 @@ type PullEnvInput struct {
 	Head, BaseTip string
 	Dir           string
 	Progress      func(line string)
+	// Follow receives progress events, one at a time. It may be nil.
+	Follow func(run.Event)
 }
 
 // ownEnv is what sets the environment of a pull request apart from a declared one.
 type ownEnv struct {
-	in    PullEnvInput
-	apart []project.Root // every declared root, at the base and as merged
-	ends  bool           // steps destroy
+	in PullEnvInput
+	Instance
 
 	mu    sync.Mutex
 	taken map[string]bool // the states that the ledger has
@@ -56,7 +58,7 @@ func (st *Stage) OpenPullEnv(ctx context.Context, in PullEnvInput) (*Deployment,
 	if err != nil || len(s.Waves) == 0 {
 		return d, s, err
 	}
-	s, err = graph.WithUpstreams(d.project.Components, s)
+	s, err = graph.WithUpstreams(d.Components(), s)
 	return d, s, err
 }
 
@@ -83,32 +85,40 @@ func (st *Stage) openPullEnv(ctx context.Context, in PullEnvInput) (*Deployment,
 		return nil, err
 	}
 	declared = append(declared, checkout.Workspace)
-	own := &ownEnv{in: in, apart: declaredRoots(declared), taken: map[string]bool{}}
+	own := &ownEnv{in: in, Instance: Instance{Protected: declaredRoots(declared)}, taken: map[string]bool{}}
 	policy := PolicyOf(declared[0].Declaration, project.Env{Name: name})
 	d, err := st.deploymentOf(ctx, DeployInput{
-		Site: in.Site, Commit: commit, Member: in.Member, Env: name, Dir: in.Dir, Progress: in.Progress,
-	}, policy, checkout, own)
+		Site: in.Site, Commit: commit, Member: in.Member, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
+	}, policy, checkout, &own.Instance)
 	if err != nil {
 		return nil, err
 	}
-	d.gateOf = noGate
+	d.own = own
 	return d, nil
 }
 
 // mergedAt is the pull request as a group of its environment was applied from it.
-func (d *Deployment) mergedAt(ctx context.Context, memo groupMemo) (PlanInput, Driver, error) {
+func (d *Deployment) mergedAt(ctx context.Context, memo groupMemo) (*Session, error) {
 	in := d.own.in
-	in.Head, in.BaseTip, in.Dir = memo.Head, memo.Base, filepath.Join(d.in.Dir, "group-"+d.NewID())
-	if err := os.MkdirAll(in.Dir, 0o711); err != nil { //nolint:gosec // a directory
-		return PlanInput{}, nil, fmt.Errorf("making the directory of a commit: %w", err)
-	}
-	made, err := d.openPullEnv(ctx, in)
+	in.Head, in.BaseTip, in.Dir = memo.Head, memo.Base, filepath.Join(d.in.Dir, "group-"+d.session.NewID())
+	made, err := d.session.openPullEnv(ctx, in)
 	if err != nil {
-		return PlanInput{}, nil, err
+		return nil, err
 	}
-	made.own.apart = append(made.own.apart, d.own.apart...)
-	side, err := made.side(ctx, ForApply)
-	return made.planInput(side, in.Dir), side.driver, err
+	made.own.Protected = append(made.own.Protected, d.own.Protected...)
+	return made.session, nil
+}
+
+// Deployed returns the components that the ledger lists as deployed from these commits.
+func (in PullEnvInput) Deployed(ctx context.Context) ([]string, error) {
+	entries, _, err := readPullEnv(ctx, in)
+	var names []string
+	for _, e := range pullenv.Standing(entries) {
+		if e.Head == in.Head && e.Base == in.BaseTip {
+			names = append(names, e.Component)
+		}
+	}
+	return names, err
 }
 
 // declaredRoots are the roots of every project.
@@ -122,11 +132,6 @@ func declaredRoots(declared []*project.Workspace) []project.Root {
 		}
 	}
 	return roots
-}
-
-// noGate stands where nobody is asked.
-func noGate(context.Context, *project.Component, project.Step, digest.Digest) (GateAnswer, error) {
-	return GateAnswer{Approved: true, Reason: "the environment of a pull request has no gate"}, nil
 }
 
 // ownCredentials refuses an environment that has none of its own: a pull request is
@@ -159,26 +164,17 @@ func (in PullEnvInput) declaredAtBase(ctx context.Context) ([]*project.Workspace
 	return []*project.Workspace{checkout.Workspace}, nil
 }
 
-func inWorkspace(roots map[string]project.Root, name string) map[string]project.Root {
-	out := make(map[string]project.Root, len(roots))
-	for key, root := range roots {
-		root.Workspace = name
-		out[key] = root
-	}
-	return out
-}
-
 // before is asked before a plan that changes something is applied. What would take over
 // something that exists is refused: ending the environment would destroy it. And the state
 // is on the ledger before it holds anything, so that it can be ended from anywhere.
-func (o *ownEnv) before(ctx context.Context, d *Deployment, m *member) error {
-	for _, e := range m.part.Entries {
+func (o *ownEnv) before(ctx context.Context, d *Deployment, t *Task) error {
+	for _, e := range t.Set.Document.EntriesOf(t.Member()) {
 		if e.Importing {
-			return Refusef("root %s imports %s, which exists outside of %s and would be destroyed with it; import it when the pull request is merged", m.name, e.Address, d.in.Env)
+			return Refusef("root %s imports %s, which exists outside of %s and would be destroyed with it; import it when the pull request is merged", t.Member(), e.Address, d.in.Env)
 		}
 	}
-	state, err := stateOf(m)
-	if err != nil || o.ends {
+	state, err := stateOf(t)
+	if err != nil || o.Destroy {
 		return err
 	}
 	o.mu.Lock()
@@ -186,9 +182,9 @@ func (o *ownEnv) before(ctx context.Context, d *Deployment, m *member) error {
 	if o.taken[state] {
 		return nil
 	}
-	err = d.writePullEnv(ctx, o.in, pullenv.Entry{
-		Component: m.component.Name, Root: m.name, State: state, Head: o.in.Head, Base: o.in.BaseTip,
-		DependsOn: m.component.Dependencies(),
+	err = d.session.writePullEnv(ctx, o.in, pullenv.Entry{
+		Component: t.Component.Name, Root: t.Member(), State: state, Head: o.in.Head, Base: o.in.BaseTip,
+		DependsOn: t.Component.Dependencies(),
 	})
 	if err == nil {
 		o.taken[state] = true
@@ -197,10 +193,10 @@ func (o *ownEnv) before(ctx context.Context, d *Deployment, m *member) error {
 }
 
 // stateOf names the state of a planned root.
-func stateOf(m *member) (string, error) {
-	place := m.planned.Planned.State
+func stateOf(t *Task) (string, error) {
+	place := t.Set.Members[t.Member()].Planned.State
 	if place == "" {
-		return "", fmt.Errorf("where the state of root %s is was not found out", m.name)
+		return "", fmt.Errorf("where the state of root %s is was not found out", t.Member())
 	}
 	d, err := digest.Of("pull-env-state", digest.StringOf(place))
 	return d.String(), err

@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/pullenv"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // PullEnvEnd is how the end of an environment went. Lists are of components.
@@ -58,13 +57,13 @@ type pullEnvEnd struct {
 type endState struct {
 	pullenv.Entry
 
-	steps    []project.Step
+	steps    []StepRef
 	unopened string
 }
 
 // step is the place of the state's root among the steps of its component, -1 for none.
 func (s endState) step() int {
-	return slices.IndexFunc(s.steps, func(step project.Step) bool { return step.RootOf() == s.Root })
+	return slices.IndexFunc(s.steps, func(step StepRef) bool { return !step.IsGate() && step.Member() == s.Root })
 }
 
 // EndPullEnv destroys everything the ledger says the environment has, each state from
@@ -80,11 +79,22 @@ func (st *Stage) EndPullEnv(ctx context.Context, in PullEnvInput) (PullEnvEnd, e
 	if err := st.ownCredentials(ctx, in.Site, name); err != nil {
 		return e.result, err
 	}
-	_, err := st.leased(ctx, in.Site, name, in.Member, func(held *lease.Lease) (*Apply, error) {
+	err := st.leased(ctx, in.Site, name, in.Member, func(held *lease.Lease) error {
 		e.lease = held
-		return nil, e.run(ctx)
+		return e.run(ctx)
 	})
+	status := run.OK
+	if err != nil || len(e.result.Left()) > 0 {
+		status = run.EventFailed
+	}
+	e.emit(run.Event{Type: "run-done", Status: status})
 	return e.result, err
+}
+
+func (e *pullEnvEnd) emit(event run.Event) {
+	if e.in.Follow != nil {
+		e.in.Follow(event)
+	}
 }
 
 func (e *pullEnvEnd) run(ctx context.Context) error {
@@ -101,22 +111,29 @@ func (e *pullEnvEnd) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	e.emit(run.Event{Type: "run-start", Waves: slices.Collect(slices.Chunk(order, 1))})
 	left := map[string]bool{}
-	for _, name := range order {
-		if err := ctx.Err(); err != nil {
+	for i, name := range order {
+		done := run.Event{Type: "component-done", Wave: i + 1, Component: name, Status: run.EventFailed}
+		if err := Interrupted(ctx); err != nil {
 			return fmt.Errorf("stopped before %s: %w", name, err)
 		}
 		if needed(left, dependsOn, name) {
 			left[name] = true
 			e.result.Blocked = append(e.result.Blocked, name)
+			e.emit(done)
 			continue
 		}
+		e.emit(run.Event{Type: "component-start", Wave: i + 1, Component: name})
 		if err := e.end(ctx, name); err != nil {
 			left[name] = true
 			e.result.Failed = append(e.result.Failed, EndFailure{Component: name, Error: err.Error()})
+			e.emit(done)
 			continue
 		}
 		e.result.Destroyed = append(e.result.Destroyed, name)
+		done.Status = run.OK
+		e.emit(done)
 	}
 	if skipped > 0 {
 		return Refusef("%d lines about env %s on the ledger are not understood and may name what is still there; run this with a newer version", skipped, e.result.Env)
@@ -139,7 +156,7 @@ func (e *pullEnvEnd) order(ctx context.Context, standing []pullenv.Entry) (order
 		case err != nil:
 			state.unopened = e.Words(ctx, err)
 		default:
-			state.steps, deps = c.Steps(), append(deps, c.Dependencies()...)
+			state.steps, deps = StepsOf(c), append(deps, c.Dependencies()...)
 		}
 		e.standing[entry.Component] = append(e.standing[entry.Component], state)
 		dependsOn[entry.Component] = append(dependsOn[entry.Component], deps...)
@@ -176,9 +193,6 @@ func (e *pullEnvEnd) deployment(ctx context.Context, entry pullenv.Entry) (*Depl
 	}
 	in := e.in
 	in.Head, in.BaseTip, in.Dir = entry.Head, entry.Base, filepath.Join(e.in.Dir, fmt.Sprintf("made-%d", len(e.made)))
-	if err := os.MkdirAll(in.Dir, 0o711); err != nil { //nolint:gosec // a directory
-		return nil, fmt.Errorf("making the directory of a commit: %w", err)
-	}
 	d, err := e.openPullEnv(ctx, in)
 	switch {
 	case errors.Is(err, git.ErrUnknownRevision):
@@ -186,7 +200,7 @@ func (e *pullEnvEnd) deployment(ctx context.Context, entry pullenv.Entry) (*Depl
 	case err != nil:
 		return nil, err
 	}
-	d.own.ends, d.own.apart = true, append(d.own.apart, e.apart...)
+	d.own.Destroy, d.own.Protected = true, append(d.own.Protected, e.apart...)
 	if err := d.begin(ctx, e.lease); err != nil {
 		return nil, err
 	}
@@ -199,7 +213,7 @@ func (e *pullEnvEnd) componentOf(ctx context.Context, entry pullenv.Entry) (*pro
 	if err != nil {
 		return nil, err
 	}
-	c := d.components[entry.Component]
+	c := d.session.Components()[entry.Component]
 	if c == nil {
 		return nil, Refusef("the ledger says that component %s was applied to %s from %s, which does not declare it", entry.Component, e.result.Env, project.Short(entry.Head))
 	}
@@ -225,7 +239,7 @@ func (e *pullEnvEnd) end(ctx context.Context, name string) error {
 			why = append(why, fmt.Sprintf("root %s stays, as a later step of %s does", s.Root, name))
 			continue
 		}
-		err := e.endState(ctx, s.Entry)
+		err := e.endState(ctx, s.Entry, s.steps[s.step()])
 		if err == nil {
 			s.Ended = true
 			err = e.writePullEnv(ctx, e.in, s.Entry)
@@ -240,58 +254,29 @@ func (e *pullEnvEnd) end(ctx context.Context, name string) error {
 	return nil
 }
 
-// endState plans and applies the end of one state.
-func (e *pullEnvEnd) endState(ctx context.Context, entry pullenv.Entry) error {
+// endState plans and applies the destruction of one state.
+func (e *pullEnvEnd) endState(ctx context.Context, entry pullenv.Entry, step StepRef) error {
 	d, err := e.deployment(ctx, entry)
 	if err != nil {
 		return err
 	}
-	c := d.components[entry.Component]
-	d.readUpstreams(ctx, []string{c.Name})
-	phases, err := d.phasesNow(ctx, c)
+	set, err := d.plans.Step(ctx, step)
 	if err != nil {
 		return err
 	}
-	for _, m := range d.rootMembers(c) {
-		if m.name != entry.Root {
-			continue
-		}
-		if err := d.planStep(ctx, m, phases); err != nil {
-			return err
-		}
-		switch state, err := stateOf(m); {
-		case err != nil:
-			return err
-		case state != entry.State:
-			return Refusef("the state of root %s is not where it was when %s was applied; run this with the settings of that time", m.name, project.Short(entry.Head))
-		}
-		d.say("destroying %s", m.name)
-		r := &componentRun{Deployment: d, c: c}
-		if _, err := r.applyStep(ctx, m); err != nil {
-			return err
-		}
+	defer d.session.RemoveWorktree(entry.Root)
+	switch state, err := stateOf(&Task{StepRef: step, Set: set}); {
+	case err != nil:
+		return err
+	case state != entry.State:
+		return Refusef("the state of root %s is not where it was when %s was applied; run this with the settings of that time", entry.Root, project.Short(entry.Head))
 	}
-	return nil
-}
-
-// phasesNow are the outputs that each phase of a component has as it stands, where a
-// step reads any.
-func (d *Deployment) phasesNow(ctx context.Context, c *project.Component) (map[string]digest.Value, error) {
-	phases := map[string]digest.Value{}
-	if !slices.ContainsFunc(c.Reads(), func(r project.Read) bool { return r.Source == project.FromPhase }) {
-		return phases, nil
+	d.session.Progress("destroying " + entry.Root)
+	// The ledger is the record of a destroy.
+	j := &job{Deployment: d, planned: set, save: func() error { return nil }, answers: map[int]GateAnswer{}}
+	steps, err := j.execute(ctx, step)
+	if result, _ := j.result(steps...); err == nil && !result.OK {
+		return &Refusal{Message: result.Problem()}
 	}
-	for _, m := range d.rootMembers(c) {
-		target, err := d.planInput(d.planning, d.runDir()).target(m.step, nil, d.planning.credentials)
-		if err != nil {
-			return nil, err
-		}
-		outputs, err := d.planning.driver.Outputs(ctx, target)
-		if err != nil {
-			return nil, err
-		}
-		phase := c.PhaseOf(m.index)
-		phases[phase] = mergePhase(phases[phase], phaseOutput(outputs))
-	}
-	return phases, nil
+	return err
 }

@@ -2,19 +2,82 @@ package usecase
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// refuseStep names what this version cannot plan, so that it is never skipped
-// in silence.
-func refuseStep(step project.Step) error {
-	if step.Gate != nil {
-		return Refusef("%s:%d: gates inside a component are not enforced yet; remove the gate step or apply this component by hand", step.File, step.Line)
+func uniqueNames(members []*member) error {
+	seen := map[string]*member{}
+	for _, m := range members {
+		other := seen[m.name]
+		if seen[m.name] = m; other == nil {
+			continue
+		}
+		for _, one := range []*member{m, other} {
+			if !one.IsGate() && one.Step().RootOf() == "" {
+				return nameTaken(one.StepRef)
+			}
+		}
+		return Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
 	}
-	return Refusef("%s:%d: no planner for step kind %q; this version plans terraform-apply", step.File, step.Line, step.Kind)
+	return nil
+}
+
+// checkStep refuses a step that cannot be planned with any input values.
+func (s *Session) checkStep(ref StepRef) error {
+	_, err := s.in.kindOf(ref.Step())
+	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
+		return inputs.err
+	}
+	return err
+}
+
+// CheckRunnable refuses components that cannot run completely, before any of them starts.
+func (s *Session) CheckRunnable(names []string) error {
+	for _, name := range names {
+		c := s.components[name]
+		switch {
+		case c == nil:
+			return Refusef("component %q is not declared at %s; declared: %s", name, project.Short(s.in.Checkout.Commit), strings.Join(slices.Sorted(maps.Keys(s.components)), ", "))
+		case c.Excluded != "":
+			return &Refusal{Message: c.Excluded}
+		case s.in.scope.conflicts[name] != nil:
+			return s.in.scope.conflicts[name]
+		case onFailureLine(c.Deploy) > 0:
+			return Refusef("%s:%d: component %s has an onFailure, which is not supported; remove it to deploy this component", c.File, onFailureLine(c.Deploy), name)
+		}
+		for i, step := range c.WithRollback().Steps() {
+			switch ref := (StepRef{c, i}); {
+			case step.Gate == nil && s.checkStep(ref) != nil:
+				return s.checkStep(ref)
+			case step.Gate != nil && ref.IsRollback():
+				return Refusef("%s:%d: a rollback cannot wait at a gate; remove the step", step.File, step.Line)
+			}
+		}
+	}
+	return nil
+}
+
+func onFailureLine(phases []project.DeployPhase) int {
+	for _, p := range phases {
+		if len(p.OnFailure) > 0 {
+			return p.Line
+		}
+		for _, s := range p.Steps {
+			if s.Phase == nil {
+				continue
+			}
+			if line := onFailureLine([]project.DeployPhase{*s.Phase}); line > 0 {
+				return line
+			}
+		}
+	}
+	return 0
 }
 
 // refuseUndeclared refuses a read of an output that no root of its component declares:
@@ -28,7 +91,7 @@ func (p *planner) refuseUndeclared(m *member) error {
 		}
 		name, _, _ := strings.Cut(read.Output, ".")
 		if declared, understood := p.declares(from, name); understood && !declared {
-			return Refusef("%s:%d: %s reads the output %q of %s, which declares none of that name; declare it there or correct the name", m.step.File, read.Line, m.name, name, read.Component)
+			return Refusef("%s:%d: %s reads the output %q of %s, which declares none of that name; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
 		}
 	}
 	return nil
@@ -53,14 +116,13 @@ func (p *planner) declares(c *project.Component, output string) (declared, under
 	return declared, understood
 }
 
-// placeHole finds out where the state of a hole is, so that one that is another's too is
-// refused now, and not first by the apply after its round: an init, where another member
-// takes a plan. In a pass of what was held back it was done before.
-func (p *planner) placeHole(ctx context.Context, m *member) error {
-	if p.in.Only != nil {
+// locateState finds the state of a root that has no plan yet, so that sharing it with another
+// root is refused before anything applies.
+func (p *planner) locateState(ctx context.Context, m *member) error {
+	if m.Step().RootOf() == "" {
 		return nil
 	}
-	target, err := p.in.target(m.step, nil, p.credentials)
+	_, target, err := p.bind(m.StepRef, nil)
 	if err != nil {
 		return err
 	}
@@ -85,4 +147,33 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 			p.fail(ctx, both, sharedState(other, m.name))
 		}
 	}
+}
+
+// statesTaken are the places of states, each with the member that keeps its own there. Its
+// zero value has none.
+type statesTaken struct {
+	mu sync.Mutex
+	by map[string]string
+}
+
+// take notes where a member keeps its state, "" where that can't be told, and names the
+// other member that keeps its own there, "" for none.
+func (s *statesTaken) take(member, place string) (other string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch by := s.by[place]; {
+	case place == "", by == member:
+		return ""
+	case by != "":
+		return by
+	}
+	if s.by == nil {
+		s.by = map[string]string{}
+	}
+	s.by[place] = member
+	return ""
+}
+
+func sharedState(one, other string) error {
+	return Refusef("%s and %s keep their state in one place, so that each would destroy what the other makes; give each root a state of its own", one, other)
 }

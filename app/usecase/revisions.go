@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/tfscan"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -54,7 +53,7 @@ type revisions struct {
 }
 
 func (st *Stage) revisions(site *Site, env project.Env, member string, shown Shown) *revisions {
-	in := PlanInput{Site: site, Env: env, Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+	in := PlanInput{Site: site, Env: env, kinds: st.Registry(), Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
 	return &revisions{in: in, shown: shown, byTree: map[string]revision{}}
 }
 
@@ -76,9 +75,9 @@ func (r *revisions) at(ctx context.Context, commit string) (revision, error) {
 		rev.declares = s.declares
 		var failed error
 		for _, c := range s.project.Components {
-			for _, root := range c.Roots() {
-				if r.shown.Sources[root] != "" && s.roots[root] != nil {
-					failed = errors.Join(failed, r.add(rev, s, c, root))
+			for _, ref := range MembersOf(c) {
+				if r.shown.Sources[ref.Member()] != "" {
+					failed = errors.Join(failed, r.add(rev, s, ref))
 				}
 			}
 		}
@@ -88,10 +87,14 @@ func (r *revisions) at(ctx context.Context, commit string) (revision, error) {
 	return rev, err
 }
 
-func (r *revisions) add(rev revision, s *scanned, c *project.Component, name string) error {
-	root, inputs := s.project.Roots[name], s.roots[name].Inputs
-	m := &member{component: c, planned: &PlannedMember{Planned: engine.Planned{Engine: r.shown.origin().Engines[name]}}}
+func (r *revisions) add(rev revision, s *scanned, ref StepRef) error {
+	root, inputs := s.inputsOf(ref)
+	m, name := newMember(ref), ref.Member()
+	m.planned.Planned.Engine = r.shown.origin().Engines[name]
 	settings, err := sourceSettings(root, m, r.in.Env)
+	if err == nil && inputs == nil { // a component of gates
+		inputs, err = s.tree.Paths()
+	}
 	if err != nil {
 		return err
 	}

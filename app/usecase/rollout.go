@@ -11,8 +11,6 @@ import (
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
-	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -32,19 +30,6 @@ type RolloutInput struct {
 	Save func(fanout.Record) error
 }
 
-// Rollout is how the waves ended.
-type Rollout struct {
-	Status  fanout.Status
-	Results []ComponentResult
-	// Gate is the gate of the set or of a wave that is shut: nothing it guards ran.
-	Gate *GateAnswer
-	// Waiting is the wave that waits there, as it was planned.
-	Waiting *WavePlan
-	// Groups were planned and applied as one; Fallbacks say why others were not.
-	Groups    []report.Group
-	Fallbacks []report.Fallback
-}
-
 // rollout is one RollOut under way.
 type rollout struct {
 	*Deployment
@@ -54,16 +39,17 @@ type rollout struct {
 	composed [][]string                 // the waves, each group as one
 	refused  map[string]compose.Refusal // why components are in no group any more
 
-	mu     sync.Mutex // guards what follows, and the run
-	result Rollout
-	saved  error
+	mu        sync.Mutex // guards what follows, and the run
+	result    Rollout
+	running   []string // components that have started
+	succeeded []*Task
 }
 
 // RollOut runs what is due, wave by wave, the components of a wave side by side. A
 // failure blocks what follows it and nothing else.
 func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (Rollout, error) {
 	r := &rollout{Deployment: d, in: in, refused: map[string]compose.Refusal{}, composed: in.Run.Plan.Waves}
-	d.warnOnce(d.scope.warningsFor(in.Run.Plan.Order()))
+	d.warnOnce(d.session.Warnings(in.Run.Plan.Order()))
 	if in.Wave > 0 {
 		if err := in.Run.LeftBefore(in.Wave); err != nil {
 			return Rollout{}, err
@@ -96,12 +82,12 @@ func (r *rollout) waves(ctx context.Context) error {
 	if err := r.compose(); err != nil {
 		return err
 	}
-	if err := r.placeStates(ctx); err != nil {
+	if err := r.plans.CheckStates(ctx, r.in.Run.Plan.Order()); err != nil {
 		return err
 	}
 	r.tell(run.Event{Type: "run-start", Waves: r.composed})
 	for k, due := r.nextDue(r.composed); due != nil; k, due = r.nextDue(r.composed) {
-		if err := ctx.Err(); err != nil {
+		if err := Interrupted(ctx); err != nil {
 			return fmt.Errorf("stopped before wave %d: %w", k, err)
 		}
 		if err := r.lease.Renew(ctx); err != nil {
@@ -114,11 +100,11 @@ func (r *rollout) waves(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("planning wave %d: %w", k, err)
 		}
-		r.say("wave %d: %s", w.number, strings.Join(w.due, ", "))
+		r.session.Progress(fmt.Sprintf("wave %d: %s", w.number, strings.Join(w.due, ", ")))
 		r.tell(run.Event{Type: "wave-start", Wave: w.number, Components: w.due})
 		open, err := r.wave(ctx, w)
 		r.tellWave(w)
-		if err := errors.Join(err, r.saved); err != nil || !open {
+		if err != nil || !open {
 			return err
 		}
 		if r.in.StopAfterFailure && r.in.Run.Status(false) == fanout.Fail {
@@ -136,49 +122,119 @@ func (r *rollout) wave(ctx context.Context, w rolloutWave) (open bool, err error
 	return r.gatedWave(ctx, w.number, w.due)
 }
 
-// run runs a wave side by side; planned are the plans of its components where they were
-// made before. An interruption lets run what began and is an error.
-func (r *rollout) run(ctx context.Context, w rolloutWave, planned map[string]map[int]*member) error {
-	var units []func()
-	for _, g := range w.groups {
-		units = append(units, func() { r.runGroup(ctx, g) })
+// run runs a wave's groups and components at the same time. planned has their plans if a gate
+// approved them.
+func (r *rollout) run(ctx context.Context, w rolloutWave, planned *PlanSet) error {
+	var jobs []func() error
+	for _, set := range w.groups {
+		jobs = append(jobs, func() error { return r.runGroup(ctx, set) })
 	}
-	for _, name := range w.alone() {
-		units = append(units, func() {
-			r.tell(run.Event{Type: "component-start", Wave: w.number, Component: name})
-			r.settle(r.runComponent(ctx, r.components[name], planned[name], r.in.Sources[name]))
-		})
+	for _, name := range w.due {
+		if !slices.ContainsFunc(w.groups, func(set *PlanSet) bool { return set.has(name) }) {
+			jobs = append(jobs, func() error { return r.runComponent(ctx, name, planned) })
+		}
 	}
-	each(r.doing.driver.Parallel(), units, func(unit func()) {
-		if ctx.Err() == nil { // else it was interrupted before it began, and is still due
-			unit()
+	var errs errorList
+	each(r.applier.Parallel(), jobs, func(start func() error) {
+		if Interrupted(ctx) == nil { // else it is left for the next run
+			errs.add(start())
 		}
 	})
-	if err := ctx.Err(); err != nil {
+	if err := Interrupted(ctx); err != nil {
 		return fmt.Errorf("interrupted: %w", err)
 	}
-	return nil
+	return errs.first()
 }
 
-// settle keeps how a component ended.
-func (r *rollout) settle(result ComponentResult) {
-	outputs := r.plain(result.Component)
+// start returns a job for one component, or for those of a group.
+func (r *rollout) start(planned *PlanSet, components ...string) (*job, []StepRef) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.in.Run.Settle(result.Component, result.Status, outputs)
-	r.result.Results = append(r.result.Results, result)
-	r.say("%s: %s", result.Component, result.Status)
-	r.tell(run.Event{Type: "component-done", Wave: r.waveOf(result.Component), Component: result.Component, Status: eventOf(result.Status)})
-	if err := r.save(); err != nil {
-		r.saved = err
+	var steps []StepRef
+	for _, name := range components {
+		r.tell(run.Event{Type: "component-start", Wave: r.waveOf(name), Component: name})
+		steps = append(steps, StepsOf(r.session.Components()[name])...)
 	}
+	r.running = withNew(r.running, components)
+	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, save: r.save, answers: map[int]GateAnswer{}}, steps
 }
 
+func (r *rollout) runComponent(ctx context.Context, name string, planned *PlanSet) error {
+	j, refs := r.start(planned, name)
+	steps, err := j.execute(ctx, refs...)
+	result, complete := j.result(steps...)
+	if !complete {
+		return err
+	}
+	if result.Status == fanout.Fail {
+		undone, failure := j.rollBack(ctx, steps)
+		result.Records, err = append(result.Records, undone...), errors.Join(err, failure)
+	}
+	return errors.Join(err, r.settle(ctx, result, steps...))
+}
+
+// settle records a component's result.
+func (r *rollout) settle(ctx context.Context, result ComponentResult, steps ...finished) error {
+	name := result.Component
+	var values map[string]digest.Value
+	if result.OK {
+		var err error
+		if values, err = r.outputs.Public(context.WithoutCancel(ctx), name); err != nil {
+			result.fail("Check", "outputs", r.session.Words(ctx, err))
+			r.session.Progress(name + " failed: " + result.Problem())
+		}
+	}
+	r.mu.Lock()
+	for _, s := range steps {
+		r.session.RemoveWorktree(s.Step().RootOf())
+		if result.OK && !s.IsGate() { // only the last plan of a root counts
+			r.succeeded = append(slices.DeleteFunc(r.succeeded, func(t *Task) bool { return t.Member() == s.Member() }), s.Task)
+		}
+	}
+	r.in.Run.Settle(name, result.Status, values)
+	r.result.Results = append(slices.DeleteFunc(r.result.Results, func(c ComponentResult) bool { return c.Component == name }), result)
+	r.session.Progress(name + ": " + string(result.Status))
+	r.tell(run.Event{Type: "component-done", Wave: r.waveOf(name), Component: name, Status: eventOf(result.Status)})
+	r.mu.Unlock()
+	return r.save()
+}
+
+// fail ends a component for a reason outside its steps.
+func (r *rollout) fail(ctx context.Context, name, phase, kind string, cause error) error {
+	result, why := ComponentResult{Component: name}, r.session.Words(ctx, cause)
+	if i := slices.IndexFunc(r.result.Results, func(c ComponentResult) bool { return c.Component == name }); i >= 0 {
+		result = r.result.Results[i]
+	}
+	result.fail(phase, kind, why)
+	r.session.Progress(name + " failed: " + why)
+	return r.settle(ctx, result)
+}
+
+// failStaleReaders fails the components whose remote state reads a later step changed, so that
+// a resumed run applies them again.
+func (r *rollout) failStaleReaders(ctx context.Context) (err error) {
+	for _, t := range r.succeeded {
+		stale, cause := r.session.StaleStates(ctx, t.StepRef, t.Set)
+		if len(stale) > 0 {
+			cause = InputChanged(t.Member(), stale[0])
+		}
+		if cause != nil {
+			err = errors.Join(err, r.fail(ctx, t.Component.Name, "Check", "remote-state", cause))
+		}
+	}
+	return err
+}
+
+// save stores the progress. A running component counts as failed, in case the process dies.
 func (r *rollout) save() error {
 	if r.in.Save == nil {
 		return nil
 	}
-	return r.in.Save(r.in.Run.Record())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	progress := r.in.Run.Record()
+	progress.Failed = append(progress.Failed, r.in.Run.Due(r.running)...)
+	return r.in.Save(progress)
 }
 
 // setGate asks the gate of everything, whose digest names what is rolled out and what
@@ -189,12 +245,13 @@ func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 		return true, nil
 	}
 	plan := r.in.Run.Plan
-	answer, err := r.ask(ctx, question{
-		op: FanOutOp, gate: r.in.Gate, digest: plan.Digest, timeout: gate.DefaultTimeout,
-		what: fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", ")),
-	})
+	what := fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", "))
+	answer, err := r.gates().Question(FanOutOp, r.in.Gate, plan.Digest, what).Ask(ctx)
 	if err == nil && !answer.Approved {
 		r.result.Gate = &answer
 	}
 	return answer.Approved, err
 }
+
+// FanOutOp is the op of the gates of a fan-out.
+const FanOutOp = "fan-out"

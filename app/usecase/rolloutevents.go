@@ -63,3 +63,12 @@ func (r *rollout) tellEnd(failure error) {
 	}
 	r.tell(run.Event{Type: "run-done", Status: end})
 }
+
+func worst(ends []fanout.Status) fanout.Status {
+	for _, bad := range []fanout.Status{fanout.Fail, fanout.Gated} {
+		if slices.Contains(ends, bad) {
+			return bad
+		}
+	}
+	return fanout.OK
+}

@@ -1,85 +1,97 @@
 package usecase
 
 import (
+	"context"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// grouping is a driver of which only its being one that groups is asked.
+// grouping is a driver whose group applies end with a given outcome.
 type grouping struct {
-	Driver
+	hostile
 	engine.Grouper
+
+	outcome engine.GroupOutcome
 }
 
-func (grouping) Parallel() int { return 1 }
+func (g *grouping) For(engine.Repo, string, string, CredentialKind) (Driver, error) { return g, nil }
+
+func (*grouping) Parallel() int { return 1 }
+
+func (*grouping) Unended() ([]engine.UnendedGroup, error) { return nil, nil }
+
+func (*grouping) Declared(string, string, project.Root) (map[string]bool, error) {
+	return map[string]bool{"id": false}, nil
+}
+
+func (*grouping) PlanGroup(_ context.Context, t engine.GroupTarget, _ engine.Sink) (p engine.PlannedGroup, err error) {
+	for _, m := range t.Members {
+		p.Members = append(p.Members, engine.PlannedMember{Member: m.Target.Member, Part: plannedPart(m.Target.Member)})
+	}
+	return p, nil
+}
+
+func (g *grouping) ApplyGroup(context.Context, engine.PlannedGroup, engine.Sink) (engine.GroupOutcome, error) {
+	return g.outcome, nil
+}
 
 // rolledOut is a fan-out of net, app and data, which read net, and web, which reads app.
-func rolledOut(t *testing.T) (*rollout, *plannedGroup) {
+func rolledOut(t *testing.T, instance *Instance) (*rollout, *grouping) {
 	t.Helper()
-	one := &plannedGroup{plan: &GroupPlan{ID: "net", Wave: 1, Capability: project.TerraformApply, Members: []string{"net", "app", "data", "web"}}}
-	d := &Deployment{checkout: &Checkout{}, components: map[string]*project.Component{}, planning: deploySide{driver: grouping{}}}
-	for _, text := range []string{
-		`{"name":"net","dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":"net"}]}]}`,
-		`{"name":"app","dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":"app","vars":{"a":{"stackOutput":{"stack":"net","name":"x"}}}}]}]}`,
-		`{"name":"data","dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":"data","vars":{"a":{"stackOutput":{"stack":"net","name":"x"}}}}]}]}`,
-		`{"name":"web","dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":"web","vars":{"a":{"stackOutput":{"stack":"app","name":"x"}}}}]}]}`,
-	} {
-		node, err := declare.Parse([]byte(text), "x.component.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		c, err := project.ParseComponent(node)
-		if err != nil {
-			t.Fatal(err)
-		}
-		d.project.Components, d.components[c.Name] = append(d.project.Components, c), c
-		one.members = append(one.members, d.member(c, 0, c.Steps()[0]))
-	}
-	selection, err := graph.SelectChanges(d.project.Components, graph.Changes{Components: []string{"net"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, err := fanout.Derive(d.project.Components, selection, map[string]digest.Digest{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	remote, driver := gittest.Bare(t), &grouping{}
+	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: readers(t, "auto", "net", "app net", "data net", "web app")})
+	in := DeployInput{Site: siteOf(t, remote), Commit: commit, Env: "prod", Dir: t.TempDir()}
+	move(t, in.Site.FetchBranch(t.Context(), "main"))
+	checkout, err := in.Site.Checkout(t.Context(), commit, filepath.Join(in.Dir, "tree"))
+	move(t, err)
+	st := &Stage{Drivers: driver, Credentials: noCredentials{}, Now: time.Now, NewID: uuid.NewString}
+	d, err := st.deploymentOf(t.Context(), in, Policy{Env: project.Env{Name: "prod"}}, checkout, instance)
+	move(t, err)
+	held, err := lease.Open(in.Site.Clone, "test:1:00000000", lease.SystemClock()).Acquire(t.Context(), "prod", "test", time.Minute)
+	move(t, err)
+	move(t, d.begin(t.Context(), held))
+	selection, err := graph.SelectChanges(d.Components(), graph.Changes{Components: []string{"net"}})
+	move(t, err)
+	plan, err := fanout.Derive(d.Components(), selection, map[string]digest.Digest{})
+	move(t, err)
 	run, _ := fanout.NewRun(plan, nil)
-	d.upstreams = d.newUpstreams()
-	return &rollout{Deployment: d, in: RolloutInput{Run: run}, refused: map[string]compose.Refusal{}, composed: plan.Waves}, one
+	return &rollout{Deployment: d, in: RolloutInput{Run: run}, refused: map[string]compose.Refusal{}, composed: plan.Waves}, driver
 }
 
-// Soundness I12: what an earlier apply did not give its state yet is planned neither in a
-// group nor by itself, and nobody is given its outputs.
+// A member whose state is locked is planned neither in a group nor alone, and its outputs are
+// not read.
 func TestAMemberThatWaitsForItsStateIsPlannedNowhere(t *testing.T) {
 	t.Parallel()
-	r, one := rolledOut(t)
-	r.Stage, r.open = &Stage{NewID: func() string { return "id" }}, openGroups{}
-	r.open.add([]string{"net", "app", "data", "web"}, "mark", Refusef("waits"))
-	c, err := compose.Of(r.composition(r.planner()))
-	if err != nil {
-		t.Fatal(err)
+	r, _ := rolledOut(t, nil)
+	locked := openGroups{}
+	locked.add(r.in.Run.Plan.Order(), "mark", Refusef("waits"))
+	r.session.Block(locked)
+	if w, err := r.planNext(t.Context()); err != nil || len(w.groups) > 0 {
+		t.Fatalf("groups %v, error %v", w.groups, err)
 	}
-	planned := r.planner().planGroup(t.Context(), c.Groups[0])
-	for _, m := range one.members {
-		if got := planned.refused[m.component.Name]; got.Kind != report.FallbackPlan {
-			t.Errorf("%s in its group: %+v", m.name, got)
+	for name, c := range r.session.Components() {
+		if got := r.refused[name]; got.Kind != report.FallbackPlan {
+			t.Errorf("%s in its group: %+v", name, got)
 		}
-		if err := r.planStep(t.Context(), m, nil); err == nil || err.Error() != "waits" {
-			t.Errorf("%s by itself: %v", m.name, err)
+		if _, err := r.plans.Step(t.Context(), StepRef{Component: c}); err == nil || err.Error() != "waits" {
+			t.Errorf("%s alone: %v", name, err)
 		}
-		r.upstreams.read(t.Context(), m.component.Name)
-		if known, _ := r.upstreams.of(m.component.Name); ForPeople(known.err) == nil {
-			t.Errorf("its outputs: %v", known.err)
+		if _, err := r.outputs.Public(t.Context(), name); ForPeople(err) == nil {
+			t.Errorf("its outputs: %v", err)
 		}
 	}
 }
@@ -108,20 +120,23 @@ func TestTheEndsOfAGroupInAFanOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, one := rolledOut(t)
+			r, driver := rolledOut(t, nil)
+			w, err := r.planNext(t.Context())
+			move(t, err)
 			o := engine.GroupOutcome{Error: "boom", Unknown: tt.unknown}
 			var rows []report.Outcome
-			for i, m := range one.plan.Members {
+			for i, m := range w.groups[0].Groups[0].Members {
 				o.Members = append(o.Members, engine.MemberOutcome{Member: m, Status: tt.statuses[i], Outputs: map[string]engine.Output{}})
 				rows = append(rows, report.Outcome{Member: m, Status: tt.statuses[i]})
 			}
-			r.settleGroup(t.Context(), one, o, 1)
+			driver.outcome = o
+			move(t, r.runGroup(t.Context(), w.groups[0]))
 			run := r.in.Run
 			got := ends{OK: run.Of(fanout.OK), Fail: run.Of(fanout.Fail), Due: run.Due(run.Plan.Order())}
 			for _, b := range run.Blocked() {
 				got.Blocked = append(got.Blocked, b.Component)
 			}
-			c, err := compose.Of(r.composition(r.planner()))
+			c, err := compose.Of(r.composition())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -165,19 +180,22 @@ func TestWhoJoinsAGroupInAFanOut(t *testing.T) {
 		},
 		"none of what may be live": {
 			func(r *rollout) {
-				r.project.Config = &project.Config{Terraform: &project.Terraform{Binary: "choudoufu"}}
+				r.session.Input().Project.Config.Terraform.Binary = "choudoufu"
 			}, nil,
 			map[string]report.FallbackKind{"net": report.FallbackLive, "app": report.FallbackLive, "data": report.FallbackLive, "web": report.FallbackLive},
 		},
 		"as anywhere in the environment of a pull request": {
-			func(r *rollout) { r.own = &ownEnv{apart: []project.Root{{}}} }, [][]string{{"net", "app", "data", "web"}}, nil,
+			func(r *rollout) {
+				own, _ := rolledOut(t, &Instance{Protected: []project.Root{{}}})
+				r.Deployment = own.Deployment
+			}, [][]string{{"net", "app", "data", "web"}}, nil,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, _ := rolledOut(t)
+			r, _ := rolledOut(t, nil)
 			tt.change(r)
-			c, err := compose.Of(r.composition(r.planner()))
+			c, err := compose.Of(r.composition())
 			if err != nil {
 				t.Fatal(err)
 			}

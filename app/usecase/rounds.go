@@ -118,6 +118,9 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	if len(held) == 0 || passes.Halted() != "" {
 		return nil, nil //nolint:nilnil // as said above
 	}
+	if err := a.refuseEndless(held); err != nil {
+		return nil, err
+	}
 	if a.gated() {
 		return ex.nextWave(ctx, passes)
 	}
@@ -163,7 +166,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 // left of that group is planned once more: its plan is applied whole or not at all.
 func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []string) (*PlanSet, []string, error) {
 	for {
-		ex.say("planning again what was held back: %s", strings.Join(held, ", "))
+		ex.session.Progress(fmt.Sprintf("planning again what was held back: %s", strings.Join(held, ", ")))
 		set, err := ex.planAgain(ctx, held)
 		if err != nil {
 			return nil, nil, err
@@ -189,10 +192,8 @@ func failUnplanned(passes run.Passes, set *PlanSet, members []string) []string {
 
 // planAgain plans members of the selection that were held back.
 func (ex *execution) planAgain(ctx context.Context, members []string) (*PlanSet, error) {
-	in := ex.planInput()
-	in.Gated = ex.apply.Release != nil
-	in.Base, in.Head, in.Tried = ex.apply.Report.Base, ex.apply.Report.Head, ex.apply.Tried
-	in.Only, in.KeepTrees, in.Progress = members, true, ex.in.Progress
+	in := ex.session.Input()
+	in.Only = members
 	return ex.PlanMembers(ctx, in)
 }
 
@@ -288,7 +289,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 		return err
 	}
 	p.Asked, p.Moved = &at, moved
-	q, who, err := ex.question(ctx, ex.in.Site, a, *p.Asked, p.Set)
+	q, err := ex.question(ctx, ex.in.Site, a, *p.Asked, p.Set)
 	if err != nil {
 		return err
 	}
@@ -296,7 +297,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 		return err
 	}
 	p.State.Via = record.ViaGate
-	decision, _, warning, err := decideOrWait(ctx, ex.in.Site, a.Prefix, q, new(p.Set.Side()), who, gate.DefaultTimeout, what+": "+strings.Join(p.State.Order, ", "))
+	decision, _, warning, err := decideOrWait(ctx, ex.in.Site, a.Prefix, q.Query, new(p.Set.Side()), q.Approvers, gate.DefaultTimeout, what+": "+strings.Join(p.State.Order, ", "))
 	if err != nil {
 		return err
 	}
@@ -307,7 +308,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 		p.Gates, p.ApprovedBy, a.Waits = []Opened{*p.Asked}, decision.ApprovedBy, ""
 		return nil
 	}
-	a.Waits = whyShut(decision, q) + whatDiffers(ctx, ex.in.Site, a.Prefix, decision, p.Set.Document)
+	a.Waits = whyShut(decision, q.Query) + whatDiffers(ctx, ex.in.Site, a.Prefix, decision, p.Set.Document)
 	for _, member := range p.State.Order {
 		if err := p.State.HoldBack(member, moved[member]); err != nil {
 			return err
@@ -318,7 +319,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 
 // roundRow is a round as the report says it, with what its members read.
 func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round {
-	row := report.Round{Round: p.Round, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, ApprovedBy: p.ApprovedBy}
+	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, ApprovedBy: p.ApprovedBy}
 	if p.waits() {
 		row.Status, row.Approve = report.WaveWaiting, report.CommentLine(a.opOf(*p.Asked), p.Asked.Gate, p.Asked.Digest)
 	}

@@ -18,10 +18,12 @@ type scanned struct {
 	checkout *Checkout
 	project  project.Project
 	roots    map[string]*tfscan.Root
+	steps    map[stepID]*stepInputs // of the other kinds
+	tree     *tfscan.Tree
 }
 
-func (c *Checkout) scan(p project.Project, env project.Env) (*scanned, error) {
-	tree := c.tree
+func (in PlanInput) scan(c *Checkout, p project.Project) (*scanned, error) {
+	tree, env := c.tree, in.Env
 	if tree == nil {
 		tree = tfscan.NewTree(os.DirFS(c.Dir))
 	}
@@ -31,7 +33,7 @@ func (c *Checkout) scan(p project.Project, env project.Env) (*scanned, error) {
 			steps[step.RootOf()] = step
 		}
 	}
-	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}}
+	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}, steps: map[stepID]*stepInputs{}, tree: tree}
 	for name, root := range p.Roots {
 		values, unresolved, err := project.Resolve(steps[name], project.Inputs{Env: env.Name, Vars: env.Vars})
 		if err != nil {
@@ -47,7 +49,7 @@ func (c *Checkout) scan(p project.Project, env project.Env) (*scanned, error) {
 			return nil, fmt.Errorf("reading root %s: %w", name, err)
 		}
 	}
-	return s, nil
+	return s, in.scanSteps(s)
 }
 
 // withCommit calls use with the project as another commit has it, or with nil if that
@@ -72,7 +74,7 @@ func (in PlanInput) withCommit(ctx context.Context, commit string, use func(*sca
 	if err != nil {
 		return err
 	}
-	s, err := checkout.scan(p, in.Env)
+	s, err := in.scan(checkout, p)
 	if err != nil {
 		return err
 	}
@@ -115,6 +117,8 @@ type scope struct {
 	skipped map[string]string
 	// secretReaders are the roots that read a sensitive output, or did before the change.
 	secretReaders map[string]bool
+	// removed are the members other than roots that the change stops declaring.
+	removed []string
 }
 
 // resolve replaces in.Project with what in.Env sees of it.
@@ -122,7 +126,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 	if in.scope != nil {
 		return nil
 	}
-	found, err := in.Checkout.scan(in.Project, in.Env)
+	found, err := in.scan(in.Checkout, in.Project)
 	if err != nil {
 		return err
 	}
@@ -161,10 +165,9 @@ func (s *scope) warningsFor(selected []string) []string {
 	return warnings
 }
 
-// refuseRoot refuses a root that uses files which are no part of the commit. s is nil
-// while an interrupted group is recovered.
+// refuseRoot refuses a root that uses files which are no part of the commit.
 func (s *scope) refuseRoot(name string) error {
-	if s == nil || s.roots[name] == nil {
+	if s.roots[name] == nil {
 		return nil
 	}
 	if links := s.roots[name].Inputs.OutsideLinks(); len(links) > 0 {

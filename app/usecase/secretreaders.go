@@ -31,7 +31,7 @@ func (s *scanned) markSecretReaders(readers map[string]bool) {
 		for _, c := range s.project.Components {
 			for _, read := range c.Reads() {
 				if read.Step >= 0 && read.Component == claims[upstream] && sensitive(read.Output) {
-					readers[c.Steps()[read.Step].RootOf()] = true
+					readers[c.MemberOf(c.Steps()[read.Step])] = true
 				}
 			}
 		}
@@ -60,9 +60,14 @@ func (in PlanInput) mayDropStateRead(ctx context.Context, from string, roots, fi
 
 // secrets returns the values for Target.Secrets. Any entry hides the plan's attributes, so
 // a secret whose value is not known here is represented by null.
-func (s *scope) secrets(m *member, known map[string]outputs) []digest.Value {
-	secrets := sensitiveReads(m, known)
-	if len(secrets) == 0 && s.secretReaders[m.name] {
+func (s *scope) secrets(ref StepRef, u upstream) []digest.Value {
+	var secrets []digest.Value
+	for _, read := range ref.outputReads() {
+		if value, sensitive := u.lookup(read.Component, read.Output); sensitive {
+			secrets = append(secrets, secretsIn(value, u.values)...)
+		}
+	}
+	if len(secrets) == 0 && s.secretReaders[ref.Member()] {
 		return []digest.Value{digest.NullValue()}
 	}
 	return secrets

@@ -27,6 +27,9 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 	selection.Changed = without(selection.Changed, indirect)
 	selection.Dependents = append(selection.Dependents, indirect...)
 	slices.Sort(selection.Dependents)
+	selection.Indeterminate = slices.DeleteFunc(selection.Indeterminate, func(name string) bool {
+		return !slices.ContainsFunc(StepsOf(s.components[name]), func(r StepRef) bool { return s.steps[r.id()] != nil && s.steps[r.id()].err != nil })
+	})
 	for _, name := range selection.Order() {
 		if err := s.conflicts[name]; err != nil {
 			return selection, nil, err
@@ -42,7 +45,24 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 			warnings = append(warnings, s.skipped[name])
 		}
 	}
+	for _, name := range s.removed {
+		warnings = append(warnings, fmt.Sprintf("no step deploys %s any more; what it deployed is not deleted", name))
+	}
 	return selection, warnings, nil
+}
+
+// Select returns what the change from base to head reaches, and warnings about it.
+func (s *Session) Select(ctx context.Context, base, head string, paths []string) (graph.Selection, []string, error) {
+	in := s.in
+	in.Base, in.Head, in.Paths = base, head, paths
+	return in.selectComponents(ctx)
+}
+
+// Warnings returns what users should know when these components are selected.
+func (s *Session) Warnings(components []string) []string { return s.in.scope.warningsFor(components) }
+
+func (s *scanned) stepTouched(c *project.Component, files []string) bool {
+	return slices.ContainsFunc(StepsOf(c), func(r StepRef) bool { return s.steps[r.id()] != nil && s.steps[r.id()].files.Touched(files) })
 }
 
 // changes finds the roots and components whose inputs differ, in any environment.
@@ -63,7 +83,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 			}
 		}
 		for _, c := range in.Project.Components {
-			if _, changed := slices.BinarySearch(files, c.File); changed {
+			if _, changed := slices.BinarySearch(files, c.File); changed || s.stepTouched(c, files) {
 				ch.Components = append(ch.Components, c.Name)
 			}
 		}
@@ -107,6 +127,7 @@ func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) erro
 			}
 		}
 	}
+	s.removed = withNew(s.removed, without(before.stacks(), s.stacks()))
 	return s.refuseDropped(before)
 }
 

@@ -26,36 +26,67 @@ type sourceHashes struct {
 	stable map[string]string
 }
 
-func (p *planner) sources(ctx context.Context, members []*member) (sourceHashes, error) {
+func (s *Session) addSources(ctx context.Context, set *PlanSet, members []*member) error {
+	hashes, err := s.sources(ctx, members)
+	set.Sources, set.SourcesV1 = hashes.current, hashes.v1
+	return err
+}
+
+// ComponentSources identifies each component's declaration, input files and variables.
+func (s *Session) ComponentSources(ctx context.Context, names []string) (map[string]digest.Digest, error) {
+	out := map[string]digest.Digest{}
+	for _, name := range names {
+		var members []*member
+		for _, ref := range slices.DeleteFunc(StepsOf(s.components[name]), StepRef.IsGate) {
+			members = append(members, newMember(ref))
+		}
+		hashes, err := s.sources(ctx, members)
+		if err != nil {
+			return nil, err
+		}
+		composed, err := s.components[name].DeployDigest(s.in.Env.Name, s.in.Env.Vars, "")
+		if err != nil {
+			return nil, err
+		}
+		if out[name], err = digest.Of("component-source", digest.ObjectOf(map[string]digest.Value{
+			"composition": digest.StringOf(composed.String()), "members": textMap(hashes.stable),
+		})); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func (s *Session) sources(ctx context.Context, members []*member) (sourceHashes, error) {
 	h := sourceHashes{current: map[string]string{}, v1: map[string]string{}, stable: map[string]string{}}
 	for _, m := range members {
-		if err := p.addSource(ctx, h, m); err != nil {
+		if err := s.addSource(ctx, h, m); err != nil {
 			return h, fmt.Errorf("source of %s: %w", m.name, err)
 		}
 	}
 	return h, nil
 }
 
-func (p *planner) addSource(ctx context.Context, h sourceHashes, m *member) error {
-	root := p.in.Project.Roots[m.name]
-	subject, err := sourceSettings(root, m, p.in.Env)
+func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) error {
+	root, inputs := s.in.scope.inputsOf(m.StepRef)
+	subject, err := sourceSettings(root, m, s.in.Env)
 	if err != nil {
 		return err
 	}
 	var files map[string]string
-	if scan := p.in.scope.roots[m.name]; scan != nil {
-		if files, err = scan.Inputs.Hashes(); err != nil {
+	if inputs != nil {
+		if files, err = inputs.Hashes(); err != nil {
 			return err
 		}
 	}
-	move := p.in.scope.moves[m.component.Name]
+	move := s.in.scope.moves[m.Component.Name]
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name], h.stable[m.name] = v2, v2
-	if err != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 {
+	if err != nil || s.in.scope.steps[m.id()] != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 {
 		return err
 	}
 
-	objects, ok, err := p.objectsV1(ctx, m)
+	objects, ok, err := s.objectsV1(ctx, m)
 	if err != nil || !ok {
 		return err
 	}
@@ -81,20 +112,20 @@ func sourceV2(settings map[string]digest.Value, root project.Root, files map[str
 
 // objectsV1 returns the git objects that version 1 hashed, by path. ok is false if its
 // scan fails on this checkout, in which case no approval can have that hash.
-func (p *planner) objectsV1(ctx context.Context, m *member) (objects map[string]string, ok bool, err error) {
-	root, declared := p.in.Project.Roots[m.name]
+func (s *Session) objectsV1(ctx context.Context, m *member) (objects map[string]string, ok bool, err error) {
+	root, declared := s.in.Project.Roots[m.name]
 	if !declared {
 		return nil, true, nil
 	}
-	given, err := givenTo(m, p.in.Env)
+	given, err := givenTo(m, s.in.Env)
 	if err != nil {
 		return nil, false, err
 	}
-	paths, err := terraform.SourcePaths(p.in.Project.Dir, root, os.DirFS(p.in.Checkout.Dir), given)
+	paths, err := terraform.SourcePaths(s.in.Project.Dir, root, os.DirFS(s.in.Checkout.Dir), given)
 	if err != nil {
 		return nil, false, nil //nolint:nilerr // reported by ok
 	}
-	found, err := p.in.Site.Clone.ObjectIDs(ctx, p.in.Checkout.Commit, paths...)
+	found, err := s.in.Site.Clone.ObjectIDs(ctx, s.in.Checkout.Commit, paths...)
 	objects = map[string]string{}
 	for _, name := range paths {
 		objects[name] = found[name]
@@ -116,7 +147,7 @@ func coversFiles(objects, files map[string]string) bool {
 // givenTo is the text of what a member's root is given besides its files: a variable
 // may name one.
 func givenTo(m *member, env project.Env) (string, error) {
-	component, err := m.component.Node.ToValue()
+	component, err := m.Component.Node.ToValue()
 	if err != nil {
 		return "", err
 	}
@@ -126,7 +157,7 @@ func givenTo(m *member, env project.Env) (string, error) {
 
 // sourceSettings are the fields that both versions of the hash share.
 func sourceSettings(root project.Root, m *member, env project.Env) (map[string]digest.Value, error) {
-	component, err := m.component.Node.ToValue()
+	component, err := m.Component.Node.ToValue()
 	return map[string]digest.Value{
 		"component": component,
 		"dir":       digest.StringOf(root.Dir),

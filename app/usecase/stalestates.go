@@ -9,31 +9,31 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// staleStates returns the remote state values that a saved plan uses and that have changed
+// StaleStates returns the remote state values that a saved plan uses and that have changed
 // since. It catches what linkRemoteStates cannot order: cycles, unknown locations and states
 // that others write. It reads with the plan credentials, as the plan did.
-func (st *Stage) staleStates(ctx context.Context, in PlanInput, m *PlannedMember, group *GroupPlan) ([]run.InputRead, error) {
-	driver, err := st.driverOf(ctx, in.Site.Repo, in.Env.Name, in.Project, ForPlan)
+func (s *Session) StaleStates(ctx context.Context, ref StepRef, set *PlanSet) ([]run.InputRead, error) {
+	in, name := s.in, ref.Step().RootOf()
+	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() {
+		return nil, nil
+	}
+	driver, err := s.driverOf(ctx, in.Site.Repo, in.Env.Name, in.Project, ForPlan)
 	checker, can := driver.(engine.StateChecker)
-	if err != nil || !can || m.Planned.File == "" || m.Step < 0 {
+	if err != nil || !can {
 		return nil, err
 	}
-	step := in.scope.components[m.Component].Steps()[m.Step]
-	name, cleanup := step.RootOf(), func() {}
-	check := engine.StateCheck{Plan: m.Planned, Target: func() (engine.Target, error) {
-		credentials, err := st.Credentials.For(ctx, in.Site.Repo, in.Env.Name, ForPlan)
+	group, cleanup := set.groupOf(name), func() {}
+	check := engine.StateCheck{Plan: set.Members[name].Planned, Target: func() (engine.Target, error) {
+		reader, err := s.Open(ctx, ForPlan)
 		if err != nil {
-			return engine.Target{}, fmt.Errorf("plan credentials of env %s: %w", in.Env.Name, err)
-		}
-		if in.trees, err = st.newTrees(in.Checkout, driver, in.RunDir, "checking"); err != nil {
 			return engine.Target{}, err
 		}
-		cleanup = func() { in.trees.drop(name) }
-		return in.target(step, nil, credentials)
+		cleanup = func() { reader.RemoveWorktree(name) }
+		_, target, err := reader.bind(ref, nil)
+		return target, err
 	}}
 	if group != nil {
 		check.Position = slices.Index(group.Members, name) + 1
@@ -76,22 +76,14 @@ func usesOutput(root *tfscan.Root, s engine.StaleOutput) bool {
 // which is what the longest chain of readers needs.
 const extraPlans = 4
 
-// staleIn checks a member of a set, and gives up on values that never settle.
-func (ex *execution) staleIn(ctx context.Context, set *PlanSet, member string) ([]run.InputRead, error) {
-	stale, err := ex.staleStates(ctx, ex.planInput(), set.Members[member], set.groupOf(member))
-	if len(stale) > 0 && len(ex.apply.plansOf(member)) > len(ex.apply.Set.Members)+extraPlans {
-		return nil, Refusef("output %s of %s changes every time root %s is planned; if roots read each other's state, break that cycle", stale[0].Output, stale[0].From, member)
+// refuseEndless gives up on a held member whose inputs never stop changing.
+func (a *Apply) refuseEndless(held []string) error {
+	for _, member := range held {
+		if reads := a.Passes().Member(member).Reads; len(reads) > 0 && len(a.plansOf(member)) > len(a.Set.Members)+extraPlans {
+			return Refusef("output %s of %s changes every time root %s is planned; if roots read each other's state, break that cycle", reads[0].Output, reads[0].From, member)
+		}
 	}
-	return stale, err
-}
-
-// changedInputs is the last check before a member starts.
-func (ex *execution) changedInputs(ctx context.Context, member string) ([]run.InputRead, error) {
-	moved, err := ex.movedInputs(ctx, ex.pass.Set.Members[member])
-	if err != nil || len(moved) > 0 {
-		return moved, err
-	}
-	return ex.staleIn(ctx, ex.pass.Set, member)
+	return nil
 }
 
 // holdStaleReaders checks every reader once all members have ended. It holds the stale
@@ -102,7 +94,7 @@ func (ex *execution) holdStaleReaders(ctx context.Context) error {
 		return nil
 	}
 	var names []string
-	stale := map[string][]run.InputRead{}
+	stale, tasks := map[string][]run.InputRead{}, TasksOf(ex.session, a.Set)
 	for _, name := range a.State.Order {
 		set := a.Set
 		for _, p := range a.Later {
@@ -111,11 +103,11 @@ func (ex *execution) holdStaleReaders(ctx context.Context) error {
 			}
 		}
 		var err error
-		if stale[name], err = ex.staleIn(ctx, set, name); err != nil {
+		if stale[name], err = ex.session.StaleStates(ctx, tasks[name].StepRef, set); err != nil {
 			return err
 		}
 		if len(stale[name]) > 0 {
-			ex.say("%s is held: a remote state that it reads has changed", name)
+			ex.session.Progress(fmt.Sprintf("%s is held: a remote state that it reads has changed", name))
 			names = append(names, name)
 		}
 	}
@@ -142,58 +134,5 @@ func (ex *execution) holdAgain(ctx context.Context, names []string, reads map[st
 			return err
 		}
 	}
-	a.Later = append(a.Later, p)
-	if err := ex.use(p); err != nil {
-		return err
-	}
-	return ex.in.Journal.Save(ctx, a)
-}
-
-// checkedMember is a member of a deployment whose remote states were valid when it started.
-type checkedMember struct {
-	*member
-
-	group *GroupPlan
-}
-
-// refuseStale is staleStates for a deployment, which has no rounds.
-func (d *Deployment) refuseStale(ctx context.Context, m checkedMember) error {
-	stale, err := d.staleStates(ctx, d.planInput(d.planning, d.runDir()), m.planned, m.group)
-	if len(stale) > 0 {
-		return Refusef("output %s of %s has changed since root %s was planned; run this again", stale[0].Output, stale[0].From, m.name)
-	}
-	return err
-}
-
-// checkStates is the last check before a member of a deployment starts.
-func (d *Deployment) checkStates(ctx context.Context, m *member, group *GroupPlan) error {
-	checked := checkedMember{m, group}
-	if err := d.refuseStale(ctx, checked); err != nil {
-		return err
-	}
-	d.checkedMu.Lock()
-	defer d.checkedMu.Unlock()
-	d.checked = append(slices.DeleteFunc(d.checked, func(c checkedMember) bool { return c.name == m.name }), checked)
-	return nil
-}
-
-// failStaleReaders fails the components that a later member left with an old value, so that
-// a resumed run applies them again.
-func (r *rollout) failStaleReaders(ctx context.Context) error {
-	for _, m := range r.checked {
-		name := m.component.Name
-		i := slices.IndexFunc(r.result.Results, func(c ComponentResult) bool { return c.Component == name && c.Status == fanout.OK })
-		if i < 0 {
-			continue
-		}
-		if err := r.refuseStale(ctx, m); err != nil {
-			result, why := r.result.Results[i], r.Words(ctx, err)
-			r.say("%s failed: %s", name, why)
-			r.result.Results = slices.Delete(r.result.Results, i, i+1)
-			result.Status = fanout.Fail
-			result.Records = append(result.Records, StepRecord{Component: name, Phase: "Check", Kind: "remote-state", Status: StepFailed, Error: why})
-			r.settle(result)
-		}
-	}
-	return r.saved
+	return ex.begin(ctx, p)
 }

@@ -1,74 +1,141 @@
 package usecase
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// memberName is the change-set member a step plans: a root by its name, any
-// other step by its component's.
-func memberName(c *project.Component, step project.Step) string {
-	if root := step.RootOf(); root != "" {
-		return root
+// member is one step while it is planned.
+type member struct {
+	StepRef
+	name string
+
+	planned  *PlannedMember
+	part     changeset.Part
+	made     func() // called once its plan is made, or it has none; any number of times
+	rejected bool   // the driver ran and failed
+}
+
+func newMember(ref StepRef) *member {
+	return &member{StepRef: ref, name: ref.Member(), planned: &PlannedMember{Component: ref.Component.Name, Step: ref.Index}}
+}
+
+// planStep plans one step against the current outputs. If it reads one that has no value, it
+// only sets Unknown.
+func (p *planner) planStep(ctx context.Context, m *member) error {
+	if m.IsGate() {
+		m.planned.Planned.NoChanges = true
+		return p.planComposition(m, "")
 	}
-	return c.Name
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.checkStep(m.StepRef), p.in.Open.of(m.name)); err != nil {
+		return err
+	}
+	u := p.outputs.forStep(ctx, m.StepRef)
+	for _, read := range m.outputReads() {
+		if err := u.errs[read.Component]; blocksRead(read, err) {
+			return err
+		}
+	}
+	if err := p.refuseUndeclared(m); err != nil {
+		return err
+	}
+	values, unresolved, err := u.resolve(m.Step(), p.in.Env)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
+		return p.missingVar(m, unresolved[i])
+	}
+	if m.planned.Unknown = unresolved; len(unresolved) > 0 {
+		return nil
+	}
+	if err := p.in.scope.checkInputs(kind, m.StepRef, values); err != nil {
+		return err
+	}
+	m.planned.Reads = u.reads(m.StepRef)
+	driver, target, err := p.bind(m.StepRef, values)
+	if err != nil {
+		return err
+	}
+	target.Secrets, target.Made = p.in.scope.secrets(m.StepRef, u), m.made
+	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
+	planned, err := driver.Plan(stepCtx, target, step.Line)
+	if interrupted := step.End(); err != nil {
+		told, forUser := errors.AsType[*engine.Told](err)
+		if m.rejected = forUser && interrupted == nil; m.rejected && m.Step().RootOf() == "" {
+			err = Refusef("%s:%d: %v", m.Step().File, m.Step().Line, told) // Terraform names its own files
+		}
+		return cmp.Or(interrupted, err)
+	}
+	planned.Target = engine.Target{} // credentials and values are not stored with the plan
+	m.planned.Planned, m.part = planned, planned.Part
+	return nil
 }
 
-// isAsked tells that a step is a gate and no member: whoever applies asks it. A component
-// of gates alone is one member.
-func (in PlanInput) isAsked(c *project.Component, index int) bool {
-	steps := c.Steps()
-	more := slices.ContainsFunc(steps, func(s project.Step) bool { return s.Gate == nil })
-	return in.Gated && steps[index].Gate != nil && (more || index > 0)
+func (p *planner) missingVar(m *member, read project.Read) error {
+	next := "declare it in x-bot.envs[].vars of env " + p.in.Env.Name
+	if p.in.instance != nil {
+		next = "a pull request environment has only $env.name"
+	}
+	return Refusef("%s:%d: %s has no value; %s", m.Step().File, read.Line, read, next)
 }
 
-// planGates makes a member of a component that has gates and nothing to plan.
-func (p *planner) planGates(m *member) error {
-	d, err := m.component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, "")
-	m.planned.Planned.NoChanges = true
+// planComposition gives a member with no plan the digest of its component's declaration.
+func (p *planner) planComposition(m *member, source string) error {
+	d, err := m.Component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, source)
 	m.part = changeset.Part{Member: changeset.Member{
 		Member: m.name, Lexicon: "chant", Planner: "chant", Status: changeset.Planned, PlanDigest: &d,
 	}}
 	return err
 }
 
-// target is what the driver plans or applies for one step.
-func (in PlanInput) target(step project.Step, values map[string]digest.Value, credentials []string) (engine.Target, error) {
-	target, err := in.bareTarget(step, values, credentials)
-	if err != nil {
-		return engine.Target{}, err
+// hole describes a member whose inputs have no value yet. No approval covers it.
+func (p *planner) hole(m *member) error {
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.planComposition(m, "")); err != nil {
+		return err
 	}
-	if err := in.trees.lay(&target, in.Project.Dir); err != nil {
-		return engine.Target{}, err
+	m.part.Member.Lexicon, m.part.Member.Planner = kind.Lexicon, kind.Planner
+	for _, read := range m.planned.Unknown {
+		m.part.Member.Holes = append(m.part.Member.Holes, changeset.Hole{
+			Address: read.Component + "." + read.Output, Type: changeset.InputHole,
+			Reason: fmt.Sprintf("inputs from %s; re-checked on apply", read.Component),
+		})
 	}
-	return target, nil
+	return nil
 }
 
-// bareTarget is a target without files.
-func (in PlanInput) bareTarget(step project.Step, values map[string]digest.Value, credentials []string) (engine.Target, error) {
-	name := step.RootOf()
-	if err := in.scope.refuseRoot(name); err != nil {
-		return engine.Target{}, err
-	}
-	root, ok := in.Project.Roots[name]
-	if !ok {
-		return engine.Target{}, Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
-	}
-	return engine.Target{
-		Member: name, Root: root,
-		Vars:        stepVars(values),
-		Credentials: credentials, Apart: in.apart, Keeper: in.keeper,
-		PlanOnly: in.planOnly, DifferingVars: in.differingVars,
+// bareTarget is a step's target without files.
+func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, credentials []string) (engine.Target, error) {
+	step, name := ref.Step(), ref.Member()
+	target := engine.Target{
+		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values),
+		Credentials: credentials, Keeper: in.keeper, PlanOnly: in.planOnly, DifferingVars: in.differingVars,
 		RunDir: filepath.Join(in.RunDir, "members", safeName(name)),
-	}, nil
+	}
+	if in.instance != nil {
+		target.Instance, target.Apart, target.Destroy = in.Env.Name, in.instance.Protected, in.instance.Destroy
+	}
+	if step.RootOf() == "" {
+		return target, nil
+	}
+	var declared bool
+	if target.Root, declared = in.Project.Roots[name]; !declared {
+		return target, Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
+	}
+	return target, in.scope.refuseRoot(name)
 }
 
 // stepVars picks the vars object out of a resolved step.
@@ -81,7 +148,7 @@ func stepVars(values map[string]digest.Value) map[string]digest.Value {
 	return vars
 }
 
-// safeName is a name as a single path element, no two names alike.
+// safeName turns a name into a unique path element.
 func safeName(name string) string { return "m-" + url.PathEscape(name) }
 
 // failedPart is a member that could not be planned.
@@ -89,60 +156,4 @@ func failedPart(name, message string) changeset.Part {
 	return changeset.Part{Member: changeset.Member{
 		Member: name, Lexicon: "chant", Planner: "chant", Status: changeset.Failed, Error: message,
 	}}
-}
-
-// hole is a member whose inputs have no value yet: its digest is the component's
-// own, one hole a read, and no approval ever covers it.
-func (p *planner) hole(m *member, unknown []project.Read) (changeset.Part, error) {
-	d, err := m.component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, "")
-	if err != nil {
-		return changeset.Part{}, err
-	}
-	part := changeset.Part{Member: changeset.Member{
-		Member: m.name, Lexicon: "terraform", Planner: "terraform", Status: changeset.Planned, PlanDigest: &d,
-	}}
-	for _, read := range unknown {
-		part.Member.Holes = append(part.Member.Holes, changeset.Hole{
-			Address: read.Component + "." + read.Output, Type: changeset.InputHole,
-			Reason: fmt.Sprintf("inputs from %s; re-checked on apply", read.Component),
-		})
-	}
-	return part, nil
-}
-
-// lookup follows a dot path into one component's outputs.
-func lookup(outputs map[string]engine.Output, path string) (digest.Value, bool) {
-	keys := strings.Split(path, ".")
-	out, ok := outputs[keys[0]]
-	if !ok {
-		return digest.Value{}, false
-	}
-	v := out.Value
-	for _, k := range keys[1:] {
-		v = v.Get(k)
-	}
-	return v, out.Sensitive
-}
-
-// sensitiveReads are the sensitive outputs among those that a step reads.
-func sensitiveReads(m *member, outputs map[string]map[string]engine.Output) []digest.Value {
-	var secrets []digest.Value
-	for _, read := range m.outputReads() {
-		if value, sensitive := lookup(outputs[read.Component], read.Output); sensitive {
-			secrets = append(secrets, secretsIn(value, outputs)...)
-		}
-	}
-	return secrets
-}
-
-func plainValues(outputs map[string]map[string]engine.Output) map[string]map[string]digest.Value {
-	plain := make(map[string]map[string]digest.Value, len(outputs))
-	for component, outs := range outputs {
-		values := make(map[string]digest.Value, len(outs))
-		for name, out := range outs {
-			values[name] = out.Value
-		}
-		plain[component] = values
-	}
-	return plain
 }

@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -92,6 +94,8 @@ type Drivers interface {
 type Stage struct {
 	Drivers     Drivers
 	Credentials Credentials
+	// Kinds are step kinds besides the built-in ones.
+	Kinds kinds.Registry
 	// Dir holds worktrees and runs, one directory each, private to us.
 	Dir     string
 	Version string // of this program, for documents
@@ -119,13 +123,17 @@ func landed(w ledger.Written, err error) error {
 	return err
 }
 
-// driverOf is the driver of one project in one env, for planning or applying.
+// driverOf returns the Terraform driver of a project. It is nil if Terraform is not installed
+// and the project has no roots.
 func (st *Stage) driverOf(ctx context.Context, repo engine.Repo, env string, p project.Project, kind CredentialKind) (Driver, error) {
 	binary := ""
 	if p.Config != nil && p.Config.Terraform != nil {
 		binary = p.Config.Terraform.Binary
 	}
 	driver, err := st.Drivers.For(repo, env, binary, kind)
+	if _, missing := errors.AsType[*engine.Told](err); missing && len(p.Roots) == 0 {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, &Refusal{Message: st.Words(ctx, err)}
 	}
@@ -135,4 +143,17 @@ func (st *Stage) driverOf(ctx context.Context, repo engine.Repo, env string, p p
 // Refusef is a Refusal.
 func Refusef(format string, args ...any) error {
 	return &Refusal{Message: fmt.Sprintf(format, args...)}
+}
+
+// Registry returns every step kind.
+func (st *Stage) Registry() kinds.Registry { return append(builtin.Kinds(), st.Kinds...) }
+
+// Runtime returns what drivers run in. It is empty if Drivers provides only Terraform.
+func (st *Stage) Runtime(purpose CredentialKind) kinds.Runtime {
+	if host, ok := st.Drivers.(interface {
+		Runtime(purpose CredentialKind) kinds.Runtime
+	}); ok {
+		return host.Runtime(purpose)
+	}
+	return kinds.Runtime{}
 }

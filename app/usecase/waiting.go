@@ -3,6 +3,7 @@ package usecase
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -14,11 +15,11 @@ import (
 
 // Ask decides a gate of the apply's op on a snapshot, for a set.
 func (st *Stage) Ask(ctx context.Context, site *Site, snap *ledger.Snapshot, a *Apply, g Opened, set *PlanSet) (gate.Decision, error) {
-	q, who, err := st.question(ctx, site, a, g, set)
+	q, err := st.question(ctx, site, a, g, set)
 	if err != nil {
 		return gate.Decision{}, err
 	}
-	d, _, err := Decide(ctx, snap, a.Prefix, q, who)
+	d, _, err := Decide(ctx, snap, a.Prefix, q.Query, q.Approvers)
 	return d, err
 }
 
@@ -34,15 +35,19 @@ func (st *Stage) approvedAt(ctx context.Context, site *Site, snap *ledger.Snapsh
 }
 
 // question is what a gate of the apply's op is asked, and who judges its approvers.
-func (st *Stage) question(ctx context.Context, site *Site, a *Apply, g Opened, set *PlanSet) (gate.Query, *Approvers, error) {
+func (st *Stage) question(ctx context.Context, site *Site, a *Apply, g Opened, set *PlanSet) (Question, error) {
 	if a.Release != nil {
-		q, who := a.Release.question(st, site, a, g)
-		return q, who, nil
+		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, ""), nil
 	}
 	q := st.Query(a.Policy, a.Op, g.Digest)
 	q.Gate, q.OnlyEnv = g.Gate, q.OnlyEnv && g.Gate == a.Policy.Env.Gate
+	for _, p := range a.ComponentGates {
+		if p.Asked.Gate == g.Gate {
+			q.Refuse = withNew(slices.Clone(q.Refuse), p.Unenforced)
+		}
+	}
 	rule, err := st.RuleAt(ctx, site, a, g.Gate, set.Document)
-	return q, site.Approvers(a.Policy.Env, rule), err
+	return Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
 }
 
 // RuleAt is the review rule of one of the apply's gates. At a round the approver
@@ -77,16 +82,27 @@ func (a *Apply) Opens(p *Pass, d gate.Decision) bool {
 	return d.Satisfied && a.withoutHoles(cover.UnderApproval(p.Set.Side(), d.Record.Sources, p.Set.Nothing())).Complete()
 }
 
-// Waiting is the gate the apply waits at, with the pass that it would open; ok is
-// false where no approval makes it go on.
+// Waiting returns the first of AllWaiting. ok is false if no approval would resume the apply.
 func (a *Apply) Waiting() (at Opened, p *Pass, ok bool) {
-	if a.Report.Status == report.Refused && a.Report.Refusal != report.NotGreen && a.Set != nil && !a.Report.Digest.IsZero() {
-		return Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass, true
-	}
-	if p := a.current(); p.waits() {
-		return *p.Asked, p, true
+	for at, p := range a.AllWaiting() {
+		return at, p, true
 	}
 	return at, nil, false
+}
+
+// AllWaiting yields each gate that the apply waits at, with the plans that it binds.
+func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
+	return func(yield func(Opened, *Pass) bool) {
+		if a.Report.Status == report.Refused && a.Report.Refusal != report.NotGreen && a.Set != nil && !a.Report.Digest.IsZero() {
+			yield(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass)
+			return
+		}
+		for _, p := range append([]*Pass{a.current()}, a.ComponentGates...) {
+			if p.waits() && !yield(*p.Asked, p) {
+				return
+			}
+		}
+	}
 }
 
 // whyShut says why an approval does not open the gate of a round, "" where there is

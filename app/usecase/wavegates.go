@@ -86,7 +86,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 			ex.pass.State.Halt(reason)
 			return nil, err
 		}
-		ex.say("planning wave %d again", wave)
+		ex.session.Progress(fmt.Sprintf("planning wave %d again", wave))
 		set, err := ex.planAgain(ctx, due)
 		if err != nil {
 			return nil, err

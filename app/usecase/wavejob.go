@@ -109,7 +109,7 @@ func (a *Apply) endBefore(r resume.Record) error {
 			return err
 		}
 		if a.atGateBefore(r, name) {
-			a.Release.AtGate[name] = true
+			a.holdAtGate(name)
 			a.Warnings = append(a.Warnings, fmt.Sprintf("%s waits since wave %d, at a gate of its component or of one that it follows; run that wave again once it is open", name, m.Wave))
 			continue
 		}
@@ -126,7 +126,7 @@ func (a *Apply) endBefore(r resume.Record) error {
 // component.
 func (a *Apply) atGateBefore(r resume.Record, member string) bool {
 	m := a.Set.Members[member]
-	return a.Release != nil && m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.Release.gatesBefore(m)) > 0
+	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
 }
 
 // PastLastWave tells that the only wave of an apply is one that it does not have.

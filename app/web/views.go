@@ -172,10 +172,11 @@ type Gate struct {
 
 // Round is a set of members held back because what they read moved.
 type Round struct {
-	Number int
-	Waits  bool
-	Gate   Gate
-	Reads  []Read
+	Component string // set instead of Number for a component's gate
+	Number    int
+	Waits     bool
+	Gate      Gate
+	Reads     []Read
 }
 
 // Read is one upstream output as planned and as it is now, shown as given:

@@ -78,7 +78,7 @@ func foldedParts(in Input) []foldedPart {
 func nameOf(r report.Report, gate string) string {
 	for _, round := range r.Rounds {
 		if round.Gate == gate {
-			return fmt.Sprintf("round %d", round.Round)
+			return round.Name()
 		}
 	}
 	for _, w := range r.Waves {

@@ -28,7 +28,7 @@ func waitingAt(r report.Report) (asked, bool) {
 	}
 	for _, round := range r.Rounds {
 		if round.Status == report.WaveWaiting {
-			return asked{name: fmt.Sprintf("round %d", round.Round), op: round.Op, gate: round.Gate, digest: round.Digest, round: round}, true
+			return asked{name: round.Name(), op: round.Op, gate: round.Gate, digest: round.Digest, round: round}, true
 		}
 	}
 	return asked{}, false
@@ -55,6 +55,9 @@ func (a asked) block(in Input) string {
 	why := capital(a.name) + " was planned again with the outputs of the earlier waves, and no approval covers the new plan."
 	if a.round.Round > 0 {
 		why = "These were held back: a value they read changed after they were planned. " + capital(a.name) + " is their plan with the current value.\n\n" + reads(a.round)
+	}
+	if a.round.Component != "" {
+		why = "Component " + Inline(a.round.Component) + " has a gate of its own. The steps behind it need a separate approval."
 	}
 	var b strings.Builder
 	b.WriteString(strings.TrimRight(why, "\n") + "\n\n")
@@ -86,6 +89,10 @@ func rounds(in Input) string {
 				plan.Status = report.Applied
 			}
 			weight = countsLine(plan) + "\n\n"
+		}
+		if r.Component != "" {
+			decided = append(decided, fmt.Sprintf("**Gate** %s, %s%s\n\n", Inline(r.Gate), waveWord(r.Status), by))
+			continue
 		}
 		decided = append(decided, fmt.Sprintf("**Round %d** at %s, %s%s\n\n%sThese were held back for it: a value they read changed after they were planned.\n\n%s\n",
 			r.Round, Inline(r.Gate), waveWord(r.Status), by, weight, reads(r)))

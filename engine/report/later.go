@@ -19,7 +19,7 @@ type Later struct {
 func (r Report) LaterOf(m Member) (Later, bool) {
 	for _, round := range slices.Backward(r.Rounds) {
 		if slices.ContainsFunc(round.Members, func(of RoundMember) bool { return of.Member == m.Member }) {
-			return Later{fmt.Sprintf("round %d", round.Round), round.Gate, round.Status, round.ApprovedBy}, true
+			return Later{round.Name(), round.Gate, round.Status, round.ApprovedBy}, true
 		}
 	}
 	for _, w := range r.Waves {
@@ -55,4 +55,12 @@ func (w Wave) Under() string {
 		return "its gate"
 	}
 	return ""
+}
+
+// Name is "round 2", or "component app" for a component's gate.
+func (r Round) Name() string {
+	if r.Component != "" {
+		return "component " + r.Component
+	}
+	return fmt.Sprintf("round %d", r.Round)
 }

@@ -240,7 +240,9 @@ type Wave struct {
 
 // Round is one more decision about members whose inputs moved.
 type Round struct {
-	Round      int           `json:"round"` // the first is 2
+	Round int `json:"round"` // the first is 2; 0 at a component gate
+	// Component is set if the gate is one of that component's steps.
+	Component  string        `json:"component,omitempty"`
 	Op         string        `json:"op"`
 	Gate       string        `json:"gate"`
 	Members    []RoundMember `json:"members"`

@@ -3,6 +3,8 @@ package run
 import (
 	"cmp"
 	"slices"
+
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // EventStatus is a word of the progress events.
@@ -60,8 +62,10 @@ func (s *State) startEvents(m *MemberState, component *span, at int) []Event {
 	if at == component.first {
 		out = append(out, Event{Type: "component-start", Wave: m.Wave, Component: m.Component})
 	}
-	if at == s.phase(m).first {
-		out = append(out, Event{Type: "phase-start", Component: m.Component, Phase: m.Phase})
+	for depth, level := range m.levels() {
+		if at == s.phase(m, depth).first {
+			out = append(out, Event{Type: "phase-start", Component: m.Component, Phase: level.Phase})
+		}
 	}
 	return append(out, Event{Type: "step", Component: m.Component, Phase: m.Phase, Step: m.Step, Member: m.Member, Status: EventRunning})
 }
@@ -73,8 +77,10 @@ func (s *State) endEvents(m *MemberState, component *span, at int) []Event {
 			Type: "step", Component: m.Component, Phase: m.Phase, Step: m.Step, Member: m.Member,
 			Status: eventStatus(m.Status), Error: m.Error,
 		})
-		if phase := s.phase(m); at == phase.last {
-			out = append(out, Event{Type: "phase-done", Component: m.Component, Phase: m.Phase, Status: phase.status})
+	}
+	for depth, level := range slices.Backward(m.levels()) {
+		if phase := s.phase(m, depth); at == phase.last && phase.first > 0 {
+			out = append(out, Event{Type: "phase-done", Component: m.Component, Phase: level.Phase, Status: phase.status})
 		}
 	}
 	if at == component.last {
@@ -155,12 +161,19 @@ func (x *span) close() {
 	}
 }
 
-// phase is the span of the started members of a member's phase.
-func (s *State) phase(m *MemberState) *span {
+func (m *MemberState) levels() project.Position {
+	if len(m.Position) == 0 {
+		return project.Position{{Phase: m.Phase}}
+	}
+	return m.Position
+}
+
+// phase is the span of the phase that contains m at one depth.
+func (s *State) phase(m *MemberState, depth int) *span {
 	x := &span{}
 	for _, name := range s.Order {
 		other := s.Members[name]
-		if other.Component == m.Component && other.Phase == m.Phase && other.Started > 0 {
+		if other.Component == m.Component && depth < len(other.levels()) && other.levels()[depth] == m.levels()[depth] {
 			x.take(other)
 		}
 	}

@@ -145,3 +145,15 @@ func (p Passes) Events(over bool) []Event {
 	}
 	return events
 }
+
+// Cancel fails every member that has not started, or blocks it behind one that it fails.
+func (p Passes) Cancel(message string) {
+	for _, m := range p.Members() {
+		if m.Status == Pending {
+			m.Status = Held
+		}
+	}
+	for _, name := range p.Held() {
+		p.FailHeld(name, message)
+	}
+}

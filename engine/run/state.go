@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Status is where one member stands.
@@ -64,6 +65,8 @@ type MemberState struct {
 	Phase     string `json:"phase"`
 	Step      string `json:"step"` // capability, "terraform-apply"
 	Wave      int    `json:"wave"` // 1-based
+	// Position is empty in a state that an earlier release stored; such steps run in order.
+	Position project.Position `json:"position,omitempty"`
 	// Group is what it is planned and applied with, as one; "" for nothing.
 	Group  string `json:"group,omitempty"`
 	Status Status `json:"status"`
@@ -101,6 +104,8 @@ type Config struct {
 	// Units in step order within each component. Every component of Waves has
 	// one at least.
 	Units []Unit
+	// Positions are by member. Steps without one run in order.
+	Positions map[string]project.Position
 }
 
 // New is an apply of which nothing has started. It refuses a component that
@@ -145,6 +150,9 @@ func New(c Config) (State, error) {
 			}
 		}
 	}
+	for name, m := range s.Members {
+		m.Position = c.Positions[name]
+	}
 	return s, nil
 }
 
@@ -164,8 +172,8 @@ func (s *State) add(units []Unit, component string, wave int) error {
 	return nil
 }
 
-// before are the members a member waits for: the earlier steps of its component,
-// and every member of the components that one depends on.
+// before are the members a member waits for: the earlier steps of its component, unless a
+// parallel phase has both, and every member of the components that one depends on.
 func (s *State) before(m *MemberState) []*MemberState {
 	var out []*MemberState
 	earlier := true
@@ -174,7 +182,7 @@ func (s *State) before(m *MemberState) []*MemberState {
 		if other == m {
 			earlier = false
 		}
-		if earlier && other.Component == m.Component || slices.Contains(s.DependsOn[m.Component], other.Component) {
+		if earlier && other.Component == m.Component && !m.Position.Concurrent(other.Position) || slices.Contains(s.DependsOn[m.Component], other.Component) {
 			out = append(out, other)
 		}
 	}

@@ -35,6 +35,8 @@ type Runtime struct {
 	Env []string
 	// Private lists paths that child processes must not read.
 	Private []string
+	// Terraform drives the project's roots. It may be nil if there are none.
+	Terraform Driver
 }
 
 // Driver plans and applies the steps of one kind. Its methods are called concurrently.

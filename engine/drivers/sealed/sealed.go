@@ -159,3 +159,7 @@ func replace(path string, data []byte) (err error) {
 	}
 	return errors.Join(d.Sync(), d.Close())
 }
+
+// WritePlain replaces a file as Key.Write does, atomically and for its owner alone, but does
+// not encrypt it.
+func WritePlain(path string, content []byte) error { return replace(path, content) }
