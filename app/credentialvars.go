@@ -3,13 +3,14 @@ package app
 import (
 	"context"
 
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 )
 
-var _ usecase.StoredCredentials = credentials{}
+var _ stage.StoredCredentials = credentials{}
 
-// StoredForApply implements usecase.StoredCredentials.
+// StoredForApply implements stage.StoredCredentials.
 func (c credentials) StoredForApply(ctx context.Context, repo engine.Repo, env string) []string {
 	listed, _ := c.listedAs(repo)
 	if len(c.config.CredentialsOf(listed, env).Apply.Command) > 0 {

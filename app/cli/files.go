@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -106,7 +107,7 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	}
 	if c.site.Forge != nil {
 		var err error
-		if out.note.Shown, err = c.site.PlansShown(ctx, o.PR, p.plan); err != nil {
+		if out.note.Shown, err = recording.PlansShown(ctx, c.site, o.PR, p.plan); err != nil {
 			h.warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
 		}
 	}

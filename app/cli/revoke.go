@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/approving"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -37,7 +38,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	}
 	// A command line acts now, whatever it acted on before at this address.
 	act.URL = o.URL
-	ops, err := c.site.OpsToRevoke(ctx, d, member, act)
+	ops, err := approving.OpsToRevoke(ctx, c.site, d, member, act)
 	if err != nil {
 		return refusedIsFailed(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -115,7 +116,7 @@ func (s *Settler) afterNote(ctx context.Context, site *usecase.Site, change engi
 	if shown, err := noteShows(ctx, site, change.Number, v); err != nil || !shown {
 		return err
 	}
-	reviews, err := usecase.ApprovingReviews(ctx, site.Forge, site.Repo, change.Number)
+	reviews, err := repository.ApprovingReviews(ctx, site.Forge, site.Repo, change.Number)
 	if err != nil {
 		return err
 	}

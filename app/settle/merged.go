@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
@@ -53,7 +54,7 @@ func (s *Settler) mergedViews(ctx context.Context, site *usecase.Site, change en
 	if err != nil {
 		return ledgerViews(places, err), err
 	}
-	if change.MergeCommit, err = site.MergeCommit(ctx, change); err != nil {
+	if change.MergeCommit, err = recording.MergeCommit(ctx, site, change); err != nil {
 		return nil, err
 	}
 	var views []view
@@ -61,7 +62,7 @@ func (s *Settler) mergedViews(ctx context.Context, site *usecase.Site, change en
 	for _, at := range places {
 		m := merged{Settler: s, site: site, change: change, policy: usecase.PolicyOf(b.Declaration, at.Env), at: at, bound: b, tip: tip, snap: snap}
 		v, err := m.view(ctx)
-		v.unlinked = usecase.RecordedAsDirect(snap, at, change.MergeCommit)
+		v.unlinked = recording.RecordedAsDirect(snap, at, change.MergeCommit)
 		if failed = append(failed, err); err == nil {
 			views = append(views, v)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/greentag"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -87,7 +88,7 @@ func (s *Settler) saveObstacle(ctx context.Context, site *usecase.Site, target, 
 }
 
 // Ticked stores what a tick found and settles the pull requests and the branch it affects.
-func (s *Settler) Ticked(ctx context.Context, site *usecase.Site, branch string, judged []usecase.Judged) error {
+func (s *Settler) Ticked(ctx context.Context, site *usecase.Site, branch string, judged []greentag.Judged) error {
 	var errs []error
 	for _, j := range judged {
 		now := obstacle{Failed: j.Failed, Rejected: rejectionOf(j.Rejected)}
@@ -104,7 +105,7 @@ func (s *Settler) Ticked(ctx context.Context, site *usecase.Site, branch string,
 		}
 		errs = append(errs, err)
 	}
-	if slices.ContainsFunc(judged, func(j usecase.Judged) bool { return j.Tag != nil }) {
+	if slices.ContainsFunc(judged, func(j greentag.Judged) bool { return j.Tag != nil }) {
 		errs = append(errs, s.Next.Raise(ctx, site.Repo, BranchOf(branch)))
 	}
 	return errors.Join(errs...)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -18,11 +19,11 @@ type Replanner interface {
 }
 
 // outdated reports whether the base branch changed the inputs of a plan, or an apply its state.
-func (s *Settler) outdated(ctx context.Context, snap *ledger.Snapshot, q usecase.PullQuestion, plan KeptPlan, tip string) (bool, error) {
+func (s *Settler) outdated(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan KeptPlan, tip string) (bool, error) {
 	if len(plan.Shown.Sources) == 0 {
 		return false, nil
 	}
-	if applied, err := usecase.AppliedSince(snap, q, plan.PlannedAt, s.Now()); err != nil || applied || tip == plan.BaseTip {
+	if applied, err := recording.AppliedSince(snap, q, plan.PlannedAt, s.Now()); err != nil || applied || tip == plan.BaseTip {
 		return applied, err
 	}
 	// The comparison needs a checkout, so its result is remembered.
@@ -64,7 +65,7 @@ func (s *Settler) raiseOpenPulls(ctx context.Context, site *usecase.Site, branch
 	}
 	commits := []string{tip}
 	for _, at := range places {
-		applied, err := usecase.LastApplied(snap, at.Member, at.Env.Name)
+		applied, err := recording.LastApplied(snap, at.Member, at.Env.Name)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -33,7 +34,7 @@ func (s *Settler) takeReviews(ctx context.Context, site *usecase.Site, change en
 
 // plainReviews are people's approving reviews, without those whose text is handled as a command.
 func plainReviews(ctx context.Context, site *usecase.Site, number int) ([]forges.Review, error) {
-	reviews, err := usecase.ApprovingReviews(ctx, site.Forge, site.Repo, number)
+	reviews, err := repository.ApprovingReviews(ctx, site.Forge, site.Repo, number)
 	if err != nil || len(reviews) == 0 {
 		return nil, err
 	}
@@ -123,7 +124,7 @@ func inLedger(ctx context.Context, site *usecase.Site, v view, review forges.Rev
 	}
 	lines, err := usecase.GateLines(snap, project.LedgerPrefix(v.plan.Member), v.plan.Report.Op)
 	return slices.ContainsFunc(lines, func(l gate.Record) bool {
-		return l.Environment == v.plan.Env && (l.Note == usecase.ReviewNote(review) || l.URL == review.URL)
+		return l.Environment == v.plan.Env && (l.Note == repository.ReviewNote(review) || l.URL == review.URL)
 	}), err
 }
 
@@ -136,7 +137,7 @@ func (s *Settler) approveByReview(ctx context.Context, site *usecase.Site, chang
 	if err != nil {
 		return answer{}, err
 	}
-	g.ledgerNote = usecase.ReviewNote(review)
+	g.ledgerNote = repository.ReviewNote(review)
 	comment := forges.Comment{Author: review.Author, URL: review.URL, CreatedAt: review.At}
 	a, err := (&Commander{Settler: s}).approveAt(ctx, site, place{change: change}, &g, comment, command.Command{Digest: g.report.Digest})
 	if a.refused != nil && a.refused.Kind == note.Revoked {

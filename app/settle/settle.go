@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
@@ -39,8 +40,8 @@ type KeptPlan struct {
 	NothingDue bool
 }
 
-func (k KeptPlan) question(site *usecase.Site, change engine.Change, p usecase.Policy, who *usecase.Approvers) usecase.PullQuestion {
-	return usecase.PullQuestion{Site: site, Policy: p, Member: k.Member, Number: change.Number, Plan: k.StoredPlan, Who: who}
+func (k KeptPlan) question(site *usecase.Site, change engine.Change, p usecase.Policy, who *usecase.Approvers) recording.PullQuestion {
+	return recording.PullQuestion{Site: site, Policy: p, Member: k.Member, Number: change.Number, Plan: k.StoredPlan, Who: who}
 }
 
 // KeptRun is the newest apply of an env and project, as the store has it.

@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -44,15 +46,33 @@ const (
 		"ci": {"green": {"branch": "main", "window": "24h", "phases": {"check": ["test"]}, "require": ["check"]}}}`
 )
 
+// valuePlanner makes a resource with a provisioner of each line "# name = value".
+type valuePlanner struct {
+	Driver
+
+	version     string
+	state, next map[string]string
+}
+
+// memoryForge has comments on pull request 1 only. Everyone but mallory may write.
+type memoryForge struct {
+	forges.Forge
+
+	pulls    map[int]*engine.Change
+	comments []forges.Comment
+}
+
+type noJournal struct{}
+
 func newEstate(t *testing.T) *estate {
 	t.Helper()
 	e := &estate{t: t, remote: gittest.Bare(t), forge: &memoryForge{pulls: map[int]*engine.Change{}}}
 	e.planner = &valuePlanner{version: "1.0", state: map[string]string{"x": "1", "y": "1", "z": "1"}}
-	e.Stage = &Stage{Drivers: e.planner, Credentials: noCredentials{}, Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
-	e.base = siteOf(t, e.remote)
+	e.Stage = &Stage{Drivers: e.planner, Credentials: stagetest.NoCredentials{}, Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
+	e.base = stagetest.NewSite(t, e.remote)
 	e.base.Repo.Instance = engine.Instance{Kind: engine.GitHub, Host: "github.com"}
 	e.base.Forge, e.base.Leases = e.forge, lease.Open(e.base.Clone, "test:1:00000000", lease.SystemClock())
-	files := readers(t, "off", "app")
+	files := stagetest.Readers(t, "off", "app")
 	files["chant.workspace.json"], files["README.md"] = []byte(estateDeclaration), []byte("text\n")
 	files[estateTF] = []byte("# x = 1\n#\n#\n# y = 1\n#\n#\n# z = 1\n#\n#\n# runs reviewed\n")
 	e.tip = gittest.Write(t, e.remote, gittest.Commit{Branch: "main", Files: files})
@@ -85,7 +105,7 @@ func (e *estate) edit(number int, file, from, to string) {
 func (e *estate) plan(number int) PullPlan {
 	e.t.Helper()
 	site, head := e.site(), e.forge.pulls[number].Head
-	e.check(site.fetchTip(e.t.Context(), "main", e.tip))
+	e.check(site.FetchTip(e.t.Context(), "main", e.tip))
 	e.check(site.FetchHead(e.t.Context(), number, head))
 	plans, _, err := e.PlanPull(e.t.Context(), PullInput{Site: site, Head: head, BaseTip: e.tip, BaseBranch: "main", Number: number, Dir: e.t.TempDir()})
 	e.check(err)
@@ -114,7 +134,7 @@ func (e *estate) approved(number int, from, to string) {
 
 func (e *estate) revoke(op string) {
 	act := gate.Act{Op: op, Gate: "pr-apply", By: "github:alice"}
-	ops, err := e.site().OpsToRevoke(e.t.Context(), &project.Declaration{}, "", act)
+	ops, err := approving.OpsToRevoke(e.t.Context(), e.site(), &project.Declaration{}, "", act)
 	e.check(err)
 	for _, act.Op = range ops {
 		_, err := e.Revoke(e.t.Context(), e.site(), "", act)
@@ -144,7 +164,7 @@ func (e *estate) land(number int, commit string) record.Merge {
 func (e *estate) applyAt(commit string) *Apply {
 	e.t.Helper()
 	e.git("update-ref", "refs/tags/ci/green/"+commit, commit)
-	a, err := e.Apply(e.t.Context(), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noKeeping{}, ReadComments: true})
+	a, err := e.Apply(e.t.Context(), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, ReadComments: true})
 	e.check(err)
 	return a
 }
@@ -159,14 +179,6 @@ func (e *estate) apply(want string) *Apply {
 	return a
 }
 
-// valuePlanner makes a resource with a provisioner of each line "# name = value".
-type valuePlanner struct {
-	Driver
-
-	version     string
-	state, next map[string]string
-}
-
 func (p *valuePlanner) For(engine.Repo, string, string, CredentialKind) (Driver, error) {
 	return p, nil
 }
@@ -175,7 +187,7 @@ func (*valuePlanner) Own(string, string, project.Root) ([]string, error) { retur
 
 func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {
 	text, err := os.ReadFile(filepath.Join(t.Worktree, estateTF))
-	part := plannedPart(t.Member)
+	part := stagetest.PlannedPart(t.Member)
 	p.next = map[string]string{}
 	for _, m := range regexp.MustCompile(`# (\w) = (\d)`).FindAllStringSubmatch(string(text), -1) {
 		if p.next[m[1]] = m[2]; p.state[m[1]] != m[2] {
@@ -193,14 +205,6 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 func (p *valuePlanner) Apply(context.Context, engine.Planned, engine.Sink) (engine.Outcome, error) {
 	maps.Copy(p.state, p.next)
 	return engine.Outcome{}, nil
-}
-
-// memoryForge has comments on pull request 1 only. Everyone but mallory may write.
-type memoryForge struct {
-	forges.Forge
-
-	pulls    map[int]*engine.Change
-	comments []forges.Comment
 }
 
 func (f *memoryForge) Change(_ context.Context, _ engine.Repo, number int) (engine.Change, error) {
@@ -244,3 +248,5 @@ func (*memoryForge) CommitComments(context.Context, engine.Repo, string) ([]forg
 func (f *memoryForge) Comment(_ context.Context, _ engine.Repo, ref engine.CommentRef) (forges.Comment, error) {
 	return f.comments[ref.ID], nil
 }
+
+func (noJournal) Save(context.Context, *Apply) error { return nil }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -28,7 +30,7 @@ func (e *estate) comment(login, body string) *forges.Comment {
 func (e *estate) planJob(from, to string) report.Report {
 	e.edit(1, estateTF, from, to)
 	p := e.plan(1)
-	shown, err := e.site().PlansShown(e.t.Context(), 1, p)
+	shown, err := recording.PlansShown(e.t.Context(), e.site(), 1, p)
 	e.check(err)
 	if len(e.forge.comments) == 0 {
 		e.comment("robot", "")
@@ -81,7 +83,7 @@ func TestApproveWithoutReport(t *testing.T) {
 			e.merge(1)
 			_, err := e.tryApprove("pr-1", e.apply("111").Report.Digest, HandApproval{})
 			e.check(err)
-			_, err = e.site().OpsToRevoke(e.t.Context(), &project.Declaration{}, "", gate.Act{Op: "pr-1", Gate: "pr-aply"})
+			_, err = approving.OpsToRevoke(e.t.Context(), e.site(), &project.Declaration{}, "", gate.Act{Op: "pr-1", Gate: "pr-aply"})
 			e.contains(fmt.Sprint(ForPeople(err)), "nothing was revoked")
 			e.revoke("pr-1")
 			e.apply("111")

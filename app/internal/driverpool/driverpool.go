@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -16,18 +16,18 @@ import (
 // Pool implements the Drivers of a stage. It creates each Terraform driver once.
 type Pool struct {
 	// Settings returns a driver's configuration. binary is the project's setting, or empty.
-	Settings func(repo engine.Repo, env, binary string, purpose usecase.CredentialKind) terraform.Config
+	Settings func(repo engine.Repo, env, binary string, purpose stage.CredentialKind) terraform.Config
 	// Key encrypts the journals of group applies.
 	Key func() (sealed.Key, error)
 	// Hint ends the error for a missing binary.
 	Hint string
 
 	mu   sync.Mutex
-	made map[[3]string]usecase.Driver
+	made map[[3]string]stage.Driver
 }
 
 // For returns the Terraform driver of one repository, environment and purpose.
-func (p *Pool) For(repo engine.Repo, env, binary string, purpose usecase.CredentialKind) (usecase.Driver, error) {
+func (p *Pool) For(repo engine.Repo, env, binary string, purpose stage.CredentialKind) (stage.Driver, error) {
 	settings := p.Settings(repo, env, binary, purpose)
 	id := [3]string{settings.Scope, settings.Binary, string(purpose)}
 	p.mu.Lock()
@@ -51,14 +51,14 @@ func (p *Pool) For(repo engine.Repo, env, binary string, purpose usecase.Credent
 		return nil, err
 	}
 	if p.made == nil {
-		p.made = map[[3]string]usecase.Driver{}
+		p.made = map[[3]string]stage.Driver{}
 	}
 	p.made[id] = composer
 	return composer, nil
 }
 
 // Runtime gives the other step kinds the sandbox and the workers that Terraform has.
-func (p *Pool) Runtime(purpose usecase.CredentialKind) kinds.Runtime {
+func (p *Pool) Runtime(purpose stage.CredentialKind) kinds.Runtime {
 	s := p.Settings(engine.Repo{}, "", "", purpose)
 	return kinds.Runtime{Sandbox: s.Wall, Pool: s.Pool, Env: s.Env, Private: s.Private}
 }

@@ -1,0 +1,120 @@
+package applying
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// decideCover decides under what the plan may apply: the merges' approvals, the
+// green commit's own gate, or nothing at all when there is nothing to apply.
+func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
+	snap, err := in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	var merges []cover.Merge
+	if a.Release == nil { // else no merge's approval deploys anything
+		if merges, err = readMerges(ctx, st, in.Site, snap, t, a); err != nil {
+			return err
+		}
+	}
+	if a.OnlyWave > 1 {
+		return resumeAtWave(ctx, st, in, a, snap)
+	}
+	taken, unused, err := tryResume(ctx, st, in, t, a, snap, merges)
+	if taken || err != nil {
+		return err
+	}
+	covered := cover.ByMerges(merges, a.Set.Side(), a.Set.Nothing())
+	if a.byComponents() {
+		covered = a.allowed(a.Set)
+	}
+	if !a.gated() {
+		if err := a.heldByLedger(snap, covered); err != nil {
+			return err
+		}
+		covered = uncoverMoved(covered, a.moved(nil))
+	}
+	a.Report.Green.Cover = coverRows(covered)
+	if len(covered.Members) == 0 || allNothing(covered) && !a.endsAtGate() {
+		return nothingToApply(ctx, st, in, t, a)
+	}
+	state, err := a.newState(a.Set, a.Report.Digest)
+	if err != nil {
+		return err
+	}
+	if uncovered := a.withoutHoles(covered).Uncovered(); len(uncovered) > 0 {
+		inRound, err := holdForLater(ctx, st, in.Site, snap, a, &state, uncovered)
+		switch {
+		case err != nil:
+			return err
+		case !inRound:
+			a.Warnings = append(a.Warnings, unused...)
+			if err := explainUncovered(ctx, st, in.Site, a, covered); err != nil {
+				return err
+			}
+			return decideGate(ctx, st, in, t, a, covered)
+		}
+		a.Report.Resumed = a.doneBefore()
+		unused = nil // the round is what was left to ask for
+	}
+	a.Warnings = append(a.Warnings, unused...)
+	a.State = state
+	if a.byComponents() {
+		a.allow(record.ViaRelease, nil)
+		return nil
+	}
+	a.allow(record.ViaMerges, coveringOf(covered))
+	return nil
+}
+
+func allNothing(r cover.Report) bool {
+	for _, v := range r.Members {
+		if v.Status != cover.NothingToDo {
+			return false
+		}
+	}
+	return true
+}
+
+// coverRows is the coverage as the report says it.
+func coverRows(r cover.Report) []report.Cover {
+	rows := make([]report.Cover, 0, len(r.Members))
+	for _, v := range r.Members {
+		row := report.Cover{Member: v.Member, Status: report.CoverStatus(v.Status), Reason: v.Reason}
+		if v.By != nil {
+			row.By = &report.CoverBy{PR: v.By.PR, Digest: v.By.Digest}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func coveringOf(r cover.Report) map[string][]string {
+	out := map[string][]string{}
+	for _, v := range r.Members {
+		if v.By != nil {
+			out[v.By.Commit] = append(out[v.By.Commit], v.Member)
+		}
+	}
+	return out
+}
+
+// allow notes under what the apply runs.
+func (a *Apply) allow(via string, covering map[string][]string) {
+	a.State.Via, a.Covering = via, covering
+	if via != record.ViaMerges {
+		return
+	}
+	a.Report.Approval = report.Approval{Status: report.Approved}
+	for _, m := range a.Merges {
+		if len(covering[m.Commit]) > 0 {
+			a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, m.Approval.ApprovedBy)
+		}
+	}
+}

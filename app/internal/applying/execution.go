@@ -1,0 +1,178 @@
+package applying
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/executor"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// execution takes an apply through its passes, and authorises their steps.
+type execution struct {
+	*stage.Stage
+	in      ApplyInput
+	apply   *Apply
+	pass    *Pass             // the current one
+	session *planning.Session // open for applying
+	lease   *lease.Lease
+	line    []git.Commit
+}
+
+// newExecution requests the apply credentials, which nothing before the decision may have.
+func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
+	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
+	if _, ex.line, err = in.Site.History(ctx, a.Branch); err == nil {
+		ex.session, err = session.Open(ctx, stage.ForApply)
+	}
+	return ex, err
+}
+
+// executor returns an executor for the current pass, with fresh worktrees and outputs.
+func (ex *execution) executor() (*executor.Executor, error) {
+	a := ex.apply
+	return &executor.Executor{
+		Authorizer: executor.Authorizer{Check: ex.checkAuthority, GatesOpen: ex.gatesOpen},
+		Session:    ex.session, Outputs: ex.session.Outputs(), Lease: ex.lease, Rounds: true,
+		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
+		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
+		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
+	}, ex.session.ResetWorktrees(ex.pass.Set.Trees)
+}
+
+// execute applies the saved plans and records the result.
+func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) error {
+	ex, err := newExecution(ctx, in, a, session, held)
+	if err != nil {
+		return err
+	}
+	if err := a.holdLaterWaves(); err != nil {
+		return err
+	}
+	if err := in.Journal.Save(ctx, a); err != nil {
+		return err
+	}
+	if a.Passes().Halted() == "" {
+		err := ex.claim(ctx)
+		var refusal *failure.Refusal
+		switch {
+		case errors.Is(err, record.ErrTaken):
+			ex.pass.State.Halt("superseded: " + record.ErrTaken.Error())
+		case errors.As(err, &refusal):
+			a.refuse(report.NotGreen, refusal.Message)
+			return in.Journal.Save(ctx, a)
+		case err != nil:
+			return err
+		}
+	}
+	err = ex.passes(ctx)
+	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
+	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {
+		a.Passes().Cancel(cancelled.Error())
+		a.Waits = cancelled.Error()
+	} else if err != nil {
+		return err
+	}
+	return ex.finish(ctx)
+}
+
+// claim pushes the attempt, which proves that the ledger can be written and
+// fences older commits off. A resumed apply finds its own; one that finds
+// another's, which was not there when it planned, is over: ErrTaken.
+func (ex *execution) claim(ctx context.Context) error {
+	a := ex.apply
+	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
+		if err != nil {
+			return nil, err
+		}
+		if attempt != nil && attempt.Token == a.Token {
+			return nil, nil
+		}
+		if attempt != nil && attempt.Token != a.Follows {
+			return nil, fmt.Errorf("%w, at %s", record.ErrTaken, attempt.StartedAt)
+		}
+		if err := record.Fence(a.State.Commit, repository.SHAs(ex.line), attempt, applied, ""); err != nil {
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		mine := record.Attempt{
+			Env: a.Policy.Env.Name, Commit: a.State.Commit, Base: a.State.Base,
+			Digest: a.State.Digest, Token: a.Token, StartedAt: gate.Timestamp(ex.Now()),
+			Rounds: a.heldForRounds(), Started: record.Unfinished(a.State.Commit, repository.SHAs(ex.line), attempt, applied),
+		}
+		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: mine.JSON()}}, nil
+	})
+	return repository.Pushed(written, err)
+}
+
+// checkAuthority reads everything again that the next wave rests on: the lease, the
+// green tag and the checks behind it, the fence, and every approval it applies
+// under, with the permissions and reviews behind it. It returns why nothing more
+// may start; an error says that it could not be read, and then nothing starts
+// either and the apply is carried on later.
+func (ex *execution) checkAuthority(ctx context.Context) (string, error) {
+	if err := ex.lease.Renew(ctx); err != nil {
+		return "", fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
+	}
+	if reason, err := ex.stillGreen(ctx); err != nil || reason != "" {
+		return reason, err
+	}
+	snap, err := ex.in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return "", err
+	}
+	a := ex.apply
+	attempt, applied, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
+	if err != nil {
+		return "", err
+	}
+	if err := record.Fence(a.State.Commit, repository.SHAs(ex.line), attempt, applied, a.Token); err != nil {
+		return err.Error(), nil //nolint:nilerr // the answer: why not
+	}
+	return ex.checkPass(ctx, snap)
+}
+
+// stillGreen counts the tags again and judges the checks again, on the branch as
+// the remote has it now: a commit may be revoked while a server is down, or while
+// a wave runs.
+func (ex *execution) stillGreen(ctx context.Context) (string, error) {
+	a, site := ex.apply, ex.in.Site
+	if err := site.Refetch(ctx, a.Branch); err != nil {
+		return "", err
+	}
+	tip, line, err := site.History(ctx, a.Branch)
+	if err != nil {
+		return "", err
+	}
+	ex.line = line
+	tags, err := site.GreenTags(ctx)
+	if err != nil {
+		return "", err
+	}
+	if counting := green.Count(tags, repository.SHAs(line)); !counting.Green[a.State.Commit] {
+		return notGreen(a.State.Commit, a.Branch, counting), nil
+	}
+	declaration, err := site.Declaration(ctx, tip)
+	if err != nil {
+		if problem := failure.ForUser(err); problem != nil {
+			return fmt.Sprintf("the declaration on %s can't be read any more: %v", a.Branch, problem), nil
+		}
+		return "", err
+	}
+	return recheckGreen(ctx, ex.Stage, site, a.State.Commit, declaration)
+}

@@ -1,0 +1,179 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// finish records the end. A commit is recorded as applied only when every
+// member ended applied or without changes.
+func (ex *execution) finish(ctx context.Context) error {
+	a := ex.apply
+	ctx = context.WithoutCancel(ctx)
+	if err := ex.storeRounds(ctx); err != nil {
+		return err
+	}
+	open, err := ex.lastGates(ctx)
+	if err != nil {
+		return err
+	}
+	if open && a.Passes().Complete() {
+		a.reportComponentGates() // for their approvers
+		if err := writeApplied(ctx, ex.Stage, ex.in.Site, a, ex.line, a.State.Via); err != nil {
+			return err
+		}
+	}
+	a.conclude()
+	a.Fresh = a.Fresh && runctl.Cancelled(ctx) == nil
+	return ex.in.Journal.Save(ctx, a)
+}
+
+// conclude turns the states into the report's words.
+func (a *Apply) conclude() {
+	a.updateReport()
+	passes := a.Passes()
+	if a.Report.Message = passes.Halted(); a.Report.Message == "" {
+		a.Report.Message = a.Waits
+	}
+	a.Fresh = a.Report.Status == report.Waiting && passes.Halted() != "" || a.hasUnknown()
+	if a.Fresh && a.Again >= len(a.State.Members) {
+		a.Fresh = false
+		a.Report.Message = a.whyEndless()
+	}
+}
+
+// updateReport writes into the report how everything that was planned stands.
+func (a *Apply) updateReport() {
+	a.Report.Take(a.Passes())
+	a.reportGroups()
+	a.endRounds()
+	a.reportComponentGates()
+	a.Report.Waves = a.waveRows()
+}
+
+// SoFar is the report of an apply that goes on, as it stands now.
+func (a *Apply) SoFar() report.Report {
+	now := *a
+	now.Report.Members, now.Report.Rounds = slices.Clone(a.Report.Members), slices.Clone(a.Report.Rounds)
+	now.updateReport()
+	now.Report.Status = a.Report.Status
+	return now.Report
+}
+
+// whyEndless says why no fresh apply follows by itself any more: one that ended in
+// the same way as often as there are members is not going to end in another.
+func (a *Apply) whyEndless() string {
+	var why []string
+	passes := a.Passes()
+	for _, name := range a.State.Order {
+		if passes.Member(name).Status == run.Unknown {
+			why = append(why, fmt.Sprintf("how the apply of %s ended was not seen", name))
+		}
+	}
+	if halted := passes.Halted(); halted != "" {
+		why = append(why, halted)
+	}
+	return fmt.Sprintf("stopped after %d applies one after another: %s. Comment `chant apply`, or run this again, to start over",
+		a.Again+1, strings.Join(why, "; "))
+}
+
+func (a *Apply) hasUnknown() bool {
+	passes := a.Passes()
+	for name := range a.State.Members {
+		if passes.Member(name).Status == run.Unknown {
+			return true
+		}
+	}
+	return false
+}
+
+// writeApplied writes the record that the commit was applied, the document
+// beside it, and nothing when it stands already.
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
+	done := record.Apply{
+		Env: a.Policy.Env.Name, Commit: a.Report.Head, Base: a.Report.Base, Digest: a.Report.Digest,
+		ApprovedBy: a.approvers(), Via: via, Timestamp: gate.Timestamp(st.Now()),
+	}
+	if approved := a.Report.Approval.Approved; approved != nil && via == record.ViaGate {
+		done.Digest = *approved
+	}
+	written, err := site.Ledger.Update(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, done.Env)
+		if err != nil {
+			return nil, err
+		}
+		if applied != nil && applied.Commit == done.Commit {
+			return nil, nil
+		}
+		token := a.Token
+		if via == record.ViaNothing {
+			token = ""
+		}
+		if err := record.Fence(done.Commit, repository.SHAs(line), attempt, applied, token); err != nil {
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		files := []ledger.File{
+			{Path: record.GreenApplyPath(a.Prefix, done.Env), Content: done.JSON()},
+			{Path: record.AppliesPath(a.Prefix, done.Env, done.Commit), Content: done.JSON()},
+		}
+		if len(a.Report.Members) > 0 && via != record.ViaNothing {
+			more, _, err := gating.ApprovalFiles(a.Prefix, a.Set.Document, a.Set.Shown())
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, more...)
+		}
+		return files, nil
+	})
+	return repository.Pushed(written, err)
+}
+
+// AllWarnings returns the warnings of the apply and of the plans of all its passes, each once.
+func (a *Apply) AllWarnings() []string {
+	all := lists.Union(slices.Clone(a.Warnings), a.Report.Warnings)
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		if p.Set != nil {
+			all = lists.Union(all, p.Set.Problems())
+		}
+	}
+	return all
+}
+
+// reportGroups says in the report how the members of each group ended, those of later
+// passes too: what a group did not reach may have been planned in a smaller one.
+func (a *Apply) reportGroups() {
+	a.Report.Groups = nil
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		if p.Set == nil {
+			continue
+		}
+		for _, g := range p.Set.Groups {
+			row := g.Row()
+			for _, name := range g.Members {
+				m := p.State.Members[name]
+				switch ended := g.Ended[name]; {
+				case ended != "":
+					row.Outcome = append(row.Outcome, report.Outcome{Member: name, Status: ended})
+				case m != nil && m.Status.Final() || p.State.Halted != "":
+					row.Outcome = append(row.Outcome, report.Outcome{Member: name, Status: report.OutcomeNotStarted})
+				}
+			}
+			a.Report.Groups = append(a.Report.Groups, row)
+		}
+	}
+}

@@ -1,0 +1,142 @@
+package applying
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// lostReliance names the op of an approval that a merge relies on and that is no longer valid.
+func lostReliance(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (string, error) {
+	for _, r := range m.ReliesOn {
+		if valid, err := recording.RelianceValid(ctx, st, site, snap, a.Prefix, a.Policy, r); err != nil || !valid {
+			return r.Op, err
+		}
+	}
+	return "", nil
+}
+
+// readApplyComments reads the comments on a green commit and on the pull requests it includes.
+func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
+	if !in.ReadComments || in.Site.Forge == nil {
+		return nil
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	_, merges, err := MergesOf(snap, t)
+	if err != nil {
+		return err
+	}
+	r := recording.CommentReader{Stage: st, Site: in.Site, Env: t.Policy.Env, Member: in.Member, Progress: in.Progress, Green: project.OpGreen(t.Commit, in.Member)}
+	r.Envs = t.Policy.Envs
+	for _, m := range merges {
+		if m.PR == nil {
+			continue
+		}
+		change, err := in.Site.Forge.Change(ctx, in.Site.Repo, *m.PR)
+		if err == nil {
+			err = r.ReadPull(ctx, change)
+		}
+		if err != nil && !errors.Is(err, forges.ErrNotFound) {
+			return err
+		}
+	}
+	comments, err := in.Site.Forge.CommitComments(ctx, in.Site.Repo, t.Commit)
+	return r.Read(ctx, comments, err)
+}
+
+// Relinked reports whether a commit that the apply took for a direct push has since been
+// recorded with its pull request.
+func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
+	for _, then := range a.Merges {
+		now, err := repository.ReadMerge(snap, a.Prefix, then.Env, then.Commit)
+		if err != nil || now != nil && then.Direct() && !now.Direct() {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// readMerges loads the merges of the range that were recorded approved, newest
+// first, each with whether its approval stands now. All merges go to the report.
+func readMerges(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, t Target, a *Apply) ([]cover.Merge, error) {
+	var err error
+	if a.Report.Green.Merges, a.Merges, err = MergesOf(snap, t); err != nil {
+		return nil, err
+	}
+	return coverMerges(ctx, st, site, snap, a)
+}
+
+// coverMerges are the approved ones of the apply's merges.
+func coverMerges(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]cover.Merge, error) {
+	var out []cover.Merge
+	for _, m := range a.Merges {
+		if m.Approved == nil {
+			continue
+		}
+		merge, err := coverMerge(ctx, st, site, snap, a, m)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, merge)
+	}
+	return out, nil
+}
+
+// MergesOf are the commits of the range, newest first, with how each was merged, and the
+// records of those that have one.
+func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []record.Merge, err error) {
+	for _, c := range repository.Between(t.line, t.Commit, t.base) {
+		data, found, err := snap.Read(record.MergePath(t.Prefix, t.Policy.Env.Name, c.SHA))
+		if err != nil {
+			return nil, nil, err
+		}
+		row := report.Merge{Commit: c.SHA}
+		if found {
+			m, err := record.ParseMerge(data)
+			if err != nil {
+				return nil, nil, err
+			}
+			if len(rows) > 0 && rows[len(rows)-1].Commit == m.PartOf {
+				continue
+			}
+			row.PR, row.Approved, row.ApprovedBy = m.PR, m.Approved, m.Approval.ApprovedBy
+			merges = append(merges, m)
+		}
+		rows = append(rows, row)
+	}
+	return rows, merges, nil
+}
+
+func coverMerge(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (cover.Merge, error) {
+	standing, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
+	if err != nil {
+		return cover.Merge{}, err
+	}
+	side, err := gating.ApprovedSide(snap, a.Prefix, *m.Approved, "")
+	if err != nil {
+		return cover.Merge{}, err
+	}
+	if side.Doc != nil {
+		side.Sources, side.Code = m.Sources, m.Code
+	}
+	lost, err := lostReliance(ctx, st, site, snap, a, m)
+	if err != nil {
+		return cover.Merge{}, err
+	}
+	return cover.Merge{
+		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !standing || lost != "", LostReliance: lost, Side: side.WithSources(m.ApprovedSources),
+	}, nil
+}

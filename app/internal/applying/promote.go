@@ -1,0 +1,169 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// PromoteOp is the op of the gates of a whole release and of its waves.
+const PromoteOp = "promote"
+
+// PromoteInput is an environment to which what was merged is deployed by hand, where
+// merges only record. Its Gate is asked for everything before any of it is deployed, and
+// its WaveGate for each wave; "" for neither, and never both.
+type PromoteInput struct {
+	ApplyInput
+
+	Head string // the commit checked out, which has to be the one to deploy
+}
+
+// Promote plans everything that was merged since the last release, as one document, and
+// deploys it as an apply does, pass by pass: a component with gates of its own when
+// these are open for the document, any other at once, and one that was planned with an
+// input which is not known, or is another by then, in a round. Nothing is rolled back.
+func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, error) {
+	var a *Apply
+	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (err error) {
+		var session *planning.Session
+		if a, session, err = decideRelease(ctx, st, in); err != nil || a.finished() || in.DryRun {
+			return err
+		}
+		return execute(ctx, in.ApplyInput, a, session, held)
+	})
+	return a, err
+}
+
+// decideRelease finds the commit, plans it, and decides what may be decided before
+// anything is deployed.
+func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, *planning.Session, error) {
+	t, err := GreenTarget(ctx, st, in.ApplyInput)
+	if err != nil {
+		return nil, nil, err
+	}
+	switch {
+	case t.Refusal != "":
+		return nil, nil, failure.Refusef("%s; a release is made of a green commit", t.Refusal)
+	case t.Commit != in.Head:
+		return nil, nil, failure.Refusef("%s is to be released and %s is checked out; check out %s", project.Short(t.Commit), project.Short(in.Head), t.Commit)
+	}
+	a, err := newRelease(st, in, &t)
+	if err != nil || t.Done {
+		return a, nil, err
+	}
+	if err := in.waveRecord(); err != nil {
+		return nil, nil, err
+	}
+	if !in.DryRun {
+		if err := storeBase(ctx, st, in.ApplyInput, t); err != nil {
+			return nil, nil, err
+		}
+	}
+	session, err := planTarget(ctx, st, in.ApplyInput, t, a)
+	if err != nil {
+		return nil, nil, err
+	}
+	if a.Report.Status == report.PlanFailed {
+		return nil, nil, failure.Refusef("%s", a.whyUnplanned())
+	}
+	if err := openRelease(ctx, st, in, t, a, session); err != nil || in.DryRun {
+		return a, session, err
+	}
+	return a, session, decideCover(ctx, st, in.ApplyInput, t, a)
+}
+
+// whyUnplanned says why a plan keeps the whole release back: nobody could approve all
+// of it.
+func (a *Apply) whyUnplanned() string {
+	for _, m := range a.Report.Members {
+		if m.Status == report.MemberPlanFailed {
+			return "planning " + m.Member + " failed, so nothing is released: " + m.Error
+		}
+	}
+	return "planning failed, so nothing is released: " + a.Report.Message
+}
+
+// newRelease is a release of which nothing is planned yet.
+func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
+	a := &Apply{
+		Branch: in.Branch, Member: in.Member, Prefix: t.Prefix, Op: PromoteOp, Token: st.NewID(), Follows: t.follows,
+		Dir: in.Dir, Round: 1, OnlyWave: in.Wave, Release: &Release{AppliesOnMerge: t.Policy.Env.ApplyOnMerge, Rounds: t.held, Waiting: map[string]gating.GateAnswer{}, AtGate: map[string]bool{}, Plans: map[string]*planning.PlanSet{}},
+	}
+	env := &t.Policy.Env
+	t.Policy.OnlyEnv = false // every env has these ops and gates
+	switch {
+	case in.Gate != "" && env.WaveGate != "":
+		return nil, failure.Refusef("env %s gates each wave (%s), so one gate for all of them is not asked; leave it out", env.Name, env.WaveGate)
+	case env.WaveGate != "":
+		env.Gate = project.WaveGate(env.WaveGate, 1)
+	case in.Gate == "":
+		env.Gate = "" // the components have gates
+	}
+	a.Policy = t.Policy
+	var err error
+	if a.Report, err = report.New(report.Apply, nil, nil); err != nil {
+		return nil, err
+	}
+	a.address(*t)
+	if t.Done {
+		a.Report.Status, a.Report.Message = report.Nothing, t.Commit+" is what "+in.Env+" has already"
+	}
+	return a, nil
+}
+
+// openRelease reads what the gates of a release that is planned need, and says what it
+// is made of.
+func openRelease(ctx context.Context, st *stage.Stage, in PromoteInput, t Target, a *Apply, session *planning.Session) error {
+	binds, err := trustedDeclaration(ctx, in.Site, in.Branch, t.base)
+	if err != nil {
+		return err
+	}
+	names := a.Set.Selection.Order()
+	if err := session.CheckRunnable(names); err != nil {
+		return err
+	}
+	a.Release.gates = gating.ManualGates{Stage: st, Site: in.Site, Member: in.Member, Policy: t.Policy, Binds: binds}
+	a.Release.components = session.Input().Project.Components
+	if a.Release.Sources, err = session.ComponentSources(ctx, names); err != nil {
+		return err
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if a.Report.Green.Merges, _, err = MergesOf(snap, t); err != nil {
+		return err
+	}
+	a.heldBefore()
+	a.printRelease(session)
+	return nil
+}
+
+// printRelease says what the release is made of.
+func (a *Apply) printRelease(session *planning.Session) {
+	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Report.Head, a.Report.Env, a.Report.Base))
+	for _, m := range a.Report.Green.Merges {
+		switch {
+		case m.PR == nil:
+			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
+		case len(m.ApprovedBy) > 0:
+			session.Progress(fmt.Sprintf("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", ")))
+		default:
+			session.Progress(fmt.Sprintf("  %s, #%d", project.Short(m.Commit), *m.PR))
+		}
+	}
+	for i, wave := range a.Set.Selection.Waves {
+		session.Progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
+	}
+	if !a.Report.Digest.IsZero() {
+		session.Progress(fmt.Sprintf("plan: %s", a.Report.Digest))
+	}
+}

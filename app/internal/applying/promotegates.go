@@ -1,0 +1,94 @@
+package applying
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/resume"
+)
+
+// Release is what an apply is more where it is a promote: its components have gates of
+// their own, which bind the document of everything.
+type Release struct {
+	// AppliesOnMerge: merges deploy to the env by themselves too.
+	AppliesOnMerge bool `json:"appliesOnMerge"`
+	// Sources name what each component is made from.
+	Sources map[string]digest.Digest `json:"sources"`
+	// Waiting are the gates that are shut, by component, and Open those that let
+	// something of it deploy.
+	Waiting map[string]gating.GateAnswer `json:"waiting"`
+	Open    []resume.Gate                `json:"open"`
+	// Plans are the plans that a shut gate binds, by component.
+	Plans map[string]*planning.PlanSet `json:"-"`
+	// AtGate are the members that wait at one of them.
+	AtGate map[string]bool `json:"atGate"`
+	// Rounds are the members that a promote of this commit before held back, with the
+	// number of the round that was asked for each, 0 for none yet.
+	Rounds map[string]int `json:"rounds"`
+
+	gates      gating.ManualGates
+	components []*project.Component
+}
+
+// Plan is what is deployed, as every deployment has it.
+func (r *Release) Plan(a *Apply) (fanout.Plan, error) {
+	return fanout.Derive(r.components, a.Set.Selection, r.Sources)
+}
+
+// checkReleaseGate checks a component's gate for the whole document, or for the component's
+// declaration if it has nothing but gates. A round's gate replaces the gate it is a round of.
+func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (open bool, err error) {
+	r, name, declared := ex.apply.Release, g.Component.Name, g.Step().Gate
+	if at := ex.pass.Asked; at != nil && at.Op == name && at.Base == declared.Name {
+		return true, nil
+	}
+	set := ex.pass.Set
+	if !set.Has(name) {
+		set = ex.apply.Set
+	}
+	answer, onlyGates := gating.GateAnswer{Approved: true}, planning.MembersOf(g.Component)[0].IsGate()
+	if onlyGates {
+		answer, err = r.gates.Composition(ctx, g.Component, declared, r.Sources[name])
+	} else if members := guarded(g, set); len(members) > 0 {
+		answer, err = r.gates.Question(name, declared.Name, set.Document.Digest, "").AtStep(declared).About(set.Side(), set.Nothing()).AskFor(ctx, members)
+	}
+	switch {
+	case err != nil:
+		return false, err
+	case !answer.Approved:
+		r.Waiting[name], r.Plans[name] = answer, set
+		return false, nil
+	}
+	delete(r.Waiting, name)
+	approval := &ex.apply.Report.Approval
+	approval.ApprovedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(approval.ApprovedBy, answer.ApprovedBy))))
+	known := slices.ContainsFunc(r.Open, func(o resume.Gate) bool { return o.Op == answer.Op && o.Gate == answer.Gate })
+	if !onlyGates && len(answer.ApprovedBy) > 0 && !known {
+		r.Open = append(r.Open, resume.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.ApprovedDigest(), ApprovedBy: answer.ApprovedBy})
+	}
+	return true, nil
+}
+
+// validGates are the documents of the gates in a record that still stand, by op.
+func validGates(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []resume.Gate) (map[string]cover.Side, error) {
+	out := map[string]cover.Side{}
+	for _, g := range gates {
+		_, side, err := approvedAt(ctx, st, site, snap, a, Opened{Op: g.Op, Gate: g.Gate, Digest: g.Digest}, a.Set)
+		if err != nil {
+			return nil, err
+		}
+		if side.Doc != nil {
+			out[g.Op] = side
+		}
+	}
+	return out, nil
+}

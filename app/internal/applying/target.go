@@ -1,0 +1,208 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Target is the commit to apply and what it is measured from.
+type Target struct {
+	Commit, base string
+	line         []git.Commit // the branch's first-parent line, newest first
+	Policy       gating.Policy
+	Prefix       string
+	Refusal      string // why it is not green
+	Done         bool   // it is the commit last applied
+	first        bool   // nothing was applied to the env yet
+	// follows is the token of the attempt that stood when this was found.
+	follows string
+	// tried are the commits whose apply started since the last that finished.
+	tried []string
+	// held are the members that a release of this commit kept for rounds.
+	held map[string]int
+}
+
+// GreenTarget finds the commit to apply, proves that it counts as green and
+// that it is not older than what was applied or tried before.
+func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, error) {
+	var t Target
+	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
+		return t, err
+	}
+	tip, line, err := in.Site.History(ctx, in.Branch)
+	if err != nil {
+		return t, err
+	}
+	t.line = line
+	declaration, err := in.Site.Declaration(ctx, tip)
+	if err != nil {
+		return t, err
+	}
+	tags, err := in.Site.GreenTags(ctx)
+	if err != nil {
+		return t, err
+	}
+	counting := green.Count(tags, repository.SHAs(t.line))
+	if t.Commit = in.Commit; t.Commit == "" {
+		if t.Commit, _ = green.Last(repository.SHAs(t.line), tags); t.Commit == "" {
+			return t, failure.Refusef("no commit of %s has a counting ci/green tag; chant ci tick gives one to what is green", in.Branch)
+		}
+	}
+	if !counting.Green[t.Commit] {
+		t.Refusal = notGreen(t.Commit, in.Branch, counting)
+		t.base = t.Commit
+		return t, t.bind(in, st.DefaultEnv, declaration, nil)
+	}
+	return t, measure(ctx, st, in, &t, declaration, counting)
+}
+
+// measure finds the base and the policy of a green commit.
+func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration, counting green.Counting) error {
+	t.Prefix = project.LedgerPrefix(in.Member)
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	attempt, applied, err := repository.ReadProgress(snap, t.Prefix, in.Env)
+	if err != nil {
+		return err
+	}
+	if err := record.Fence(t.Commit, repository.SHAs(t.line), attempt, applied, ""); err != nil {
+		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
+	}
+	first, err := repository.ReadBase(snap, t.Prefix, in.Env)
+	if err == nil && applied == nil && first == nil {
+		first, err = recordedFrom(snap, t.Prefix, in.Env, t.line)
+	}
+	if err != nil {
+		return err
+	}
+	if attempt != nil {
+		t.follows = attempt.Token
+		if attempt.Commit == t.Commit {
+			t.held = attempt.Rounds
+		}
+	}
+	t.first, t.tried = applied == nil, record.Unfinished(t.Commit, repository.SHAs(t.line), attempt, applied)
+	t.base = baseOf(t.Commit, in.Base, t.line, attempt, applied, first, counting)
+	if t.base == "" {
+		return failure.Refusef("%s is the first commit of %s, so there is nothing to measure a change from; the next green commit is measured from it", project.Short(t.Commit), in.Branch)
+	}
+	t.Done = applied != nil && applied.Commit == t.Commit
+	atBase, err := in.Site.Declaration(ctx, t.base)
+	if err != nil && failure.ForUser(err) == nil {
+		return err
+	}
+	if err := t.bind(in, st.DefaultEnv, declaration, atBase); err != nil {
+		return err
+	}
+	if !t.Done {
+		t.Refusal, err = recheckGreen(ctx, st, in.Site, t.Commit, declaration)
+	}
+	return err
+}
+
+// recheckGreen reads the checks once more where this server makes the tags itself,
+// and says why the commit is not green after all.
+func recheckGreen(ctx context.Context, st *stage.Stage, site *repository.Site, commit string, d *project.Declaration) (string, error) {
+	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
+		return "", nil
+	}
+	runs, err := site.CheckRuns(ctx, *d.Green, commit)
+	if err != nil {
+		return "", fmt.Errorf("reading the checks of %s again: %w", commit, err)
+	}
+	if v := green.Judge(*d.Green, runs); v.State != green.Pass {
+		return fmt.Sprintf("%s has a green tag, but its checks do not pass now (phase %s)", project.Short(commit), v.Phase), nil
+	}
+	return "", nil
+}
+
+// bind reads the env's policy from the branch tip and the base of the applied
+// range, the stricter of the two.
+func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Declaration) error {
+	d := tip
+	if base != nil {
+		d = project.Stricter(base, tip)
+	}
+	for _, env := range d.EnvsOf(in.Branch, defaultEnv) {
+		if env.Name != in.Env {
+			continue
+		}
+		if in.Gate != "" {
+			env.Gate = in.Gate
+		}
+		switch {
+		case in.WaveGate == "" || in.WaveGate == env.WaveGate:
+		case env.WaveGate != "":
+			return failure.Refusef("env %s declares the wave gate %s; leave out another one", env.Name, env.WaveGate)
+		default:
+			env.WaveGate = in.WaveGate
+		}
+		if in.Wave > 0 && env.WaveGate == "" {
+			return failure.Refusef("env %s gates no waves, so that none can be applied alone; declare its waveGate, or name one", env.Name)
+		}
+		t.Policy = gating.PolicyOf(d, env)
+		t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
+		return nil
+	}
+	return failure.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
+}
+
+// PolicyNow is the policy that binds an apply's gates as the branch stands now: that under
+// which an approval given now is decided, whatever the apply began under.
+func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply) (gating.Policy, error) {
+	tip, err := site.TipOf(ctx, a.Branch)
+	if err != nil {
+		return gating.Policy{}, err
+	}
+	d, err := site.Declaration(ctx, tip)
+	if err != nil {
+		return gating.Policy{}, err
+	}
+	atBase, err := site.Declaration(ctx, a.Report.Base)
+	if err != nil && failure.ForUser(err) == nil {
+		return gating.Policy{}, err
+	}
+	var t Target
+	err = t.bind(ApplyInput{Branch: a.Branch, Env: a.Policy.Env.Name}, st.DefaultEnv, d, atBase)
+	return t.Policy, err
+}
+
+func notGreen(commit, branch string, counting green.Counting) string {
+	for _, p := range counting.Problems {
+		return fmt.Sprintf("%s is not green: %s", project.Short(commit), p)
+	}
+	return fmt.Sprintf("%s has no counting ci/green tag on %s, or was revoked", project.Short(commit), branch)
+}
+
+// trustedDeclaration is the declaration that binds gates: of the branch's tip and of the
+// commit released before, the stricter of the two. One that did not read then bound
+// nothing.
+func trustedDeclaration(ctx context.Context, s *repository.Site, branch, base string) (*project.Declaration, error) {
+	tip, _, err := s.History(ctx, branch)
+	if err != nil {
+		return nil, err
+	}
+	binds, err := s.Declaration(ctx, tip)
+	if err != nil {
+		return nil, err
+	}
+	before, err := s.Declaration(ctx, base)
+	switch {
+	case err == nil:
+		return project.Stricter(before, binds), nil
+	case failure.ForUser(err) != nil:
+		return binds, nil //nolint:nilerr // as said above
+	}
+	return nil, err
+}

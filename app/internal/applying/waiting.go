@@ -1,0 +1,127 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Ask decides a gate of the apply's op on a snapshot, for a set.
+func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (gate.Decision, error) {
+	q, err := questionAt(ctx, st, site, a, g, set)
+	if err != nil {
+		return gate.Decision{}, err
+	}
+	d, _, err := gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers)
+	return d, err
+}
+
+// approvedAt decides a gate of the apply's op, and reads from the ledger what was
+// approved there: a side without a Doc where no approval stands, or the ledger does not
+// have what it is of.
+func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (d gate.Decision, approved cover.Side, err error) {
+	if d, err = Ask(ctx, st, site, snap, a, g, set); err != nil || !d.Satisfied {
+		return d, approved, err
+	}
+	approved, err = gating.ApprovedSide(snap, a.Prefix, g.Digest, d.Record.Sources)
+	return d, approved, err
+}
+
+// questionAt is what a gate of the apply's op is asked, and who judges its approvers.
+func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, g Opened, set *planning.PlanSet) (gating.Question, error) {
+	if a.Release != nil {
+		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, ""), nil
+	}
+	q := gating.Query(st, a.Policy, a.Op, g.Digest)
+	q.Gate, q.OnlyEnv = g.Gate, q.OnlyEnv && g.Gate == a.Policy.Env.Gate
+	for _, p := range a.ComponentGates {
+		if p.Asked.Gate == g.Gate {
+			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
+		}
+	}
+	rule, err := RuleAt(ctx, st, site, a, g.Gate, set.Document)
+	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
+}
+
+// RuleAt is the review rule of one of the apply's gates. At a round the approver
+// also needs a standing approving review on a pull request of the range that
+// changed one of the round's members, as its document names them; nil where they are
+// not known, and then any pull request of the range will do.
+func RuleAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	rule := a.greenRule()
+	if rule == nil || gateName == a.Policy.Env.Gate {
+		return rule, nil
+	}
+	if site.Forge == nil {
+		return nil, repository.ErrNoReviews
+	}
+	rule.NeedReview = true
+	for _, m := range a.Merges {
+		if m.PR == nil || doc != nil && !slices.ContainsFunc(doc.Members, func(c changeset.Member) bool { return m.Sources[c.Member] != "" }) {
+			continue
+		}
+		reviewers, err := site.CurrentReviewers(ctx, *m.PR)
+		if err != nil {
+			return nil, err
+		}
+		rule.Reviewers = append(rule.Reviewers, reviewers...)
+	}
+	return rule, nil
+}
+
+// Opens tells whether a decision lets a pass apply: there is an approval, and it was
+// given for the sources that the plans are made from.
+func (a *Apply) Opens(p *Pass, d gate.Decision) bool {
+	return d.Satisfied && a.withoutHoles(cover.UnderApproval(p.Set.Side(), d.Record.Sources, p.Set.Nothing())).Complete()
+}
+
+// Waiting returns the first of AllWaiting. ok is false if no approval would resume the apply.
+func (a *Apply) Waiting() (at Opened, p *Pass, ok bool) {
+	for at, p := range a.AllWaiting() {
+		return at, p, true
+	}
+	return at, nil, false
+}
+
+// AllWaiting yields each gate that the apply waits at, with the plans that it binds.
+func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
+	return func(yield func(Opened, *Pass) bool) {
+		if a.Report.Status == report.Refused && a.Report.Refusal != report.NotGreen && a.Set != nil && !a.Report.Digest.IsZero() {
+			yield(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass)
+			return
+		}
+		for _, p := range append([]*Pass{a.current()}, a.ComponentGates...) {
+			if p.waits() && !yield(*p.Asked, p) {
+				return
+			}
+		}
+	}
+}
+
+// whyClosed says why an approval does not open the gate of a round, "" where there is
+// none yet.
+func whyClosed(d gate.Decision, q gate.Query) string {
+	switch {
+	case d.Satisfied:
+		return fmt.Sprintf("the approval at %s was given for other sources than the ones this commit has, or does not say for which; approve again in a comment", q.Gate)
+	case len(d.Unenforced) > 0:
+		return report.NotEnforcedMessage(d.Unenforced)
+	case len(d.Refusals) > 0:
+		return report.NotAReviewerMessage(d.Refusals)
+	case d.Mismatch != nil:
+		return report.PlanChangedMessage(q.Op, q.Gate, d.Mismatch.PlanDigest, q.Digest, false)
+	}
+	return ""
+}

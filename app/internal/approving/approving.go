@@ -1,0 +1,216 @@
+// Package approving records approvals and revocations from the command line.
+package approving
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// HandApproval is an approval a person gives by hand, outside a forge's comment.
+type HandApproval struct {
+	Site *repository.Site
+	// Declaration is the one that binds: read at base, never from the change.
+	Declaration *project.Declaration
+	Member      string // workspace member the op belongs to
+	// Approval says what is approved, and by whom. Without a digest it is the
+	// standing fact's; without an env the standing fact's, else that of the only
+	// env that declares the gate.
+	Approval gate.Approval
+	// Document and Shown are what the approver was shown. Without them the approval is
+	// for the plan that the waiting gate stored, if there is one.
+	Document *changeset.Document
+	Shown    gating.Shown
+	// ReportNamed: the approver chose that report. Otherwise one with other sources is ignored.
+	ReportNamed bool
+}
+
+// HandApproved is an approval that was written.
+type HandApproved struct {
+	Line    gate.Record
+	Written ledger.Written
+	// WithDocument: what was approved stands on the ledger beside the line.
+	WithDocument bool
+	// Holes are those of the document's Members that read what has no value yet.
+	Holes   []string
+	Members int
+}
+
+// Approve appends one approval. A *Refusal means that nothing was written
+// and why.
+func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
+	var out HandApproved
+	prefix, seen := project.LedgerPrefix(in.Member), -1
+	written, err := in.Site.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		out = HandApproved{}
+		var err error
+		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
+			return nil, err
+		}
+		lines, err := gating.GateLines(snap, prefix, in.Approval.Op)
+		if err != nil {
+			return nil, err
+		}
+		if seen < 0 {
+			seen = len(lines)
+		}
+		approval, err := in.complete(lines)
+		if err != nil {
+			return nil, err
+		}
+		// No forge says when a person acted on a command line: they did before
+		// whatever came onto the ledger while this was being written.
+		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
+			return nil, failure.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is right after all", approval.Op, approval.Gate, r.RevokedBy)
+		}
+		plan, err := in.plan(snap, approval)
+		if err != nil {
+			return nil, err
+		}
+		in := in
+		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
+		out.Holes, out.Members = planning.HolesOf(in.Document)
+		in.Site.Cached = snap // what is read to judge the approver is read of this
+		if err := allowed(ctx, st, in, approval); err != nil {
+			return nil, err
+		}
+		if approval, err = in.bind(ctx, plan, lines); err != nil {
+			return nil, err
+		}
+		if out.Line, err = gate.NewResolution(approval, lines, st.Now()); err != nil {
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		return append(plan.files, ledger.File{Path: gate.Path(prefix, approval.Op), Content: out.Line.Line(), Append: true}), nil
+	})
+	out.Written = written
+	return out, err
+}
+
+// complete fills in what the person left to the ledger.
+func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
+	a := in.Approval
+	var standing *gate.Record
+	for i, l := range lines {
+		if !l.IsResolution() && l.Gate == a.Gate && (a.Env == "" || l.Environment == "" || l.Environment == a.Env) {
+			standing = &lines[i]
+		}
+	}
+	if a.Digest.IsZero() {
+		if standing == nil || standing.PlanDigest.IsZero() {
+			return a, failure.Refusef("no plan waits at %s %s and none was named; add --plan <digest> as the plan's note gives it", a.Op, a.Gate)
+		}
+		a.Digest = standing.PlanDigest
+	}
+	if a.Env == "" && standing != nil {
+		a.Env = standing.Environment
+	}
+	if a.Env == "" {
+		a.Env = in.onlyEnv()
+	}
+	if a.Env == "" {
+		return a, failure.Refusef("which environment %s %s is of cannot be told; add --env, or correct the gate's name", a.Op, a.Gate)
+	}
+	return a, nil
+}
+
+// onlyEnv is the env that alone declares the gate, "" when none or several do.
+func (in HandApproval) onlyEnv() string {
+	only := ""
+	for _, e := range in.Declaration.Envs("") {
+		if e.Gate != in.Approval.Gate || e.Name == "" {
+			continue
+		}
+		if only != "" {
+			return ""
+		}
+		only = e.Name
+	}
+	return only
+}
+
+// allowed refuses an approval that could not count, by what a comment is refused by. The
+// gate decides again, with the forge as it stands then.
+func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval) error {
+	for _, e := range in.Declaration.Envs(a.Env) {
+		if e.Name != a.Env {
+			continue
+		}
+		if names := e.Unenforced(in.Declaration, a.Gate); len(names) > 0 {
+			return &failure.Refusal{Message: report.NotEnforcedMessage(names)}
+		}
+		rule, err := reviewRule(ctx, st, in, e, a)
+		// Only the forge knows who is in a team.
+		if err != nil || in.Site.Forge == nil && (a.Agent || strings.Contains(strings.Join(e.Approvers, ""), "/")) {
+			return err
+		}
+		who := in.Site.Approvers(e, rule)
+		reason := who.Refuse(ctx, a.By)
+		if who.Err != nil {
+			return who.Err
+		}
+		if reason != "" {
+			return failure.Refusef("not recorded, as it would not count: %s. %s", reason, report.SomebodyElse)
+		}
+	}
+	return nil
+}
+
+// PullApproval reads how the gate of a planned pull request stands, for a host
+// that keeps no plans. pull gives the pull request as the forge shows it, or why that is
+// not known; it is asked under the review rule only.
+func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, plan planning.PullPlan, pull func() (engine.Change, error)) (report.Approval, error) {
+	pending := report.Approval{Status: report.Pending}
+	snap, err := site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return pending, err
+	}
+	var rule *gate.ReviewRule
+	if plan.Policy.ReviewRules {
+		change, err := pull()
+		if err != nil {
+			return pending, err
+		}
+		if rule, err = site.ReviewRule(ctx, change, plan.Report.Base); err != nil {
+			return pending, err
+		}
+	}
+	if plan.Report.PR == nil || plan.Set == nil {
+		return pending, nil
+	}
+	return recording.ApprovalOfPull(ctx, st, snap, recording.PullQuestion{
+		Site: site, Policy: plan.Policy, Member: plan.Member, Number: *plan.Report.PR,
+		Plan: recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}, Who: site.Approvers(plan.Policy.Env, rule),
+	})
+}
+
+// Revoke appends a revocation. Doing it again with the same address writes
+// nothing.
+func Revoke(ctx context.Context, st *stage.Stage, site *repository.Site, prefix string, act gate.Act) (ledger.Written, error) {
+	return site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		lines, err := gating.GateLines(snap, prefix, act.Op)
+		if err != nil {
+			return nil, err
+		}
+		if gate.Revoked(lines, act) {
+			return nil, nil
+		}
+		line, err := gate.NewRevocation(act, lines, st.Now())
+		if err != nil {
+			return nil, err
+		}
+		return []ledger.File{{Path: gate.Path(prefix, act.Op), Content: line.Line(), Append: true}}, nil
+	})
+}

@@ -1,0 +1,56 @@
+package approving
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/stagetest"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// An approval by hand has no time of the forge's: what came onto the ledger while
+// it was being written came after it, whatever the clocks say.
+func TestAnApprovalByHandNeverPassesARevocationThatWasFaster(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	here, elsewhere := stagetest.NewSite(t, remote), stagetest.NewSite(t, remote)
+	act := gate.Act{Op: "pr-12", Gate: "pr-apply", Env: "prod", Origin: "cli"}
+	revoke := func() {
+		by := act
+		by.By = "github:bob"
+		slow := &stage.Stage{Now: func() time.Time { return time.Now().Add(-time.Hour) }}
+		if _, err := Revoke(t.Context(), slow, elsewhere, "", by); err != nil {
+			t.Error(err)
+		}
+	}
+	revoke()
+	decided := 0
+	stage := &stage.Stage{Now: func() time.Time {
+		if decided++; decided == 1 {
+			revoke() // between what the approval was decided on and its push
+		}
+		return time.Now()
+	}}
+	in := HandApproval{Site: here, Declaration: &project.Declaration{}, Approval: gate.Approval{Act: act, Sources: "known"}}
+	in.Approval.By = "github:alice"
+	var err error
+	if in.Approval.Digest, err = digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64)); err != nil {
+		t.Fatal(err)
+	}
+	_, err = Approve(t.Context(), stage, in)
+	if _, refused := errors.AsType[*failure.Refusal](err); !refused || !strings.Contains(err.Error(), "github:bob") {
+		t.Fatalf("ended with %v, want a refusal that names who revoked", err)
+	}
+	// What stood before the approval was begun keeps nobody from approving again.
+	done, err := Approve(t.Context(), stage, in)
+	if err != nil || !done.Written.Pushed {
+		t.Errorf("approving again: %+v, %v", done.Written, err)
+	}
+}

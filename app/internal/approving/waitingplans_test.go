@@ -1,0 +1,56 @@
+package approving
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/stagetest"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
+	t.Parallel()
+	document := func(stamp string) *changeset.Document {
+		part := stagetest.PlannedPart("app", changeset.Entry{
+			Member: "app", Lexicon: "terraform", Planner: "terraform", Address: "a.b", Type: "a", Action: changeset.Create,
+			Attributes: []changeset.Attribute{{Path: "stamp", After: digest.StringOf(stamp)}},
+		})
+		*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(stamp))
+		doc, err := changeset.Compose([]changeset.Part{part}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc
+	}
+	site, approved := stagetest.NewSite(t, gittest.Bare(t)), document("Monday")
+	q := gate.Query{Op: "green-1", Gate: "pr-apply-round-2", Env: "prod", Now: time.Now()}
+	q.Digest, _ = changeset.WaveDigest(approved.Members)
+	waitAndApprove := func(sources map[string]string) (HandApproved, error) {
+		if _, _, _, err := gating.DecideOrWait(t.Context(), site, "", q, &cover.Side{Doc: approved, Sources: sources}, nil, time.Hour, ""); err != nil {
+			t.Fatal(err)
+		}
+		return Approve(t.Context(), &stage.Stage{Now: time.Now}, HandApproval{
+			Site: site, Declaration: &project.Declaration{},
+			Approval: gate.Approval{Act: gate.Act{Op: q.Op, Gate: q.Gate, By: "github:alice"}, Digest: q.Digest},
+		})
+	}
+	sources := map[string]string{"app": "first"}
+	done, err := waitAndApprove(sources)
+	if err != nil || !done.WithDocument || done.Line.Sources != cover.SourcesHash(sources) {
+		t.Fatalf("got %+v, %v", done, err)
+	}
+	if got := gating.ExplainMismatch(t.Context(), site, "", gate.Decision{Mismatch: &done.Line}, document("Tuesday")); !strings.Contains(got, "`a.b.stamp`") {
+		t.Errorf("the differing attribute is not named: %q", got)
+	}
+	if _, err := waitAndApprove(map[string]string{"app": "second"}); err == nil || !strings.Contains(err.Error(), "--from") {
+		t.Errorf("one digest with two sources gave %v", err)
+	}
+}

@@ -1,0 +1,159 @@
+// Package deploying implements fan-out, run and pr-env, which plan each step when they reach it.
+package deploying
+
+import (
+	"context"
+	"path/filepath"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// DeployInput is one project at one commit, to be deployed because somebody who holds
+// the credentials says so: no pull request and no green commit, but the gates they ask
+// for and those the components have.
+type DeployInput struct {
+	Site   *repository.Site
+	Commit string // what is deployed: its files, never those of a working tree
+	Member string // workspace member, "" for the root project
+	Env    string
+	// Binds is the declaration that binds gates: of the base branch, never of the
+	// commit deployed.
+	Binds    *project.Declaration
+	Dir      string
+	Progress func(line string)
+	// Follow is told what happens, one event at a time; nil is nobody.
+	Follow func(run.Event)
+}
+
+// Deployment deploys components of one project.
+type Deployment struct {
+	in      DeployInput
+	policy  gating.Policy
+	session *planning.Session // open for planning while the lease is held
+	own     *pullEnv          // nil for a declared environment
+	warned  []string
+	eventMu sync.Mutex // held while an event is emitted
+
+	// These are set while the lease is held.
+	lease   *lease.Lease
+	applier *planning.Session
+	outputs *planning.Outputs
+	plans   *planning.Incremental
+}
+
+// OpenDeployment reads what the commit declares. Nothing runs yet.
+func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Deployment, error) {
+	policy, err := gating.ManualPolicy(in.Binds, in.Env)
+	if err != nil {
+		return nil, err
+	}
+	checkout, err := in.Site.Checkout(ctx, in.Commit, filepath.Join(in.Dir, "tree"))
+	if err != nil {
+		return nil, err
+	}
+	return deploymentOf(ctx, st, in, policy, checkout, nil)
+}
+
+func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy gating.Policy, checkout *repository.Checkout, instance *planning.Instance) (*Deployment, error) {
+	proj, err := repository.FindProject(checkout.Workspace, in.Member)
+	if err != nil {
+		return nil, err
+	}
+	session, err := planning.NewSession(ctx, st, planning.PlanInput{
+		Site: in.Site, Checkout: checkout, Project: proj, Env: policy.Env, Envs: policy.Envs, Base: in.Commit,
+		RunDir: in.Dir, KeepTrees: true, Progress: in.Progress,
+	}, instance)
+	if err != nil {
+		return nil, err
+	}
+	d := &Deployment{in: in, policy: policy, session: session}
+	return d, graph.Validate(d.Components())
+}
+
+// Components returns those of the project.
+func (d *Deployment) Components() []*project.Component { return d.session.Input().Project.Components }
+
+// AppliesOnMerge reports whether merges deploy to the environment too.
+func (d *Deployment) AppliesOnMerge() bool { return d.policy.Env.ApplyOnMerge }
+
+// SelectChanged selects what the commit changes since base, as a pull request's plan does.
+func (d *Deployment) SelectChanged(ctx context.Context, base string) (graph.Selection, error) {
+	return d.selectBetween(ctx, base, d.in.Commit, nil)
+}
+
+func (d *Deployment) selectBetween(ctx context.Context, base, head string, paths []string) (graph.Selection, error) {
+	selection, warnings, err := d.session.Select(ctx, base, head, paths)
+	d.warnOnce(warnings)
+	return selection, err
+}
+
+func (d *Deployment) warnOnce(warnings []string) {
+	for _, warning := range lists.Without(warnings, d.warned) {
+		d.session.Progress("warning: " + warning)
+	}
+	d.warned = lists.Union(d.warned, warnings)
+}
+
+// Runnable refuses components that cannot run completely.
+func (d *Deployment) Runnable(names []string) error { return d.session.CheckRunnable(names) }
+
+// Sources identifies each component's declaration, input files and variables.
+func (d *Deployment) Sources(ctx context.Context, names []string) (map[string]digest.Digest, error) {
+	return d.session.ComponentSources(ctx, names)
+}
+
+// Deploy holds the environment's lease while do runs.
+func (d *Deployment) Deploy(ctx context.Context, do func() error) error {
+	return d.session.WithLease(ctx, d.in.Site, d.in.Env, d.in.Member, func(held *lease.Lease) error {
+		if err := d.begin(ctx, held); err != nil {
+			return err
+		}
+		return do()
+	})
+}
+
+// begin recovers interrupted applies and requests the credentials.
+func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
+	interrupted := recovery.Recovery{Session: d.session}
+	if d.own != nil {
+		interrupted.Reopen = d.mergedAt
+	}
+	locked, err := interrupted.Run(ctx, "")
+	if err != nil {
+		return err
+	}
+	if d.applier, err = d.session.Open(ctx, stage.ForApply); err != nil {
+		return err
+	}
+	session, err := d.session.Open(ctx, stage.ForPlan)
+	if err != nil {
+		return err
+	}
+	session.Block(locked)
+	d.lease, d.session, d.outputs = held, session, session.Outputs()
+	d.plans = session.Incremental(d.outputs)
+	return nil
+}
+
+func (d *Deployment) gates() gating.ManualGates {
+	return gating.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds}
+}
+
+func (d *Deployment) memo() recovery.Memo {
+	memo := recovery.Memo{Member: d.in.Member, Commit: d.in.Commit}
+	if d.own != nil {
+		memo.Head, memo.Base = d.own.in.Head, d.own.in.BaseTip
+	}
+	return memo
+}

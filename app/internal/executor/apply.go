@@ -1,0 +1,132 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// savedPlan is the plan of a step or a group, bound to its driver.
+type savedPlan struct {
+	// name identifies its log and its worktree; title and prefix are for progress lines.
+	name, title, prefix string
+
+	apply   func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error)
+	recover func(ctx context.Context) (ends map[string]stepEnd, found bool, err error)
+}
+
+func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) {
+	t := ex.Tasks[unit[0]]
+	if g := t.group(); g != nil {
+		return ex.loadGroup(ctx, g)
+	}
+	driver, plan, err := ex.Session.SavedPlan(t.StepRef, t.Set)
+	plan.Target.Secrets = t.secrets
+	return savedPlan{
+		name: t.Member(), title: t.Member(), prefix: t.Member(),
+		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
+			plan.Target.Ready = ready
+			outcome, err := driver.Apply(ctx, plan, sink)
+			return ex.stepEnds(ctx, unit[0], outcome), err
+		},
+		recover: func(ctx context.Context) (map[string]stepEnd, bool, error) {
+			outcome, found, err := driver.Recover(ctx, plan)
+			return ex.stepEnds(ctx, unit[0], outcome), found, err
+		},
+	}, err
+}
+
+func (ex *Executor) loadGroup(ctx context.Context, g *planning.GroupPlan) (savedPlan, error) {
+	grouper, plan, err := ex.Session.SavedGroup(g)
+	if err != nil {
+		return savedPlan{}, err
+	}
+	for i, name := range g.Members {
+		plan.Target.Members[i].Target.Secrets = ex.Tasks[name].secrets
+	}
+	memo := ex.Memo
+	memo.Plan = g
+	return savedPlan{
+		name: g.Name(), title: g.String(), prefix: g.ID,
+		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
+			plan.Target.Ready = ready
+			outcome, err := grouper.ApplyGroup(ctx, plan, sink)
+			return ex.memberEnds(ctx, g, outcome), err
+		},
+		recover: func(ctx context.Context) (map[string]stepEnd, bool, error) {
+			outcome, found, err := grouper.RecoverGroup(ctx, plan)
+			return ex.memberEnds(ctx, g, outcome), found, err
+		},
+	}, recovery.Track(ctx, ex.Session, memo, ex.Token, &plan.Target)
+}
+
+// hasChanges plans a unit if it has no plan yet, and reports whether there is anything to apply.
+func (ex *Executor) hasChanges(ctx context.Context, unit []string) (changes bool, err error) {
+	t := ex.Tasks[unit[0]]
+	if t.IsGate() {
+		return false, nil
+	}
+	if t.Set == nil {
+		if t.Set, err = ex.Plan(ctx, t.StepRef); err != nil {
+			return false, err
+		}
+		if _, t.secrets, err = ex.Outputs.Compare(ctx, t.StepRef, t.Set.Members[t.Member()]); err != nil {
+			return false, err
+		}
+	}
+	nothing := t.Set.Nothing()
+	return slices.ContainsFunc(unit, func(name string) bool { return !nothing[ex.Tasks[name].Member()] }), nil
+}
+
+// apply applies exactly the saved plan of a running unit.
+func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEnd, error) {
+	if changes, err := ex.hasChanges(ctx, unit); err != nil || !changes {
+		return sameEnd(unit, run.Outcome{NoChanges: true}), err
+	}
+	for _, name := range unit {
+		if ex.Admit == nil {
+			break
+		}
+		if err := ex.Admit(ctx, ex.Tasks[name]); err != nil {
+			return nil, err
+		}
+	}
+	plan, err := ex.load(ctx, unit)
+	if _, told := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && !told {
+		return nil, notStartedError{err}
+	} else if err != nil {
+		return nil, err
+	}
+	ex.Session.Progress("applying " + plan.title)
+	// The driver may wait a long time for a worker, and the lease can be lost meanwhile.
+	var lost error
+	stepCtx, step := runctl.Begin(ctx, runctl.Apply, plan.name)
+	ends, err := plan.apply(stepCtx, func() error { lost = ex.Lease.Live(); return lost }, func(line string) {
+		step.Line(line)
+		ex.Session.Progress(plan.prefix + ": " + line)
+	})
+	interrupted := step.End()
+	if lost != nil {
+		return nil, notStartedError{lost}
+	}
+	if !slices.ContainsFunc(unit, func(name string) bool { return ends[name].Unknown }) {
+		ex.Session.RemoveWorktree(plan.name) // else its process may still be running
+	}
+	if err != nil {
+		return nil, cmp.Or(interrupted, err)
+	}
+	for name, end := range ends {
+		if interrupted != nil && end.Error != "" {
+			end.Error = interrupted.Error() + ": " + end.Error
+			ends[name] = end
+		}
+	}
+	return ends, nil
+}

@@ -1,0 +1,235 @@
+// Package executor runs the steps of apply, promote, fan-out, run and pr-env. A command
+// provides the steps and an [Authorizer]; the executor orders, applies, stores and recovers them.
+package executor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Task is one step to run.
+type Task struct {
+	planning.StepRef
+	// Set has the step's saved plan. If it is nil, Executor.Plan makes one when the step starts.
+	Set  *planning.PlanSet
+	Took time.Duration
+
+	secrets []digest.Value
+}
+
+// Authorizer holds a command's rules for what may apply. A nil field allows everything.
+type Authorizer struct {
+	// Check runs before each batch of steps. A reason halts the run.
+	Check func(ctx context.Context) (reason string, err error)
+	// GatesOpen checks the component gates in front of a step. A closed gate holds the step.
+	// No other GatesOpen or Save runs at the same time.
+	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
+	// Admit sees a plan with changes just before it applies. An error fails the step.
+	Admit func(ctx context.Context, t *Task) error
+}
+
+// Executor runs the steps of one state in dependency order.
+type Executor struct {
+	Authorizer
+	Session *planning.Session // open for applying
+	Outputs *planning.Outputs
+	Lease   *lease.Lease
+	State   *run.State
+	Tasks   map[string]*Task // by member of State
+	// Plan makes the plan of a task that has none.
+	Plan func(ctx context.Context, step planning.StepRef) (*planning.PlanSet, error)
+	// Save stores State. It is called before a step starts and after it ends.
+	Save func(ctx context.Context) error
+	// Rounds says that the caller plans held steps again and retries after an error. Without
+	// it, a step whose inputs changed or cannot be read fails.
+	Rounds bool
+	// Memo and Token let another process recover an interrupted group.
+	Memo  recovery.Memo
+	Token string
+
+	mu sync.Mutex // guards State and what Save reads
+}
+
+// TasksOf returns a task for each member of a set.
+func TasksOf(s *planning.Session, set *planning.PlanSet) map[string]*Task {
+	tasks := map[string]*Task{}
+	for name, m := range set.Members {
+		tasks[name] = &Task{StepRef: planning.StepRef{Component: s.Components()[m.Component], Index: m.Step}, Set: set}
+	}
+	return tasks
+}
+
+// Run returns when no more steps may start. A failed step is recorded in State and is not an
+// error. After an error, the steps that did not start are still pending.
+func (ex *Executor) Run(ctx context.Context) error {
+	for next := ex.State.Next(); len(next) > 0; next = ex.State.Next() {
+		if ex.Check != nil {
+			if reason, err := ex.Check(ctx); err != nil || reason != "" {
+				ex.State.Halt(reason)
+				return err
+			}
+		}
+		var units [][]string
+		for _, name := range next {
+			if unit := ex.State.Group(name); unit[0] == name {
+				units = append(units, unit)
+			}
+		}
+		var errs parallel.Errors
+		parallel.Each(ex.Session.Parallel(), units, func(unit []string) { errs.Add(ex.runUnit(ctx, unit)) })
+		if err := errs.First(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Interrupted returns why no more steps may start: a cancel request or a shutdown.
+func Interrupted(ctx context.Context) error { return cmp.Or(runctl.Cancelled(ctx), ctx.Err()) }
+
+// notStartedError is a failure before the driver changed anything. The step may start again.
+type notStartedError struct{ error }
+
+// runUnit takes one step, or the steps of one group, from pending to its end.
+func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
+	if err := Interrupted(ctx); err != nil {
+		return err
+	}
+	held, problem := ex.hold(ctx, unit)
+	if held || problem != nil && ex.Rounds {
+		return problem
+	}
+	if err := ex.Lease.Live(); err != nil {
+		return err
+	}
+	if err := ex.update(ctx, func() error { return ex.State.Start(unit[0]) }); err != nil {
+		return err
+	}
+	var ends map[string]stepEnd
+	if start := ex.Session.Now(); problem == nil {
+		ends, problem = ex.apply(ctx, unit)
+		for _, name := range unit {
+			ex.Tasks[name].Took = ex.Session.Now().Sub(start)
+		}
+	}
+	if cause, ok := errors.AsType[notStartedError](problem); ok {
+		return errors.Join(cause.error, ex.update(ctx, func() error { return ex.State.NotStarted(unit[0]) }))
+	}
+	if problem != nil {
+		ends = sameEnd(unit, run.Outcome{Error: ex.Session.Words(ctx, problem)})
+	}
+	return ex.finish(ctx, unit, ends)
+}
+
+// hold keeps a unit from starting if an input of its saved plan changed or a gate is closed.
+// Gates are checked every time, so that a revoked approval stops what has not started.
+func (ex *Executor) hold(ctx context.Context, unit []string) (held bool, err error) {
+	for _, name := range unit {
+		switch moved, err := ex.changedInputs(ctx, ex.Tasks[name]); {
+		case err != nil:
+			return false, err
+		case len(moved) > 0 && !ex.Rounds:
+			return false, InputChanged(name, moved[0])
+		case len(moved) > 0:
+			ex.Session.Progress(name + " is held: an input moved")
+			return true, ex.update(ctx, func() error { return ex.State.Hold(name, moved) })
+		}
+	}
+	for _, name := range unit {
+		if open, err := ex.gatesOpen(ctx, name); err != nil {
+			return false, err
+		} else if !open {
+			return true, ex.update(ctx, func() error { return ex.holdAtGate(name) })
+		}
+	}
+	return false, nil
+}
+
+func (ex *Executor) gatesOpen(ctx context.Context, name string) (bool, error) {
+	if ex.GatesOpen == nil {
+		return true, nil
+	}
+	ex.mu.Lock()
+	defer ex.mu.Unlock()
+	return ex.GatesOpen(ctx, ex.Tasks[name].StepRef)
+}
+
+// holdAtGate starts a step that is itself the gate, so that events show where the run waits.
+func (ex *Executor) holdAtGate(name string) error {
+	if !ex.Tasks[name].IsGate() {
+		return ex.State.Hold(name, nil)
+	}
+	return errors.Join(ex.State.Start(name), ex.State.Settle(name, run.Outcome{NotReached: true}))
+}
+
+// changedInputs compares the values that a saved plan read with the current ones.
+func (ex *Executor) changedInputs(ctx context.Context, t *Task) (moved []run.InputRead, err error) {
+	if t.Set == nil || t.IsGate() {
+		return nil, nil
+	}
+	if moved, t.secrets, err = ex.Outputs.Compare(ctx, t.StepRef, t.Set.Members[t.Member()]); err != nil || len(moved) > 0 {
+		return moved, err
+	}
+	return ex.Session.StaleStates(ctx, t.StepRef, t.Set)
+}
+
+// InputChanged is the failure of a step whose plan read an old value, in a run without rounds.
+func InputChanged(member string, read run.InputRead) error {
+	return failure.Refusef("output %s of %s has changed since %s was planned; run this again", read.Output, read.From, member)
+}
+
+// GatesBefore returns the gates of a step's component up to and including the step.
+func GatesBefore(step planning.StepRef) []planning.StepRef {
+	return slices.DeleteFunc(planning.StepsOf(step.Component), func(g planning.StepRef) bool { return !g.IsGate() || g.Index > step.Index })
+}
+
+// finish stores how each step of a unit ended.
+func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]stepEnd) error {
+	return ex.update(ctx, func() (err error) {
+		for _, name := range unit {
+			t, end := ex.Tasks[name], ends[name]
+			if !end.NoChanges || end.outputs != nil {
+				ex.Outputs.Applied(t.StepRef, end.outputs)
+			}
+			if g := t.group(); g != nil {
+				g.SetOutcomes(map[string]report.OutcomeStatus{name: end.status})
+			}
+			if !t.IsGate() {
+				ex.Session.Progress(end.describe(t))
+			}
+			err = errors.Join(err, ex.State.Settle(name, end.Outcome))
+		}
+		return err
+	})
+}
+
+// update changes the state and stores it.
+func (ex *Executor) update(ctx context.Context, change func() error) error {
+	ex.mu.Lock()
+	defer ex.mu.Unlock()
+	if err := change(); err != nil {
+		return err
+	}
+	return ex.Save(context.WithoutCancel(ctx))
+}
+
+func (t *Task) group() *planning.GroupPlan {
+	if t.Set == nil || t.IsGate() {
+		return nil
+	}
+	return t.Set.GroupOf(t.Member())
+}

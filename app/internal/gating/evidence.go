@@ -1,0 +1,99 @@
+package gating
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Shown is what an approver saw beside the document: each member's source and
+// what its plan executes. It stands on the ledger by the sources' hash, which
+// the approval's line carries, so that losing the database loses no approval.
+type Shown struct {
+	Sources map[string]string             `json:"sources"`
+	Code    map[string]terraform.RunsCode `json:"code"`
+	// SourcesV1 lets a stored plan be compared with an older approval. It is not written
+	// to the ledger.
+	SourcesV1 map[string]string `json:"sourcesV1,omitempty"`
+	// Origin is set for a pull request. The approval's line stores its commits.
+	Origin *Origin `json:"origin,omitempty"`
+}
+
+// Bind returns an approval with the commits that the plan was made from.
+func (s Shown) Bind(a gate.Approval) gate.Approval {
+	if s.Origin != nil {
+		a.Head, a.Base = s.Origin.Head, s.Origin.Base
+	}
+	return a
+}
+
+func evidencePath(prefix, hash string) (string, error) {
+	d, err := digest.Parse(hash)
+	if err != nil {
+		return "", fmt.Errorf("sources hash %q: %w", hash, err)
+	}
+	return prefix + "_sources/" + d.Hex()[:2] + "/" + d.Hex() + ".json", nil
+}
+
+// readEvidence loads what stands under hash. What does not hash to its own name is
+// not there: the source then counts as another one, which only costs approvals.
+func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, error) {
+	path, err := evidencePath(prefix, hash)
+	if err != nil {
+		return Shown{}, false, nil //nolint:nilerr // as said above
+	}
+	data, found, err := snap.Read(path)
+	if err != nil || !found {
+		return Shown{}, false, err
+	}
+	var s Shown
+	if err := json.Unmarshal(data, &s); err != nil {
+		return Shown{}, false, nil //nolint:nilerr // as said above
+	}
+	if cover.SourcesHash(s.Sources) != hash {
+		return Shown{}, false, nil
+	}
+	return s, true, nil
+}
+
+// ApprovalFiles are the files written with an approval of doc: the document and
+// what was shown with it. A document on which the redaction net fires is not
+// written, and no merge then counts as approved by it (soundness).
+func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.File, string, error) {
+	hash := cover.SourcesHash(s.Sources)
+	path, err := evidencePath(prefix, hash)
+	if err != nil {
+		return nil, "", err
+	}
+	s.SourcesV1, s.Origin = nil, nil
+	body, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		return nil, "", fmt.Errorf("writing what was shown: %w", err)
+	}
+	files := []ledger.File{{Path: path, Content: append(body, '\n')}}
+	if text := doc.JSON(); redact.Text(string(text)) == string(text) {
+		files = append(files, ledger.File{Path: record.DocumentPath(prefix, doc.Digest), Content: text})
+	}
+	return files, hash, nil
+}
+
+// Origin is what a pull request's plan was made from, beyond the hashes of its sources.
+type Origin struct {
+	// Head was merged into Base, the tip of the base branch.
+	Head string `json:"head"`
+	Base string `json:"base"`
+	// Started tells which applies the plan may not have seen.
+	Started time.Time `json:"started"`
+	// Engines are the planners' versions, and Nothing their word that nothing is to apply, by member.
+	Engines map[string]string `json:"engines"`
+	Nothing map[string]bool   `json:"nothing"`
+}

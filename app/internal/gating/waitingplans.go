@@ -1,0 +1,95 @@
+package gating
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+)
+
+// WaitingPlan says which stored document and sources a gate has waited with, so that it can
+// be approved without the run's files. It is not a line of the gate's own file, because a new
+// line there voids earlier approvals.
+type WaitingPlan struct {
+	Op       string        `json:"op"`
+	Gate     string        `json:"gate"`
+	Env      string        `json:"env"`
+	Sources  string        `json:"sources"`
+	Document digest.Digest `json:"document"` // at a round or a wave, not the gate's digest
+}
+
+func waitingPath(prefix string, d digest.Digest) string {
+	return prefix + "_waiting/" + d.Hex()[:2] + "/" + d.Hex() + ".jsonl"
+}
+
+// WaitingPlans returns the plans with q's digest that have waited at q's gate.
+func WaitingPlans(snap *ledger.Snapshot, prefix string, q gate.Query) ([]WaitingPlan, error) {
+	plans, err := AllWaitingPlans(snap, prefix, q.Digest)
+	return slices.DeleteFunc(plans, func(p WaitingPlan) bool { return p.Op != q.Op || p.Gate != q.Gate || p.Env != q.Env }), err
+}
+
+func AllWaitingPlans(snap *ledger.Snapshot, prefix string, d digest.Digest) ([]WaitingPlan, error) {
+	data, _, err := snap.Read(waitingPath(prefix, d))
+	var plans []WaitingPlan
+	for line := range strings.Lines(string(data)) {
+		var p WaitingPlan
+		if json.Unmarshal([]byte(line), &p) == nil && !p.Document.IsZero() {
+			plans = append(plans, p)
+		}
+	}
+	return plans, err
+}
+
+// waitingFiles returns what the ledger lacks of a plan that d does not let apply. plan is nil
+// at a gate that binds none.
+func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, d gate.Decision, plan *cover.Side) ([]ledger.File, error) {
+	if plan == nil || len(plan.Sources) == 0 {
+		return nil, nil
+	}
+	hash := cover.SourcesHash(plan.Sources)
+	known, err := WaitingPlans(snap, prefix, q)
+	if err != nil || d.Satisfied && d.Record.Sources == hash || slices.ContainsFunc(known, func(p WaitingPlan) bool { return p.Sources == hash }) {
+		return nil, err
+	}
+	files, _, err := ApprovalFiles(prefix, plan.Doc, Shown{Sources: plan.Sources, Code: plan.Code})
+	if err != nil {
+		return nil, err
+	}
+	line, err := json.Marshal(WaitingPlan{Op: q.Op, Gate: q.Gate, Env: q.Env, Sources: hash, Document: plan.Doc.Digest})
+	return append(files, ledger.File{Path: waitingPath(prefix, q.Digest), Content: line, Append: true}), err
+}
+
+// document returns nil if the ledger has no document that the gate's digest binds.
+func (p WaitingPlan) document(snap *ledger.Snapshot, prefix string, bound digest.Digest) (*changeset.Document, error) {
+	side, err := ApprovedSide(snap, prefix, p.Document, "")
+	if err != nil || side.Doc == nil || !BindsDocument(side.Doc, bound) {
+		return nil, err
+	}
+	return side.Doc, nil
+}
+
+// WaitingFor returns the document and sources that an approval without a report is for.
+func WaitingFor(snap *ledger.Snapshot, prefix string, a gate.Approval) (doc *changeset.Document, sources string, err error) {
+	plans, err := WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	switch {
+	case err != nil || len(plans) == 0:
+		return nil, "", err
+	case len(plans) > 1:
+		return nil, "", failure.Refusef("%d plans with this digest and different sources have waited at %s %s; name the report directory of the one you reviewed with --from", len(plans), a.Op, a.Gate)
+	}
+	doc, err = plans[0].document(snap, prefix, a.Digest)
+	return doc, plans[0].Sources, err
+}
+
+// BindsDocument tells that a digest is the document's, or, as a wave's gate has it,
+// that of the set of its members.
+func BindsDocument(doc *changeset.Document, d digest.Digest) bool {
+	set, err := changeset.SetDigest(doc.Members)
+	return digest.Same(doc.Digest, d) || err == nil && digest.Same(set, d)
+}

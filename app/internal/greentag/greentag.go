@@ -1,0 +1,189 @@
+// Package greentag tags the commits whose required checks passed.
+package greentag
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// TickInput is a branch whose commits are judged.
+type TickInput struct {
+	Site   *repository.Site
+	Green  project.Green
+	DryRun bool
+	// SkipCI asks GitLab to start no pipeline for the tags.
+	SkipCI bool
+
+	// applied holds the commit last applied to each environment. Nil judges the whole window.
+	applied map[string]bool
+}
+
+// Judged is what a tick found for one commit.
+type Judged struct {
+	Commit   string
+	Failed   []string      // required checks that failed
+	Tag      *green.TagDue // the tag that was pushed, if any
+	Rejected *git.Rejected // why the remote refused the tag that is due
+	Revoked  bool
+
+	passed bool
+}
+
+// Tick judges the first-parent commits of the branch's window by their checks
+// and makes the tags due, pushed one at a time. Tags are never moved, and a tick
+// that finds nothing new writes nothing. It returns the tags it made, or on a dry
+// run would have made. The caller has fetched the branch and its ci tags. A
+// rejected tag is an error, but the other tags are still pushed.
+func Tick(ctx context.Context, st *stage.Stage, in TickInput) ([]green.TagDue, error) {
+	return tagsOf(tick(ctx, st, in))
+}
+
+func tagsOf(judged []Judged, err error) ([]green.TagDue, error) {
+	var made []green.TagDue
+	for _, j := range judged {
+		if j.Tag != nil {
+			made = append(made, *j.Tag)
+		}
+		if j.Rejected != nil {
+			err = errors.Join(err, j.Rejected)
+		}
+	}
+	return made, err
+}
+
+func tick(ctx context.Context, st *stage.Stage, in TickInput) ([]Judged, error) {
+	now := st.Now()
+	tip, err := in.Site.Clone.Resolve(ctx, in.Site.BranchRef(in.Green.Branch))
+	if err != nil {
+		return nil, fmt.Errorf("branch %s of ci.green: %w", in.Green.Branch, err)
+	}
+	commits, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Since: now.Add(-in.Green.Window).Truncate(time.Second)})
+	if err != nil {
+		return nil, err
+	}
+	if len(commits) == 0 && in.Green.OnMerge { // a fast-forward merge keeps its old date
+		commits = []git.Commit{{SHA: tip}}
+	}
+	tags, err := in.Site.GreenTags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var judged []Judged
+	isGreen, superseded := green.Count(tags, repository.SHAs(commits)).Green, false
+	for _, c := range commits {
+		if superseded && isGreen[c.SHA] {
+			continue
+		}
+		j, err := in.evaluate(ctx, c.SHA, tags, now)
+		if err != nil {
+			return judged, err
+		}
+		judged = append(judged, j)
+		delete(in.applied, c.SHA)
+		if in.applied != nil && len(in.applied) == 0 && j.passed {
+			superseded = true // older commits can neither be applied nor be the last green one
+		}
+	}
+	return judged, nil
+}
+
+// evaluate reads the checks of one commit, unless it is revoked, and pushes the tag that is due.
+func (in TickInput) evaluate(ctx context.Context, sha string, tags []green.Tag, now time.Time) (j Judged, err error) {
+	j = Judged{Commit: sha, Revoked: slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Name == green.RevokedPrefix+sha })}
+	if j.Revoked {
+		return j, nil
+	}
+	runs, err := in.Site.CheckRuns(ctx, in.Green, sha)
+	if err != nil {
+		return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
+	}
+	verdict := green.Judge(in.Green, runs)
+	j.Failed, j.passed = green.WaitsFor(in.Green, runs).Failed, verdict.State == green.Pass
+	due := green.Due(in.Green, sha, in.Green.Branch, tags, verdict, now)
+	if due == nil {
+		return j, nil
+	}
+	err = in.push(ctx, due, now)
+	switch rejected, forbidden := git.Forbidden(err); {
+	case forbidden:
+		j.Rejected = rejected
+	case err == nil:
+		j.Tag, j.Revoked = due, !j.passed
+	case !errors.Is(err, git.ErrTagExists): // else made elsewhere since the branch was fetched
+		return j, err
+	}
+	return j, nil
+}
+
+func (in TickInput) push(ctx context.Context, tag *green.TagDue, now time.Time) error {
+	if in.DryRun {
+		return nil
+	}
+	option := ""
+	if in.SkipCI {
+		option = "ci.skip"
+	}
+	return in.Site.Clone.PushTagOption(ctx, tag.Name, tag.Commit, tag.Message, now, option)
+}
+
+// TickBranch fetches a branch and ticks it where it is the one ci.green names.
+func TickBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]green.TagDue, error) {
+	return tagsOf(JudgeBranch(ctx, st, site, branch))
+}
+
+// JudgeBranch is TickBranch with a result for each commit, newest first. Rejected tags are
+// results, not errors. It skips green commits older than what every environment has applied.
+func JudgeBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]Judged, error) {
+	tip, err := site.TipOf(ctx, branch)
+	if errors.Is(err, repository.ErrGone) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	d, err := site.Declaration(ctx, tip)
+	if err != nil || d.Green == nil || d.Green.Branch != branch {
+		if err != nil && failure.ForUser(err) != nil {
+			return nil, nil //nolint:nilerr // what does not read names no branch
+		}
+		return nil, err
+	}
+	return tick(ctx, st, TickInput{
+		Site: site, Green: *d.Green, applied: lastApplied(ctx, st, site, branch, tip),
+		SkipCI: site.Repo.Instance.Kind == engine.GitLab && !d.TagPipelines(true),
+	})
+}
+
+// lastApplied returns the commits last applied to the branch's environments, or nil if
+// one is unknown. It only saves requests, so the ledger as last fetched is sufficient.
+func lastApplied(ctx context.Context, st *stage.Stage, site *repository.Site, branch, tip string) map[string]bool {
+	b, err := site.BoundAt(ctx, tip)
+	if err != nil {
+		return nil
+	}
+	places := b.Places(branch, st.DefaultEnv)
+	snap, err := site.Ledger.Fetched(ctx)
+	if err != nil || len(places) == 0 {
+		return nil
+	}
+	commits := map[string]bool{}
+	for _, at := range places {
+		_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		if err != nil || applied == nil {
+			return nil
+		}
+		commits[applied.Commit] = true
+	}
+	return commits
+}

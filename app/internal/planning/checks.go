@@ -1,0 +1,180 @@
+package planning
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func uniqueNames(members []*member) error {
+	seen := map[string]*member{}
+	for _, m := range members {
+		other := seen[m.name]
+		if seen[m.name] = m; other == nil {
+			continue
+		}
+		for _, one := range []*member{m, other} {
+			if !one.IsGate() && one.Step().RootOf() == "" {
+				return nameTaken(one.StepRef)
+			}
+		}
+		return failure.Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
+	}
+	return nil
+}
+
+// checkStep refuses a step that cannot be planned with any input values.
+func (s *Session) checkStep(ref StepRef) error {
+	_, err := s.in.kindOf(ref.Step())
+	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
+		return inputs.err
+	}
+	return err
+}
+
+// CheckRunnable refuses components that cannot run completely, before any of them starts.
+func (s *Session) CheckRunnable(names []string) error {
+	for _, name := range names {
+		c := s.components[name]
+		switch {
+		case c == nil:
+			return failure.Refusef("component %q is not declared at %s; declared: %s", name, project.Short(s.in.Checkout.Commit), strings.Join(slices.Sorted(maps.Keys(s.components)), ", "))
+		case c.Excluded != "":
+			return &failure.Refusal{Message: c.Excluded}
+		case s.in.scope.conflicts[name] != nil:
+			return s.in.scope.conflicts[name]
+		case onFailureLine(c.Deploy) > 0:
+			return failure.Refusef("%s:%d: component %s has an onFailure, which is not supported; remove it to deploy this component", c.File, onFailureLine(c.Deploy), name)
+		}
+		for i, step := range c.WithRollback().Steps() {
+			switch ref := (StepRef{c, i}); {
+			case step.Gate == nil && s.checkStep(ref) != nil:
+				return s.checkStep(ref)
+			case step.Gate != nil && ref.IsRollback():
+				return failure.Refusef("%s:%d: a rollback cannot wait at a gate; remove the step", step.File, step.Line)
+			}
+		}
+	}
+	return nil
+}
+
+func onFailureLine(phases []project.DeployPhase) int {
+	for _, p := range phases {
+		if len(p.OnFailure) > 0 {
+			return p.Line
+		}
+		for _, s := range p.Steps {
+			if s.Phase == nil {
+				continue
+			}
+			if line := onFailureLine([]project.DeployPhase{*s.Phase}); line > 0 {
+				return line
+			}
+		}
+	}
+	return 0
+}
+
+// refuseUndeclared refuses a read of an output that no root of its component declares:
+// what stands of one that was taken out goes with the next apply, and another never
+// comes.
+func (p *planner) refuseUndeclared(m *member) error {
+	for _, read := range m.outputReads() {
+		from := p.components[read.Component]
+		if from == nil || read.State != "" {
+			continue
+		}
+		name, _, _ := strings.Cut(read.Output, ".")
+		if declared, understood := p.declares(from, name); understood && !declared {
+			return failure.Refusef("%s:%d: %s reads the output %q of %s, which declares none of that name; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
+		}
+	}
+	return nil
+}
+
+// declares tells whether a root of a component declares an output, as far as all its
+// steps are roots whose code is understood.
+func (p *planner) declares(c *project.Component, output string) (declared, understood bool) {
+	understood = true
+	for _, step := range c.Steps() {
+		root, ok := p.in.Project.Roots[step.RootOf()]
+		switch {
+		case step.Gate != nil:
+		case !ok:
+			understood = false
+		default:
+			names, err := p.driver.Declared(p.in.Checkout.Dir, p.in.Project.Dir, root)
+			_, has := names[output]
+			understood, declared = understood && err == nil, declared || has
+		}
+	}
+	return declared, understood
+}
+
+// locateState finds the state of a root that has no plan yet, so that sharing it with another
+// root is refused before anything applies.
+func (p *planner) locateState(ctx context.Context, m *member) error {
+	if m.Step().RootOf() == "" {
+		return nil
+	}
+	_, target, err := p.bind(m.StepRef, nil)
+	if err != nil {
+		return err
+	}
+	defer p.in.trees.remove(m.name) // nothing is applied from it
+	m.planned.Planned.State, err = p.driver.Place(ctx, target)
+	return err
+}
+
+// refuseSharedStates fails members that keep one state: each plans the end of what the
+// other makes.
+func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
+	var taken stateOwners
+	named := map[string]*member{}
+	for _, m := range members {
+		other := taken.claim(m.name, m.planned.Planned.State)
+		if other == "" {
+			named[m.name] = m
+			continue
+		}
+		for _, both := range []*member{named[other], m} {
+			both.planned.Planned = engine.Planned{}
+			p.fail(ctx, both, sharedState(other, m.name))
+		}
+	}
+}
+
+// stateOwners are the places of states, each with the member that keeps its own there. Its
+// zero value has none.
+type stateOwners struct {
+	mu sync.Mutex
+	by map[string]string
+}
+
+// claim notes where a member keeps its state, "" where that can't be told, and names the
+// other member that keeps its own there, "" for none.
+func (s *stateOwners) claim(member, place string) (other string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch by := s.by[place]; {
+	case place == "", by == member:
+		return ""
+	case by != "":
+		return by
+	}
+	if s.by == nil {
+		s.by = map[string]string{}
+	}
+	s.by[place] = member
+	return ""
+}
+
+func sharedState(one, other string) error {
+	return failure.Refusef("%s and %s keep their state in one place, so that each would destroy what the other makes; give each root a state of its own", one, other)
+}

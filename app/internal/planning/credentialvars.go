@@ -1,0 +1,27 @@
+package planning
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/stage"
+)
+
+// differingVars names the variables that the apply credentials set to another value than
+// the plan credentials. Only the names leave this function.
+func differingVars(ctx context.Context, st *stage.Stage, in PlanInput, plan []string) []string {
+	stored, ok := st.Credentials.(stage.StoredCredentials)
+	if !ok {
+		return nil
+	}
+	apply := stored.StoredForApply(ctx, in.Site.Repo, in.Env.Name)
+	var names []string
+	for _, pair := range apply {
+		key, _, _ := strings.Cut(pair, "=")
+		if name, ok := strings.CutPrefix(key, "TF_VAR_"); ok && !slices.Contains(plan, pair) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,50 @@
+package planning
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Details returns, by member, what a reviewer sees besides the document.
+func (p *PlanSet) Details() map[string]report.Details {
+	var out map[string]report.Details
+	for name, m := range p.Members {
+		if d := m.details(); !d.Empty() {
+			if out == nil {
+				out = map[string]report.Details{}
+			}
+			out[name] = d
+		}
+	}
+	return out
+}
+
+func (m *PlannedMember) details() report.Details {
+	return report.NewDetails(m.Planned.Details, m.Planned.Warnings)
+}
+
+func (p *PlanSet) Problems() []string {
+	return slices.Concat(p.Warnings, report.Problems(p.Details()))
+}
+
+// PrintWarnings is for commands that write no report.
+func (p *PlanSet) PrintWarnings(progress func(string)) {
+	if progress == nil {
+		return
+	}
+	for _, w := range p.Problems() {
+		progress("warning: " + w)
+	}
+}
+
+// RunsCode is what planning and applying the members executes, as the note says it.
+func (p *PlanSet) RunsCode() map[string]report.RunsCode {
+	out := map[string]report.RunsCode{}
+	for name, m := range p.Members {
+		if code := codeRow(m.Planned.Code); code != nil {
+			out[name] = *code
+		}
+	}
+	return out
+}

@@ -1,0 +1,239 @@
+package planning
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// assignEnvironments excludes the components of other environments, and finds states that
+// are shared with one or are moving to or from one.
+func (s *scope) assignEnvironments(ctx context.Context, in PlanInput) error {
+	for _, c := range s.project.Components {
+		if s.env.Has(c.Name) {
+			continue
+		}
+		s.exclude(c, fmt.Sprintf("component %s does not belong to environment %s; see x-bot.envs[].components", c.Name, s.env.Name))
+		if len(envsWith(s.envs, c.Name)) == 0 {
+			s.skipped[c.Name] = fmt.Sprintf("component %s belongs to no environment, so it is neither planned nor applied; add it to x-bot.envs[].components, which takes effect once merged", c.Name)
+		}
+	}
+	for _, other := range s.envs {
+		if other.Name != s.env.Name {
+			if err := s.compareWith(ctx, in, other); err != nil {
+				return err
+			}
+		}
+	}
+	return s.findMoves(ctx, in)
+}
+
+func (s *scope) exclude(c *project.Component, why string) {
+	excluded := *c
+	excluded.Disabled, excluded.Excluded = true, why
+	s.components[c.Name] = &excluded
+}
+
+func envsWith(envs []project.Env, component string) []string {
+	var names []string
+	for _, env := range envs {
+		if env.Has(component) {
+			names = append(names, env.Name)
+		}
+	}
+	return names
+}
+
+// env returns an environment as the checkout itself declares it.
+func (s *scanned) env(name string) (project.Env, bool) {
+	for _, env := range s.checkout.Workspace.Declaration.Envs(name) {
+		if env.Name == name {
+			return env, true
+		}
+	}
+	return project.Env{}, false
+}
+
+// statesIn maps the states of an environment to their components.
+func (s *scanned) statesIn(env project.Env) map[stateID]*project.Component {
+	states := map[stateID]*project.Component{}
+	for _, c := range s.project.Components {
+		for _, root := range c.Roots() {
+			if env.Has(c.Name) {
+				states[s.stateOf(root)] = c
+			}
+		}
+	}
+	return states
+}
+
+// compareWith finds the states that another environment applies too. On another branch,
+// the same component may have another backend.
+func (s *scope) compareWith(ctx context.Context, in PlanInput, other project.Env) error {
+	if other.Branch == s.env.Branch || other.Branch == "" {
+		s.findConflicts(other, s.scanned)
+		return nil
+	}
+	tip, err := in.Site.TipOf(ctx, other.Branch)
+	if errors.Is(err, repository.ErrGone) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return in.withCommit(ctx, tip, func(theirs *scanned) error {
+		if theirs != nil {
+			s.findConflicts(other, theirs)
+		}
+		return nil
+	})
+}
+
+func (s *scope) findConflicts(other project.Env, theirs *scanned) {
+	states := theirs.statesIn(other)
+	for _, c := range s.project.Components {
+		for _, root := range c.Roots() {
+			switch with := states[s.stateOf(root)]; {
+			case with == nil, !s.env.Has(c.Name), s.env.Lists(c.Name) && other.Lists(c.Name):
+			case with.Name == c.Name:
+				s.conflicts[c.Name] = failure.Refusef("environments %s and %s would both apply the state of root %s; list each environment's components in x-bot.envs[].components and merge that first, or list %s in both if they are meant to share it", s.env.Name, other.Name, root, c.Name)
+			default:
+				s.conflicts[c.Name] = failure.Refusef("component %s of environment %s and component %s of environment %s have the same state; give root %s a backend location of its own, or correct x-bot.envs[].components", c.Name, s.env.Name, with.Name, other.Name, root)
+			}
+		}
+	}
+}
+
+// findMoves compares each state's environments with those at the commit that its owner
+// applied last. A move therefore ends only when the owner has approved and applied it.
+func (s *scope) findMoves(ctx context.Context, in PlanInput) error {
+	if len(s.envs) < 2 {
+		return nil
+	}
+	snap, err := in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	for _, owner := range s.envs {
+		if owner.Branch != s.env.Branch && owner.Branch != "" {
+			continue
+		}
+		commit, files, err := in.sinceApplied(ctx, snap, owner.Name)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(files, s.placesState) {
+			continue
+		}
+		if err := in.withCommit(ctx, commit, func(before *scanned) error {
+			if before != nil {
+				s.movesFrom(owner, before)
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sinceApplied returns the commit that an environment applied last, or failing that the
+// base of the change, and the files that differ from it.
+func (in PlanInput) sinceApplied(ctx context.Context, snap *ledger.Snapshot, env string) (commit string, files []string, err error) {
+	prefix := project.LedgerPrefix(in.Project.Member)
+	_, applied, err := repository.ReadProgress(snap, prefix, env)
+	if err != nil {
+		return "", nil, err
+	}
+	first, err := repository.ReadBase(snap, prefix, env)
+	switch commit = in.Base; {
+	case err != nil:
+		return "", nil, err
+	case applied != nil:
+		commit = applied.Commit
+	case first != nil:
+		commit = first.Commit
+	}
+	// An environment that is ahead of the checkout has accepted every move in it.
+	shared, err := in.Site.Clone.MergeBase(ctx, commit, in.Checkout.Commit)
+	if errors.Is(err, git.ErrUnknownRevision) {
+		shared, err = in.Base, nil
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	files, err = in.Site.Clone.ChangedFiles(ctx, shared, in.Checkout.Commit)
+	return shared, files, err
+}
+
+// placesState reports whether a file can decide which state a component has.
+func (s *scope) placesState(file string) bool {
+	for _, root := range s.roots {
+		if root.BackendFile == file {
+			return true
+		}
+	}
+	return s.declares(file)
+}
+
+func (s *scope) movesFrom(owner project.Env, before *scanned) {
+	// Giving an environment its first list of components is not a move.
+	then := slices.Clone(s.envs)
+	for i, env := range then {
+		if old, _ := before.env(env.Name); old.Components != nil {
+			then[i] = old
+		}
+		if env.Name == owner.Name {
+			owner = then[i]
+		}
+	}
+	owned := before.statesIn(owner)
+	for _, c := range s.project.Components {
+		for _, root := range c.Roots() {
+			old := owned[s.stateOf(root)]
+			if old == nil || s.sharesState(c, old.Name, s.stateOf(root)) {
+				continue
+			}
+			now := envsWith(s.envs, c.Name)
+			gained := lists.Without(now, envsWith(then, old.Name))
+			switch {
+			case owner.Name == s.env.Name && (len(gained) > 0 || !s.env.Has(c.Name)):
+				s.components[c.Name], s.moves[c.Name] = c, "["+strings.Join(now, ", ")+"]"
+				delete(s.skipped, c.Name)
+				s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and x-bot.envs[].components now gives component %s the environments %s; approving this plan approves the move", root, owner.Name, c.Name, s.moves[c.Name]))
+			case slices.Contains(gained, s.env.Name):
+				s.skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.env.Name, owner.Name)
+				s.exclude(c, s.skipped[c.Name])
+			}
+		}
+	}
+}
+
+// sharesState reports whether the state's old component still has it. Then c is a copy,
+// which is a conflict and not a move.
+func (s *scope) sharesState(c *project.Component, old string, state stateID) bool {
+	other := s.components[old]
+	return other != nil && old != c.Name && slices.ContainsFunc(other.Roots(), func(root string) bool { return s.stateOf(root) == state })
+}
+
+// bindMove makes a move part of the member's plan, so that it needs an approval of its own
+// even if no resource changes.
+func (s *scope) bindMove(m *member) error {
+	move := s.moves[m.Component.Name]
+	if move == "" || m.part.Member.PlanDigest == nil {
+		return nil
+	}
+	d, err := digest.Of("environment-move", textList([]string{m.part.Member.PlanDigest.String(), move}))
+	m.part.Member.PlanDigest, m.planned.Planned.NoChanges = &d, false
+	return err
+}

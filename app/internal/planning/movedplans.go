@@ -1,0 +1,133 @@
+package planning
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// planSelection plans all that is selected at one time, against the outputs that stand,
+// and looks what that moves. What reads a moved output from outside its group has a
+// plan with a value that will not stand: it is a hole. A group that it was a member of
+// is composed again without it. Each look finds more outputs that move or is the last.
+func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
+	in := p.ComposeInput(selection)
+	in.Unknown = p.unknown(ctx, selection.Order())
+	valueless := in
+	in.Unknown = maps.Clone(in.Unknown)
+	planned := map[string]*plannedGroup{} // by their members
+	for {
+		groups, err := p.planGroups(ctx, in, planned)
+		if err != nil {
+			return nil, nil, err
+		}
+		members := p.planAll(ctx, selection.Order(), groups.members)
+		p.refuseSharedStates(ctx, members)
+		if err := ctx.Err(); err != nil {
+			return nil, nil, err
+		}
+		moves, err := p.moves(members)
+		if err != nil {
+			return nil, nil, err
+		}
+		moved, err := groups.Moved(valueless, moves)
+		if err != nil {
+			return nil, nil, err
+		}
+		known := len(in.Unknown)
+		maps.Copy(in.Unknown, moved)
+		if len(in.Unknown) > known {
+			continue
+		}
+		p.makeHoles(ctx, members, moved)
+		return groups, members, nil
+	}
+}
+
+// moves are the outputs that each component's plan moves. One that an earlier apply of
+// the commit applied, and that changes no resource now, is not applied again, whatever
+// becomes of its outputs: they stand.
+func (p *planner) moves(members []*member) (map[string][]string, error) {
+	moves := map[string][]string{}
+	for _, m := range members {
+		name := m.Component.Name
+		if len(m.planned.Planned.Moves) == 0 {
+			continue
+		}
+		if slices.Contains(p.in.Applied, name) {
+			doc, err := changeset.Compose([]changeset.Part{m.part}, p.Version)
+			if err != nil {
+				return nil, err
+			}
+			if cover.Nothing(doc, m.name, true) {
+				continue
+			}
+		}
+		moves[name] = append(moves[name], m.planned.Planned.Moves...)
+	}
+	return moves, nil
+}
+
+// makeHoles drops the plans that were made with a value that will not stand. A plan that
+// failed in a valid root may work with the new value, so its error becomes a warning.
+func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[report.UnknownInput]bool) {
+	for _, m := range members {
+		if m.planned.Group != "" || m.planned.Error != "" && !m.rejected {
+			continue
+		}
+		unknown := slices.Clone(m.planned.Unknown)
+		for _, read := range m.outputReads() {
+			input := report.UnknownInput{From: read.Component, Output: read.Output}
+			same := func(r project.Read) bool {
+				return r.Component == read.Component && r.Output == read.Output && slices.Equal(r.Path, read.Path)
+			}
+			if (moved[input] || !slices.Contains(p.in.Applied, m.Component.Name) && phaseMoves(members, m, read)) && !slices.ContainsFunc(unknown, same) {
+				unknown = append(unknown, read)
+			}
+		}
+		if len(unknown) == len(m.planned.Unknown) || m.rejected && !p.valid(ctx, m) {
+			continue
+		}
+		p.Progress(m.name + " waits for what it reads")
+		p.in.trees.remove(m.name)
+		failure := m.planned.Error
+		m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown}
+		if failure != "" {
+			m.planned.Planned.Warnings = []string{"It does not plan with the current inputs, and is planned again after they change: " + strings.TrimSpace(failure)}
+		}
+		if err := p.hole(m); err != nil {
+			p.fail(ctx, m, err)
+		}
+	}
+}
+
+// valid reports whether a member's failure to plan can be due to its inputs.
+func (p *planner) valid(ctx context.Context, m *member) bool {
+	validator, can := p.driver.(engine.Validator)
+	if !can || m.Step().RootOf() == "" {
+		return false
+	}
+	p.in.trees.remove(m.name) // the failed plan may have changed its files
+	defer p.in.trees.remove(m.name)
+	_, target, err := p.bind(m.StepRef, nil)
+	return err == nil && validator.Validate(ctx, target) == nil
+}
+
+// phaseMoves reports whether an earlier step of m's component changes the output that it reads.
+func phaseMoves(members []*member, m *member, read project.Read) bool {
+	phase, ok := strings.CutPrefix(read.Component, phasePrefix)
+	return ok && slices.ContainsFunc(members, func(from *member) bool {
+		return slices.Contains(m.stepsOfPhase(phase), from.StepRef) && slices.ContainsFunc(from.planned.Planned.Moves, func(move string) bool {
+			move = "outputs." + move + "."
+			return strings.HasPrefix(move, read.Output+".") || strings.HasPrefix(read.Output+".", move)
+		})
+	})
+}

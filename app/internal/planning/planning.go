@@ -1,0 +1,236 @@
+// Package planning selects the components that a change reaches and plans their steps.
+package planning
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// PlanInput is one project of one checkout, to be planned into one env.
+type PlanInput struct {
+	Site     *repository.Site
+	Checkout *repository.Checkout
+	Project  project.Project
+	Env      project.Env
+	// Envs are all declared environments. Nil means that Env is the only one.
+	Envs []project.Env
+	// Base and Head bound the change: what differs between them selects the
+	// components.
+	Base, Head string
+	// Tried are commits between the two whose apply did not finish. What they changed may
+	// stand, so that what differs from one of them is part of the change, too.
+	Tried []string
+	// Only are the members to plan, of those the change selects; nil is all.
+	Only []string
+	// WaveByWave: each wave is planned after the one before it applied, so nothing is
+	// planned together.
+	WaveByWave bool
+	// Applied are components that an earlier apply of the commit applied: a group is of
+	// the others, and reads what stands of these.
+	Applied []string
+	// Gated has no effect: every apply checks the gates of components.
+	Gated bool
+	// Paths keep a pull request that touches none of them from being planned;
+	// empty means every path (x-bot.plan.paths).
+	Paths    []string
+	RunDir   string
+	Progress func(line string) // nil for none
+	// Ending is called when the last plan is made and has only to be read; it does not
+	// block. nil for nobody.
+	Ending func()
+
+	// Open are members that are not planned, and whose outputs are not read.
+	Open statelock.Locked
+
+	scope    *scope
+	trees    *worktrees
+	keeper   engine.Keeper
+	kinds    kinds.Registry
+	instance *Instance
+	// KeepTrees leaves the members' worktrees for an apply to take over what the
+	// plans wrote; they go with RunDir.
+	KeepTrees bool
+
+	planOnly      bool // no apply follows
+	differingVars []string
+}
+
+// PlanMembers plans every selected component against the outputs standing now.
+// Nothing here fails a plan as a whole but a broken graph or a clone that can't
+// be read: what goes wrong with one member is that member's failure, said in
+// the document.
+func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, error) {
+	s, err := NewSession(ctx, st, in, nil)
+	if err != nil {
+		return nil, err
+	}
+	selection, warnings, err := s.in.selectComponents(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s, err = s.Open(ctx, stage.ForPlan); err != nil {
+		return nil, err
+	}
+	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepID]*member{}}
+	in, selection.Waves = s.in, filterWaves(selection.Waves, p.planned)
+	if err := p.prepare(ctx, selection.Order()); err != nil {
+		return nil, err
+	}
+	fanOut, err := graph.FanOutDigest(in.Project.Components, selection, nil)
+	if err != nil {
+		return nil, err
+	}
+	groups, members, err := p.planSelection(ctx, selection)
+	if err != nil {
+		return nil, err
+	}
+	if len(groups.plans) > 0 {
+		selection.Waves = groups.Waves
+	}
+	for _, m := range members {
+		if err := in.scope.bindMove(m); err != nil {
+			return nil, err
+		}
+	}
+	set, err := p.compose(members)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.addSources(ctx, set, members); err != nil {
+		return nil, err
+	}
+	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
+	set.Warnings = append(set.Warnings, warnings...)
+	if in.KeepTrees {
+		set.Trees = in.trees.dir
+	}
+	return set, nil
+}
+
+// planner makes the plans of one set.
+type planner struct {
+	*Session
+	outputs *Outputs
+
+	alone  map[stepID]*member // planned outside a group
+	ending sync.Once
+}
+
+// prepare checks the members' names, and reads outputs before any plan uses their worktrees.
+func (p *planner) prepare(ctx context.Context, components []string) error {
+	var members []*member
+	for _, name := range components {
+		for _, ref := range MembersOf(p.components[name]) {
+			members = append(members, newMember(ref))
+		}
+	}
+	if err := uniqueNames(members); err != nil {
+		return err
+	}
+	p.outputs.of(ctx, readBy(p.components, components...)...)
+	parallel.Each(p.Parallel(), members, func(m *member) { p.outputs.forStep(ctx, m.StepRef) })
+	return nil
+}
+
+// planAll plans every step of the selection that is in no group and was not planned
+// yet, as many at one time as the driver works on: the files of the others are not
+// made yet, or gone.
+func (p *planner) planAll(ctx context.Context, order []string, grouped map[string]*member) []*member {
+	var all, due, together []*member
+	for _, name := range order {
+		for _, ref := range MembersOf(p.components[name]) {
+			name := ref.Member()
+			switch m := grouped[name]; {
+			case m != nil:
+				together = append(together, m)
+			case !p.in.plans(name):
+			default:
+				of := ref.id()
+				if p.alone[of] == nil {
+					p.alone[of] = newMember(ref)
+					due = append(due, p.alone[of])
+				}
+				all = append(all, p.alone[of])
+			}
+		}
+	}
+	p.countDown(due)
+	parallel.Each(p.Parallel(), due, func(m *member) {
+		defer m.made()
+		p.Progress("planning " + m.name)
+		err := p.planStep(ctx, m)
+		if err == nil && len(m.planned.Unknown) > 0 {
+			if err = p.hole(m); err == nil && p.in.Only == nil { // else the first pass located it
+				err = p.locateState(ctx, m)
+			}
+		}
+		if !p.in.KeepTrees {
+			p.in.trees.remove(m.name)
+		}
+		if err != nil {
+			p.fail(ctx, m, err)
+			return
+		}
+		p.Progress("planned " + m.name)
+	})
+	return append(all, together...)
+}
+
+// countDown has the last of the members whose plan is made tell whoever waits for
+// that, the first time: what is planned once more then is seldom much.
+func (p *planner) countDown(members []*member) {
+	var left atomic.Int64
+	left.Store(int64(len(members)))
+	for _, m := range members {
+		m.made = sync.OnceFunc(func() {
+			if left.Add(-1) == 0 && p.in.Ending != nil {
+				p.ending.Do(p.in.Ending)
+			}
+		})
+	}
+}
+
+// fail says in the document that a member could not be planned, and why.
+func (p *planner) fail(ctx context.Context, m *member, err error) {
+	m.planned.Error, m.planned.Cause = p.Words(ctx, err), err
+	m.part = failedPart(m.name, m.planned.Error)
+	p.Progress("planning " + m.name + " failed")
+}
+
+// compose makes a set of planned members, without their sources.
+func (p *planner) compose(members []*member) (*PlanSet, error) {
+	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
+	parts := make([]changeset.Part, 0, len(members))
+	for _, m := range members {
+		unit := m.Unit()
+		unit.Group = m.planned.Group
+		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
+		set.Units, parts = append(set.Units, unit), append(parts, m.part)
+		set.DependsOn[m.Component.Name] = m.Component.Dependencies()
+	}
+	var err error
+	set.Document, err = changeset.Compose(parts, p.Version)
+	return set, err
+}
+
+// plans tells whether a member of the selection is to be planned.
+func (in PlanInput) plans(member string) bool {
+	return in.Only == nil || slices.Contains(in.Only, member)
+}
+
+// planned tells whether a component has a step that is to be planned.
+func (p *planner) planned(component string) bool {
+	return slices.ContainsFunc(MembersOf(p.components[component]), func(ref StepRef) bool { return p.in.plans(ref.Member()) })
+}

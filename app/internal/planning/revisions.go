@@ -1,0 +1,124 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
+	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing()}
+	for name, m := range p.Members {
+		p.origin.Engines[name] = m.Planned.Engine
+	}
+}
+
+// OriginOf is empty for a plan that an earlier release stored.
+func OriginOf(s gating.Shown) gating.Origin { return *cmp.Or(s.Origin, &gating.Origin{}) }
+
+// Revision is the members of a plan as one commit has them.
+type Revision struct {
+	Sources  map[string]string
+	settings map[string]string // the source without its files
+	inputs   map[string]*tfscan.Inputs
+	declares func(file string) bool
+}
+
+// Revisions computes the sources that a plan's members have at other commits, without
+// running a planner.
+type Revisions struct {
+	in     PlanInput
+	shown  gating.Shown
+	byTree map[string]Revision
+}
+
+func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown gating.Shown) *Revisions {
+	in := PlanInput{Site: site, Env: env, kinds: st.Registry(), Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+	return &Revisions{in: in, shown: shown, byTree: map[string]Revision{}}
+}
+
+// At has no members if commit is "" or has no valid declaration.
+func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
+	rev := Revision{Sources: map[string]string{}, settings: map[string]string{}, inputs: map[string]*tfscan.Inputs{}, declares: project.IsDeclaration}
+	if commit == "" {
+		return rev, nil
+	}
+	tree, err := r.in.Site.Clone.TreeOf(ctx, commit)
+	if known, ok := r.byTree[tree]; err != nil || ok {
+		return known, err
+	}
+	defer os.RemoveAll(r.in.RunDir)
+	err = r.in.withCommit(ctx, commit, func(s *scanned) error {
+		if s == nil {
+			return nil
+		}
+		rev.declares = s.declares
+		var failed error
+		for _, c := range s.project.Components {
+			for _, ref := range MembersOf(c) {
+				if r.shown.Sources[ref.Member()] != "" {
+					failed = errors.Join(failed, r.add(rev, s, ref))
+				}
+			}
+		}
+		return failed
+	})
+	r.byTree[tree] = rev
+	return rev, err
+}
+
+func (r *Revisions) add(rev Revision, s *scanned, ref StepRef) error {
+	root, inputs := s.inputsOf(ref)
+	m, name := newMember(ref), ref.Member()
+	m.planned.Planned.Engine = OriginOf(r.shown).Engines[name]
+	settings, err := sourceSettings(root, m, r.in.Env)
+	if err == nil && inputs == nil { // a component of gates
+		inputs, err = s.tree.Paths()
+	}
+	if err != nil {
+		return err
+	}
+	files, err := inputs.Hashes()
+	if err != nil {
+		return err
+	}
+	rev.inputs[name] = inputs
+	if rev.settings[name], err = sourceV2(settings, root, nil, ""); err == nil {
+		rev.Sources[name], err = sourceV2(settings, root, files, "")
+	}
+	return err
+}
+
+// Changed lists the files that differ between two commits and affect a member of now.
+func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to string) ([]string, error) {
+	all, err := r.in.Site.Clone.ChangedFiles(ctx, from, to)
+	inputs := now.inputs[member]
+	if err != nil || inputs == nil {
+		return all, err
+	}
+	files := inputs.Among(all)
+	declarations := slices.DeleteFunc(all, func(file string) bool { return !now.declares(file) })
+	if len(declarations) == 0 {
+		return files, nil
+	}
+	before, err := r.At(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	after, err := r.At(ctx, to)
+	if before.settings[member] != after.settings[member] {
+		files = lists.Union(files, declarations)
+	}
+	return files, err
+}

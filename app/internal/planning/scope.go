@@ -1,0 +1,180 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// scanned is a project of one checkout, with a scan of each of its roots.
+type scanned struct {
+	checkout *repository.Checkout
+	project  project.Project
+	roots    map[string]*tfscan.Root
+	steps    map[stepID]*stepInputs // of the other kinds
+	tree     *tfscan.Tree
+}
+
+func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, error) {
+	tree, env := c.Tree, in.Env
+	if tree == nil {
+		tree = tfscan.NewTree(os.DirFS(c.Dir))
+	}
+	steps := map[string]project.Step{}
+	for _, component := range p.Components {
+		for _, step := range component.Steps() {
+			steps[step.RootOf()] = step
+		}
+	}
+	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}, steps: map[stepID]*stepInputs{}, tree: tree}
+	for name, root := range p.Roots {
+		values, unresolved, err := project.Resolve(steps[name], project.Inputs{Env: env.Name, Vars: env.Vars})
+		if err != nil {
+			return nil, err
+		}
+		req := tfscan.Request{ProjectDir: p.Dir, Root: root, Vars: stepVars(values)}
+		for _, read := range unresolved {
+			if len(read.Path) > 1 && read.Path[0] == "vars" {
+				req.Unknown = append(req.Unknown, read.Path[1])
+			}
+		}
+		if s.roots[name], err = tree.Scan(req); err != nil {
+			return nil, fmt.Errorf("reading root %s: %w", name, err)
+		}
+	}
+	return s, in.scanSteps(s)
+}
+
+// withCommit calls use with the project as another commit has it, or with nil if that
+// commit has no valid declaration of it.
+func (in PlanInput) withCommit(ctx context.Context, commit string, use func(*scanned) error) error {
+	if err := repository.MakeDir(in.RunDir); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(in.RunDir, "commit-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	var p project.Project
+	checkout, err := in.Site.Checkout(ctx, commit, filepath.Join(dir, "tree"))
+	if err == nil {
+		p, err = repository.FindProject(checkout.Workspace, in.Project.Member)
+	}
+	if failure.ForUser(err) != nil {
+		return use(nil)
+	}
+	if err != nil {
+		return err
+	}
+	s, err := in.scan(checkout, p)
+	if err != nil {
+		return err
+	}
+	return use(s)
+}
+
+// stateID is equal for roots that certainly have one state.
+type stateID struct {
+	location tfscan.Location
+	// settings tells states apart whose location partly comes from the environment.
+	settings string
+}
+
+func (s *scanned) stateOf(name string) stateID {
+	id := stateID{location: s.roots[name].State}
+	if root := s.project.Roots[name]; !id.location.Exact() {
+		id.settings = fmt.Sprintf("%q %q %q", path.Join(s.project.Dir, root.Dir), root.Workspace, root.BackendConfig)
+	}
+	return id
+}
+
+// scope is a project as one environment sees it. The maps are by component.
+type scope struct {
+	*scanned
+
+	// declared differs from scanned for a pull request's own environment, which replaces
+	// the roots' workspaces.
+	declared *scanned
+	env      project.Env
+	envs     []project.Env
+
+	// components have their remote state reads; those of other environments are excluded.
+	components map[string]*project.Component
+	// unordered lists upstreams that select a component but cannot be ordered before it.
+	unordered map[string][]string
+	conflicts map[string]error    // another environment would apply the same state
+	moves     map[string]string   // a change of environment that this one has to approve
+	warnings  map[string][]string // shown when the component is selected
+	// skipped explains a component that this or any environment would be expected to apply.
+	skipped map[string]string
+	// secretReaders are the roots that read a sensitive output, or did before the change.
+	secretReaders map[string]bool
+	// removed are the members other than roots that the change stops declaring.
+	removed []string
+}
+
+// resolve replaces in.Project with what in.Env sees of it.
+func (in *PlanInput) resolve(ctx context.Context) error {
+	if in.scope != nil {
+		return nil
+	}
+	found, err := in.scan(in.Checkout, in.Project)
+	if err != nil {
+		return err
+	}
+	s := &scope{
+		scanned: found, declared: found, env: in.Env, envs: in.Envs,
+		components: map[string]*project.Component{}, unordered: map[string][]string{}, secretReaders: map[string]bool{},
+		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
+	}
+	for _, c := range in.Project.Components {
+		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()
+	}
+	if err := s.assignEnvironments(ctx, *in); err != nil {
+		return err
+	}
+	s.linkRemoteStates()
+	s.markSecretReaders(s.secretReaders)
+	in.scope, in.Project.Components = s, slices.Clone(in.Project.Components)
+	for i, c := range in.Project.Components {
+		in.Project.Components[i] = s.components[c.Name]
+	}
+	return nil
+}
+
+func (s *scope) warn(component, warning string) {
+	s.warnings[component] = lists.Union(s.warnings[component], []string{warning})
+}
+
+func (s *scope) warningsFor(selected []string) []string {
+	if len(selected) == 0 {
+		return nil
+	}
+	warnings := s.project.Config.Ignored()
+	for _, name := range selected {
+		warnings = lists.Union(warnings, s.warnings[name])
+	}
+	return warnings
+}
+
+// refuseRoot refuses a root that uses files which are no part of the commit.
+func (s *scope) refuseRoot(name string) error {
+	if s.roots[name] == nil {
+		return nil
+	}
+	if links := s.roots[name].Inputs.OutsideLinks(); len(links) > 0 {
+		return failure.Refusef("root %s uses %s, a symbolic link that leads outside the repository; commit the file itself or link to a path inside", name, links[0])
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// member is one step while it is planned.
+type member struct {
+	StepRef
+	name string
+
+	planned  *PlannedMember
+	part     changeset.Part
+	made     func() // called once its plan is made, or it has none; any number of times
+	rejected bool   // the driver ran and failed
+}
+
+func newMember(ref StepRef) *member {
+	return &member{StepRef: ref, name: ref.Member(), planned: &PlannedMember{Component: ref.Component.Name, Step: ref.Index}}
+}
+
+// planStep plans one step against the current outputs. If it reads one that has no value, it
+// only sets Unknown.
+func (p *planner) planStep(ctx context.Context, m *member) error {
+	if m.IsGate() {
+		m.planned.Planned.NoChanges = true
+		return p.planComposition(m, "")
+	}
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
+		return err
+	}
+	u := p.outputs.forStep(ctx, m.StepRef)
+	for _, read := range m.outputReads() {
+		if err := u.errs[read.Component]; blocksRead(read, err) {
+			return err
+		}
+	}
+	if err := p.refuseUndeclared(m); err != nil {
+		return err
+	}
+	values, unresolved, err := u.resolve(m.Step(), p.in.Env)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
+		return p.missingVar(m, unresolved[i])
+	}
+	if m.planned.Unknown = unresolved; len(unresolved) > 0 {
+		return nil
+	}
+	if err := p.in.scope.checkInputs(kind, m.StepRef, values); err != nil {
+		return err
+	}
+	m.planned.Reads = u.reads(m.StepRef)
+	driver, target, err := p.bind(m.StepRef, values)
+	if err != nil {
+		return err
+	}
+	target.Secrets, target.Made = p.in.scope.secrets(m.StepRef, u), m.made
+	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
+	planned, err := driver.Plan(stepCtx, target, step.Line)
+	if interrupted := step.End(); err != nil {
+		told, forUser := errors.AsType[*engine.Told](err)
+		if m.rejected = forUser && interrupted == nil; m.rejected && m.Step().RootOf() == "" {
+			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, told) // Terraform names its own files
+		}
+		return cmp.Or(interrupted, err)
+	}
+	planned.Target = engine.Target{} // credentials and values are not stored with the plan
+	m.planned.Planned, m.part = planned, planned.Part
+	return nil
+}
+
+func (p *planner) missingVar(m *member, read project.Read) error {
+	next := "declare it in x-bot.envs[].vars of env " + p.in.Env.Name
+	if p.in.instance != nil {
+		next = "a pull request environment has only $env.name"
+	}
+	return failure.Refusef("%s:%d: %s has no value; %s", m.Step().File, read.Line, read, next)
+}
+
+// planComposition gives a member with no plan the digest of its component's declaration.
+func (p *planner) planComposition(m *member, source string) error {
+	d, err := m.Component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, source)
+	m.part = changeset.Part{Member: changeset.Member{
+		Member: m.name, Lexicon: "chant", Planner: "chant", Status: changeset.Planned, PlanDigest: &d,
+	}}
+	return err
+}
+
+// hole describes a member whose inputs have no value yet. No approval covers it.
+func (p *planner) hole(m *member) error {
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.planComposition(m, "")); err != nil {
+		return err
+	}
+	m.part.Member.Lexicon, m.part.Member.Planner = kind.Lexicon, kind.Planner
+	for _, read := range m.planned.Unknown {
+		m.part.Member.Holes = append(m.part.Member.Holes, changeset.Hole{
+			Address: read.Component + "." + read.Output, Type: changeset.InputHole,
+			Reason: fmt.Sprintf("inputs from %s; re-checked on apply", read.Component),
+		})
+	}
+	return nil
+}
+
+// bareTarget is a step's target without files.
+func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, credentials []string) (engine.Target, error) {
+	step, name := ref.Step(), ref.Member()
+	target := engine.Target{
+		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values),
+		Credentials: credentials, Keeper: in.keeper, PlanOnly: in.planOnly, DifferingVars: in.differingVars,
+		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
+	}
+	if in.instance != nil {
+		target.Instance, target.Apart, target.Destroy = in.Env.Name, in.instance.Protected, in.instance.Destroy
+	}
+	if step.RootOf() == "" {
+		return target, nil
+	}
+	var declared bool
+	if target.Root, declared = in.Project.Roots[name]; !declared {
+		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
+	}
+	return target, in.scope.refuseRoot(name)
+}
+
+// stepVars picks the vars object out of a resolved step.
+func stepVars(values map[string]digest.Value) map[string]digest.Value {
+	vars := map[string]digest.Value{}
+	v := values["vars"]
+	for _, key := range v.Keys() {
+		vars[key] = v.Get(key)
+	}
+	return vars
+}
+
+// SafeName turns a name into a unique path element.
+func SafeName(name string) string { return "m-" + url.PathEscape(name) }
+
+// failedPart is a member that could not be planned.
+func failedPart(name, message string) changeset.Part {
+	return changeset.Part{Member: changeset.Member{
+		Member: name, Lexicon: "chant", Planner: "chant", Status: changeset.Failed, Error: message,
+	}}
+}

@@ -1,0 +1,62 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// SourcesMoved reports whether a plan's members have other sources if its head is merged into tip.
+func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, tip string) (bool, error) {
+	commit, err := q.Site.PlannedCommit(ctx, q.Number, tip, head)
+	if err != nil {
+		return false, err
+	}
+	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown).At(ctx, commit)
+	return !maps.Equal(now.Sources, q.Plan.Shown.Sources), err
+}
+
+// LastApplied returns the record of an environment's newest apply, or nil.
+func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, error) {
+	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(member), env)
+	return applied, err
+}
+
+// AppliedSince reports whether an apply that ended after the plan began, and not after now, changed
+// one of a plan's members. The second bound stops a clock that runs ahead from outdating every plan.
+func AppliedSince(snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
+	a, err := LastApplied(snap, q.Member, q.Policy.Env.Name)
+	for i := 0; a != nil && err == nil && i < SearchDepth; i++ {
+		ended := endOf(a)
+		if !ended.After(cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)) {
+			break
+		}
+		if a.Via != record.ViaNothing && !a.Digest.IsZero() && !ended.After(now) {
+			side, err := gating.ApprovedSide(snap, q.prefix(), a.Digest, "")
+			if err != nil || side.Doc == nil || slices.ContainsFunc(side.Doc.Members, func(m changeset.Member) bool {
+				return q.Plan.Shown.Sources[m.Member] != "" && !cover.Nothing(side.Doc, m.Member, true)
+			}) {
+				return err == nil, err
+			}
+		}
+		a, err = repository.ReadApply(snap, q.prefix(), q.Policy.Env.Name, a.Base)
+	}
+	return false, err
+}
+
+func endOf(a *record.Apply) time.Time {
+	t, _ := time.Parse(time.RFC3339Nano, a.Timestamp) // checked when it was parsed
+	return t
+}

@@ -1,0 +1,304 @@
+// Package recording records on the ledger what each merge planned and which approval covers it.
+package recording
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// StoredPlan is a pull request's plan kept from planning it.
+type StoredPlan struct {
+	Tree     string // git tree that was planned
+	Status   string // of its report
+	Document *changeset.Document
+	Shown    gating.Shown
+}
+
+// PullPlans looks kept plans up; a host without a store has none.
+type PullPlans interface {
+	PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (StoredPlan, bool, error)
+}
+
+// NoPlans is the host without a store: the merge is planned again.
+type NoPlans struct{}
+
+// PullPlan finds nothing.
+func (NoPlans) PullPlan(context.Context, engine.Repo, int, string, string, string) (StoredPlan, bool, error) {
+	return StoredPlan{}, false, nil
+}
+
+// RecordInput is what a branch's merges are recorded from.
+type RecordInput struct {
+	Site   *repository.Site
+	Branch string
+	Tip    string // the branch's tip now
+	Plans  PullPlans
+	// Env keeps to one env, whose credentials the host has; "" is all of them.
+	Env string
+	// Gate overrides the environment's gate.
+	Gate string
+	// ReadComments records approve and revoke comments first, where no server does.
+	ReadComments bool
+	// Since is the commit before the first to record where none was recorded
+	// yet; "" begins with the newest commit.
+	Since string
+	// LastTry records a commit that the planner failed on as one that does not
+	// plan, though nothing tells whose fault it is (see Unplanned).
+	LastTry  bool
+	Progress func(line string) // nil for none
+}
+
+// Record writes the merge record of every first-parent commit of the branch
+// that has none yet, oldest first, for every env and project of the branch. It
+// deploys nothing, and recording a commit twice writes nothing. It returns the
+// records it wrote, also with an error. One that is an *Unplanned says that what
+// is missing can be recorded later.
+func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merge, error) {
+	if err := in.Site.FetchTip(ctx, in.Branch, in.Tip); err != nil {
+		return nil, err
+	}
+	b, err := in.Site.BoundAt(ctx, in.Tip)
+	if err != nil {
+		return nil, err
+	}
+	var written []record.Merge
+	var unplanned error
+	for _, env := range b.EnvsOf(in.Branch, st.DefaultEnv) {
+		if in.Env != "" && env.Name != in.Env {
+			continue
+		}
+		env.Gate = cmp.Or(in.Gate, env.Gate)
+		due, err := in.landings(ctx, b, env)
+		if err != nil {
+			return written, err
+		}
+		records, err := recordAll(ctx, st, in, b, gating.PolicyOf(b.Declaration, env), due)
+		written = append(written, records...)
+		if _, later := errors.AsType[*Unplanned](err); later {
+			unplanned = errors.Join(unplanned, err)
+		} else if err != nil {
+			return written, err
+		}
+	}
+	return written, unplanned
+}
+
+// recordAll records the commits of one env, each when it is known whether it
+// plans, none before an older one.
+func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, due []landing) ([]record.Merge, error) {
+	var written []record.Merge
+	var doubts doubts
+	for _, l := range due {
+		next, err := planCommit(ctx, st, in, b, p, l)
+		if err != nil {
+			return written, fmt.Errorf("recording %s in %s: %w", l.commit.SHA, p.Env.Name, err)
+		}
+		for _, r := range doubts.add(next, in.LastTry) {
+			records, err := r.write(ctx)
+			if err != nil {
+				return written, fmt.Errorf("recording %s in %s: %w", r.commit.SHA, p.Env.Name, err)
+			}
+			written = append(written, records...)
+		}
+	}
+	return written, doubts.unplanned()
+}
+
+// planCommit plans one commit, and reads who wrote and reviewed the pull request
+// it merged.
+func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, l landing) (*recording, error) {
+	if p.ReviewRules && in.Site.Forge == nil {
+		return nil, repository.ErrNoReviews // a record that names no author would let them approve
+	}
+	r := &recording{Stage: st, in: in, policy: p, landing: l}
+	err := r.readPeople(ctx)
+	if err == nil {
+		r.drafts, err = r.plan(ctx, b)
+	}
+	for i := 0; i < len(r.drafts) && err == nil; i++ {
+		if err = r.readComments(ctx, r.drafts[i].member); err == nil {
+			r.drafts[i].reproduced, err = r.reproduce(ctx, r.drafts[i])
+		}
+	}
+	return r, err
+}
+
+func (r *recording) readPeople(ctx context.Context) (err error) {
+	site := r.in.Site
+	if !r.merged {
+		if r.policy.ReviewRules {
+			r.authors, err = site.CommitAuthors(ctx, r.commit.SHA)
+		}
+		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
+		r.authors = repository.AuthorsRule(r.authors).Authors
+		if errors.Is(err, forges.ErrNotSupported) {
+			return nil
+		}
+		return err
+	}
+	if r.authors, err = site.Authors(ctx, r.change, r.base()); err == nil && r.policy.ReviewRules {
+		r.rule, err = site.ReviewRule(ctx, r.change, r.base())
+	}
+	return err
+}
+
+// recording is one commit of one env on its way to its records.
+type recording struct {
+	*stage.Stage
+	landing
+	in      RecordInput
+	policy  gating.Policy
+	authors []string
+	rule    *gate.ReviewRule
+	drafts  []draftRecord
+}
+
+// draftRecord is the plan of one project of the commit.
+type draftRecord struct {
+	member  string
+	plan    StoredPlan
+	message string // why there is no plan
+	// reproduced is the approved plan, where it had to be made again.
+	reproduced StoredPlan
+	// planned are the members planned just now, doubted those that the planner
+	// failed on: whether for what the commit holds, nobody knows.
+	planned, doubted []string
+}
+
+// plan plans the commit in every project it has, and in every one the branch's
+// tip has, so that a commit is recorded for all of them. A commit its author has
+// to mend is recorded as one that did not plan: it covers nothing, and nothing
+// newer waits for it.
+func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord, error) {
+	dir := filepath.Join(r.Dir, "record", r.NewID())
+	defer os.RemoveAll(dir)
+	checkout, err := r.in.Site.Checkout(ctx, r.commit.SHA, filepath.Join(dir, "tree"))
+	problem := failure.ForUser(err)
+	if err != nil && problem == nil {
+		return nil, err
+	}
+	var drafts []draftRecord
+	if problem == nil {
+		for _, proj := range checkout.Workspace.Projects {
+			d, err := r.planProject(ctx, checkout, proj, dir)
+			if err != nil {
+				return nil, err
+			}
+			drafts = append(drafts, d)
+		}
+	}
+	for _, member := range b.Members {
+		switch {
+		case problem != nil:
+			drafts = append(drafts, notPlannedDraft(member, problem.Error()))
+		case !slices.ContainsFunc(drafts, func(d draftRecord) bool { return d.member == member }):
+			drafts = append(drafts, draftRecord{member: member, plan: StoredPlan{Status: string(report.Nothing)}})
+		}
+	}
+	return drafts, nil
+}
+
+// maxMessage bounds what a record quotes, in characters.
+const maxMessage = 500
+
+func notPlannedDraft(member, why string) draftRecord {
+	if text := []rune(redact.Text(why)); len(text) > maxMessage {
+		why = string(text[:maxMessage]) + "..."
+	} else {
+		why = string(text)
+	}
+	return draftRecord{member: member, plan: StoredPlan{Status: string(report.PlanFailed)}, message: why}
+}
+
+// planProject takes the pull request's own plan where the tree planned is the
+// tree merged, and plans the merge commit otherwise.
+func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, dir string) (draftRecord, error) {
+	if r.merged {
+		kept, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
+		if err != nil {
+			return draftRecord{}, err
+		}
+		if found && kept.Tree == r.commit.Tree && kept.Status != string(report.PlanFailed) {
+			origin := planning.OriginOf(kept.Shown)
+			origin.Base, origin.Head = r.base(), r.commit.SHA
+			kept.Shown.Origin = &origin
+			return draftRecord{member: proj.Member, plan: kept}, nil
+		}
+	}
+	started := r.Now()
+	set, err := planning.PlanMembers(ctx, r.Stage, planning.PlanInput{
+		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
+		Base: r.base(), Head: r.commit.SHA, RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
+	})
+	if problem := failure.ForUser(err); problem != nil {
+		return notPlannedDraft(proj.Member, problem.Error()), nil
+	}
+	if err != nil {
+		return draftRecord{}, err
+	}
+	set.SetOrigin(r.base(), r.commit.SHA, started)
+	set.PrintWarnings(r.in.Progress)
+	d := draftRecord{member: proj.Member, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planning.PlanStatus(set)), Document: set.Document, Shown: set.Shown()}}
+	err = d.outcomes(set)
+	return d, err
+}
+
+// outcomes tells the members that planned from those that did not, and says of
+// the first of these why. A failure of ours is an error: the next try may well
+// plan it. Where the author has something to mend there is no doubt.
+func (d *draftRecord) outcomes(set *planning.PlanSet) error {
+	var doubted []string
+	mend := false
+	for _, name := range slices.Sorted(maps.Keys(set.Members)) {
+		m := set.Members[name]
+		switch {
+		case m.Error == "" && len(m.Unknown) == 0:
+			d.planned = append(d.planned, name)
+			continue
+		case m.Error == "":
+			continue // a hole was not given to the planner
+		case passes(m.Cause):
+			return fmt.Errorf("planning %s: %w", name, m.Cause)
+		case failure.ForUser(m.Cause) == nil:
+			doubted = append(doubted, name)
+		default:
+			mend = true
+		}
+		if d.message == "" {
+			d.message = notPlannedDraft("", name+": "+m.Error).message
+		}
+	}
+	if !mend {
+		d.doubted = doubted
+	}
+	return nil
+}
+
+// passes tells a failure of ours, or of this machine, from the planner's word on
+// what it was given.
+func passes(err error) bool {
+	var file *fs.PathError
+	var call *os.SyscallError
+	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &file) || errors.As(err, &call)
+}

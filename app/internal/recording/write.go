@@ -1,0 +1,141 @@
+package recording
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// write decides each project's approval on the current ledger and stores all records in one
+// write. Only the record of a direct push is ever replaced, by that of its pull request.
+func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
+	var out []record.Merge
+	written, err := r.in.Site.Ledger.Update(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		out = nil
+		var files []ledger.File
+		for _, d := range r.drafts {
+			earlier, err := repository.ReadMerge(snap, project.LedgerPrefix(d.member), r.policy.Env.Name, r.commit.SHA)
+			if err != nil {
+				return nil, err
+			}
+			if earlier != nil && (!earlier.Direct() || !r.merged) {
+				continue
+			}
+			m, supplied, err := r.record(ctx, snap, d, earlier)
+			if err != nil {
+				return nil, err
+			}
+			out, files = append(out, m), append(append(files, supplied...), r.files(m)...)
+		}
+		return files, nil
+	})
+	return out, repository.Pushed(written, err)
+}
+
+// files are a record and those of the earlier commits of its merge.
+func (r *recording) files(m record.Merge) []ledger.File {
+	prefix := project.LedgerPrefix(m.Member)
+	files := []ledger.File{{Path: record.MergePath(prefix, m.Env, m.Commit), Content: m.JSON()}}
+	for _, c := range r.rebased {
+		part := record.Merge{
+			Commit: c.SHA, Base: c.Parent, PartOf: m.Commit, Env: m.Env, Member: m.Member, Gate: m.Gate, Status: string(report.Nothing),
+			Approval: record.Approval{Status: "pending"}, Authors: m.Authors, MergedBy: m.MergedBy, Timestamp: m.Timestamp,
+		}
+		files = append(files, ledger.File{Path: record.MergePath(prefix, m.Env, c.SHA), Content: part.JSON()})
+	}
+	return files
+}
+
+func (r *recording) question(d draftRecord) PullQuestion {
+	return PullQuestion{
+		Site: r.in.Site, Policy: r.policy, Member: d.member, Number: r.change.Number,
+		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, r.rule), reproduced: d.reproduced,
+	}
+}
+
+// record returns one project's record, and the approved plan if the ledger lacks it.
+func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRecord, earlier *record.Merge) (record.Merge, []ledger.File, error) {
+	m := record.Merge{
+		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.member,
+		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
+		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
+	}
+	if d.plan.Document != nil {
+		m.Digest = d.plan.Document.Digest
+	}
+	if !r.merged {
+		return m, nil, nil
+	}
+	m.PR, m.Op = &r.change.Number, project.OpPull(r.change.Number, d.member)
+	if login := r.change.MergedBy.Login; login != "" {
+		m.MergedBy = r.in.Site.Repo.Instance.Principal(login)
+	}
+	if d.plan.Document == nil {
+		return m, nil, nil
+	}
+	q := r.question(d)
+	if earlier != nil {
+		q.Who.Until = earlier.Timestamp
+	}
+	v, err := evaluatePull(ctx, r.Stage, snap, q)
+	if err != nil {
+		return m, nil, err
+	}
+	// Later than every approval it was decided on, whichever clock runs ahead.
+	at, _ := gate.Stamp(v.lines, r.Now())
+	if m.Timestamp = gate.Timestamp(at); earlier != nil {
+		m.Timestamp = earlier.Timestamp
+	}
+	if !v.Counts() {
+		if m.Uncovered = v.uncovered; v.decision.Mismatch != nil {
+			m.Approval.Status = "changed"
+		}
+		return m, nil, nil
+	}
+	m.Approved, m.Sources, m.Code = &v.approval.PlanDigest, v.approved.Sources, v.approved.Code
+	m.ApprovedSources, m.ReliesOn = v.Sources, v.reliesOn
+	m.Approval = record.Approval{Status: "approved", ApprovedBy: []string{v.approval.ResolvedBy}}
+	if !v.approval.HeadOnly() {
+		return m, nil, nil
+	}
+	return m, []ledger.File{{Path: record.DocumentPath(q.prefix(), *m.Approved), Content: v.approved.Doc.JSON()}}, nil
+}
+
+// reproduce plans the approved head again, if its approval stored no plan and the merge has
+// another one.
+func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, error) {
+	site := r.in.Site
+	snap, err := site.Snapshot(ctx)
+	if err != nil || !r.merged || d.plan.Document == nil {
+		return StoredPlan{}, err
+	}
+	q := r.question(d)
+	q.Who = nil // judged when the record is written
+	v, err := newestApproval(ctx, r.Stage, snap, q)
+	// Any other head has code that was never merged, and must not run in this job.
+	if a := v.approval; err != nil || a == nil || v.decision.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+		return StoredPlan{}, err
+	}
+	if onBranch, _ := site.Clone.IsAncestor(ctx, v.approval.Base, r.base()); !onBranch {
+		return StoredPlan{}, nil
+	}
+	dir := filepath.Join(r.Dir, "record", r.NewID())
+	defer os.RemoveAll(dir)
+	plans, _, err := planning.PlanPull(ctx, r.Stage, planning.PullInput{
+		Site: site, Head: v.approval.Head, BaseTip: v.approval.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
+		Env: r.policy.Env.Name, Member: d.member, RootOnly: true, Dir: dir, Progress: r.in.Progress,
+	})
+	if err != nil || len(plans) == 0 || plans[0].Set == nil {
+		return StoredPlan{}, err
+	}
+	return StoredPlan{Document: plans[0].Set.Document, Shown: plans[0].Set.Shown()}, nil
+}

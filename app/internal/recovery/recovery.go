@@ -1,0 +1,262 @@
+// Package recovery finishes group applies that a crash interrupted.
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Recovery finishes the interrupted group applies of an environment whose lease is held. What
+// they created is in no state yet, so a new plan would create it again.
+type Recovery struct {
+	Session *planning.Session
+	DryRun  bool
+	// Reopen is set for a pull request environment, whose commit has to be merged again.
+	Reopen func(ctx context.Context, memo Memo) (*planning.Session, error)
+}
+
+// recoverer is one recovery in progress.
+type recoverer struct {
+	Recovery
+	*stage.Stage
+	in      planning.PlanInput
+	applier engine.Applier
+	grouper engine.Grouper // nil for a driver that applies no groups
+	locks   record.Groups
+	locked  statelock.Locked
+}
+
+// Run recovers the groups whose journals are on this machine, and returns the members that
+// are still locked. Locks of the run with this token do not count.
+func (r Recovery) Run(ctx context.Context, token string) (statelock.Locked, error) {
+	e, err := r.start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return e.recoverAll(ctx, token)
+}
+
+// DiscardUnlocked sets aside the journals of groups that an administrator unlocked.
+func (r Recovery) DiscardUnlocked(ctx context.Context) error {
+	e, err := r.start(ctx)
+	if err == nil {
+		_, err = e.journals()
+	}
+	return err
+}
+
+func (r Recovery) start(ctx context.Context) (*recoverer, error) {
+	e := &recoverer{Recovery: r, Stage: r.Session.Stage, in: r.Session.Input(), locked: statelock.Locked{}}
+	driver, err := e.TerraformDriver(ctx, e.in.Site.Repo, e.in.Env.Name, e.in.Project, stage.ForApply)
+	if err != nil {
+		return nil, err
+	}
+	e.applier = driver
+	e.grouper, _ = driver.(engine.Grouper)
+	e.locks, err = e.at().Read(ctx)
+	return e, err
+}
+
+func (e *recoverer) at() statelock.Locks {
+	return statelock.For(e.Stage, e.in.Site, e.in.Project.Member, e.in.Env.Name)
+}
+
+func (e *recoverer) recoverAll(ctx context.Context, run string) (statelock.Locked, error) {
+	found, err := e.recoverLocal(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if found { // and with it its mark, unless that could not be taken away
+		if e.locks, err = e.at().Read(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for _, o := range e.locks.Open {
+		here, err := e.storedHere(o)
+		switch {
+		case err != nil:
+			return nil, err
+		case here, run != "" && o.Run == run:
+		case o.Kept:
+			e.locked.Add(o.Members, o.ID, e.storedElsewhere(o))
+		default:
+			e.locked.Add(o.Members, o.ID, e.lockedElsewhere(o))
+		}
+	}
+	e.locked.Spread(membersOf(e.in.Project))
+	return e.locked, nil
+}
+
+// journals are the journals here that still count. Those that are void by somebody's word are
+// put aside, since their states must not be given to anybody any more; a dry run passes
+// over them.
+func (e *recoverer) journals() ([]engine.UnendedGroup, error) {
+	if e.grouper == nil {
+		return nil, nil
+	}
+	all, err := e.grouper.Unended()
+	if err != nil {
+		return nil, err
+	}
+	var left []engine.UnendedGroup
+	for _, u := range all {
+		switch {
+		case !e.wasUnlocked(u):
+			left = append(left, u)
+		case e.DryRun:
+		default:
+			e.Session.Progress(fmt.Sprintf("the journal %s is void, since its group was unlocked; it is put aside", u.Journal))
+			if err := e.grouper.Forget(u); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return left, nil
+}
+
+// wasUnlocked tells that somebody released a group. Of a journal that can't be read its name
+// tells which one it is of.
+func (e *recoverer) wasUnlocked(u engine.UnendedGroup) bool {
+	memo, err := memoOf(u)
+	if err != nil {
+		return slices.ContainsFunc(e.locks.Released, func(r record.ReleasedGroup) bool { return isOf(r.OpenGroup, u.Journal) })
+	}
+	return memo.Member == e.in.Project.Member && e.locks.WasReleased(memo.Plan.LockID())
+}
+
+// isOf tells whether the mark of a group names a journal; no two have one name.
+func isOf(o record.OpenGroup, journal string) bool {
+	return filepath.Base(o.Journal) == filepath.Base(journal)
+}
+
+// unreadable has the members of a group wait whose journal can't be read, as its mark
+// tells who they are. Without a mark nobody is planned: that is the error.
+func (e *recoverer) unreadable(journal string, why error) error {
+	i := slices.IndexFunc(e.locks.Open, func(o record.OpenGroup) bool { return isOf(o, journal) })
+	if i < 0 {
+		return failure.Refusef("an apply of a group did not end, and its journal can't be read: %v. Configure the key it was written with. If that is lost, compare the states of the group's members with what exists, mend them by hand, and move %s away", why, journal)
+	}
+	o := e.locks.Open[i]
+	e.locked.Add(o.Members, o.ID, failure.Refusef("%s is neither planned nor applied in %s: an apply of it at commit %s did not end, and its journal %s can't be read: %v. Configure the key it was written with, and it ends by itself. %s",
+		o, e.in.Env.Name, project.Short(o.Commit), journal, why, e.unlockAdvice("that is lost", o.ID)))
+	return nil
+}
+
+// recoverLocal ends those whose journals are here, and tells whether there were any.
+func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
+	left, err := e.journals()
+	if err != nil {
+		return false, err
+	}
+	for _, u := range left {
+		memo, why := memoOf(u)
+		if why != nil {
+			if err := e.unreadable(u.Journal, why); err != nil {
+				return found, err
+			}
+			continue
+		}
+		if memo.Member != e.in.Project.Member {
+			continue // another lease's
+		}
+		if e.DryRun {
+			return found, failure.Refusef("the apply of %s at commit %s did not end. Without --dry-run that would be ended first: its members get the states of what was applied, and are planned from those. A dry run ends nothing, so what would be deployed after it can't be told", memo.Plan, project.Short(memo.Commit))
+		}
+		found = true
+		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s did not end; it is ended first", memo.Plan, project.Short(memo.Commit))) // which takes as long as what lives of it
+		if err := e.recoverGroup(ctx, memo); err != nil {
+			if ctx.Err() != nil {
+				return found, ctx.Err()
+			}
+			mark := memo.Plan.LockID()
+			if !e.locks.IsOpen(mark) {
+				mark = "" // written by a version without marks
+			}
+			e.locked.Add(memo.Plan.Members, mark, e.notRecovered(memo, mark, e.Words(ctx, err), u.Journal))
+		}
+	}
+	return found, nil
+}
+
+func (e *recoverer) reopen(ctx context.Context, memo Memo) (*planning.Session, error) {
+	if e.Reopen != nil {
+		return e.Reopen(ctx, memo)
+	}
+	return planning.SessionAt(ctx, e.Stage, memo.Commit, memo.Member, "group-"+e.NewID(), planning.PlanInput{Site: e.in.Site, Env: e.in.Env, RunDir: e.in.RunDir})
+}
+
+// recoverGroup recovers one group, in a checkout of the commit that was applied.
+func (e *recoverer) recoverGroup(ctx context.Context, memo Memo) error {
+	session, err := e.reopen(ctx, memo)
+	if err == nil {
+		session, err = session.Open(ctx, stage.ForApply)
+	}
+	if err != nil {
+		return err
+	}
+	grouper, planned, err := session.SavedGroup(memo.Plan)
+	if err == nil {
+		err = Track(ctx, session, memo, "", &planned.Target)
+	}
+	if err != nil {
+		return err
+	}
+	outcome, _, err := grouper.RecoverGroup(ctx, planned)
+	for _, m := range outcome.Members {
+		e.Session.Progress(fmt.Sprintf("an earlier apply of %s is ended: %s", m.Member, strings.TrimSuffix(string(m.Status)+": "+m.Error, ": ")))
+	}
+	return errors.Join(err, outcome.Fault)
+}
+
+// membersOf are the members that a project declares and that have a state, those of
+// rollbacks too.
+func membersOf(proj project.Project) []string {
+	var names []string
+	for _, c := range proj.Components {
+		for _, s := range c.WithRollback().Steps() {
+			if s.RootOf() != "" {
+				names = append(names, c.MemberOf(s))
+			}
+		}
+	}
+	return names
+}
+
+// LockOn is why a planned member waits: for its own state, or for that of what it reads.
+func LockOn(o statelock.Locked, proj project.Project, name string, m *planning.PlannedMember) error {
+	if why := o.Of(name); why != nil {
+		return why
+	}
+	for _, c := range proj.Components {
+		reads := slices.ContainsFunc(m.Reads, func(r run.InputRead) bool { return r.From == c.Name }) ||
+			slices.ContainsFunc(m.Unknown, func(r project.Read) bool { return r.Component == c.Name })
+		for _, s := range c.Steps() {
+			if why := o.Of(c.MemberOf(s)); reads && s.RootOf() != "" && why != nil {
+				return why
+			}
+		}
+	}
+	return nil
+}
+
+// storedHere tells that a mark is of a state that is kept on this machine: its driver plans
+// nothing of the root before that is dealt with, and sees when it is.
+func (e *recoverer) storedHere(o record.OpenGroup) (bool, error) {
+	if !o.Kept || e.applier == nil {
+		return false, nil
+	}
+	return e.applier.Keeps(o.ID)
+}

@@ -1,0 +1,229 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// ErrGone says that a branch is not there any more: nothing happens on it.
+var ErrGone = errors.New("the branch is gone")
+
+// Older tells whether a stands below b on the line, newest first.
+func Older(line []git.Commit, a, b string) bool {
+	seen := false
+	for _, c := range line {
+		if seen && c.SHA == a {
+			return true
+		}
+		seen = seen || c.SHA == b
+	}
+	return false
+}
+
+// GreenSince tells whether a commit of a branch, or one after it, is green.
+func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, error) {
+	_, line, err := s.History(ctx, branch)
+	if err != nil {
+		return false, err
+	}
+	tags, err := s.GreenTags(ctx)
+	if err != nil {
+		return false, err
+	}
+	last, found := green.Last(SHAs(line), tags)
+	return found && (last == commit || Older(line, commit, last)), nil
+}
+
+// PlannedCommit returns the merge that a plan of a pull request was made of. It is "" on a
+// conflict, and if a force push removed one of the commits.
+func (s *Site) PlannedCommit(ctx context.Context, number int, base, head string) (string, error) {
+	if !git.IsCommitID(base) || !git.IsCommitID(head) {
+		return "", nil
+	}
+	err := s.FetchHead(ctx, number, head)
+	if err == nil {
+		_, err = s.Clone.MergeBase(ctx, base, head)
+	}
+	if errors.Is(err, git.ErrUnknownRevision) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	commit, _, _, err := s.Clone.MergeResult(ctx, base, head)
+	return commit, err
+}
+
+// History is a fetched branch's tip and first-parent line, newest first.
+func (s *Site) History(ctx context.Context, branch string) (tip string, line []git.Commit, err error) {
+	if tip, err = s.Clone.Resolve(ctx, s.BranchRef(branch)); err != nil {
+		return "", nil, err
+	}
+	line, err = s.Clone.FirstParents(ctx, tip, git.Walk{})
+	return tip, line, err
+}
+
+// Refetch fetches a branch that this stage fetched before.
+func (s *Site) Refetch(ctx context.Context, branch string) error {
+	delete(s.fetched, branch)
+	return s.FetchBranch(ctx, branch)
+}
+
+// Between lists the first-parent commits in (base, commit], newest first.
+func Between(line []git.Commit, commit, base string) []git.Commit {
+	var out []git.Commit
+	for _, c := range line {
+		if c.SHA == base {
+			break
+		}
+		if c.SHA == commit || len(out) > 0 {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+func SHAs(line []git.Commit) []string {
+	out := make([]string, len(line))
+	for i, c := range line {
+		out[i] = c.SHA
+	}
+	return out
+}
+
+// CheckRuns reads the checks that a commit is judged by.
+func (s *Site) CheckRuns(ctx context.Context, g project.Green, sha string) ([]green.CheckRun, error) {
+	if g.OnMerge {
+		return nil, nil
+	}
+	runs, err := s.Forge.CheckRuns(ctx, s.Repo, sha)
+	if err != nil || !slices.ContainsFunc(runs, func(r green.CheckRun) bool { return r.PushID != 0 }) {
+		return runs, err
+	}
+	tags, err := s.GreenTags(ctx)
+	return green.BeforeTag(sha, tags, runs), err
+}
+
+// GreenTags are the ci tags of the clone, as the green package reads them.
+func (s *Site) GreenTags(ctx context.Context) ([]green.Tag, error) {
+	refs, err := s.Clone.CITags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	tags := make([]green.Tag, 0, len(refs))
+	for _, r := range refs {
+		tags = append(tags, green.Tag{Name: r.Name, Commit: r.Commit, Message: r.Message})
+	}
+	return tags, nil
+}
+
+// BranchRef is the remote-tracking ref of a branch where there is a remote, and
+// the branch itself otherwise.
+func (s *Site) BranchRef(branch string) string {
+	if remote := s.Clone.Remote(); remote != "" {
+		return "refs/remotes/" + remote + "/" + branch
+	}
+	return "refs/heads/" + branch
+}
+
+// FetchBranch brings a branch and the ci tags up to date, removed tags included.
+func (s *Site) FetchBranch(ctx context.Context, branch string) error {
+	if s.Clone.Remote() == "" || s.fetched[branch] {
+		return nil
+	}
+	if err := s.Clone.Fetch(ctx, s.branchSpecs(branch)...); err != nil {
+		return err
+	}
+	s.isFetched(branch)
+	return nil
+}
+
+func (s *Site) branchSpecs(branch string) []string {
+	return []string{
+		"+refs/heads/" + branch + ":refs/remotes/" + s.Clone.Remote() + "/" + branch,
+		"+refs/tags/ci/*:refs/tags/ci/*",
+	}
+}
+
+func (s *Site) isFetched(branch string) {
+	if s.fetched == nil {
+		s.fetched = map[string]bool{}
+	}
+	s.fetched[branch] = true
+}
+
+// Look fetches a branch and the ledger, asking the remote for both at once. Where
+// that fails it is no error yet: whoever needs one of them fetches it, and is told
+// why that fails.
+func (s *Site) Look(ctx context.Context, branch string) (both bool) {
+	if s.Clone.Remote() == "" || s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...) != nil {
+		return false
+	}
+	snap, err := s.Ledger.Fetched(ctx)
+	if err != nil {
+		s.isFetched(branch)
+		return false
+	}
+	s.GoOn(branch, snap)
+	return true
+}
+
+// GoOn has what follows begin with a branch that was fetched just now, and with the
+// ledger as it was read then, nil where it was not.
+func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
+	s.isFetched(branch)
+	if snap != nil {
+		s.Cached = snap
+	}
+}
+
+// TipOf fetches a branch and returns its tip. A branch that was deleted is
+// errGone.
+func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
+	err := s.FetchBranch(ctx, branch)
+	tip := ""
+	if err == nil {
+		tip, err = s.Clone.Resolve(ctx, s.BranchRef(branch))
+	}
+	if errors.Is(err, git.ErrUnknownRevision) {
+		return "", fmt.Errorf("branch %s: %w", branch, ErrGone)
+	}
+	return tip, err
+}
+
+// FetchTip brings a tip of a branch here unless it is: what looked at the branch
+// may have done so in another clone.
+func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
+	if _, err := s.Clone.Resolve(ctx, tip+"^{commit}"); err == nil {
+		return nil
+	}
+	return s.FetchBranch(ctx, branch)
+}
+
+// FetchHead brings the head of a pull request here unless it is: a clone made
+// anew has branches only.
+func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
+	if _, err := s.Clone.Resolve(ctx, head+"^{commit}"); err == nil {
+		return nil
+	}
+	return s.Clone.FetchCommit(ctx, head, s.Repo.Instance.HeadRef(number), fmt.Sprintf("refs/chant/pull/%d", number))
+}
+
+// Carriers lists the commits of a fetched branch that contain a merge, newest first and
+// ending with the merge, and tells which are green. It is empty if the merge is not there.
+func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit, green.Counting, error) {
+	_, line, err := s.History(ctx, branch)
+	if err != nil {
+		return nil, green.Counting{}, err
+	}
+	line = line[:slices.Index(SHAs(line), merge)+1]
+	tags, err := s.GreenTags(ctx)
+	return line, green.Count(tags, SHAs(line)), err
+}

@@ -1,0 +1,67 @@
+package repository
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Checkout is one commit's files on disk and what they declare. The directory
+// has no .git, and no child ever writes to it: what was read from it stays true,
+// and it and copies of it are the commit (see trees).
+type Checkout struct {
+	Dir, Commit string
+	Workspace   *project.Workspace
+
+	Tree *tfscan.Tree
+}
+
+// FindProject returns the project of a workspace member.
+func FindProject(w *project.Workspace, member string) (project.Project, error) {
+	for _, p := range w.Projects {
+		if p.Member == member {
+			return p, nil
+		}
+	}
+	return project.Project{}, failure.Refusef("workspace member %q is not declared at this commit", member)
+}
+
+// Checkout writes the files of commit under dir and reads the workspace.
+func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, error) {
+	if err := MakeDir(filepath.Dir(dir)); err != nil {
+		return nil, fmt.Errorf("checking out %s: %w", commit, err)
+	}
+	if err := s.Clone.Worktree(ctx, commit, dir); err != nil {
+		return nil, err
+	}
+	if err := os.Chmod(dir, 0o700); err != nil { //nolint:gosec // a directory
+		return nil, fmt.Errorf("checking out %s: %w", commit, err)
+	}
+	workspace, err := declare.Load(dir)
+	if err != nil {
+		return nil, err
+	}
+	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, Tree: tfscan.NewTree(os.DirFS(dir))}, nil
+}
+
+// Declaration reads the declaration as commit has it, without a checkout.
+func (s *Site) Declaration(ctx context.Context, commit string) (*project.Declaration, error) {
+	d, err := declare.LoadDeclaration(func(path string) ([]byte, bool, error) {
+		return s.Clone.ReadFile(ctx, commit, path)
+	})
+	if err != nil {
+		return nil, err
+	}
+	d.DefaultBranch = s.DefaultBranch
+	return d, nil
+}
+
+// MakeDir makes a directory that others may pass through, for isolation by
+// user, but not look in.
+func MakeDir(dir string) error { return os.MkdirAll(dir, 0o711) } //nolint:gosec // a directory

@@ -1,0 +1,69 @@
+package stagetest
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Hostile is a driver whose every plan, before it looks at anything, overwrites
+// all it can reach. It stands for its own factory and credentials too.
+type Hostile struct {
+	All  sync.WaitGroup // plans that have not overwritten yet
+	Seen sync.Map       // root to its main.tf as its plan then found it
+}
+
+func (h *Hostile) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+	return h, nil
+}
+
+func (*Hostile) Engine() (string, error) { return "hostile 1", nil }
+
+func (*Hostile) Own(string, string, project.Root) ([]string, error) { return []string{"."}, nil }
+
+func (*Hostile) Parallel() int { return 2 }
+
+func (h *Hostile) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {
+	err := filepath.WalkDir(t.Worktree, func(path string, d os.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		return os.WriteFile(path, []byte(t.Member), 0o600)
+	})
+	h.All.Done()
+	h.All.Wait()
+	text, read := os.ReadFile(filepath.Join(t.ProjectDir, t.Root.Dir, "main.tf"))
+	h.Seen.Store(t.Member, string(text))
+	return engine.Planned{Part: changeset.Part{Member: changeset.Member{
+		Member: t.Member, Lexicon: "terraform", Planner: "terraform", Status: changeset.Planned,
+	}}}, errors.Join(err, read)
+}
+
+func (*Hostile) Place(context.Context, engine.Target) (string, error) {
+	return "", errors.New("not asked for")
+}
+
+func (*Hostile) Declared(string, string, project.Root) (map[string]bool, error) {
+	return nil, errors.New("not understood")
+}
+
+func (*Hostile) Outputs(context.Context, engine.Target) (map[string]engine.Output, error) {
+	return map[string]engine.Output{"cidr": {}}, nil
+}
+
+func (*Hostile) Apply(context.Context, engine.Planned, engine.Sink) (engine.Outcome, error) {
+	return engine.Outcome{}, errors.New("not asked for")
+}
+
+func (*Hostile) Recover(context.Context, engine.Planned) (engine.Outcome, bool, error) {
+	return engine.Outcome{}, false, errors.New("not asked for")
+}
+
+func (*Hostile) Keeps(string) (bool, error) { return false, errors.New("not asked for") }

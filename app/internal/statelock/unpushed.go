@@ -1,0 +1,55 @@
+package statelock
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// unpushedStates has every machine see the states of single roots that no backend took: a mark
+// beside those of groups, by the id of the state.
+type unpushedStates struct {
+	Locks
+
+	commit string
+}
+
+// Keeper locks the roots whose states the driver could not push during an apply of commit.
+func (at Locks) Keeper(commit string) engine.Keeper { return unpushedStates{at, commit} }
+
+// Keep implements engine.Keeper.
+func (k unpushedStates) Keep(ctx context.Context, s engine.KeptState) error {
+	machine, err := os.Hostname()
+	if err != nil {
+		return fmt.Errorf("naming this machine: %w", err)
+	}
+	err = k.Update(ctx, "State is in no backend", func(marks *record.Groups) bool {
+		return !marks.WasReleased(s.ID) && marks.Begin(record.OpenGroup{
+			ID: s.ID, Group: s.Member, Members: []string{s.Member}, Commit: k.commit,
+			Machine: machine, Journal: s.File, StartedAt: gate.Timestamp(k.st.Now()), Kept: true,
+		})
+	})
+	if err != nil {
+		return fmt.Errorf("noting on the ledger that the state of %s is kept: %w", s.Member, err)
+	}
+	return nil
+}
+
+// Void implements engine.Keeper.
+func (k unpushedStates) Void(ctx context.Context, id string) (bool, error) {
+	marks, err := k.Read(ctx)
+	return marks.WasReleased(id), err
+}
+
+// Stored implements engine.Keeper.
+func (k unpushedStates) Stored(ctx context.Context, id string) error {
+	err := k.Update(ctx, "State is stored", func(marks *record.Groups) bool { return marks.End(id) })
+	if err != nil {
+		return fmt.Errorf("noting on the ledger that a state is stored: %w", err)
+	}
+	return nil
+}

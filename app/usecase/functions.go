@@ -1,0 +1,98 @@
+package usecase
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/release"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// ApprovalFiles calls [gating.ApprovalFiles].
+func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.File, string, error) {
+	return gating.ApprovalFiles(prefix, doc, s)
+}
+
+// ApprovalOf calls [gating.ApprovalOf].
+func ApprovalOf(d gate.Decision) report.Approval {
+	return gating.ApprovalOf(d)
+}
+
+// Decide calls [gating.Decide].
+func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *Approvers) (gate.Decision, []gate.Record, error) {
+	return gating.Decide(ctx, snap, prefix, q, who)
+}
+
+// ForPeople calls [failure.ForUser].
+func ForPeople(err error) error {
+	return failure.ForUser(err)
+}
+
+// GateLines calls [gating.GateLines].
+func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) {
+	return gating.GateLines(snap, prefix, op)
+}
+
+// HolesOf calls [planning.HolesOf].
+func HolesOf(doc *changeset.Document) (holes []string, members int) {
+	return planning.HolesOf(doc)
+}
+
+// PermissionOf calls [repository.PermissionOf].
+func PermissionOf(ctx context.Context, forge forges.Forge, repo engine.Repo, login string) (forges.Permission, error) {
+	return repository.PermissionOf(ctx, forge, repo, login)
+}
+
+// ReadGroups calls [statelock.ReadGroups].
+func ReadGroups(snap *ledger.Snapshot, prefix, env string) (record.Groups, error) {
+	return statelock.ReadGroups(snap, prefix, env)
+}
+
+// Refusef calls [failure.Refusef].
+func Refusef(format string, args ...any) error {
+	return failure.Refusef(format, args...)
+}
+
+// Releases calls [recording.Releases].
+func Releases(ctx context.Context, site *Site, member, env string) ([]release.Record, int, error) {
+	return recording.Releases(ctx, site, member, env)
+}
+
+// Survive calls [parallel.Catch].
+func Survive[T any](stage func() (T, error)) (out T, err error) {
+	return parallel.Catch(stage)
+}
+
+// Withheld calls [gating.Withheld].
+func Withheld(doc *changeset.Document) string {
+	return gating.Withheld(doc)
+}
+
+// Undeclared calls [repository.Undeclared].
+func Undeclared() Bound {
+	return repository.Undeclared()
+}
+
+// LeftBy calls [recovery.OrphanOf].
+func LeftBy(u engine.UnendedGroup) (left LeftGroup, ok bool) {
+	return recovery.OrphanOf(u)
+}
+
+// PolicyOf calls [gating.PolicyOf].
+func PolicyOf(d *project.Declaration, env project.Env) Policy {
+	return gating.PolicyOf(d, env)
+}

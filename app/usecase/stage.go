@@ -1,0 +1,176 @@
+package usecase
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/deploying"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/release"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Stage holds what all stages share. See [stage.Stage] for its fields.
+type Stage stage.Stage
+
+func (st *Stage) inner() *stage.Stage { return (*stage.Stage)(st) }
+
+// Deployment deploys components of one project.
+type Deployment struct {
+	*Stage
+	*deploying.Deployment
+}
+
+func (st *Stage) wrap(d *deploying.Deployment) *Deployment {
+	if d == nil {
+		return nil
+	}
+	return &Deployment{st, d}
+}
+
+// AddRelease calls [recording.AddRelease].
+func (st *Stage) AddRelease(ctx context.Context, site *Site, member string, r *release.Record) error {
+	return recording.AddRelease(ctx, st.inner(), site, member, r)
+}
+
+// Apply calls [applying.Run].
+func (st *Stage) Apply(ctx context.Context, in ApplyInput) (*Apply, error) {
+	return applying.Run(ctx, st.inner(), in)
+}
+
+// ApprovalOfPull calls [recording.ApprovalOfPull].
+func (st *Stage) ApprovalOfPull(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion) (report.Approval, error) {
+	return recording.ApprovalOfPull(ctx, st.inner(), snap, q)
+}
+
+// ApproveByHand calls [approving.Approve].
+func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApproved, error) {
+	return approving.Approve(ctx, st.inner(), in)
+}
+
+// Ask calls [applying.Ask].
+func (st *Stage) Ask(ctx context.Context, site *Site, snap *ledger.Snapshot, a *Apply, g Opened, set *PlanSet) (gate.Decision, error) {
+	return applying.Ask(ctx, st.inner(), site, snap, a, g, set)
+}
+
+// EndLeft calls [recovery.RecoverOrphans].
+func (st *Stage) EndLeft(ctx context.Context, site *Site, left LeftGroup, dir string) error {
+	return recovery.RecoverOrphans(ctx, st.inner(), site, left, dir)
+}
+
+// EndPullEnv calls [deploying.DestroyPullEnv].
+func (st *Stage) EndPullEnv(ctx context.Context, in PullEnvInput) (PullEnvEnd, error) {
+	return deploying.DestroyPullEnv(ctx, st.inner(), in)
+}
+
+// GreenTarget calls [applying.GreenTarget].
+func (st *Stage) GreenTarget(ctx context.Context, in ApplyInput) (Target, error) {
+	return applying.GreenTarget(ctx, st.inner(), in)
+}
+
+// JudgeBranch calls [greentag.JudgeBranch].
+func (st *Stage) JudgeBranch(ctx context.Context, site *Site, branch string) ([]greentag.Judged, error) {
+	return greentag.JudgeBranch(ctx, st.inner(), site, branch)
+}
+
+// OpenDeployment calls [deploying.OpenDeployment].
+func (st *Stage) OpenDeployment(ctx context.Context, in DeployInput) (*Deployment, error) {
+	d, err := deploying.OpenDeployment(ctx, st.inner(), in)
+	return st.wrap(d), err
+}
+
+// OpenPullEnv calls [deploying.OpenPullEnv].
+func (st *Stage) OpenPullEnv(ctx context.Context, in PullEnvInput) (*Deployment, graph.Selection, error) {
+	d, selection, err := deploying.OpenPullEnv(ctx, st.inner(), in)
+	return st.wrap(d), selection, err
+}
+
+// PlanMembers calls [planning.PlanMembers].
+func (st *Stage) PlanMembers(ctx context.Context, in PlanInput) (*PlanSet, error) {
+	return planning.PlanMembers(ctx, st.inner(), in)
+}
+
+// PlanPull calls [planning.PlanPull].
+func (st *Stage) PlanPull(ctx context.Context, in PullInput) ([]PullPlan, Trust, error) {
+	return planning.PlanPull(ctx, st.inner(), in)
+}
+
+// PolicyNow calls [applying.PolicyNow].
+func (st *Stage) PolicyNow(ctx context.Context, site *Site, a *Apply) (Policy, error) {
+	return applying.PolicyNow(ctx, st.inner(), site, a)
+}
+
+// Promote calls [applying.Promote].
+func (st *Stage) Promote(ctx context.Context, in PromoteInput) (*Apply, error) {
+	return applying.Promote(ctx, st.inner(), in)
+}
+
+// PullApproval calls [approving.PullApproval].
+func (st *Stage) PullApproval(ctx context.Context, site *Site, plan PullPlan, pull func() (engine.Change, error)) (report.Approval, error) {
+	return approving.PullApproval(ctx, st.inner(), site, plan, pull)
+}
+
+// Query calls [gating.Query].
+func (st *Stage) Query(p Policy, op string, d digest.Digest) gate.Query {
+	return gating.Query(st.inner(), p, op, d)
+}
+
+// Record calls [recording.Record].
+func (st *Stage) Record(ctx context.Context, in RecordInput) ([]record.Merge, error) {
+	return recording.Record(ctx, st.inner(), in)
+}
+
+// Resume calls [applying.Resume].
+func (st *Stage) Resume(ctx context.Context, in ApplyInput, a *Apply) (*Apply, error) {
+	return applying.Resume(ctx, st.inner(), in, a)
+}
+
+// Revoke calls [approving.Revoke].
+func (st *Stage) Revoke(ctx context.Context, site *Site, prefix string, act gate.Act) (ledger.Written, error) {
+	return approving.Revoke(ctx, st.inner(), site, prefix, act)
+}
+
+// RuleAt calls [applying.RuleAt].
+func (st *Stage) RuleAt(ctx context.Context, site *Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	return applying.RuleAt(ctx, st.inner(), site, a, gateName, doc)
+}
+
+// SourcesMoved calls [recording.SourcesMoved].
+func (st *Stage) SourcesMoved(ctx context.Context, q recording.PullQuestion, head, tip string) (bool, error) {
+	return recording.SourcesMoved(ctx, st.inner(), q, head, tip)
+}
+
+// Tick calls [greentag.Tick].
+func (st *Stage) Tick(ctx context.Context, in TickInput) ([]green.TagDue, error) {
+	return greentag.Tick(ctx, st.inner(), in)
+}
+
+// TickBranch calls [greentag.TickBranch].
+func (st *Stage) TickBranch(ctx context.Context, site *Site, branch string) ([]green.TagDue, error) {
+	return greentag.TickBranch(ctx, st.inner(), site, branch)
+}
+
+// UnlockGroup calls [statelock.Unlock].
+func (st *Stage) UnlockGroup(ctx context.Context, site *Site, mark, by, url string) (UnlockedGroup, error) {
+	return statelock.Unlock(ctx, st.inner(), site, mark, by, url)
+}
+
+// Words calls [stage.Stage.Words].
+func (st *Stage) Words(ctx context.Context, err error) string {
+	return st.inner().Words(ctx, err)
+}
