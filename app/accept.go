@@ -18,7 +18,7 @@ func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip
 		return "", err
 	}
 	if !c.Allows(repo) {
-		return "", fmt.Errorf("%s is not among the repositories of the configuration", repository)
+		return "", fmt.Errorf("%s is not a configured repository", repository)
 	}
 	connections, err := connect(c, direct)
 	if err != nil {

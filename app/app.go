@@ -127,10 +127,10 @@ func (s *Server) takeState(ctx context.Context) error {
 		if readErr != nil || len(holder) == 0 {
 			holder = []byte("unknown")
 		}
-		return fmt.Errorf("another server, process %s, uses the state directory %s; stop it, or give this one a stateDir of its own", holder, s.config.StateDir)
+		return fmt.Errorf("another server, process %s, uses the state directory %s; stop it, or use a different stateDir", holder, s.config.StateDir)
 	}
 	if err != nil {
-		return fmt.Errorf("taking the state directory: %w", err)
+		return fmt.Errorf("locking the state directory: %w", err)
 	}
 	s.lock = lock
 	return os.WriteFile(path, []byte(strconv.Itoa(os.Getpid())), 0o600)
@@ -244,5 +244,5 @@ func (s *Server) close(ctx context.Context) error {
 
 // notTaken logs what the forge does not let us say.
 func (s *Server) notTaken(ctx context.Context, what string, err error) {
-	s.log.WarnContext(ctx, "the forge does not take it", "what", what, "error", err)
+	s.log.WarnContext(ctx, "the forge rejected a write", "what", what, "error", err)
 }

@@ -44,7 +44,7 @@ func (g *groupEnder) run(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		if err := g.endAll(ctx); err != nil && ctx.Err() == nil {
-			g.log.WarnContext(ctx, "an apply of a group is not ended yet", "error", err)
+			g.log.WarnContext(ctx, "cannot recover an interrupted group apply yet", "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -90,6 +90,6 @@ func (g *groupEnder) end(ctx context.Context, left usecase.LeftGroup) error {
 	if err != nil {
 		return fmt.Errorf("%s, env %s: %w", site.Repo.FullName(), left.Env, err)
 	}
-	g.log.InfoContext(ctx, "an apply of a group that was left is ended")
+	g.log.InfoContext(ctx, "recovered an interrupted group apply")
 	return nil
 }

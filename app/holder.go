@@ -53,7 +53,7 @@ func holderOf(dir string) (string, error) {
 		err = os.WriteFile(path, data, 0o600)
 	}
 	if err != nil {
-		return "", fmt.Errorf("keeping who holds leases: %w", err)
+		return "", fmt.Errorf("storing the lease holder ID: %w", err)
 	}
 	return here.Holder, nil
 }
@@ -72,7 +72,7 @@ func identityOf(path string) (keptHolder, error) {
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		return keptHolder{}, fmt.Errorf("naming this machine: %w", err)
+		return keptHolder{}, fmt.Errorf("reading the host name: %w", err)
 	}
 	here := keptHolder{Host: host}
 	if boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil { // Linux only

@@ -27,6 +27,6 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 		return now, errors.Join(err, pendingErr)
 	}
 	return s.metrics.Handler(look, func(ctx context.Context, err error) {
-		s.log.WarnContext(ctx, "metrics without those of the database", "error", err)
+		s.log.WarnContext(ctx, "cannot read the database metrics", "error", err)
 	})
 }

@@ -22,7 +22,7 @@ func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, c
 	forges, forgeErr := connect(c, through)
 	errs := []error{under("git", git.Check(ctx)), under("isolation", wallErr), forgeErr, prerequisites(c)}
 	if err := errors.Join(errs...); err != nil {
-		return nil, nil, &config.Invalid{What: "this machine cannot serve the configuration", Err: err}
+		return nil, nil, &config.Invalid{What: "startup checks failed", Err: err}
 	}
 	return wall, forges, nil
 }
@@ -53,7 +53,7 @@ func prerequisites(c *config.Config) error {
 
 func isDirectory(path string) error {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return fmt.Errorf("%s is no directory; make it, or take it out", path)
+		return fmt.Errorf("%s is not a directory; create it or remove the setting", path)
 	}
 	return nil
 }

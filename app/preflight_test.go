@@ -38,8 +38,8 @@ func TestAllThatIsMissingIsSaidBeforeTheServerStarts(t *testing.T) {
 	for _, want := range []string{
 		`isolation: isolation "moat" is unknown`,
 		"terraform: " + c.Terraform + " does not exist; install it",
-		"writablePaths[0]: " + c.WritablePaths[0] + " is no directory; make it",
-		"providerMirror: " + c.ProviderMirror + " is no directory; make it",
+		"writablePaths[0]: " + c.WritablePaths[0] + " is not a directory; create it",
+		"providerMirror: " + c.ProviderMirror + " is not a directory; create it",
 		"credentials[0].plan: reading credentials: open " + c.Credentials[0].Plan.File,
 		"credentials[0].apply: the command " + c.Credentials[0].Apply.Command[0] + " cannot be found",
 	} {
@@ -71,7 +71,7 @@ func TestASecondServerIsToldOfTheFirst(t *testing.T) {
 	waited, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
 	err := (&Server{config: c}).takeState(waited)
-	want := "another server, process " + strconv.Itoa(os.Getpid()) + ", uses the state directory " + c.StateDir + "; stop it, or give this one a stateDir of its own"
+	want := "another server, process " + strconv.Itoa(os.Getpid()) + ", uses the state directory " + c.StateDir + "; stop it, or use a different stateDir"
 	if err == nil || err.Error() != want {
 		t.Errorf("%v, want %q", err, want)
 	}

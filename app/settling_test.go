@@ -55,7 +55,7 @@ func TestAForkIsNotPlannedOnCommandWhereForksNeverAre(t *testing.T) {
 	fork := must(t)(w.Repo.Fork(mallory)).(*forgetest.Repo)
 	must(t)(fork.Commit("evil", map[string]string{"roots/app/evil.tf": "# evil\n"}, mallory))
 	pr := must(t)(w.Repo.OpenFromFork(mallory, fork, "evil", "main", "Fix")).(*forgetest.Pull)
-	w.awaitStatus(pr.Head(), "chant/plan", "pending", "forks are not planned")
+	w.awaitStatus(pr.Head(), "chant/plan", "pending", "disabled for forks")
 	must(t)(w.Forge.As(w.Alice).Comment(pr, "chant plan "+pr.Head()))
 	w.await("the refusal", func() bool { return strings.Contains(w.notes(), "pull requests from forks are not planned here") })
 	if n := w.logged(`kind=plan`); n != 0 {
@@ -89,8 +89,8 @@ func TestACommitThatDoesNotLoadIsRecordedSoAndHoldsNothingUp(t *testing.T) {
 	must(t)(w.Repo.Commit("broken", map[string]string{"net.component.json": comp[:len(comp)/2]}, w.Bob))
 	w.awaitStatus(broken.Head(), "chant/plan", "failure", "")
 	merge := must(t)(broken.Merge("merge", w.Alice)).(string)
-	w.awaitStatus(merge, "chant/apply", "failure", "did not plan: net.component.json")
-	w.awaitStatus(broken.Head(), "chant/apply", "failure", "did not plan: net.component.json")
+	w.awaitStatus(merge, "chant/apply", "failure", "failed to plan: net.component.json")
+	w.awaitStatus(broken.Head(), "chant/apply", "failure", "failed to plan: net.component.json")
 	tip := must(t)(w.Repo.Commit("main", map[string]string{"net.component.json": comp}, w.Alice)).(string)
 	w.awaitRecord(tip)
 	w.green(tip)
@@ -169,7 +169,7 @@ func TestAPlanThatComesToNothingIsMadeOnce(t *testing.T) {
 	defer w.serve()()
 	must(t)(w.Repo.Commit("add", map[string]string{"chant.workspace.json": strings.ReplaceAll(text, `"branch": "main"`, `"branch": "production"`)}, w.Bob))
 	pr := must(t)(w.Repo.OpenPullRequest(w.Bob, "add", "main", "Add chant")).(*forgetest.Pull)
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "takes pull requests into main")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "uses the branch main")
 	if n := w.logged(`job done.*kind=plan`); n != 1 {
 		t.Errorf("%d plans of one head", n)
 	}
@@ -201,11 +201,11 @@ func TestWhatTheForgeDoesNotTakeIsAWarning(t *testing.T) {
 		pr := w.propose("wider", "app", "listens in", "serves")
 		w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
 		w.awaitStatus(pr.Head(), "chant/apply", "success", "before the merge")
-		w.await("the warning", func() bool { return w.logged(`does not take it.*note of #1`) > 0 })
+		w.await("the warning", func() bool { return w.logged(`rejected a write.*note of #1`) > 0 })
 		must(t)(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))
 		done := w.logged(`job done.*kind=settle.*pull`)
 		w.await("another settle", func() bool { return w.logged(`job done.*kind=settle.*pull`) > done })
-		if n := w.logged(`does not take it.*note of #1`); n != 1 {
+		if n := w.logged(`rejected a write.*note of #1`); n != 1 {
 			t.Errorf("said %d times", n)
 		}
 	})
@@ -216,7 +216,7 @@ func TestWhatTheForgeDoesNotTakeIsAWarning(t *testing.T) {
 		defer w.serve()()
 		w.propose("wider", "app", "listens in", "serves")
 		w.await("the warning in the note", func() bool {
-			return strings.Contains(w.notes(), "The forge does not take the status")
+			return strings.Contains(w.notes(), "The forge rejected the status")
 		})
 	})
 }
@@ -354,7 +354,7 @@ func TestAMergeThatDoesNotPlanIsToldAndRecordedWhenANewerOnePlans(t *testing.T) 
 	text := w.main("roots/app/main.tf")
 	w.edit("roots/app/main.tf", "listens in", "${nothing.here}")
 	broken := must(t)(w.Repo.Head("main")).(string)
-	w.awaitStatus(broken, "chant/apply", "failure", "tried until")
+	w.awaitStatus(broken, "chant/apply", "failure", "retrying until")
 	if all := strings.Join(w.records(), " "); strings.Contains(all, broken) {
 		t.Fatalf("recorded while nobody knows why it does not plan: %s", all)
 	}
@@ -375,5 +375,5 @@ func TestAMergeThatDoesNotPlanIsToldAndRecordedWhenANewerOnePlans(t *testing.T) 
 	if !strings.Contains(rec, `"status": "plan-failed"`) {
 		t.Errorf("recorded as %s", rec)
 	}
-	w.awaitStatus(broken, "chant/apply", "failure", "did not plan: app")
+	w.awaitStatus(broken, "chant/apply", "failure", "failed to plan: app")
 }

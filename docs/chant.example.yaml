@@ -1,18 +1,16 @@
 # chant.yaml: every setting of `chant serve`, with its default or an example.
 #
-# A setting comes from this file, then from the environment, then from a flag;
-# the last one wins. github.appId, say, is CHANT_GITHUB_APP_ID in the
-# environment. Lists there are separated by commas. An unknown key is an error,
-# and so is a variable CHANT_... that neither a setting nor a secret is read from.
+# Flags override the environment, which overrides this file. For example, github.appId
+# is CHANT_GITHUB_APP_ID. Lists in variables are separated by commas. Unknown keys and
+# unused CHANT_... variables are errors.
 #
-# A secret is written as itself, as file:/path (relative to this file) or as
-# env:NAME. Secrets are never printed.
+# A secret is a literal value, file:/path (relative to this file) or env:NAME. Secrets
+# are never printed.
 
-# Address to serve HTTP on. Other machines reach it only with pages.token set.
+# Address to serve HTTP on. Any but a loopback address requires pages.token.
 listen: 127.0.0.1:8080
 
-# Address people and the forge reach this server at, without a slash at its
-# end. Required.
+# Public URL of this server, without a trailing slash. Required.
 externalUrl: https://chant.example.com
 
 # Directory for the database, clones, worktrees and plans. Nothing else may
@@ -24,13 +22,12 @@ stateDir: /var/lib/chant
 # own: postgres://chant@db.example.com/chant?sslmode=verify-full
 # Empty: chant.db in the state directory.
 database: ""
-# Password of the user in that URL, which itself must not hold one.
+# Password of the database user. The URL must not contain it.
 databasePassword: ""
 
-# Repositories served, as owner/name, or host/owner/name where more than one
-# forge is configured. On GitLab, owner may be a group within groups. Required: anyone may
-# install a public app, only these are listened to. A repository that is renamed
-# is still known by its number; write the new name here all the same.
+# Repositories to serve, as owner/name, or host/owner/name with more than one forge.
+# Required. Webhooks of other repositories are ignored. On GitLab, owner may include
+# subgroups. A renamed repository is still recognised by its ID, but update this list.
 repositories:
   - acme/infra
   - github.com/acme/network
@@ -43,23 +40,22 @@ submoduleRepositories:
 # Environment of a repository that declares none.
 defaultEnv: prod
 
-# The connection to GitHub: an app, or a token in its stead.
+# The connection to GitHub: an app or a token.
 github:
-  # Number of the app, and its private key.
+  # ID and private key of the app.
   appId: 12345
   privateKey: file:/etc/chant/app.pem
-  # Access token to use instead of an app. What its account does by hand still
-  # counts as a person's; only notes and statuses are told apart as ours.
+  # Access token to use instead of an app. Comments and reviews that a user writes from
+  # its account still count.
   token: ""
-  # Number of the account we write as. 0: asked from GitHub at the start.
+  # ID of chant's account. 0: read from GitHub at startup.
   botId: 0
-  # Secrets deliveries may be signed with. To replace one, add the new one here,
-  # change it on the forge, then take the old one out.
+  # Webhook secrets. To rotate one, add the new secret here, change it on the forge,
+  # then remove the old one.
   webhookSecrets:
     - env:CHANT_WEBHOOK_SECRET
     - file:/etc/chant/webhook-secret.old
-  # Addresses of the web pages, another one for GitHub Enterprise Server, and of
-  # the REST API; empty: the usual one there.
+  # Change webUrl for GitHub Enterprise Server. An empty apiUrl is derived from it.
   webUrl: https://github.com
   apiUrl: ""
 
@@ -76,7 +72,7 @@ github:
 #   webhookSecrets: [file:/etc/chant/forgejo-webhook-secret]
 #   webUrl: https://git.example.com
 
-# Further servers of the same kinds. Deliveries go to /webhooks/KIND/HOST, here
+# Additional forge instances. Deliveries go to /webhooks/KIND/HOST, here
 # /webhooks/github/github.example.com.
 # otherForges:
 #   github:
@@ -84,12 +80,11 @@ github:
 #       token: file:/etc/chant/ghes-token
 #       webhookSecrets: [file:/etc/chant/ghes-webhook-secret]
 
-# What plans and applies may use, per repository and environment. None
-# configured means none. A plan runs code of a pull request: give it a set that
-# can only read. Each set is one of
+# Credentials for plans and applies, per repository and environment. Default: none. A
+# plan runs pull request code, so give it read-only credentials. Each set is one of
 #   file:    absolute path of a .env file (see credentials.md)
-#   command: a command that prints such lines, run anew each time
-#   env:     the pairs themselves
+#   command: a command that prints KEY=VALUE lines, run for each use
+#   env:     variables, by name
 credentials:
   - repository: acme/infra
     env: prod
@@ -104,26 +99,24 @@ credentials:
         AWS_REGION: eu-central-1
         AWS_SECRET_ACCESS_KEY: file:/etc/chant/network-read.key
 
-# Wall around code of a repository: auto takes the first that works of bwrap,
-# systemd and user. none means no wall, and every note says so.
+# Sandbox for repository code. auto uses the first available of bwrap, systemd and user.
+# none disables the sandbox and adds a warning to every note.
 isolation: auto
 
-# Absolute paths outside the worktree that planned code may write, such as a
-# local state directory. Never the state directory.
+# Absolute paths outside the worktree that repository code may write, such as a
+# directory of local Terraform state. They must not overlap stateDir.
 writablePaths:
   - /srv/terraform-state
 
-# A directory of providers, laid out as terraform's filesystem mirror, that every
-# plan and apply installs them from, and from nowhere else. Unset, they come from
-# their registries.
+# A Terraform filesystem mirror, used as the only source of providers. Default: their
+# registries.
 # providerMirror: /srv/providers
 
-# Key of 64 hexadecimal digits that seals what is kept of an apply of a group while it
-# is under way. Unset, it is one of our own, in the state directory. To change it, wait
-# until nothing is applied.
+# Key of 64 hexadecimal digits that encrypts the recovery journal of group applies.
+# Default: generated in the state directory. Change it only while no apply runs.
 # groupKey: file:/etc/chant/secrets/group.key
 
-# Plans that run at the same time, and as many applies beside them.
+# Maximum number of concurrent plans, and separately of concurrent applies.
 workers: 2
 
 # terraform or tofu: a name on PATH, or an absolute path.
@@ -150,19 +143,18 @@ logs:
   retention: 720h
 
 deliveries:
-  # How long webhook deliveries are kept, at least 192h. While one is kept it is
-  # known when it is sent again.
+  # How long webhook deliveries are stored, at least 192h. Duplicates are detected
+  # during that time.
   retention: 720h
 
 pages:
-  # Token that opens the pages, at least 16 characters. Empty: they can be read
-  # without one, only on a loopback address.
+  # Access token for the web interface, at least 16 characters. Required unless the
+  # server listens on a loopback address.
   token: env:CHANT_PAGES_TOKEN
 
 reports:
-  # Token that runs elsewhere show when they report here with --report-url, at
-  # least 16 characters; they take it from CHANT_REPORT_TOKEN. What they report is
-  # shown on pages and decides nothing. Empty: no report is taken.
+  # Token for runs that use --report-url, at least 16 characters. They read it from
+  # CHANT_REPORT_TOKEN. Reports are only displayed. Empty: reports are disabled.
   token: ""
 
 # How often chant looks for changes whose webhook was lost.

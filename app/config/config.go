@@ -22,26 +22,26 @@ import (
 // environment variable Fields names.
 type Config struct {
 	Listen         string          `yaml:"listen" help:"Address to serve HTTP on."`
-	ExternalURL    string          `yaml:"externalUrl" help:"Address people and the forge reach this server at, without a path at its end. Links in notes and statuses start with it."`
+	ExternalURL    string          `yaml:"externalUrl" help:"Public URL of this server, without a trailing slash. Required. Notes and statuses link to it."`
 	StateDir       string          `yaml:"stateDir" help:"Directory for the database, clones, worktrees and plans. Nothing else may write there."`
 	Database       string          `yaml:"database" help:"Path of an SQLite database, or the postgres:// URL of a PostgreSQL database, without its password. Empty: chant.db in the state directory."`
 	DBPassword     Secret          `yaml:"databasePassword" help:"Password of the PostgreSQL database's user."`
-	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name or host/owner/name. Required: anyone may install a public app, only these are listened to."`
+	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name or host/owner/name. Required. Webhooks of other repositories are ignored."`
 	DefaultEnv     string          `yaml:"defaultEnv" help:"Environment of a repository that declares none."`
 	GitHub         Forge           `yaml:"github" help:"The connection to GitHub."`
 	GitLab         Forge           `yaml:"gitlab" help:"The connection to GitLab."`
 	Forgejo        Forge           `yaml:"forgejo" help:"The connection to Forgejo or Gitea."`
-	OtherForges    OtherForges     `yaml:"otherForges" help:"Further servers of the same kinds."`
-	Credentials    []Credentials   `yaml:"credentials" help:"What plans and applies may use, per repository and environment. None configured means none."`
-	Isolation      string          `yaml:"isolation" help:"Wall around code of a repository: auto takes the first that works of bwrap, systemd and user; none means no wall and must be said."`
-	WritablePaths  []string        `yaml:"writablePaths" help:"Absolute paths outside the worktree that planned code may write, such as a local state directory. Never the state directory."`
-	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a directory of providers, laid out as the planner's filesystem mirror, which is then the only place they come from. Empty: each from its registry."`
-	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that seals what is kept of an apply of a group while it is under way. Empty: one of our own, in the state directory."`
-	Workers        int             `yaml:"workers" help:"Plans that run at the same time, and as many applies beside them."`
+	OtherForges    OtherForges     `yaml:"otherForges" help:"Additional forge instances."`
+	Credentials    []Credentials   `yaml:"credentials" help:"Credentials for plans and applies, per repository and environment. Default: none."`
+	Isolation      string          `yaml:"isolation" help:"Sandbox for repository code: auto, bwrap, systemd, user or none. auto uses the first available sandbox and never falls back to none."`
+	WritablePaths  []string        `yaml:"writablePaths" help:"Absolute paths outside the worktree that repository code may write, such as a local state directory. Never the state directory."`
+	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
+	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`
+	Workers        int             `yaml:"workers" help:"Maximum number of concurrent plans, and separately of concurrent applies."`
 	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path."`
-	Deliveries     Deliveries      `yaml:"deliveries" help:"What is kept of webhook deliveries."`
-	Pages          Pages           `yaml:"pages" help:"The pages for people."`
-	Reports        Reports         `yaml:"reports" help:"Runs elsewhere that report here what they do."`
+	Deliveries     Deliveries      `yaml:"deliveries" help:"Storage of webhook deliveries."`
+	Pages          Pages           `yaml:"pages" help:"The web interface."`
+	Reports        Reports         `yaml:"reports" help:"Progress reports from external runs, such as CI jobs."`
 	SweepInterval  Duration        `yaml:"sweepInterval" help:"How often chant looks for changes whose webhook was lost."`
 	LogLevel       string          `yaml:"logLevel" help:"debug, info, warn or error."`
 	allowed        map[string]bool // of repositories, by foldRepo
@@ -63,7 +63,7 @@ type Config struct {
 type Credentials struct {
 	Repository string         `yaml:"repository" help:"Repository, written as in repositories."`
 	Env        string         `yaml:"env" help:"Environment."`
-	Plan       CredentialsSet `yaml:"plan" help:"For planning, of approved and unapproved code."`
+	Plan       CredentialsSet `yaml:"plan" help:"For plans, which run unapproved code."`
 	Apply      CredentialsSet `yaml:"apply" help:"For applying an approved plan only."`
 }
 
@@ -72,23 +72,23 @@ type Credentials struct {
 // the pairs themselves. All empty is the empty set.
 type CredentialsSet struct {
 	File    string            `yaml:"file" help:"Absolute path of a .env file."`
-	Command []string          `yaml:"command" help:"Command that prints such lines, for example to make credentials that expire soon."`
-	Env     map[string]Secret `yaml:"env" help:"The pairs themselves."`
+	Command []string          `yaml:"command" help:"Command that prints KEY=VALUE lines, such as short-lived credentials."`
+	Env     map[string]Secret `yaml:"env" help:"Variables, by name."`
 }
 
 // Deliveries is about webhook deliveries.
 type Deliveries struct {
-	Retention Duration `yaml:"retention" help:"How long deliveries are kept. While one is kept it is known when it is sent again."`
+	Retention Duration `yaml:"retention" help:"How long deliveries are stored. Duplicates are detected during that time."`
 }
 
 // Pages is about the pages for people.
 type Pages struct {
-	Token Secret `yaml:"token" help:"Token that opens the pages. Empty: they can be read without one only on a loopback address."`
+	Token Secret `yaml:"token" help:"Access token for the web interface. Required unless the server listens on a loopback address."`
 }
 
 // Reports is about runs elsewhere, such as CI jobs, that report here.
 type Reports struct {
-	Token Secret `yaml:"token" help:"Token such a run shows (CHANT_REPORT_TOKEN there). What it reports is shown and decides nothing. Empty: no report is taken."`
+	Token Secret `yaml:"token" help:"Token that external runs send, from CHANT_REPORT_TOKEN. Reports are only displayed. Empty: reports are disabled."`
 }
 
 // minRetention is longer than any forge sends a delivery again: GitHub

@@ -10,12 +10,12 @@ import (
 
 // Forge is one connection: an app, where the forge is GitHub, or a token.
 type Forge struct {
-	AppID          int64    `yaml:"appId" help:"Number of the app, on GitHub."`
+	AppID          int64    `yaml:"appId" help:"ID of the GitHub App."`
 	PrivateKey     Secret   `yaml:"privateKey" help:"Private key of the app, PEM; best as a file: reference."`
-	Token          Secret   `yaml:"token" help:"Access token, on GitHub instead of an app. What its account does by hand still counts as a person's; only notes and statuses are told apart as ours."`
-	BotID          int64    `yaml:"botId" help:"Number of the account we write as, so that we know our own events. 0: the forge is asked."`
-	WebhookSecrets []Secret `yaml:"webhookSecrets" help:"Secrets deliveries may be signed with. More than one lets a secret be replaced without losing a delivery."`
-	APIURL         string   `yaml:"apiUrl" help:"Address of the REST API. Empty: the usual one at webUrl."`
+	Token          Secret   `yaml:"token" help:"Access token, on GitHub instead of an app. Comments and reviews that a user writes from its account still count."`
+	BotID          int64    `yaml:"botId" help:"ID of chant's account, used to ignore its own events. 0: read from the forge."`
+	WebhookSecrets []Secret `yaml:"webhookSecrets" help:"Webhook secrets. List two while rotating one."`
+	APIURL         string   `yaml:"apiUrl" help:"Address of the REST API. Empty: derived from webUrl."`
 	WebURL         string   `yaml:"webUrl" help:"Address of the web pages and of git over HTTPS."`
 }
 
@@ -131,8 +131,8 @@ func (c *Config) forges(v *validator) {
 func (f Connection) validate(v *validator) {
 	v.check(isWebURL(f.WebURL) || !f.Configured() && f.WebURL == "", f.Key+".webUrl", "want an http or https address")
 	v.check(f.APIURL == "" || isWebURL(f.APIURL), f.Key+".apiUrl", "want an http or https address")
-	v.check(f.AppID >= 0, f.Key+".appId", "want the number of the app")
-	v.check(f.BotID >= 0, f.Key+".botId", "want the number of the account")
+	v.check(f.AppID >= 0, f.Key+".appId", "want the app's ID")
+	v.check(f.BotID >= 0, f.Key+".botId", "want the account's ID")
 	v.check(f.Instance.Kind == engine.GitHub || f.AppID == 0 && f.PrivateKey.IsZero(), f.Key, "appId and privateKey are for GitHub; set token")
 	v.check(f.AppID == 0 || f.Token.IsZero(), f.Key, "set appId or token, not both")
 	v.check((f.AppID != 0) == !f.PrivateKey.IsZero(), f.Key, "appId and privateKey go together")

@@ -80,7 +80,7 @@ func decode(text []byte, c *Config) error {
 		return plain(err, text)
 	}
 	if err := dec.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return errors.New("it holds more than one document")
+		return errors.New("it contains more than one document")
 	}
 	return nil
 }

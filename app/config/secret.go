@@ -49,7 +49,7 @@ func (s *Secret) UnmarshalText(text []byte) error {
 // UnmarshalYAML reads one text. It never quotes it in an error.
 func (s *Secret) UnmarshalYAML(node *yaml.Node) error {
 	if node.Kind != yaml.ScalarNode {
-		return mistake(node, "a secret is one text: the value, file:/path or env:NAME")
+		return mistake(node, "a secret must be a string: the value, file:/path or env:NAME")
 	}
 	return s.UnmarshalText([]byte(node.Value))
 }

@@ -12,7 +12,7 @@ func (c *Config) terraformVersions(v *validator) {
 		key := fmt.Sprintf("terraformDirs[%d]", i)
 		writable := slices.ContainsFunc(c.WritablePaths, func(path string) bool { return overlaps(path, dir) })
 		v.check(filepath.IsAbs(dir), key, "want an absolute path")
-		v.check(!writable, key, "%s overlaps writablePaths: planned code could replace the binaries", dir)
+		v.check(!writable, key, "%s overlaps writablePaths: repository code could replace the binaries", dir)
 	}
 	if c.TerraformMirror != "" {
 		v.check(isWebURL(c.TerraformMirror), "terraformMirror", "want an http or https address without credentials or a query")

@@ -47,14 +47,14 @@ func (c *Config) server(v *validator) {
 	host, _, err := net.SplitHostPort(c.Listen)
 	v.check(err == nil, "listen", "want host:port or :port, such as 127.0.0.1:8080")
 	v.check(isWebURL(c.ExternalURL), "externalUrl", "set the http or https address this server is reached at, without a query")
-	v.check(!strings.HasSuffix(c.ExternalURL, "/"), "externalUrl", "leave the slash at its end out")
+	v.check(!strings.HasSuffix(c.ExternalURL, "/"), "externalUrl", "remove the trailing slash")
 	v.check(filepath.IsAbs(c.StateDir), "stateDir", "want an absolute path")
 	c.database(v)
 	c.runLimits(v)
 	v.check(c.Workers > 0, "workers", "want at least 1")
 	v.check(c.Terraform != "", "terraform", "name the binary, terraform or tofu")
 	v.check(c.Deliveries.Retention.Std() >= minRetention, "deliveries.retention",
-		"want at least %s: a forge can send a delivery again for a week, and it must be known then", minRetention)
+		"want at least %s: a forge can redeliver a webhook for a week, and duplicates must be detected", minRetention)
 	v.check(c.SweepInterval.Std() >= 10*time.Second, "sweepInterval", "want at least 10s")
 	v.check(new(slog.Level).UnmarshalText([]byte(c.LogLevel)) == nil, "logLevel", "want debug, info, warn or error")
 	token := len(c.Pages.Token.Value())
@@ -78,11 +78,11 @@ func (c *Config) database(v *validator) {
 	}
 	_, inURL := u.User.Password()
 	v.check(!inURL && !u.Query().Has("password"), "database", "leave the password out of the URL, and give it as databasePassword (CHANT_DATABASE_PASSWORD)")
-	v.check(c.DBPassword.IsZero() || u.User.Username() != "", "database", "name the user whose databasePassword it is, as in postgres://chant@db.example.com/chant")
+	v.check(c.DBPassword.IsZero() || u.User.Username() != "", "database", "add the user name for databasePassword, as in postgres://chant@db.example.com/chant")
 }
 
 func (c *Config) repositories(v *validator) {
-	v.check(len(c.Repositories) > 0, "repositories", "list what this server serves, as owner/name; there is no default")
+	v.check(len(c.Repositories) > 0, "repositories", "list the repositories to serve, as owner/name; there is no default")
 	c.allowed = make(map[string]bool, len(c.Repositories))
 	for i, repo := range c.Repositories {
 		key := fmt.Sprintf("repositories[%d]", i)
@@ -106,12 +106,12 @@ func (c *Config) walls(v *validator) {
 	for i, path := range c.WritablePaths {
 		key := fmt.Sprintf("writablePaths[%d]", i)
 		v.check(filepath.IsAbs(path), key, "want an absolute path")
-		v.check(!overlaps(path, c.StateDir), key, "%s and the state directory overlap: planned code could write our state", path)
-		v.check(c.onPostgres() || !overlaps(path, c.databasePath()), key, "%s holds the database", path)
-		v.check(c.ProviderMirror == "" || !overlaps(path, c.ProviderMirror), key, "%s and providerMirror overlap: planned code could write the providers that apply", path)
+		v.check(!overlaps(path, c.StateDir), key, "%s and the state directory overlap: repository code could write the server's state", path)
+		v.check(c.onPostgres() || !overlaps(path, c.databasePath()), key, "%s contains the database", path)
+		v.check(c.ProviderMirror == "" || !overlaps(path, c.ProviderMirror), key, "%s and providerMirror overlap: repository code could replace the providers", path)
 	}
 	v.check(c.ProviderMirror == "" || filepath.IsAbs(c.ProviderMirror), "providerMirror", "want an absolute path")
-	v.check(c.ProviderMirror == "" || !overlaps(c.ProviderMirror, c.StateDir), "providerMirror", "%s and the state directory overlap: planned code could read our state", c.ProviderMirror)
+	v.check(c.ProviderMirror == "" || !overlaps(c.ProviderMirror, c.StateDir), "providerMirror", "%s and the state directory overlap: repository code could read the server's state", c.ProviderMirror)
 }
 
 func (c *Config) credentials(v *validator) {
@@ -125,8 +125,8 @@ func (c *Config) credentials(v *validator) {
 		seen[folded+"\n"+set.Env] = true
 		set.Plan.validate(v, key+".plan")
 		set.Apply.validate(v, key+".apply")
-		v.check(set.Plan.File == "" || set.Plan.File != set.Apply.File, key, "plan and apply use one file: code of a pull request would hold what applies")
-		v.check(len(set.Plan.Command) == 0 || !slices.Equal(set.Plan.Command, set.Apply.Command), key, "plan and apply use one command: code of a pull request would hold what applies")
+		v.check(set.Plan.File == "" || set.Plan.File != set.Apply.File, key, "plan and apply use one file: pull request code would get the apply credentials")
+		v.check(len(set.Plan.Command) == 0 || !slices.Equal(set.Plan.Command, set.Apply.Command), key, "plan and apply use one command: pull request code would get the apply credentials")
 	}
 }
 
@@ -140,7 +140,7 @@ func (s CredentialsSet) validate(v *validator, key string) {
 	v.check(sources <= 1, key, "give one of file, command and env")
 	v.check(s.File == "" || filepath.IsAbs(s.File), key+".file", "want an absolute path")
 	for name := range s.Env {
-		v.check(keyPattern.MatchString(name) && !Reserved(name), key+".env", "%q cannot be passed on", name)
+		v.check(keyPattern.MatchString(name) && !Reserved(name), key+".env", "%q is not an allowed variable name", name)
 	}
 }
 

@@ -51,7 +51,7 @@ func (s *Server) follow(told story) http.HandlerFunc {
 			return
 		case err != nil:
 			s.Log.Error("following a run", "path", r.URL.Path, "error", err)
-			plain(w, http.StatusInternalServerError, "the run cannot be read; the log says more")
+			plain(w, http.StatusInternalServerError, "the run cannot be read; see the server log")
 			return
 		case over && len(news) == 0 && r.Header.Get("Last-Event-ID") != "":
 			w.WriteHeader(http.StatusNoContent)

@@ -46,10 +46,10 @@ func TestTheFirstPageShowsEveryListedRepositoryAndWhyOneIsNotServed(t *testing.T
 	s.Handler().ServeHTTP(rec, httptest.NewRequest(http.MethodGet, "http://localhost/", http.NoBody))
 	html := rec.Body.String()
 	for _, want := range []string{
-		`acme/absent</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge knows no such repository, or does not show it to the account or app we are.`,
-		`acme/away</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge cannot be asked: status 502`,
-		`acme/soon</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge was not asked yet.`,
-		`acme/known</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge cannot be asked: dial tcp: connection refused`,
+		`acme/absent</td><td colspan="6" class="words"><span class="status bad">problem</span> The repository does not exist, or chant has no access to it.`,
+		`acme/away</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge request failed: status 502`,
+		`acme/soon</td><td colspan="6" class="words"><span class="status bad">problem</span> Not checked yet.`,
+		`acme/known</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge request failed: dial tcp: connection refused`,
 	} {
 		if rec.Code != http.StatusOK || strings.Count(html, want) != 1 {
 			t.Errorf("%d, without %q:\n%s", rec.Code, want, html)

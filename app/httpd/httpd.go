@@ -107,7 +107,7 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	if err := s.Ready(ctx); err != nil {
 		s.Log.Warn("not ready", "error", err)
-		text := "not ready; the log says why"
+		text := "not ready; see the server log"
 		if s.opensTo(r) {
 			text = "not ready:\n" + note.Visible(err.Error())
 		}
@@ -132,7 +132,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 		case len(s.PagesToken) > 0:
 			h.Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
-			plain(w, http.StatusUnauthorized, "the pages need the token of pages.token")
+			plain(w, http.StatusUnauthorized, "authentication required: send pages.token as a bearer token or password")
 		default:
 			plain(w, http.StatusForbidden, "the pages are open on a loopback address only; set pages.token")
 		}
@@ -172,10 +172,10 @@ func (s *Server) page(view func(*http.Request) (web.Page, error)) http.HandlerFu
 		status := http.StatusOK
 		switch {
 		case errors.Is(err, store.ErrNotFound):
-			status, page = http.StatusNotFound, web.Message{Frame: s.frame("Not found", ""), Text: "There is no such page, or what it showed is no longer kept."}
+			status, page = http.StatusNotFound, web.Message{Frame: s.frame("Not found", ""), Text: "This page does not exist or has expired."}
 		case err != nil:
 			s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
-			status, page = http.StatusInternalServerError, web.Message{Frame: s.frame("Error", ""), Text: "Something went wrong; the log says more."}
+			status, page = http.StatusInternalServerError, web.Message{Frame: s.frame("Error", ""), Text: "Something went wrong; see the server log."}
 		}
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.WriteHeader(status)

@@ -22,8 +22,8 @@ func TestReadinessSaysWhyToThoseWhoMaySeeThePages(t *testing.T) {
 	}{
 		"ready":                    {Server{Loopback: true}, "127.0.0.1", "", nil, http.StatusOK, "ready\n"},
 		"from this machine":        {Server{Loopback: true}, "localhost:8080", "", why, http.StatusServiceUnavailable, "not ready:\n" + why.Error() + "\n"},
-		"by another name":          {Server{Loopback: true}, "chant.example.com", "", why, http.StatusServiceUnavailable, "not ready; the log says why\n"},
-		"from elsewhere":           {Server{PagesToken: []byte("t")}, "127.0.0.1", "", why, http.StatusServiceUnavailable, "not ready; the log says why\n"},
+		"by another name":          {Server{Loopback: true}, "chant.example.com", "", why, http.StatusServiceUnavailable, "not ready; see the server log\n"},
+		"from elsewhere":           {Server{PagesToken: []byte("t")}, "127.0.0.1", "", why, http.StatusServiceUnavailable, "not ready; see the server log\n"},
 		"from elsewhere, by token": {Server{PagesToken: []byte("t")}, "chant.example.com", "t", why, http.StatusServiceUnavailable, "not ready:\n" + why.Error() + "\n"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -145,7 +145,7 @@ func TestTheRunPageOfAFailedRunSaysHowItGoesOn(t *testing.T) {
 	}
 	f.settle("net", run.Outcome{Error: "the disk is full"})
 	f.over()
-	if html, want := f.page(), "It is not tried again by itself: comment `chant apply` to try again."; !strings.Contains(html, want) {
+	if html, want := f.page(), "It is not retried automatically: comment `chant apply` to try again."; !strings.Contains(html, want) {
 		t.Errorf("the page of the run lacks %q", want)
 	}
 }

@@ -21,12 +21,12 @@ import (
 func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if subtle.ConstantTimeCompare([]byte(given), s.ReportsToken) != 1 {
-		plain(w, http.StatusUnauthorized, "reports need the token of reports.token, as a bearer")
+		plain(w, http.StatusUnauthorized, "authentication required: send reports.token as a bearer token")
 		return
 	}
 	body, err := reports.Parse(http.MaxBytesReader(w, r.Body, reports.MaxBody))
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		plain(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("a report may have %d bytes", reports.MaxBody))
+		plain(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("a report is limited to %d bytes", reports.MaxBody))
 		return
 	}
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		s.Log.Error("storing a report", "error", err)
-		plain(w, http.StatusInternalServerError, "the report could not be stored; the log says more")
+		plain(w, http.StatusInternalServerError, "the report could not be stored; see the server log")
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
@@ -82,7 +82,7 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 		Started: row.Received, Weight: web.WeightOf(rep.ChangeSet), Waves: web.WavesOf(rep, nil), Members: web.MembersOf(rep),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep), Rounds: reportedRounds(rep),
 	}
-	page.Notice = "Reported from outside. This server did not run it, and decides nothing by what is said here."
+	page.Notice = "External run. This server only displays its report."
 	if page.Status == string(run.Running) {
 		page.Refresh, page.Follow = 2, fmt.Sprintf("/reports/%d/events?after=%d", row.ID, len(b.Events))
 	} else {

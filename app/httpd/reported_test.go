@@ -100,11 +100,11 @@ func TestAReportIsShownAsOneFromOutsideAndALateOneChangesNothing(t *testing.T) {
 		}
 	}
 	_, list := send(t, http.MethodGet, server.URL+"/runs", "", nil)
-	if strings.Count(list, `href="/reports/`) != 1 || !strings.Contains(list, "Reported from outside") {
+	if strings.Count(list, `href="/reports/`) != 1 || !strings.Contains(list, "External runs") {
 		t.Errorf("the list of runs: %s", list)
 	}
 	code, page := send(t, http.MethodGet, server.URL+"/reports/1", "", nil)
-	for _, want := range []string{"Reported from outside.", `<span class="status bad">failed</span>`, ">blocked by net, not run</text>"} {
+	for _, want := range []string{"External run.", `<span class="status bad">failed</span>`, ">blocked by net, not run</text>"} {
 		if code != http.StatusOK || !strings.Contains(page, want) {
 			t.Errorf("%d, without %s", code, want)
 		}

@@ -66,11 +66,11 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 func (l Listed) problem() string {
 	switch {
 	case errors.Is(l.Err, forges.ErrNotFound):
-		return "The forge knows no such repository, or does not show it to the account or app we are."
+		return "The repository does not exist, or chant has no access to it."
 	case l.Err != nil:
-		return "The forge cannot be asked: " + l.Err.Error()
+		return "The forge request failed: " + l.Err.Error()
 	case l.Key == "" && !l.Asked:
-		return "The forge was not asked yet."
+		return "Not checked yet."
 	}
 	return ""
 }
@@ -291,7 +291,7 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error 
 	}
 	waits := rep.Green != nil && rep.Green.Approve != ""
 	if decided && (waits || rep.Status == report.Waiting) {
-		page.Status, page.Message, page.LaterURL = "superseded", "A later run decided what this one waited for.", runURL(newest.ID)
+		page.Status, page.Message, page.LaterURL = "superseded", "A later run superseded this one.", runURL(newest.ID)
 		return nil
 	}
 	if page.Asks = shown.waits(); len(page.Asks) > 0 {

@@ -181,7 +181,7 @@ func (w *applyWorker) resume(ctx context.Context, in usecase.ApplyInput, kept se
 	if a.Tries++; a.Tries < resumes && !errors.As(err, &refusal) {
 		return nil, nil, errors.Join(err, j.Save(ctx, a))
 	}
-	w.Log.ErrorContext(ctx, "an apply can't be carried on", "commit", a.Report.Head, "error", err)
+	w.Log.ErrorContext(ctx, "cannot resume the apply", "commit", a.Report.Head, "error", err)
 	a.Abandon(w.Stage.Words(ctx, err))
 	return a, j, nil
 }

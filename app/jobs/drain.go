@@ -139,7 +139,7 @@ func (w *waitingWorker) Work(ctx context.Context, job *river.Job[WaitingArgs]) e
 	}
 }
 
-var errWaits = errors.New("deliveries still wait for the repository")
+var errWaits = errors.New("deliveries are still waiting for the repository")
 
 func (j *Jobs) gather(most time.Duration) *gathering {
 	return &gathering{jobs: j, most: most, raised: map[store.Subject]bool{}, seen: map[engine.Repo]*sender{}}
@@ -180,10 +180,10 @@ func (g *gathering) take(ctx context.Context, d store.Delivery) {
 	outcome, state, err := g.handle(ctx, d)
 	switch {
 	case err != nil && g.jobs.Stage.Now().Sub(d.ReceivedAt) > waitTime:
-		outcome, state = fmt.Sprintf("given up after %s: %v", waitTime, err), store.DeliveryFailed
+		outcome, state = fmt.Sprintf("gave up after %s: %v", waitTime, err), store.DeliveryFailed
 	case err != nil:
 		g.failed = fmt.Errorf("delivery %s: %w", d.GUID, err)
-		outcome, state = "tried again: "+err.Error(), store.DeliveryWaiting
+		outcome, state = "retrying: "+err.Error(), store.DeliveryWaiting
 		if d.State != store.DeliveryWaiting {
 			g.insert(WaitingArgs{Instance: d.Repo.Instance, RepoID: d.Repo.ID})
 		}
@@ -209,7 +209,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	if changed, ok := event.(engine.InstallationChanged); ok {
 		g.jobs.Sites.Forget(changed.Installation)
 		g.insert(SweepArgs{})
-		return "the installation is read again", store.DeliveryDone, nil
+		return "reloads the installation", store.DeliveryDone, nil
 	}
 	if d.Repo.ID == 0 {
 		return "belongs to no repository", store.DeliveryIgnored, nil
@@ -221,7 +221,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	case from.why != "":
 		return from.why, store.DeliveryIgnored, nil
 	case d.Sender.ID == from.self && ownAct(from.site, d):
-		return "our own act", store.DeliveryIgnored, nil
+		return "caused by chant", store.DeliveryIgnored, nil
 	}
 	receiver := settle.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Settler}
 	outcome, err := receiver.Receive(ctx, from.site.Forge, event)

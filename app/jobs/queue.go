@@ -334,7 +334,7 @@ func (j *Jobs) lock(ctx context.Context, key ...string) (unlock func(), err erro
 func numberOf(name string) (int, error) {
 	n, err := strconv.Atoi(name)
 	if err != nil || n <= 0 {
-		return 0, fmt.Errorf("subject %q is no pull request number", name)
+		return 0, fmt.Errorf("subject %q is not a pull request number", name)
 	}
 	return n, nil
 }

@@ -23,7 +23,7 @@ func Replay(ctx context.Context, d *store.DB, id int64, done func(*sql.Tx, store
 		return delivery, false, err
 	}
 	if len(delivery.Body) == 0 {
-		return delivery, false, fmt.Errorf("delivery %d: its body was not kept, for its repository was not served when it came; have the forge send it again", id)
+		return delivery, false, fmt.Errorf("delivery %d: its body was not stored because the repository was not configured at the time; redeliver it from the forge", id)
 	}
 	client, err := idleClient(d)
 	if err != nil {

@@ -44,7 +44,7 @@ func TestAReplayQueuesADeliveryOnceAndWakesWhoeverWorksItOff(t *testing.T) {
 				t.Errorf("replay %d: %v, %v", i, queued, err)
 			}
 		}
-		if _, err := replay(2); err == nil || !strings.Contains(err.Error(), "not kept") {
+		if _, err := replay(2); err == nil || !strings.Contains(err.Error(), "not stored") {
 			t.Errorf("without its body: %v", err)
 		}
 		if _, err := replay(3); !errors.Is(err, store.ErrNotFound) {

@@ -137,9 +137,9 @@ func words(m *run.MemberState) string {
 		if m.BlockedBy != "" {
 			return "held behind " + note.Plain(m.BlockedBy)
 		}
-		return "held: what it reads turned out different"
+		return "held: its inputs changed"
 	case run.Unknown:
-		return "started, its end was not seen"
+		return "started, result unknown"
 	case run.Applied, run.Failed:
 	}
 	return string(m.Status)
@@ -217,7 +217,7 @@ func (t *Table) heading(wave int) string {
 			}
 		}
 	}
-	return fmt.Sprintf("wave %d of %d: %d of %d settled", wave, t.rows[len(t.rows)-1].wave, settled, all)
+	return fmt.Sprintf("wave %d of %d: %d of %d finished", wave, t.rows[len(t.rows)-1].wave, settled, all)
 }
 
 // time is how long a member runs or ran, where that was seen.

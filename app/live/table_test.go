@@ -75,9 +75,9 @@ func TestATableStandsBelowWhatIsSaid(t *testing.T) {
 	table.Show(run.Passes{s})
 	want := []string{
 		"a warning",
-		"wave 1 of 2: 1 of 1 settled",
+		"wave 1 of 2: 1 of 1 finished",
 		"  m1-000  failed  1:15",
-		"wave 2 of 2: 2 of 2 settled",
+		"wave 2 of 2: 2 of 2 finished",
 		"  m2-000  blocked by m1-000, not run",
 		"  m2-001  blocked by m1-000, not run",
 	}

@@ -121,7 +121,7 @@ func (s *Settler) Ready(ctx context.Context, in usecase.ApplyInput, asked bool) 
 	}
 	due, err := s.due(ctx, in.Site, t, in.Member)
 	if err == nil && !due {
-		return usecase.Refusef("%s is not to be applied any more: an apply ended since this one was queued", project.Short(t.Commit))
+		return usecase.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
 	}
 	return err
 }

@@ -75,7 +75,7 @@ func TestAnApplyThatIsNotDueAnyMoreIsNotMadeUnlessSomebodyAsks(t *testing.T) {
 		run     usecase.Apply
 		refused string
 	}{
-		"it failed":           {run: usecase.Apply{Report: report.Report{Head: commit, Status: report.Failed}}, refused: "not to be applied any more"},
+		"it failed":           {run: usecase.Apply{Report: report.Report{Head: commit, Status: report.Failed}}, refused: "is skipped"},
 		"it asked for a next": {run: usecase.Apply{Report: report.Report{Head: commit, Status: report.Waiting}, Fresh: true}},
 		"of another commit":   {run: usecase.Apply{Report: report.Report{Head: "0123", Status: report.Failed}}},
 	} {

@@ -30,7 +30,7 @@ func (s *Settler) Broken(ctx context.Context, site *usecase.Site, sha, branch, s
 		}
 	}
 	return s.sayEverywhere(ctx, site, sha, context, b.Places(branch, s.DefaultEnv), forges.StatusFailure,
-		fmt.Sprintf("%s cannot run: internal error, ref %s; it is tried again", stage, ref))
+		fmt.Sprintf("%s cannot run: internal error, ref %s; retrying", stage, ref))
 }
 
 // StageRecord is recording merges; its trouble shows in the apply's context.

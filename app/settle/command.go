@@ -157,7 +157,7 @@ func answered(a *answer, err error) error {
 		*a = refusal(note.Declaration, note.Refused{Problems: noteProblems(problems)})
 	case errors.Is(err, project.ErrNoDeclaration):
 		*a = refusal(note.Declaration, note.Refused{Problems: []note.Problem{{
-			File: "chant.workspace.json", Message: "the branch has none", Next: "add one",
+			File: "chant.workspace.json", Message: "missing on this branch", Next: "add one",
 		}}})
 	default:
 		return err

@@ -27,7 +27,7 @@ func (c *Commander) explain(ctx context.Context, site *usecase.Site, comment for
 	for _, v := range views {
 		reply.WriteString(note.Explain(v.note, cmd.Member) + "\n")
 	}
-	return answer{reply: cmp.Or(reply.String()+more, "No gate waits here.\n"), rule: "explain"}, nil
+	return answer{reply: cmp.Or(reply.String()+more, "Nothing is waiting for approval.\n"), rule: "explain"}, nil
 }
 
 func (c *Commander) explainCommit(ctx context.Context, site *usecase.Site, ref engine.CommentRef) (views []view, more string, err error) {

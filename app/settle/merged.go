@@ -155,7 +155,7 @@ func (m merged) derive(ctx context.Context) (view, error) {
 		return m.progress(true, note.Success, nothingToApply), nil
 	}
 	if !m.policy.Env.ApplyOnMerge && rec.Status != string(report.PlanFailed) {
-		return m.progress(true, note.Success, "recorded; a merge deploys nothing here"), nil
+		return m.progress(true, note.Success, "recorded; this environment does not apply on merge"), nil
 	}
 	run, found, err := m.Facts.RunCarrying(ctx, m.site.Repo, m.policy.Env.Name, m.at.Member, m.change.MergeCommit)
 	if err != nil {
@@ -203,15 +203,15 @@ func (m merged) unrecorded(ctx context.Context) (view, error) {
 	if _, err := m.site.Clone.Resolve(ctx, m.change.MergeCommit+"^{commit}"); err != nil || toCome {
 		return m.progress(false, note.Pending, "merged; its plan is being recorded"), nil //nolint:nilerr // the merge is not fetched yet
 	}
-	return m.progress(true, note.Success, "not recorded here: merged before, or beside, what is recorded"), nil
+	return m.progress(true, note.Success, "not recorded: the merge is outside the recorded history"), nil
 }
 
 // planFailedWords says of a merge that was recorded without a plan why.
 func planFailedWords(m record.Merge) string {
 	if m.Message == "" {
-		return "the merge did not plan, so no approval covers it"
+		return "the merge failed to plan, so no approval covers it"
 	}
-	return note.Description("the merge did not plan: " + m.Message)
+	return note.Description("the merge failed to plan: " + m.Message)
 }
 
 func (m merged) progress(done bool, state, description string) view {
@@ -306,11 +306,11 @@ func (k KeptRun) Message() string {
 	if !k.onCommand() {
 		return k.Apply.Report.Message
 	}
-	return strings.TrimSpace(k.Apply.Report.Message + "\n\nIt is not tried again by itself: " + retryHint + ".")
+	return strings.TrimSpace(k.Apply.Report.Message + "\n\nIt is not retried automatically: " + retryHint + ".")
 }
 
 // shutHint ends the status of what waits at a gate that no approval opens.
-const shutHint = "no approval opens it, the note says why"
+const shutHint = "cannot be approved, see the note"
 
 // retryHint is how a failed apply goes on.
 const retryHint = "comment `chant apply` to try again"
@@ -321,7 +321,7 @@ func (s *Settler) applyNote(p usecase.Policy, run KeptRun) note.Input {
 	return note.Input{
 		Report: r, Marker: project.NoteMarker(r.Env, r.Member), RunURL: s.runURL(run.ID),
 		BaseBranch: run.Apply.Branch, ApplyOnMerge: true, NotIsolated: s.NotIsolated,
-		Ask: run.Apply.Ask(p), Asked: run.Apply.Asked(), Then: "Once approved, it applies by itself.",
+		Ask: run.Apply.Ask(p), Asked: run.Apply.Asked(), Then: "Once approved, it applies automatically.",
 	}
 }
 
@@ -331,7 +331,7 @@ func applyStatus(run KeptRun) (state, description string) {
 		return note.Pending, fmt.Sprintf("applying %s", project.Short(run.Apply.Report.Head))
 	}
 	if len(run.Apply.Open) > 0 {
-		return note.Failure, "not applied: an earlier apply of a group did not end, or a state is in no backend; the note says what to do"
+		return note.Failure, "not applied: an earlier group apply was interrupted, or a state was not pushed; see the note"
 	}
 	state, description = note.Status(run.Apply.Total())
 	switch {
@@ -424,7 +424,7 @@ func (s *Settler) Unplanned(ctx context.Context, site *usecase.Site, branch stri
 		return err
 	}
 	return s.sayEverywhere(ctx, site, u.Commit, project.StageApply, places, forges.StatusFailure,
-		note.WithHint("does not plan: "+u.Message, "tried until "+until.UTC().Format("15:04")+" UTC"))
+		note.WithHint("plan failed: "+u.Message, "retrying until "+until.UTC().Format("15:04")+" UTC"))
 }
 
 // shownRecords is how many commits of a branch are looked at for a record
@@ -482,7 +482,7 @@ func (s *Settler) troubleOver(ctx context.Context, site *usecase.Site, branch st
 	if err != nil || !found || last.Hash == "" || last.Hash == now {
 		return err
 	}
-	if err := s.sayEverywhere(ctx, site, last.Hash, project.StageApply, places, forges.StatusSuccess, "the branch is recorded again"); err != nil {
+	if err := s.sayEverywhere(ctx, site, last.Hash, project.StageApply, places, forges.StatusSuccess, "recording has resumed"); err != nil {
 		return err
 	}
 	return s.noteTrouble(ctx, site, branch, "")

@@ -34,7 +34,7 @@ func whoIsPlanned(change engine.Change, base *project.Declaration) (asking, stri
 	}
 	switch {
 	case change.Fork && policy.Forks != "on-command":
-		return never, "not planned: pull requests of forks are not planned here"
+		return never, "not planned: planning is disabled for forks"
 	case change.Fork:
 		return onRequest, "waits: a fork is planned on `chant plan <full head sha>`"
 	case change.Draft && !policy.Drafts:
@@ -42,7 +42,7 @@ func whoIsPlanned(change engine.Change, base *project.Declaration) (asking, stri
 	case change.Author.Bot:
 		return onRequest, "waits: a bot's pull request is planned on `chant plan`"
 	case change.FirstTimer:
-		return onRequest, "waits: a first-time author's is planned on `chant plan`"
+		return onRequest, "waits: a first-time author's pull request is planned on `chant plan`"
 	}
 	return unasked, ""
 }
@@ -236,7 +236,7 @@ func (s *Settler) nothingPlanned(ctx context.Context, in usecase.PullInput) (use
 		return usecase.PullPlan{}, err
 	}
 	p := usecase.Policy{Env: project.Env{Name: s.DefaultEnv, Gate: project.DefaultGate}}
-	r, err := in.FailedReport(p, "", mergeBase, fmt.Errorf("no env of chant.workspace.json takes pull requests into %s", in.BaseBranch))
+	r, err := in.FailedReport(p, "", mergeBase, fmt.Errorf("no environment in chant.workspace.json uses the branch %s", in.BaseBranch))
 	r.Status = report.Nothing
 	return usecase.PullPlan{Policy: p, Report: r}, err
 }

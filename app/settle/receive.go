@@ -43,33 +43,33 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 	switch e := event.(type) {
 	case engine.ChangeUpdated:
 		r.Heads.Expect(e.Repo, e.Number, e.Head)
-		return "settles the pull request", r.Subjects.Raise(ctx, e.Repo, PullOf(e.Number))
+		return "reconciles the pull request", r.Subjects.Raise(ctx, e.Repo, PullOf(e.Number))
 	case engine.ReviewChanged:
 		return r.reviewed(ctx, e)
 	case engine.ChangeClosed:
-		return "settles the pull request and its base branch", r.closed(ctx, forge, e)
+		return "reconciles the pull request and its base branch", r.closed(ctx, forge, e)
 	case engine.CommandPosted:
 		return r.posted(ctx, e)
 	case engine.BranchPushed:
 		if e.Branch == ledger.Branch {
-			return "the ledger is read whenever something is decided", nil
+			return "ledger updates need no action", nil
 		}
-		return "settles the branch", r.Subjects.Raise(ctx, e.Repo, BranchOf(e.Branch))
+		return "reconciles the branch", r.Subjects.Raise(ctx, e.Repo, BranchOf(e.Branch))
 	case engine.ChecksChanged:
 		if e.Pipeline {
 			if err := r.pipelineChanged(ctx, forge, e.Repo, e.Commit, e.Number); err != nil {
 				return "", err
 			}
 		}
-		return "settles the branches the commit can be on", r.branches(ctx, forge, e.Repo)
+		return "reconciles the branches that may contain the commit", r.branches(ctx, forge, e.Repo)
 	case engine.TagChanged:
-		return "settles the branches the tag can be on", r.branches(ctx, forge, e.Repo)
+		return "reconciles the branches that may contain the tag", r.branches(ctx, forge, e.Repo)
 	case engine.QueueRequested:
-		return "answers the merge queue", r.Subjects.Raise(ctx, e.Repo, QueueOf(e.Head))
+		return "sets the merge queue's statuses", r.Subjects.Raise(ctx, e.Repo, QueueOf(e.Head))
 	case engine.RepoChanged:
 		return "the repository's name is updated", nil
 	case engine.InstallationChanged:
-		return "the installation's repositories are read again", nil
+		return "reloads the installation's repositories", nil
 	case engine.Ignored:
 		return e.Reason, nil
 	}
@@ -85,15 +85,15 @@ func (r *Receiver) posted(ctx context.Context, e engine.CommandPosted) (string, 
 	if e.Comment.Kind != engine.Review {
 		return "reads the comment", nil
 	}
-	return "reads the review and settles the pull request", r.raiseReviewed(ctx, e.Repo, e.Comment.Number)
+	return "reads the review and reconciles the pull request", r.raiseReviewed(ctx, e.Repo, e.Comment.Number)
 }
 
 // reviewed settles the pull request, and has what came with the review read where
 // the delivery does not name it.
 func (r *Receiver) reviewed(ctx context.Context, e engine.ReviewChanged) (string, error) {
-	outcome := "settles the pull request"
+	outcome := "reconciles the pull request"
 	if e.Unnamed {
-		outcome = "reads what was written and settles the pull request"
+		outcome = "reads new comments and reconciles the pull request"
 		if err := r.Commands.QueueUnread(ctx, e.Repo, e.Number); err != nil {
 			return "", err
 		}

@@ -75,7 +75,7 @@ func TestAMergeThatWasRecordedIsNotSaidToWaitWhileANewerOneDoes(t *testing.T) {
 			t.Errorf("of %s it is said: %q", sha, got)
 		}
 	}
-	if got := forge.said["older"]; got != "the branch is recorded again" {
+	if got := forge.said["older"]; got != "recording has resumed" {
 		t.Errorf("of the one that is recorded it is said: %q", got)
 	}
 }

@@ -40,7 +40,7 @@ func (s *Settler) ledgerUnusable(ctx context.Context, site *usecase.Site, sha st
 		trouble+ledgerHint))
 }
 
-const ledgerHint = ": no gate is read until `chant ledger accept`"
+const ledgerHint = ": approvals are blocked until `chant ledger accept`"
 
 // warnOfStatuses names, in the note, the statuses the forge does not take (cases,
 // atlantis 2601).
@@ -56,7 +56,7 @@ func (s *Settler) warnOfStatuses(ctx context.Context, site *usecase.Site, sha st
 		}
 	}
 	if len(refused) > 0 {
-		in.Warnings = append(slices.Clip(in.Warnings), fmt.Sprintf("The forge does not take the status %s on this commit; this note alone shows how it stands.", strings.Join(refused, " and ")))
+		in.Warnings = append(slices.Clip(in.Warnings), fmt.Sprintf("The forge rejected the status %s on this commit; only this note is up to date.", strings.Join(refused, " and ")))
 	}
 	return nil
 }

@@ -314,7 +314,7 @@ func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engin
 	in := s.storedNote(site, change, plan)
 	in.Report, in.Ask, in.ApplyOnMerge = r, ask, p.Env.ApplyOnMerge
 	if r.Status == report.PlanFailed {
-		in.Again = "Push what mends it, or comment `" + planLine(change) + "` to plan again."
+		in.Again = "Push a fix, or comment `" + planLine(change) + "` to plan again."
 	}
 	if r.Status == report.Planned {
 		in.Shown = []note.ShownPlan{{Digest: r.Digest, Head: plan.Head, Base: plan.BaseTip, After: note.Unordered}}

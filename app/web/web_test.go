@@ -160,7 +160,7 @@ func pages(t testing.TB) map[string]Page {
 		"delivery": DeliveryPage{Frame: Frame{Title: "Delivery 2", Section: "deliveries"}, Replay: "chant replay 2", LeftOut: 12,
 			Headers:  "X-GitHub-Event: pull_request\nX-Gitlab-Token: glpat-0123456789abcdefghij",
 			Body:     "{\n  \"title\": \"<script>\",\n  \"hook\": {\n    \"secret\": \"hunter2\"\n  }\n}",
-			Delivery: Delivery{GUID: "72d3162e-cc78-11e3-81ab-4c9367dc0958", Forge: "github:github.com", Event: "pull_request", Action: "synchronize", Repo: "acme/infra", Status: "handled", Outcome: "settles the pull request", At: at, OutcomeAt: at}},
+			Delivery: Delivery{GUID: "72d3162e-cc78-11e3-81ab-4c9367dc0958", Forge: "github:github.com", Event: "pull_request", Action: "synchronize", Repo: "acme/infra", Status: "handled", Outcome: "reconciles the pull request", At: at, OutcomeAt: at}},
 		"audit": Audit{Frame: Frame{Title: "Audit", Section: "audit"}, Older: "/audit?before=4", Entries: []AuditEntry{
 			{At: at, Actor: "github:dana", Action: "comment approve", Result: "counted", Rule: "approve", Repo: "acme/infra", Digest: full, Detail: "https://forge.example/acme/infra/pull/12#c1", Delivery: "72d3162e-cc78-11e3-81ab-4c9367dc0958"},
 			{At: at, Actor: "server", Action: "apply", Result: "applied", Rule: "merges", Repo: "acme/infra", Digest: full, Detail: "1a2b3c4d to prod, run 8"}}},

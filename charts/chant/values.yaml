@@ -1,7 +1,7 @@
-# What can be set, with its default. docs/operations.md says what stands behind it.
+# All values, with their defaults. See docs/operations.md.
 
 image:
-  # The image with chant and your planners in it; see .container/Containerfile. Required.
+  # Image with chant and terraform or tofu; see .container/Containerfile. Required.
   repository: ""
   # Tag, or a digest as sha256:... Required.
   tag: ""
@@ -11,19 +11,19 @@ image:
 # More than one needs database.url.
 replicas: 1
 
-# The rest of chant.yaml, as docs/chant.example.yaml explains it: externalUrl, repositories and the
-# forges are required. What the chart sets itself is refused here.
+# The rest of chant.yaml; see docs/chant.example.yaml. externalUrl, repositories and a
+# forge are required. Settings that the chart manages are rejected here.
 config: {}
 
-# A Secret in the release's namespace, mounted at /etc/chant/secrets; config refers to its keys as
-# file:/etc/chant/secrets/KEY. Required, with pages-token in it, database-password where database.url is
-# set, and reports-token where reports.enabled is. The chart makes none: what a chart is given can be read in
-# its release.
+# An existing Secret in the release's namespace. Required. config refers to its keys as
+# file:/etc/chant/secrets/KEY. It needs pages-token, database-password with
+# database.url, and reports-token with reports.enabled. The chart creates no Secret,
+# because values are readable in the Helm release.
 secretName: ""
 
 reports:
-  # Takes reports of runs that go on elsewhere, with --report-url; they need the key reports-token of the
-  # secret. They are shown and decide nothing.
+  # Accept and display progress from runs that use --report-url. They authenticate with
+  # the Secret's reports-token.
   enabled: false
 
 database:
@@ -31,12 +31,12 @@ database:
   url: ""
   port: 5432
 
-# The wall around planned code. bwrap needs user namespaces inside the container: the pod gets its own
-# user namespace, an unmasked /proc, and no seccomp and AppArmor profile. none runs the code of a pull
-# request without a wall, and every note says so.
+# Sandbox for repository code. bwrap needs user namespaces, so the pod gets its own user
+# namespace, an unmasked /proc, and no seccomp or AppArmor profile. none disables the
+# sandbox and adds a warning to every note.
 isolation: bwrap
-# In place of no profile: one that allows clone, unshare, setns, mount, umount2 and pivot_root, as
-# {type: Localhost, localhostProfile: ...}.
+# Optional profile, as {type: Localhost, localhostProfile: ...}. It must allow clone,
+# unshare, setns, mount, umount2 and pivot_root.
 seccompProfile: {}
 
 # The volume of each replica: clones, saved plans, and without database.url everything else.
@@ -49,11 +49,11 @@ resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 4Gi}
 
-# How long a pod that is told to stop may wait for applies that run, in seconds. It ends sooner when none does.
+# Maximum number of seconds that a terminating pod waits for running applies.
 terminationGracePeriodSeconds: 3600
 
 serviceAccount:
-  # For a cloud's workload identity. No token of the cluster's is mounted.
+  # For cloud workload identity. No service account token is mounted.
   annotations: {}
 
 networkPolicy:

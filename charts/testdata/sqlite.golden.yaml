@@ -24,8 +24,8 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
-    # Forges, providers and clouds. Where a cloud hands out a machine's own credentials is none of them:
-    # planned code shares this network.
+    # Forges, providers and clouds. Cloud metadata addresses are excluded, because
+    # repository code shares this network.
     - ports:
         - port: 443
           protocol: TCP
@@ -102,8 +102,8 @@ spec:
       targetPort: http
 ---
 # Source: chant/templates/statefulset.yaml
-# A StatefulSet also for one: a replica has to find its state directory again, under the same host name, to
-# carry on the apply that it began, and no two may ever have one.
+# Always a StatefulSet: to resume an apply, a replica needs its own state directory and
+# the same host name.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -37,5 +37,5 @@ type workspaceCmd struct{ anything }
 
 // Run refuses.
 func (workspaceCmd) Run() error {
-	return cli.NotBuilt("workspace", "chant components pr-plan names what is wrong in the declaration")
+	return cli.NotBuilt("workspace", "chant components pr-plan reports errors in the declaration")
 }

@@ -23,7 +23,7 @@ type migrateCmd struct {
 // Run implements the command.
 func (c *migrateCmd) Run(ctx context.Context, h *cli.Host) error {
 	if c.To != "" && c.From == "" {
-		return cli.Misuse("--to: say with --from which database is moved")
+		return cli.Misuse("--to: give the source database with --from")
 	}
 	source, err := c.source(h)
 	if err != nil {
@@ -37,7 +37,7 @@ func (c *migrateCmd) Run(ctx context.Context, h *cli.Host) error {
 		return err
 	}
 	if !store.IsURL(source) {
-		return cli.Misuse("--to: give the postgres:// URL of the database to move into; an SQLite database is moved as the file it is")
+		return cli.Misuse("--to: give the postgres:// URL of the database to move into; to move an SQLite database, copy its file")
 	}
 	tables, err := app.MoveDatabase(ctx, c.From, source)
 	if _, ok := errors.AsType[*store.OccupiedError](err); ok {

@@ -27,7 +27,7 @@ func (c *replayCmd) Run(ctx context.Context, h *cli.Host) error {
 	if err != nil {
 		return err
 	}
-	outcome := "is queued again; the deliveries page shows what it comes to"
+	outcome := "is queued again; the deliveries page shows the result"
 	if !queued {
 		outcome = "is queued already"
 	}

@@ -20,8 +20,8 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
-    # Forges, providers and clouds. Where a cloud hands out a machine's own credentials is none of them:
-    # planned code shares this network.
+    # Forges, providers and clouds. Cloud metadata addresses are excluded, because
+    # repository code shares this network.
     - ports:
         - port: 443
           protocol: TCP

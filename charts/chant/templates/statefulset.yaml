@@ -1,5 +1,5 @@
-# A StatefulSet also for one: a replica has to find its state directory again, under the same host name, to
-# carry on the apply that it began, and no two may ever have one.
+# Always a StatefulSet: to resume an apply, a replica needs its own state directory and
+# the same host name.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

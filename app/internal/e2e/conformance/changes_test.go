@@ -38,7 +38,7 @@ func changes() []conform {
 			fork := must(w.repo.Fork(w.mallory))(w.t)
 			must(fork.Commit("evil", to("second"), w.mallory))(w.t)
 			pr := must(w.repo.OpenFromFork(w.mallory, fork, "evil", "main", "Fix"))(w.t)
-			w.status(pr.Head(), "chant/plan", "pending", "forks are not planned")
+			w.status(pr.Head(), "chant/plan", "pending", "disabled for forks")
 			w.answered(pr, w.says(w.alice, pr, "chant plan "+pr.Head()), "forks are not planned here")
 			if n := w.plans(); n != 0 {
 				w.t.Errorf("%d plans were made", n)

@@ -119,7 +119,7 @@ func writes() []conform {
 		{name: "a status that finds no commit is said in the note", run: func(w *world) {
 			w.forge.Faults.Fail(w.api("POST", "/statuses/"), 404, 0)
 			pr := w.propose("second")
-			w.noted(pr, "The forge does not take the status")
+			w.noted(pr, "The forge rejected the status")
 			w.noted(pr, "chant approve "+opOf(pr))
 		}},
 		{name: "a note in a locked conversation keeps no status from being set", run: func(w *world) {

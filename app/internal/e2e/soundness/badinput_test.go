@@ -85,7 +85,7 @@ func TestWhatNoBackendTookIsNotMadeAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
-	w.awaitStatus(pr.Head(), "chant/apply", "failure", "an earlier apply of a group")
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "an earlier group apply")
 	w.awaitNote(pr, "root net is not planned: an apply left its state in "+kept[0])
 	w.holds("net", "")
 

@@ -44,7 +44,7 @@ func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 	at.release()
 	r.git("update-ref", "-d", "refs/chant/lease/ci-apply/prod") // else it is waited for, for minutes
 
-	r.awaitStatus(pr.Head(), "chant/apply", "failure", "an earlier apply of a group")
+	r.awaitStatus(pr.Head(), "chant/apply", "failure", "an earlier group apply")
 	r.awaitNote(pr, "chant unlock "+open[0].ID)
 	r.holds("net", "")
 	if n := r.tool.runs("apply"); n != 1 {

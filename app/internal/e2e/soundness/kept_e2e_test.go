@@ -71,11 +71,11 @@ func TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain(t *testing.T) {
 	states.set(false, nil)
 	w.machine("-first", "-second")
 	w.green(merge)
-	w.awaitStatus(pr.Head(), "chant/apply", "failure", "a state is in no backend")
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "a state was not pushed")
 	w.awaitNote(pr, "root app is neither planned nor applied in prod")
 	w.awaitNote(pr, kept[0])
 	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
-	w.awaitStatus(pr.Head(), "chant/apply", "failure", "a state is in no backend")
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "a state was not pushed")
 	if n := w.tool.runs("apply"); n != 1 {
 		t.Fatalf("terraform applied %d times, want once: what was made would be made again", n)
 	}
