@@ -296,7 +296,7 @@ func TestACommentFromBeforeARevocationByHandDoesNotCount(t *testing.T) {
 			}
 		}
 	}
-	w.awaitAnswer(pr, c, "revoked on a command line")
+	w.awaitAnswer(pr, c, "revoked on the command line")
 	if n := w.approvals(op); n != 0 {
 		t.Errorf("%d approvals counted", n)
 	}
