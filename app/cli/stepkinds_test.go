@@ -325,3 +325,29 @@ func TestAChangedInputSelectsItsStep(t *testing.T) {
 	}
 	w.has("a", "")
 }
+
+func TestAnApprovalIsForAStepsFiles(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, twoComponents())
+	w.expect(Refused, w.run("fan-out", "--gate go"))
+	w.approve()
+	w.push(map[string]string{"b.txt": "unreviewed"})
+	w.expect(Refused, w.run("fan-out", "--gate go --base HEAD~2"))
+	w.has("b", "")
+}
+
+func TestEveryCommandRunsAParallelPhaseAtOnce(t *testing.T) {
+	t.Parallel()
+	eachCommand(t, map[string]string{"a.txt": "a", "a.component.yaml": component("a", "",
+		"{phase: Both, parallel: true, steps: [{kind: file-put, stack: one, source: a.txt}, {kind: file-put, stack: two, source: a.txt}]}",
+		"{kind: file-put, stack: last, source: a.txt}"),
+	}, func(w *workspace, command, instance string) {
+		w.write(filepath.Join(w.targets, "fail-one"), "")
+		w.runApproving(Failed, command, "--progress-json")
+		w.has(instance+"two", "a")
+		w.has(instance+"last", "")
+		if got := w.phaseEvents("a"); !slices.Equal(got, []string{"Both failed", "P1 failed"}) {
+			w.t.Errorf("phases: %q", got)
+		}
+	})
+}

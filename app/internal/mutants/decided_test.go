@@ -10,27 +10,27 @@ var decided = []mutant{
 	},
 	{
 		name: "green gate: who wrote a merge without a record opens it", function: "greenRule",
-		old: "if !recorded[m.Commit] {", new: "if !recorded[m.Commit] && m.PR != nil {", killers: "./app/usecase", run: "TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded",
+		old: "if !recorded[m.Commit] {", new: "if !recorded[m.Commit] && m.PR != nil {", killers: "./app/internal/applying", run: "TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded",
 	},
 	{
 		name: "record: without a forge it names no author", function: "planCommit",
-		old: "if p.ReviewRules && in.Site.Forge == nil {", new: "if p.ReviewRules && in.Site == nil {", killers: "./app/usecase", run: "TestUnderTheReviewRuleNothingIsRecordedWithoutAForge",
+		old: "if p.ReviewRules && in.Site.Forge == nil {", new: "if p.ReviewRules && in.Site == nil {", killers: "./app/internal/recording", run: "TestUnderTheReviewRuleNothingIsRecordedWithoutAForge",
 	},
 	{
-		name: "wave: it applies though a merge's approval fell", function: "stillStand",
+		name: "wave: it applies though a merge's approval fell", function: "checkApprovals",
 		old: "if !stands {", new: "if !stands && m.PR == nil {", killers: "./app/internal/e2e/soundness", run: "TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes",
 	},
 	{
 		name: "apply: a green tag is believed where it begins", function: "measure",
-		old: "t.Refusal, err = st.judgeAgain(ctx, in.Site, t.Commit, declaration)", new: "", killers: "./app/usecase", run: "TestAGreenTagIsNotBelievedOverAFailedCheck",
+		old: "t.Refusal, err = recheckGreen(ctx, st, in.Site, t.Commit, declaration)", new: "", killers: "./app/internal/applying", run: "TestAGreenTagIsNotBelievedOverAFailedCheck",
 	},
 	{
 		name: "apply: a green tag is believed before a step", function: "stillGreen",
-		old: "return ex.judgeAgain(ctx, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/usecase", run: "TestAGreenTagIsNotBelievedOverAFailedCheck",
+		old: "return recheckGreen(ctx, ex.Stage, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/internal/applying", run: "TestAGreenTagIsNotBelievedOverAFailedCheck",
 	},
 	{
 		name: "apply: what an unfinished one changed is forgotten", function: "changes",
-		old: "append([]string{in.Base}, in.Tried...)", new: "[]string{in.Base}", killers: "./app/usecase", run: "TestAChangeTakenBackBeforeItsApplyFinishedIsPlanned",
+		old: "append([]string{in.Base}, in.Tried...)", new: "[]string{in.Base}", killers: "./app/internal/planning", run: "TestAChangeTakenBackBeforeItsApplyFinishedIsPlanned",
 	},
 	{
 		name: "apply: only the newest unfinished one is known", function: "Unfinished",
@@ -42,18 +42,18 @@ var decided = []mutant{
 	},
 	{
 		name: "a secret that is handed on is shown", function: "mark",
-		old: "|| hidden || holdsSecret(o.Value, secrets)", new: "|| hidden && secrets == nil", killers: "./app/usecase", run: "TestAnOutputThatHandsASecretOnIsOne",
+		old: "|| hidden || holdsSecret(o.Value, secrets)", new: "|| hidden && secrets == nil", killers: "./app/internal/planning", run: "TestAnOutputThatHandsASecretOnIsOne",
 	},
 	{
 		name: "a secret that could not be read hides nothing", function: "mark",
-		old: "|| hidden || holdsSecret", new: "|| holdsSecret", killers: "./app/usecase", run: "TestAnOutputThatHandsASecretOnIsOne",
+		old: "|| hidden || holdsSecret", new: "|| holdsSecret", killers: "./app/internal/planning", run: "TestAnOutputThatHandsASecretOnIsOne",
 	},
 	{
 		name: "a secret further up is not read", function: "above",
-		old: "all[from], next = true, append(next, from)", new: "all[from] = true", killers: "./app/usecase", run: "TestWhatDeclaresASecretFurtherUpIsRead",
+		old: "all[from], next = true, append(next, from)", new: "all[from] = true", killers: "./app/internal/planning", run: "TestWhatDeclaresASecretFurtherUpIsRead",
 	},
 	{
-		name: "a plan takes the outputs for what their roots declare", function: "readUpstreams",
-		old: "= u.shownAs(names...), u.errs()", new: "= u.values(), u.errs()", killers: "./app/internal/e2e/soundness", run: "TestASecretThatIsHandedOnIsShownNowhere",
+		name: "a plan takes the outputs for what their roots declare", function: "of",
+		old: "u.values = o.paths.mark(names, u.values, u.errs)", new: "", killers: "./app/internal/e2e/soundness", run: "TestASecretThatIsHandedOnIsShownNowhere",
 	},
 }

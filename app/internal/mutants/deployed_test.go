@@ -35,12 +35,12 @@ var deployed = []mutant{
 		old: "if len(pairs) == 0 {", new: "if len(pairs) < 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
 	},
 	{
-		name: "pr-env: what exists is taken over", function: "before",
+		name: "pr-env: what exists is taken over", function: "admit",
 		old: "if e.Importing {", new: "if false {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
 	},
 	{
-		name: "pr-env: two roots share a state", function: "takeState",
-		old: "case other == \"\":", new: "case other == \"\" || d.own != nil:", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		name: "pr-env: two roots share a state", function: "accept",
+		old: "case other == \"\":", new: `case other == "" || in.instance != nil:`, killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
 	},
 	{
 		name: "pr-env: what others need is destroyed", function: "run",
@@ -55,7 +55,7 @@ var deployed = []mutant{
 		old: "case t.Refusal != \"\":", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
-		name: "promote: a closed gate is ignored", function: "askOwn",
+		name: "promote: a closed gate is ignored", function: "checkReleaseGate",
 		old: "case !answer.Approved:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
@@ -72,15 +72,15 @@ var deployed = []mutant{
 		old: "open = open && ok", new: "_ = ok", killers: "./cmd/chant", run: "TestScripts/promote_gates$", slow: true,
 	},
 	{
-		name: "a component's gate is asked once for all its steps", function: "askAgain",
-		old: "if len(r.done) > 0 {", new: "if false {", killers: "./cmd/chant", run: "TestScripts/fan_out_gates$", slow: true,
+		name: "a component's gate is asked once for all its steps", function: "gatesOpen",
+		old: "if step.IsRollback() && !j.answers[g.Index].Approved {", new: "if !step.IsGate() {", killers: "./cmd/chant", run: "TestScripts/fan_out_gates$", slow: true,
 	},
 	{
 		name: "a group of a pull request's environment is ended in the states of the declared one", function: "begin",
-		old: "ends.from = d.mergedAt", new: "_ = d.mergedAt", killers: "./app/usecase", run: "TestAGroupOfAPullRequestsEnvironment",
+		old: "interrupted.Reopen = d.mergedAt", new: "_ = d.mergedAt", killers: "./app/internal/deploying", run: "TestAGroupOfAPullRequestsEnvironment",
 	},
 	{
-		name: "a group of a pull request's environment is applied before the ledger knows of it", function: "applyGroup",
-		old: "if err := d.own.before(ctx, d, m); err != nil {", new: "if err := ctx.Err(); err != nil && m != nil {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		name: "a group of a pull request's environment is applied before the ledger knows of it", function: "admit",
+		old: "if j.own != nil {", new: "if j.own != nil && len(t.Set.Groups) == 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
 	},
 }

@@ -51,8 +51,8 @@ var grouped = []mutant{
 		old: "r.Sensitive = r.Sensitive || now.Sensitive", new: "_ = now.Sensitive", killers: "./engine/run",
 	},
 	{
-		name: "group: a wave gate leaves it whole", function: "planTarget",
-		old: `WaveByWave: t.Policy.Env.WaveGate != "",`, new: "WaveByWave: false,", killers: "./app/internal/e2e/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
+		name: "group: a wave gate leaves it whole", function: "sessionOf",
+		old: "WaveByWave: a.gated(),", new: "WaveByWave: false,", killers: "./app/internal/e2e/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
 	},
 	{
 		name: "group: what an apply left that nobody saw end is not given back", function: "RecoverGroup",
@@ -65,17 +65,17 @@ var grouped = []mutant{
 		old: "if grp.t.Begun != nil {", new: "if false {", killers: "./engine/drivers/terraform", run: "TestAGroupThatNobodyIsToldOf",
 	},
 	{
-		name: "group: its mark is not written", function: "mark",
-		old: "return groups.Begin(record.OpenGroup{", new: "return groups.IsOpen(g.mark()) && groups.Begin(record.OpenGroup{",
+		name: "group: its mark is not written", function: "Track",
+		old: "return groups.Begin(record.OpenGroup{", new: "return groups.IsOpen(g.LockID()) && groups.Begin(record.OpenGroup{",
 		killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
-		name: "group: its mark is not looked at", function: "end",
+		name: "group: its mark is not looked at", function: "recoverAll",
 		old: `case here, run != "" && o.Run == run:`, new: `case here, o.ID != "":`, killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
-		name: "kept state: its mark is not looked at", function: "keptHere",
-		old: "return e.applier.Keeps(o.ID)", new: "return true, nil", killers: "./app/usecase", run: "TestAKeptStateIsKnown",
+		name: "kept state: its mark is not looked at", function: "storedHere",
+		old: "return e.applier.Keeps(o.ID)", new: "return true, nil", killers: "./app/internal/recovery", run: "TestAKeptStateIsKnown",
 	},
 	{
 		name: "kept state: nobody else is told", function: "keepErrored",
@@ -95,27 +95,27 @@ var grouped = []mutant{
 	},
 	{
 		name: "kept state: a void one is planned without", function: "Void",
-		old: "return marks.WasReleased(id), err", new: "return marks.WasReleased(id) || id != \"\", err", killers: "./app/usecase", run: "TestAKeptStateIsKnown",
+		old: "return marks.WasReleased(id), err", new: "return marks.WasReleased(id) || id != \"\", err", killers: "./app/internal/recovery", run: "TestAKeptStateIsKnown",
 	},
 	{
 		name: "fan-out: two roots of two waves keep one state", function: "waves",
-		old: "if err := r.placeStates(ctx); err != nil {", new: "if false {\n\t\tvar err error", killers: "./cmd/chant", run: "TestScripts/fan_out$", slow: true,
+		old: "r.plans.CheckStates(ctx, r.in.Run.Plan.Order())", new: "ctx.Err()", killers: "./cmd/chant", run: "TestScripts/fan_out$", slow: true,
 	},
 	{
 		name: "group: its mark is gone before the states are there", function: "finish",
 		old: "if err == nil && !kept {", new: "if err == nil {", killers: "./engine/drivers/terraform", run: "TestAPartThatCantBePushed",
 	},
 	{
-		name: "group: a void journal gives states", function: "left",
-		old: "case !e.isVoid(u):", new: "case !e.isVoid(u) || u.Journal != \"\":", killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
+		name: "group: a void journal gives states", function: "journals",
+		old: "case !e.wasUnlocked(u):", new: `case !e.wasUnlocked(u) || u.Journal != "":`, killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
 		name: "group: one that waits for its state is planned with others", function: "planGroup",
-		old: "if p.in.Open.of(m.name) != nil {", new: "if false {", killers: "./app/usecase", run: "TestAMemberThatWaitsForItsState",
+		old: "if p.in.Open.Of(m.name) != nil {", new: "if false {", killers: "./app/internal/deploying", run: "TestAMemberThatWaitsForItsState",
 	},
 	{
-		name: "group: its recovery is skipped", function: "recoverStep",
-		old: "if g := ex.pass.Set.groupOf(member); g != nil {", new: "if g := ex.pass.Set.groupOf(member); g != nil && g.Members == nil {",
+		name: "group: its recovery is skipped", function: "recoverUnit",
+		old: "(!missing || t.group() != nil)", new: "!missing && t.group() == nil",
 		killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseServerIsKilledEndsOnce",
 	},
 }

@@ -42,19 +42,19 @@ var gates = []mutant{
 	},
 	{
 		name: "a rule for a gate leaves its rounds open", function: "countedGate",
-		old: "(?:round|wave)", new: "(?:wave)", killers: "./engine/project ./app/usecase", run: "TestIdentity",
+		old: "(?:round|wave)", new: "(?:wave)", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 	{
 		name: "a rule for a gate leaves its waves open", function: "countedGate",
-		old: "(?:round|wave)", new: "(?:round)", killers: "./engine/project ./app/usecase", run: "TestIdentity",
+		old: "(?:round|wave)", new: "(?:round)", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 	{
-		name: "a rule for the gate of a component leaves its rounds open", function: "gatePolicy",
-		old: "p.Refuse = p.Env.Unenforced(d.in.Binds, name)", new: "p.Refuse = nil", killers: "./app/usecase", run: "TestIdentity",
+		name: "a rule for the gate of a component leaves its rounds open", function: "Question",
+		old: "p.Refuse = p.Env.Unenforced(m.Binds, name)", new: "p.Refuse = nil", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 	{
 		name: "a round or a wave is approved by hand under a rule that nobody checked", function: "allowed",
-		old: "Unenforced(in.Declaration, a.Gate); len(names) > 0 {", new: "Unenforced(in.Declaration, a.Gate); len(names) > 0 && e.Gate == a.Gate {", killers: "./app/usecase", run: "TestIdentity",
+		old: "Unenforced(in.Declaration, a.Gate); len(names) > 0 {", new: "Unenforced(in.Declaration, a.Gate); len(names) > 0 && e.Gate == a.Gate {", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 }
 
@@ -266,7 +266,7 @@ var fences = []mutant{
 	},
 	{
 		name: "the policy is read at the tip only", function: "bind",
-		old: "d = project.Stricter(base, tip)", new: "_ = project.Stricter", killers: "./app/usecase", run: "TestTheStricterOfBaseAndTipBindsAnApply",
+		old: "d = project.Stricter(base, tip)", new: "_ = project.Stricter", killers: "./app/internal/applying", run: "TestTheStricterOfBaseAndTipBindsAnApply",
 	},
 	{
 		name: "the stricter of two policies does not ask for more approvals", function: "StricterEnv",
@@ -274,7 +274,7 @@ var fences = []mutant{
 	},
 	{
 		name: "the policy is read at the base only", function: "bind",
-		old: "d = project.Stricter(base, tip)", new: "d = base", killers: "./app/usecase", run: "TestTheStricterOfBaseAndTipBindsAnApply",
+		old: "d = project.Stricter(base, tip)", new: "d = base", killers: "./app/internal/applying", run: "TestTheStricterOfBaseAndTipBindsAnApply",
 	},
 	{
 		name: "a step whose end nobody saw starts again", function: "Recover",

@@ -1,0 +1,27 @@
+//go:build e2e || soak
+
+package mutants
+
+// executed break the executor, component gates and the inputs of step kinds.
+var executed = []mutant{
+	{
+		name: "executor: a closed gate holds nothing", function: "hold",
+		old: "} else if !open {", new: "} else if !open && held {", killers: "./app/cli", run: "TestComponentGatesHold",
+	},
+	{
+		name: "apply: a last gate does not hold dependents", function: "gatesBefore",
+		old: "a.trailingGates(c.Dependencies())", new: "a.trailingGates(nil)", killers: "./app/cli", run: "TestComponentGatesHold/apply",
+	},
+	{
+		name: "apply: a commit is recorded before its last gate opens", function: "lastGates",
+		old: "open = open && ok", new: "_ = ok", killers: "./app/usecase", run: "TestAComponentGate",
+	},
+	{
+		name: "kinds: a changed input selects nothing", function: "changes",
+		old: "changed || s.stepTouched(c, files)", new: "changed", killers: "./app/cli", run: "TestAChangedInputSelects",
+	},
+	{
+		name: "kinds: a step's files are not part of its source", function: "inputsOf",
+		old: "return project.Root{}, step.files", new: "return project.Root{}, nil", killers: "./app/cli", run: "TestAnApprovalIsForAStepsFiles",
+	},
+}
