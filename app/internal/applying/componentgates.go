@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/executor"
 	"github.com/chant-bot/chant/app/internal/lists"
@@ -130,6 +131,7 @@ func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (b
 	p := &Pass{Set: set, Asked: &at, Component: g.Component.Name}
 	p.Unenforced = lists.Union(a.Policy.Env.Unenforced(binds, declared.Name), a.Policy.Env.Unenforced(binds, at.Gate))
 	a.ComponentGates = append(slices.DeleteFunc(a.ComponentGates, func(old *Pass) bool { return old.Asked.Gate == at.Gate }), p)
+	slices.SortFunc(a.ComponentGates, func(x, y *Pass) int { return strings.Compare(x.Asked.Gate, y.Asked.Gate) })
 	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, at, set)
 	if err != nil {
 		return false, err

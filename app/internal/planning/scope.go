@@ -140,6 +140,9 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 	}
 	for _, c := range in.Project.Components {
 		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()
+		if line := onFailureLine(c.Deploy); line > 0 {
+			s.warn(c.Name, fmt.Sprintf(`%s:%d: "onFailure" has no effect; remove it`, c.File, line))
+		}
 	}
 	if err := s.assignEnvironments(ctx, *in); err != nil {
 		return err
