@@ -54,7 +54,6 @@ func TestCancelledApplyKeepsItsStateAndResumesOnCommand(t *testing.T) {
 	if !made(cloud, "slow") || made(cloud, "last") || !strings.Contains(w.notes(), "cancelled by") {
 		t.Fatalf("slow: %v, last: %v\n%s", made(cloud, "slow"), made(cloud, "last"), w.notes())
 	}
-	t.Log(w.notes())
 
 	w.said(pr, "chant apply") // creating slow again would fail
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
@@ -89,7 +88,6 @@ func TestPlanIsCancelledByOperatorPushAndClose(t *testing.T) {
 	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], settle.CancelFilter{Number: pr.Number}, "operator:root"))
 	w.awaitStatus(pr.Head(), "chant/plan", "failure", "cancelled by operator:root; push, or comment `chant plan`")
 	w.idle()
-	t.Log(w.notes())
 	w.awaitAnswer(pr, w.said(pr, "chant cancel"), "Nothing to cancel")
 
 	must(t)(w.Repo.Commit("slow", map[string]string{"roots/app/more.tf": "# again\n"}, w.Bob))
@@ -109,4 +107,22 @@ func TestPlanTimeoutNamesItsSetting(t *testing.T) {
 	if !strings.Contains(w.notes(), "timed out after 1s; raise timeouts.plan") {
 		t.Error(w.notes())
 	}
+}
+
+func TestApplyCancelledWhilePlanningIsNotRetried(t *testing.T) {
+	t.Parallel()
+	w, cloud, tune := newCloudWorld(t)
+	defer w.serveTuned(tune)()
+	fast := filepath.Join(cloud, "fast")
+	must(t)(nil, os.WriteFile(fast, nil, 0o600))
+	pr := w.proposeSlowPlan(cloud)
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "")
+	merge := w.merge(pr)
+	w.awaitRecord(merge)
+	must(t)(nil, os.Remove(fast))
+	w.green(merge)
+	w.await("the apply job", func() bool { return strings.Contains(w.metrics(), `chant_jobs{kind="apply"`) })
+	w.said(pr, "chant cancel")
+	w.awaitStatus(merge, "chant/apply", "failure", "cancelled by")
+	w.idle()
 }

@@ -67,7 +67,7 @@ func (d *drivers) groupKey() (sealed.Key, error) {
 func (s *Server) lookForGroups(ctx context.Context, d *drivers) error {
 	left, err := d.unendedGroups()
 	for _, u := range left {
-		s.log.WarnContext(ctx, "an apply of a group did not end", "journal", u.Journal)
+		s.log.WarnContext(ctx, "found an interrupted group apply", "journal", u.Journal)
 	}
 	return err
 }

@@ -124,7 +124,5 @@ func markApplyCancelled(a *usecase.Apply, cancelled error) {
 	if a.Fresh {
 		a.Fresh, r.Status = false, report.Failed
 	}
-	if !strings.HasPrefix(r.Message, cancelled.Error()) {
-		r.Message = strings.TrimSpace(cancelled.Error() + "\n\n" + r.Message)
-	}
+	r.Message = strings.TrimSpace(cancelled.Error() + ".\n\n" + strings.TrimPrefix(r.Message, cancelled.Error()))
 }

@@ -66,7 +66,7 @@ func (c *Commander) cancel(ctx context.Context, site *usecase.Site, comment forg
 // cancellation is the status description of a cancelled run, else empty.
 func (k KeptRun) cancellation() string {
 	if first, _, _ := strings.Cut(k.Apply.Report.Message, "\n"); strings.HasPrefix(first, runctl.ErrCancelled.Error()+" by ") {
-		return "failed: " + first
+		return "failed: " + strings.TrimSuffix(first, ".")
 	}
 	return ""
 }
