@@ -322,7 +322,7 @@ func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 		}
 	}
 	w.start()
-	w.awaitLog("an apply of a group did not end")
+	w.awaitLog("found an interrupted group apply")
 	w.green(merge)
 	w.awaitStatus(merge, "chant/apply", "success", "nothing to apply")
 	w.holds("net", "two")
