@@ -47,7 +47,7 @@ func (r *Replica) TryLock(ctx context.Context, key ...string) (unlock func(), ok
 func (r *Replica) alive(ctx context.Context) error {
 	var alive bool
 	if err := r.db.Write.QueryRowContext(ctx, isAlive, deadAfter.Milliseconds(), r.id).Scan(&alive); err != nil {
-		return fmt.Errorf("asking whether this process counts as living: %w", err)
+		return fmt.Errorf("checking this replica's heartbeat: %w", err)
 	}
 	if !alive {
 		return ErrSilent
@@ -60,7 +60,7 @@ func (r *Replica) unlock(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, beatTime)
 	defer cancel()
 	if _, err := r.db.Write.ExecContext(ctx, giveLock, name, r.id); err != nil {
-		r.log.Warn("giving a lock back", "lock", name, "error", err)
+		r.log.Warn("releasing a lock", "lock", name, "error", err)
 		r.owe(name)
 		return
 	}

@@ -37,7 +37,7 @@ const (
 
 // ErrSilent ends the work of a process that could not reach its database for so
 // long that others may take it for dead.
-var ErrSilent = errors.New("the database was not reached for so long that other replicas may have taken this work over")
+var ErrSilent = errors.New("the database was unreachable for so long that other replicas may have taken over this work")
 
 // Replica is this process among those that share a PostgreSQL database. Alone on
 // an SQLite database it needs no table: its locks are in memory.
@@ -91,7 +91,7 @@ func (r *Replica) Start(ctx context.Context) (int64, error) {
 	}
 	resumed, err := r.takeOver(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("taking over from replicas that are gone: %w", err)
+		return 0, fmt.Errorf("taking over from dead replicas: %w", err)
 	}
 	ctx, r.stop = context.WithCancel(context.WithoutCancel(ctx))
 	go r.run(ctx, said)
@@ -144,7 +144,7 @@ func (r *Replica) beat(ctx context.Context, said time.Time) time.Time {
 		return now
 	}
 	if ctx.Err() == nil {
-		r.log.Warn("the database does not answer", "error", err, "silent", time.Since(said).Round(time.Second))
+		r.log.Warn("the database is not responding", "error", err, "silent", time.Since(said).Round(time.Second))
 	}
 	if time.Since(said) > silentAfter {
 		r.silence()
@@ -161,10 +161,10 @@ func (r *Replica) once(ctx context.Context) error {
 	}
 	resumed, err := r.takeOver(ctx)
 	if resumed > 0 {
-		r.log.Info("took over jobs of a replica that is gone", "jobs", resumed)
+		r.log.Info("took over jobs of a dead replica", "jobs", resumed)
 	}
 	if err != nil { // others try too, and this one again
-		r.log.Warn("taking over from replicas that are gone", "error", err)
+		r.log.Warn("taking over from dead replicas", "error", err)
 	}
 	r.pay(ctx)
 	return nil
@@ -183,7 +183,7 @@ const (
 // say writes that this process lives, and lets it work again when it was silent.
 func (r *Replica) say(ctx context.Context) error {
 	if _, err := r.db.Write.ExecContext(ctx, sayAlive, r.id); err != nil {
-		return fmt.Errorf("saying that this process lives: %w", err)
+		return fmt.Errorf("writing this replica's heartbeat: %w", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -99,7 +99,7 @@ func (s Comments) Outcome(ctx context.Context, repoKey string, ref engine.Commen
 // changes nothing, when there is one.
 func (s Comments) Decide(ctx context.Context, on Conn, repoKey string, ref engine.CommentRef, o CommentOutcome, detail string, at time.Time) (bool, error) {
 	if o == CommentReceived {
-		return false, errors.New("received is no outcome")
+		return false, errors.New("received is not an outcome")
 	}
 	n, err := new(db.Queries).FinishComment(ctx, on, db.FinishCommentParams{
 		RepoKey: repoKey, Kind: string(ref.Kind), CommentID: ref.ID, Outcome: string(o), Detail: detail, OutcomeAt: millis(at),

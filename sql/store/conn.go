@@ -35,7 +35,7 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 	}
 	full, ok := opened.(sqliteConn)
 	if !ok {
-		return nil, errors.Join(errors.New("the SQLite driver lacks what this program needs of it"), opened.Close())
+		return nil, errors.Join(errors.New("the SQLite driver lacks a required interface"), opened.Close())
 	}
 	return &conn{sqliteConn: full, kept: map[string]*keptStmt{}}, nil
 }

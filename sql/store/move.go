@@ -36,7 +36,7 @@ func numbered() []string {
 type OccupiedError struct{ Tables []string }
 
 func (e *OccupiedError) Error() string {
-	return "the target holds rows already, in " + strings.Join(e.Tables, ", ") + "; nothing was moved: give an empty database"
+	return "the target already has rows, in " + strings.Join(e.Tables, ", ") + "; nothing was moved: give an empty database"
 }
 
 // Move copies everything in from, an SQLite database that no server uses, into
@@ -81,7 +81,7 @@ func Move(ctx context.Context, from, to *DB, more func(context.Context, pgx.Tx) 
 func vacant(ctx context.Context, target pgx.Tx) error {
 	names := append(moved(), "replicas", "river_job")
 	if _, err := target.Exec(ctx, `LOCK TABLE `+strings.Join(names, ", ")+` IN EXCLUSIVE MODE`); err != nil {
-		return fmt.Errorf("taking the target: %w", err)
+		return fmt.Errorf("locking the target: %w", err)
 	}
 	var full []string
 	for _, name := range names {

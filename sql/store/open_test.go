@@ -86,7 +86,7 @@ func TestADatabaseThatCannotBeUsedSaysWhatToDo(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{
-		damaged: "move it away", filepath.Join(t.TempDir(), "none", "chant.db"): "make its directory",
+		damaged: "move it away", filepath.Join(t.TempDir(), "none", "chant.db"): "create its directory",
 	} {
 		if d, err := store.Open(t.Context(), path); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, %v, want %q", d, err, want)

@@ -41,7 +41,7 @@ func (Retention) Runs(ctx context.Context, tx *sql.Tx, ended string, t time.Time
 // Audit forgets what was decided before t: a batch at most.
 func (Retention) Audit(ctx context.Context, on Conn, t time.Time) error {
 	if _, err := new(db.Queries).DeleteOldAudit(ctx, on, db.DeleteOldAuditParams{At: millis(t), Limit: forgotten}); err != nil {
-		return fmt.Errorf("forgetting the old part of the audit trail: %w", err)
+		return fmt.Errorf("pruning the audit trail: %w", err)
 	}
 	return nil
 }

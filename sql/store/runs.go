@@ -68,7 +68,7 @@ func (s Runs) Create(ctx context.Context, on Conn, t RunTarget, commit string, s
 }
 
 // ErrOvertaken is a run that is gone, or that another saved meanwhile.
-var ErrOvertaken = errors.New("another carried it on")
+var ErrOvertaken = errors.New("another process took it over")
 
 // Save replaces the state of a run that was saved so often; ErrOvertaken.
 func (s Runs) Save(ctx context.Context, on Conn, id, saves int64, state RunState, at time.Time) error {

@@ -48,9 +48,9 @@ func mendable(err error) error {
 	}
 	switch found.Code() & 0xff {
 	case sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB:
-		return fmt.Errorf("%w; put a copy of it back, or move it away and start without: approvals and what was applied are in the ledger", err)
+		return fmt.Errorf("%w; restore a backup, or move it away to start with an empty database: approvals and apply records are in the ledger", err)
 	case sqlite3.SQLITE_CANTOPEN:
-		return fmt.Errorf("%w; make its directory, and let the user that chant runs as write there", err)
+		return fmt.Errorf("%w; create its directory and make it writable by chant's user", err)
 	}
 	return err
 }

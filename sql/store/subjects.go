@@ -64,7 +64,7 @@ func (s Subjects) EndSettle(ctx context.Context, on Conn, sub Subject, generatio
 		RepoKey: sub.RepoKey, Kind: string(sub.Kind), Name: sub.Name, Seen: generation,
 	})
 	if err != nil {
-		err = notFound(err, "ending the settle of %s %s", sub.Kind, sub.Name)
+		err = notFound(err, "finishing the reconciliation of %s %s", sub.Kind, sub.Name)
 		return false, ignoreNotFound(err)
 	}
 	return newest > generation, nil

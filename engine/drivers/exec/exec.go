@@ -113,7 +113,7 @@ type OutputLimitError struct {
 }
 
 func (e *OutputLimitError) Error() string {
-	return fmt.Sprintf("%s grew above its bound of %d bytes, so the process was stopped", e.Stream, e.Limit)
+	return fmt.Sprintf("%s exceeded its limit of %d bytes, so the process was stopped", e.Stream, e.Limit)
 }
 
 // Run starts the command in a process group of its own and waits for its end.

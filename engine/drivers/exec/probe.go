@@ -11,7 +11,7 @@ import (
 func probeDirs() (open, closed string, cleanup func(), err error) {
 	top, err := os.MkdirTemp("", "chant-probe-")
 	if err != nil {
-		return "", "", nil, fmt.Errorf("making a directory to probe isolation with: %w", err)
+		return "", "", nil, fmt.Errorf("creating a directory to test the sandbox: %w", err)
 	}
 	cleanup = func() { _ = os.RemoveAll(top) }
 	top, err = filepath.EvalSymlinks(top)
@@ -29,7 +29,7 @@ func probeDirs() (open, closed string, cleanup func(), err error) {
 	}
 	if err != nil {
 		cleanup()
-		return "", "", nil, fmt.Errorf("making a directory to probe isolation with: %w", err)
+		return "", "", nil, fmt.Errorf("creating a directory to test the sandbox: %w", err)
 	}
 	return open, closed, cleanup, nil
 }

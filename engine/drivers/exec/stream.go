@@ -7,7 +7,7 @@ import (
 )
 
 // errStopReading ends the copying of a stream that grew above its bound.
-var errStopReading = errors.New("stream is above its bound")
+var errStopReading = errors.New("stream exceeds its size limit")
 
 // stream scrubs, bounds, keeps and splits one output stream of a child.
 type stream struct {

@@ -27,14 +27,14 @@ const (
 
 // ErrRunning refuses a start while the directory's or the Hold file's earlier
 // command still runs, an orphan of a dead supervisor counted.
-var ErrRunning = errors.New("an earlier command still runs")
+var ErrRunning = errors.New("an earlier command is still running")
 
 // ErrStarted refuses a second start in a directory whose command was started
 // once, however it ended.
 var ErrStarted = errors.New("a command was already started here")
 
 // ErrUnknown is a supervised command whose end nobody observed.
-var ErrUnknown = errors.New("the end of the command was not observed")
+var ErrUnknown = errors.New("the command's exit status is unknown")
 
 // ErrNotStarted is a supervised command of which nothing ever ran.
 var ErrNotStarted = errors.New("the command was not started")
@@ -69,7 +69,7 @@ func StartSupervised(ctx context.Context, dir string, c Cmd) (*Supervised, error
 		return nil, fmt.Errorf("starting %s: %w", c.name(), err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("making the directory of a supervised command: %w", err)
+		return nil, fmt.Errorf("creating the directory of a supervised command: %w", err)
 	}
 	locks, err := takeLocks(ctx, dir, c.Hold)
 	defer func() {

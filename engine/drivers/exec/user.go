@@ -42,7 +42,7 @@ func (w otherUser) Wrap(cmd Cmd, view View) (Cmd, error) {
 	uid := userOf(view.ReadWrite[0])
 	for _, path := range view.ReadWrite {
 		if err := own(path, uid); err != nil {
-			return Cmd{}, fmt.Errorf("giving %s to uid %d: %w", path, uid, err)
+			return Cmd{}, fmt.Errorf("changing the owner of %s to uid %d: %w", path, uid, err)
 		}
 	}
 	for _, path := range view.ReadOnly {
@@ -138,7 +138,7 @@ func reachable(path string) error {
 			return fmt.Errorf("looking at %s: %w", dir, err)
 		}
 		if info.Mode().Perm()&0o001 == 0 {
-			return fmt.Errorf("isolation by user can't reach %s: %s is closed to other users; chmod o+x it, or put the server's work elsewhere", path, dir)
+			return fmt.Errorf("isolation by user can't reach %s: %s is not accessible to other users; chmod o+x it, or put the server's work elsewhere", path, dir)
 		}
 	}
 	return nil

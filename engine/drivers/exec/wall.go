@@ -71,7 +71,7 @@ func (v View) validate() error {
 	}
 	for _, p := range paths {
 		if !filepath.IsAbs(p) || filepath.Clean(p) != p || p == "/" {
-			return fmt.Errorf("opening %q to a walled process: want a clean absolute path below /", p)
+			return fmt.Errorf("sharing %q with a sandboxed process: want a clean absolute path below /", p)
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func DetectWall(ctx context.Context, want string) (Wall, error) {
 			}
 			failed = append(failed, fmt.Sprintf("%s: %v", w.Name(), err))
 		}
-		return nil, fmt.Errorf("no isolation works on this machine (%s); install bubblewrap, or set isolation to none to run unapproved code without a wall",
+		return nil, fmt.Errorf("no isolation works on this machine (%s); install bubblewrap, or set isolation to none to run unapproved code without a sandbox",
 			strings.Join(failed, "; "))
 	}
 	for _, w := range candidates {
@@ -150,10 +150,10 @@ func probe(ctx context.Context, w Wall) error {
 // unmounted refuses a view that only a wall which mounts can give.
 func (v View) unmounted(wall Wall) error {
 	if v.Base != (Mount{}) {
-		return fmt.Errorf("isolation %s can't show %s as %s", wall.Name(), v.Base.From, v.Base.At)
+		return fmt.Errorf("isolation %s can't mount %s as %s", wall.Name(), v.Base.From, v.Base.At)
 	}
 	if v.Moved != (Mount{}) || v.Tmp != "" {
-		return fmt.Errorf("isolation %s can't show a directory at another path", wall.Name())
+		return fmt.Errorf("isolation %s can't mount a directory at another path", wall.Name())
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (w *workdir) backendConfig() (map[string]string, error) {
 	case slices.Equal(kinds, []string{"local"}) && settings["workspace_dir"] != "":
 		settings["workspace_dir"] = filepath.Join(settings["workspace_dir"], root.Workspace)
 	default:
-		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig of the root in chant.config.json: of no other settings it is proven that its state is apart from those of the declared environments", strings.Join(kinds, ", "))
+		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig of the root in chant.config.json: only these are known to separate its state from the declared environments", strings.Join(kinds, ", "))
 	}
 	return settings, nil
 }
@@ -111,14 +111,14 @@ func (w *workdir) apart() (string, error) {
 	name := w.t.Root.Workspace
 	for _, other := range w.t.Apart {
 		if other.Workspace == name {
-			return "", w.notApart("root %s is declared with this very workspace; give it another", other.Name)
+			return "", w.notApart("root %s is declared with the same workspace; give it another", other.Name)
 		}
 		for key, value := range other.BackendConfig {
 			if slices.Contains(strings.Split(filepath.ToSlash(value), "/"), name) {
 				return "", w.notApart("the backendConfig %q of root %s names it; rename that", key, other.Name)
 			}
 			if isOwnPath(other.Workspace, key) && w.d.mayWrite(value) {
-				return "", w.notApart("it may write to the directory in which root %s keeps its state; let it write to another (writablePaths of the server's configuration, --writable on the command line)", other.Name)
+				return "", w.notApart("it can write to the state directory of root %s; use a different directory (writablePaths of the server's configuration, --writable on the command line)", other.Name)
 			}
 		}
 	}

@@ -85,10 +85,10 @@ func TestAStateThatIsNotProvenToBeApartIsRefused(t *testing.T) {
 		change func(s *site)
 		want   string
 	}{
-		"the declared workspace is the same": {change: func(s *site) { s.target.Apart[0].Workspace = "pr-12" }, want: "root net is declared with this very workspace"},
+		"the declared workspace is the same": {change: func(s *site) { s.target.Apart[0].Workspace = "pr-12" }, want: "root net is declared with the same workspace"},
 		"another root's is": {
 			change: func(s *site) { s.target.Apart = append(s.target.Apart, project.Root{Name: "dns", Workspace: "pr-12"}) },
-			want:   "root dns is declared with this very workspace",
+			want:   "root dns is declared with the same workspace",
 		},
 		"a declared state has the name in its path": {
 			change: func(s *site) {
@@ -100,13 +100,13 @@ func TestAStateThatIsNotProvenToBeApartIsRefused(t *testing.T) {
 			change: func(s *site) {
 				s.target.Apart = append(s.target.Apart, project.Root{Name: "dns", BackendConfig: map[string]string{"path": filepath.Join(s.state, "dns.tfstate")}})
 			},
-			want: "the directory in which root dns keeps its state",
+			want: "the state directory of root dns",
 		},
 		"so is that of a named workspace": {
 			change: func(s *site) {
 				s.target.Apart = append(s.target.Apart, project.Root{Name: "dns", Workspace: "prod", BackendConfig: map[string]string{"workspace_dir": s.state}})
 			},
-			want: "the directory in which root dns keeps its state",
+			want: "the state directory of root dns",
 		},
 		"a backend without workspaces": {
 			main:   "terraform {\n  backend \"http\" {\n    address = \"http://127.0.0.1:9/state\"\n  }\n}\n",

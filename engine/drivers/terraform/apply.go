@@ -31,7 +31,7 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 		return engine.Outcome{}, fmt.Errorf("applying root %s: %w", name, err)
 	}
 	if st.State != exec.None {
-		return engine.Outcome{}, engine.Tell(fmt.Errorf("applying root %s: its plan was used already (%s); plan again", name, st.State))
+		return engine.Outcome{}, engine.Tell(fmt.Errorf("applying root %s: its plan was already used (%s); plan again", name, st.State))
 	}
 	w, err := d.openWith(ctx, p.Target, p.Engine)
 	if err != nil {
@@ -71,7 +71,7 @@ func (w *workdir) copyIn(p engine.Planned) error {
 	}
 	if !sameHash(hash, p.Hash) {
 		_ = w.private.Remove(savedPlan)
-		return engine.Tell(fmt.Errorf("the saved plan of root %s is not the one that was made (SHA-256 %s, recorded %s); nothing was applied, plan again", w.t.Root.Name, hash, p.Hash))
+		return engine.Tell(fmt.Errorf("the saved plan of root %s was modified (SHA-256 %s, recorded %s); nothing was applied, plan again", w.t.Root.Name, hash, p.Hash))
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 
 // unknown is the outcome of an apply whose end nobody saw. The tool may have come to it.
 func (d *Driver) unknown(ctx context.Context, t engine.Target) engine.Outcome {
-	out := engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the end of the apply was not observed; plan again", t.Root.Name)}
+	out := engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the outcome of the apply is unknown; plan again", t.Root.Name)}
 	d.keepErrored(ctx, t, false, &out)
 	return out
 }
@@ -224,7 +224,7 @@ func (d *Driver) holdFile(member string) (string, error) {
 	}
 	dir := filepath.Join(d.cfg.StateDir, "applying")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("making the directory of apply locks: %w", err)
+		return "", fmt.Errorf("creating the directory of apply locks: %w", err)
 	}
 	return filepath.Join(dir, d.memberKey(member)), nil
 }

@@ -48,7 +48,7 @@ func (w *workdir) noteBegun() error {
 		err = writeDurably(w.d.begunFile(w.t), text)
 	}
 	if err != nil {
-		return fmt.Errorf("noting that the apply of root %s begins: %w", w.t.Root.Name, err)
+		return fmt.Errorf("recording the start of the apply of root %s: %w", w.t.Root.Name, err)
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (w *workdir) keepLeft(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("looking for what an earlier apply of root %s left: %w", w.t.Root.Name, err)
+		return fmt.Errorf("checking for an interrupted apply of root %s: %w", w.t.Root.Name, err)
 	}
 	return nil
 }
@@ -141,6 +141,6 @@ func (w *workdir) unkept(ctx context.Context, ran ranIn, why error) error {
 	if err == nil {
 		err = w.t.Keeper.Keep(ctx, engine.KeptState{ID: ran.Kept, Member: w.t.Member, File: ran.file()})
 	}
-	told := fmt.Errorf("root %s is not planned: what an apply of it made is in no state, and the file %s of this machine that has it can't be kept. Bring what exists into the present state, and then %s", w.t.Root.Name, ran.file(), unlockWith(ran.Kept))
+	told := fmt.Errorf("root %s is not planned: an apply created resources that are missing from its state, and the local file %s that lists them can't be saved. Import them into the current state, and then %s", w.t.Root.Name, ran.file(), unlockWith(ran.Kept))
 	return errors.Join(engine.Tell(told), why, err)
 }

@@ -75,7 +75,7 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 	if _, found, err := d.Recover(ctx, p); !found || err == nil {
 		t.Errorf("a running apply: found %v, %v", found, err)
 	}
-	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "used already (running)") {
+	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (running)") {
 		t.Errorf("the same plan again gave %v", err)
 	}
 	if _, err := d.Apply(context.Background(), second, nil); !errors.Is(err, exec.ErrRunning) {
@@ -165,7 +165,7 @@ func TestAnApplyWhoseSupervisorDiedIsUnknownAndNeverRepeated(t *testing.T) {
 	if kept := filesIn(t, d.keptDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
 		t.Errorf("kept is %v, and the outcome is %q", kept, out.Error)
 	}
-	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "used already (unknown)") {
+	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (unknown)") {
 		t.Errorf("the plan again gave %v", err)
 	}
 }

@@ -93,7 +93,7 @@ var (
 // New checks the configuration and finds the binary. It runs nothing.
 func New(cfg Config) (*Driver, error) {
 	if cfg.Wall == nil {
-		return nil, errors.New("making a terraform driver: no wall is configured")
+		return nil, errors.New("creating a terraform driver: no sandbox is configured")
 	}
 	if cfg.LockTimeout == 0 {
 		cfg.LockTimeout = time.Minute
@@ -160,7 +160,7 @@ func (d *Driver) Engine(ctx context.Context) (string, error) {
 		err = res.Err(d.planner + " version")
 	}
 	if err != nil {
-		return "", fmt.Errorf("asking %s for its version: %w", d.binary, err)
+		return "", fmt.Errorf("reading the version of %s: %w", d.binary, err)
 	}
 	v, err := digest.Decode(res.Stdout)
 	if err != nil {
@@ -224,7 +224,7 @@ func checkPairs(pairs []string) error {
 		for _, refused := range refusedKeys {
 			prefix, wild := strings.CutSuffix(refused, "*")
 			if key == refused || wild && strings.HasPrefix(key, prefix) {
-				return fmt.Errorf("%s can't be set for terraform runs; take it out of the configured credentials and environment", key)
+				return fmt.Errorf("%s can't be set for terraform runs; remove it from the configured credentials and environment", key)
 			}
 		}
 	}

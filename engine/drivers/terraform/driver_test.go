@@ -182,7 +182,7 @@ func TestAPlanIsAppliedOnce(t *testing.T) {
 	d := s.driver()
 	p := s.plan(d)
 	s.apply(d, p)
-	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "used already") {
+	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used") {
 		t.Errorf("a second apply gave %v", err)
 	}
 }
@@ -197,7 +197,7 @@ func TestASwappedPlanIsRefusedAndAppliesNothing(t *testing.T) {
 	if err := os.Rename(other.File, p.File); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "root net is not the one that was made") {
+	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "root net was modified") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(s.state, "net.tfstate")); !os.IsNotExist(err) {
@@ -343,7 +343,7 @@ func TestNewRefusesWhatCantWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, cfg := range map[string]Config{
-		"no wall":         {Binary: "terraform"},
+		"no sandbox":      {Binary: "terraform"},
 		"no such binary":  {Binary: "no-such-terraform", Wall: none},
 		"not a terraform": {Binary: "/bin/choudoufu", Wall: none},
 	} {

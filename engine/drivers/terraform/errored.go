@@ -61,7 +61,7 @@ func (w *workdir) noteWhere() error {
 		err = writeDurably(filepath.Join(w.t.RunDir, ranFile), text)
 	}
 	if err != nil {
-		return fmt.Errorf("noting where root %s is applied: %w", w.t.Root.Name, err)
+		return fmt.Errorf("recording where root %s is applied: %w", w.t.Root.Name, err)
 	}
 	return nil
 }
@@ -102,13 +102,13 @@ func errored(runDir string) (state digest.Value, ran ranIn, err error) {
 		left, err = ran.read()
 	}
 	if err != nil {
-		return digest.Value{}, ran, fmt.Errorf("looking for a state that was not stored: %w", err)
+		return digest.Value{}, ran, fmt.Errorf("looking for an unpushed state: %w", err)
 	}
 	if left == nil {
 		return digest.Value{}, ran, nil
 	}
 	if state, err = digest.Decode(left); err != nil {
-		return digest.Value{}, ran, engine.Tell(fmt.Errorf("the state that was not stored, in %s of the machine that applied, can't be read: %w", ran.file(), err))
+		return digest.Value{}, ran, engine.Tell(fmt.Errorf("the unpushed state, in %s on the machine that applied, can't be read: %w", ran.file(), err))
 	}
 	return state, ran, nil
 }
@@ -122,7 +122,7 @@ func erroredOfGroup(runDir string) (digest.Value, error) {
 		return digest.Decode(text)
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		return digest.Value{}, fmt.Errorf("reading a state that was not stored: %w", err)
+		return digest.Value{}, fmt.Errorf("reading an unpushed state: %w", err)
 	}
 	state, _, err := errored(runDir)
 	if err == nil && !state.IsAbsent() {
@@ -149,11 +149,11 @@ func (d *Driver) keepErrored(ctx context.Context, t engine.Target, printed bool,
 	}
 	if err == nil {
 		kept.File = path
-		out.Error += "\nThe state that its backend did not take " + d.isKept(t.Member, path)
+		out.Error += "\nThe unpushed state " + d.isKept(t.Member, path)
 	} else {
-		out.Error += "\nwhat it made is in no state, and what has it can't be kept"
+		out.Error += "\nthe resources it created are missing from its state, and the unpushed state can't be saved"
 		if t.Keeper != nil {
-			out.Error += ": nothing of it is planned before the present state has it; then " + unlockWith(kept.ID)
+			out.Error += ": the root is locked; import them into the current state, then " + unlockWith(kept.ID)
 		}
 		out.Fault = errors.Join(out.Fault, err)
 	}
@@ -161,14 +161,14 @@ func (d *Driver) keepErrored(ctx context.Context, t engine.Target, printed bool,
 		return
 	}
 	if err := t.Keeper.Keep(context.WithoutCancel(ctx), kept); err != nil {
-		out.Error += "\nOther machines can't be told of it now, and apply what it made once more: apply nothing of it elsewhere"
+		out.Error += "\nThe lock could not be recorded, so other machines would create the same resources again: do not apply this root elsewhere"
 		out.Fault = errors.Join(out.Fault, err)
 	}
 }
 
 // errPrinted is a state that was written nowhere: what is printed has no secret any more,
 // and is no state that could be pushed.
-var errPrinted = engine.Tell(errors.New("the tool could write the state nowhere and printed it"))
+var errPrinted = engine.Tell(errors.New("Terraform could not save the state and printed it instead"))
 
 // isPrinted tells that there is a state in what the tool printed.
 func isPrinted(text []byte) bool { return bytes.Contains(withoutState(text), []byte(stateLeftOut)) }
@@ -182,7 +182,7 @@ func isStateLine(line string) bool {
 	return strings.HasPrefix(line, `{"`) && strings.Contains(line, `"lineage":`)
 }
 
-const stateLeftOut = "(a state is left out here)"
+const stateLeftOut = "(state omitted)"
 
 // withoutState is what the tool printed without a state in it.
 func withoutState(text []byte) []byte {

@@ -36,7 +36,7 @@ func openRegular(dir *os.Root, name string) (*os.File, error) {
 func readAtMost(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(data)) > limit {
-		err = fmt.Errorf("the file is above its bound of %d bytes", limit)
+		err = fmt.Errorf("the file exceeds its limit of %d bytes", limit)
 	}
 	return data, err
 }
@@ -56,7 +56,7 @@ func copyHashed(dir *os.Root, name string, src io.Reader, mode os.FileMode) (str
 	h := sha256.New()
 	n, err := io.Copy(io.MultiWriter(dst, h), io.LimitReader(src, maxPlanFile+1))
 	if err == nil && n > maxPlanFile {
-		err = fmt.Errorf("the saved plan is above its bound of %d bytes", int64(maxPlanFile))
+		err = fmt.Errorf("the saved plan exceeds its limit of %d bytes", int64(maxPlanFile))
 	}
 	if err = errors.Join(err, dst.Sync(), dst.Close()); err != nil {
 		return "", err

@@ -37,7 +37,7 @@ var _ engine.Grouper = (*Grouper)(nil)
 // applies under way, which hold states.
 func (d *Driver) Grouper(key sealed.Key) (*Grouper, error) {
 	if d.cfg.StateDir == "" || key.IsZero() {
-		return nil, errors.New("making a terraform grouper: it needs a state directory and a key, for the journals of its applies")
+		return nil, errors.New("creating a terraform grouper: it needs a state directory and a key, for the journals of its applies")
 	}
 	return &Grouper{d: d, key: key, passed: func(string) {}}, nil
 }
@@ -88,29 +88,29 @@ func checkGroup(t engine.GroupTarget) error {
 		return fmt.Errorf("opening the group %s: %s", t.Group, fmt.Sprintf(format, args...))
 	}
 	if !groupName.MatchString(t.Group) || len(t.Members) == 0 {
-		return fail("want a word as its name, and members")
+		return fail("want a one-word name and at least one member")
 	}
 	var before []string
 	for _, m := range t.Members {
 		first := t.Members[0].Target
 		switch {
 		case m.Target.Worktree != first.Worktree || m.Target.ProjectDir != first.ProjectDir || m.Target.Base != "":
-			return fail("its members have no worktree in common that holds every file")
+			return fail("its members do not share a complete worktree")
 		case !slices.Equal(m.Target.Credentials, first.Credentials):
 			return fail("its members have different credentials")
 		case slices.Contains(before, m.Target.Member):
 			return fail("it has the member %s twice", m.Target.Member)
 		case m.Target.Destroy:
-			return fail("%s is to be destroyed, which is not done in a group", m.Target.Member)
+			return fail("%s is to be destroyed, which a group cannot do", m.Target.Member)
 		}
 		for _, r := range m.Reads {
 			if !slices.Contains(before, r.Member) || len(r.Path) == 0 {
-				return fail("%s reads the output %s of %s, which is no member before it", m.Target.Member, r.Output, r.Member)
+				return fail("%s reads the output %s of %s, which is not an earlier member", m.Target.Member, r.Output, r.Member)
 			}
 		}
 		for _, name := range m.After {
 			if !slices.Contains(before, name) {
-				return fail("%s comes after %s, which is no member before it", m.Target.Member, name)
+				return fail("%s comes after %s, which is not an earlier member", m.Target.Member, name)
 			}
 		}
 		before = append(before, m.Target.Member)
@@ -211,7 +211,7 @@ func (grp *group) makeRoot() error {
 		err = errors.Join(os.MkdirAll(grp.t.RunDir, 0o711), grp.makeStateDir()) //nolint:gosec // others may pass through
 	}
 	if err != nil {
-		return fmt.Errorf("making the root of the group %s: %w", grp.t.Group, err)
+		return fmt.Errorf("creating the root of the group %s: %w", grp.t.Group, err)
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func (g *Grouper) unused(p engine.PlannedGroup) error {
 		return err
 	}
 	if st.State != exec.None || begun {
-		return engine.Tell(fmt.Errorf("applying the group %s: its plan was used already; plan again", p.Target.Group))
+		return engine.Tell(fmt.Errorf("applying the group %s: its plan was already used; plan again", p.Target.Group))
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 	if err != nil { // it was tried, so that is an outcome
 		grp.keepRoot = true // with the state that the tool may have left there
 		out = grp.unseen(p)
-		out.Error += "; what is known of its states is in the journal " + grp.g.journal(p.Target).path
+		out.Error += "; its last known states are in the journal " + grp.g.journal(p.Target).path
 		out.Fault = err
 	}
 	return out, nil
@@ -252,7 +252,7 @@ func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journal
 			return j, "", err
 		}
 		if !digest.Same(d, p.Members[i].State) {
-			return j, fmt.Sprintf("the state of %s is not the one that was planned from; nothing was applied, plan again", own.Member), nil
+			return j, fmt.Sprintf("the state of %s changed after the plan; nothing was applied, plan again", own.Member), nil
 		}
 	}
 	return j, "", nil

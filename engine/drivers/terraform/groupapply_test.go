@@ -257,7 +257,7 @@ func TestAGroupsSwappedPlanIsRefusedAndAppliesNothing(t *testing.T) {
 	if err := os.Rename(s.planGroup(g, target).File, p.File); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := g.ApplyGroup(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "root g1 is not the one that was made") {
+	if out, err := g.ApplyGroup(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "root g1 was modified") {
 		t.Errorf("it gave %+v, %v", out, err)
 	}
 	if !s.stateOf("net").IsAbsent() {
@@ -290,7 +290,7 @@ func TestAGroupsPlanIsAppliedOnce(t *testing.T) {
 	g := s.grouper()
 	p := s.planGroup(g, s.netAndApp())
 	s.applyGroup(g, p)
-	if _, err := g.ApplyGroup(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "used already") {
+	if _, err := g.ApplyGroup(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used") {
 		t.Errorf("a second apply gave %v", err)
 	}
 	out, found, err := g.RecoverGroup(context.Background(), p)

@@ -220,7 +220,7 @@ func TestAGroupsApplyOutlivesAKilledServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			_ = server.Wait()
-			if _, err := g.ApplyGroup(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "used already") {
+			if _, err := g.ApplyGroup(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used") {
 				t.Errorf("the same plan again gave %v", err)
 			}
 			if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {
@@ -347,7 +347,7 @@ func TestAGroupWaitsForNoLockForever(t *testing.T) {
 	}()
 	await(t, ready)
 	out := s.applyGroup(g, p)
-	if statuses(out) != "net not-started, app not-started" || !strings.Contains(out.Error, "root app: somebody else has its state locked, so nothing was done with it; when that ended, try again") {
+	if statuses(out) != "net not-started, app not-started" || !strings.Contains(out.Error, "root app: its state is locked by another process, so nothing was changed; try again") {
 		t.Errorf("%s: %s", statuses(out), out.Error)
 	}
 	if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {

@@ -41,14 +41,14 @@ func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 			change: func(s *site, t *engine.GroupTarget) {
 				t.Members[1].Target.Root.BackendConfig = map[string]string{"path": s.statePath("net")}
 			},
-			want: []string{"app backend: it keeps its state where net does"},
+			want: []string{"app backend: it stores its state where net does"},
 		},
 		"backend: its lock is not proven to be one that can be held": {
 			files: map[string]string{"roots/app/main.tf": strings.Replace(groupRoots()["roots/app/main.tf"], backend, overHTTP, 1)},
 			change: func(_ *site, t *engine.GroupTarget) {
 				t.Members[1].Target.Root.BackendConfig = map[string]string{"address": empty.URL + "/state"}
 			},
-			want: []string{`app backend: that a state of the backend "http" can be pushed`},
+			want: []string{`app backend: the backend "http" is not known to accept`},
 		},
 		"config: an import block": {
 			files: map[string]string{"roots/net/import.tf": "import {\n  to = terraform_data.net\n  id = \"x\"\n}\n"},
@@ -73,7 +73,7 @@ func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 			change: func(_ *site, t *engine.GroupTarget) {
 				t.Members[1].Reads, t.Members[1].After = nil, []string{"net"}
 			},
-			want: []string{"app config: it configures providers, and has to come after net"},
+			want: []string{"app config: it configures providers, and depends on net"},
 		},
 		"config: an encrypted state": {
 			change: func(_ *site, t *engine.GroupTarget) {
@@ -85,7 +85,7 @@ func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 		},
 		"config: two members of one directory": {
 			change: func(_ *site, t *engine.GroupTarget) { t.Members[1].Target.Root.Dir = "roots/net" },
-			want:   []string{"app config: another member of the group has its directory"},
+			want:   []string{"app config: another member of the group uses the same directory"},
 		},
 		"remote-state: of a member": {
 			files: map[string]string{"roots/app/r.tf": "data \"terraform_remote_state\" \"net\" {\n  backend = \"local\"\n  config = {\n    path = \"/elsewhere/net.tfstate\"\n  }\n  defaults = { cidr = 1 }\n}\n"},
@@ -144,13 +144,13 @@ func TestATargetThatIsNoGroupIsRefused(t *testing.T) {
 	s := newSite(t, groupRoots())
 	g := s.grouper()
 	for want, change := range map[string]func(t *engine.GroupTarget){
-		"want a word":                    func(t *engine.GroupTarget) { t.Group = "../x" },
-		"no worktree in common":          func(t *engine.GroupTarget) { t.Members[1].Target.Worktree = "/elsewhere" },
-		"that holds every file":          func(t *engine.GroupTarget) { t.Members[0].Target.Base = s.checkout },
-		"different credentials":          func(t *engine.GroupTarget) { t.Members[1].Target.Credentials = []string{"A=b"} },
-		"the member net twice":           func(t *engine.GroupTarget) { t.Members[1].Target.Member = "net" },
-		"of app, which is no member":     func(t *engine.GroupTarget) { t.Members[0].Reads = []engine.GroupRead{reads("app", "apps", "cidr")} },
-		"after last, which is no member": func(t *engine.GroupTarget) { t.Members[1].After = []string{"last"} },
+		"want a one-word":                            func(t *engine.GroupTarget) { t.Group = "../x" },
+		"do not share a complete worktree":           func(t *engine.GroupTarget) { t.Members[1].Target.Worktree = "/elsewhere" },
+		"complete worktree":                          func(t *engine.GroupTarget) { t.Members[0].Target.Base = s.checkout },
+		"different credentials":                      func(t *engine.GroupTarget) { t.Members[1].Target.Credentials = []string{"A=b"} },
+		"the member net twice":                       func(t *engine.GroupTarget) { t.Members[1].Target.Member = "net" },
+		"of app, which is not an earlier member":     func(t *engine.GroupTarget) { t.Members[0].Reads = []engine.GroupRead{reads("app", "apps", "cidr")} },
+		"after last, which is not an earlier member": func(t *engine.GroupTarget) { t.Members[1].After = []string{"last"} },
 	} {
 		target := s.netAndApp()
 		change(&target)

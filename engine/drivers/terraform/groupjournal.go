@@ -131,7 +131,7 @@ func (g *Grouper) Forget(u engine.UnendedGroup) error {
 		err = os.Rename(u.Journal, filepath.Join(g.released(), filepath.Base(u.Journal)))
 	}
 	if err != nil {
-		return fmt.Errorf("putting the journal of a group aside: %w", err)
+		return fmt.Errorf("archiving the journal of a group: %w", err)
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (g *Grouper) Forget(u engine.UnendedGroup) error {
 func (j journal) begin(content journaled) error {
 	err := j.write(content)
 	if no, ok := errors.AsType[syscall.Errno](err); ok {
-		return engine.Tell(fmt.Errorf("nothing was applied: the journal of the group %s can't be written to the state directory of the machine that applies (%w); mend that and apply again", content.Group, no))
+		return engine.Tell(fmt.Errorf("nothing was applied: the journal of the group %s can't be written to the state directory of the machine that applies (%w); fix that and apply again", content.Group, no))
 	}
 	return err
 }

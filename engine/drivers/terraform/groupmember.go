@@ -36,7 +36,7 @@ type surveyed struct {
 func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 	s := &surveyed{}
 	if m.w == nil {
-		s.fallBack(m, report.FallbackConfig, "another member of the group has its directory")
+		s.fallBack(m, report.FallbackConfig, "another member of the group uses the same directory")
 		return s, nil
 	}
 	err := m.w.init(ctx, grp.sink)
@@ -54,7 +54,7 @@ func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 		return s, err
 	}
 	if s.state, err = m.w.pull(ctx); err == nil && s.kind == "pg" && s.state.IsAbsent() {
-		s.fallBack(m, report.FallbackBackend, "it has no state yet, and the lock of a first state in PostgreSQL is one for the whole database")
+		s.fallBack(m, report.FallbackBackend, "it has no state yet, and PostgreSQL locks a first state with one lock for the whole database")
 	}
 	return s, err
 }
@@ -94,7 +94,7 @@ func (s *surveyed) judge(m *member) {
 	encrypted := slices.ContainsFunc(m.w.env, func(pair string) bool { return strings.HasPrefix(pair, "TF_ENCRYPTION=") })
 	switch {
 	case !slices.Contains(provenBackends, s.kind):
-		s.fallBack(m, report.FallbackBackend, fmt.Sprintf("that a state of the backend %q can be pushed while its lock is held is not proven", s.kind))
+		s.fallBack(m, report.FallbackBackend, fmt.Sprintf("the backend %q is not known to accept a state push while locked", s.kind))
 	case s.kind == "s3" && !locksS3(s.backend):
 		s.fallBack(m, report.FallbackBackend, "its S3 backend has no state lock; set use_lockfile or dynamodb_table")
 	case s.config.Encryption || encrypted:
@@ -102,7 +102,7 @@ func (s *surveyed) judge(m *member) {
 	case len(s.config.Problems) > 0:
 		s.fallBack(m, report.FallbackConfig, strings.Join(s.config.Problems, "; "))
 	case len(m.After) > 0 && s.config.ProviderBlocks:
-		s.fallBack(m, report.FallbackConfig, fmt.Sprintf("it configures providers, and has to come after %s without reading anything of it", strings.Join(m.After, ", ")))
+		s.fallBack(m, report.FallbackConfig, fmt.Sprintf("it configures providers, and depends on %s without reading its outputs", strings.Join(m.After, ", ")))
 	}
 }
 
@@ -182,7 +182,7 @@ func (grp *group) together(all []*surveyed) []engine.GroupFallback {
 		}
 		for j, other := range all[:i] {
 			if s.place != "" && s.place == other.place {
-				s.fallBack(m, report.FallbackBackend, "it keeps its state where "+grp.members[j].Target.Member+" does")
+				s.fallBack(m, report.FallbackBackend, "it stores its state where "+grp.members[j].Target.Member+" does")
 			}
 		}
 		for _, remote := range s.config.RemoteStates {

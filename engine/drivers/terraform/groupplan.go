@@ -106,7 +106,7 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 		return fallback, err
 	}
 	if err := grp.root.runDir.WriteFile(rootFile, []byte(text), 0o600); err != nil {
-		return nil, fmt.Errorf("keeping the root of the group %s: %w", grp.t.Group, err)
+		return nil, fmt.Errorf("saving the root of the group %s: %w", grp.t.Group, err)
 	}
 	var files []composed.LockFile
 	joinable := make([]states.Member, len(all))

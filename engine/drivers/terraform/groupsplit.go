@@ -67,16 +67,16 @@ func (grp *group) left(end ending) (digest.Value, error) {
 // that lost its power writes half of one. Every member still has the state from before,
 // and what was made since is written down there alone.
 func (grp *group) unreadable(why error) error {
-	return engine.Tell(fmt.Errorf("the state that the tool left of the group %s, in %s of the machine that applied, can't be used (%w); each member has the state from before the apply, and what was made since is to be told from that file, if from anything", grp.t.Group, grp.statePath(), why))
+	return engine.Tell(fmt.Errorf("the state of the group %s, in %s on the machine that applied, can't be used (%w); each member still has its state from before the apply, so check that file for resources created since", grp.t.Group, grp.statePath(), why))
 }
 
 // unseen is the outcome of an apply of whose end nothing is known.
 func (grp *group) unseen(p engine.PlannedGroup) engine.GroupOutcome {
-	out := notStarted(p, fmt.Sprintf("group %s: the end of the apply was not observed; plan again", grp.t.Group))
+	out := notStarted(p, fmt.Sprintf("group %s: the outcome of the apply is unknown; plan again", grp.t.Group))
 	out.Unknown = true
 	for i := range out.Members {
 		if out.Members[i].Status == report.OutcomeNotStarted {
-			out.Members[i].Status, out.Members[i].Error = report.OutcomePartial, "what became of it is not known"
+			out.Members[i].Status, out.Members[i].Error = report.OutcomePartial, "its outcome is unknown"
 		}
 	}
 	return out
@@ -87,7 +87,7 @@ const killedCode = 128
 
 func (grp *group) ended(end ending) ended {
 	if end.res == nil {
-		return ended{Said: "the end of the apply was not observed"}
+		return ended{Said: "the outcome of the apply is unknown"}
 	}
 	// Killed, it may have made what it did not write down: tofu writes a state every
 	// 20 seconds only.
@@ -213,7 +213,7 @@ func (grp *group) store(ctx context.Context, m *member, pulled, part digest.Valu
 	if err == nil {
 		var after digest.Digest
 		if after, err = stateDigest(now); err == nil && !digest.Same(before, after) {
-			err = engine.Tell(errors.New("its state moved during the apply, though it was locked"))
+			err = engine.Tell(errors.New("its state changed during the apply, though it was locked"))
 		}
 	}
 	if err == nil {
@@ -249,7 +249,7 @@ func (grp *group) finish(p engine.PlannedGroup, j journaled, out *engine.GroupOu
 		err = grp.g.journal(p.Target).remove()
 	}
 	if err != nil {
-		return fmt.Errorf("ending the apply of the group %s: %w", grp.t.Group, err)
+		return fmt.Errorf("finishing the apply of the group %s: %w", grp.t.Group, err)
 	}
 	grp.g.passed(stepDone)
 	return nil
@@ -290,7 +290,7 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	rest := j.Given || j.Kept
 	gone := notStarted && begun && !rest && !j.Unstarted && isGone(p.File)
 	if gone && j.Joined.IsAbsent() {
-		return engine.GroupOutcome{}, true, engine.Tell(fmt.Errorf("the files of an apply of the group %s are gone, so what it applied can't be told; the states before it are in the journal %s", p.Target.Group, g.journal(p.Target).path))
+		return engine.GroupOutcome{}, true, engine.Tell(fmt.Errorf("the files of an apply of the group %s are missing, so its outcome is unknown; the states before it are in the journal %s", p.Target.Group, g.journal(p.Target).path))
 	}
 	var end ending
 	if !rest && j.Joined.IsAbsent() {
@@ -359,7 +359,7 @@ func (grp *group) noted(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		err = json.Unmarshal(text, &out)
 	}
 	if err != nil {
-		return engine.GroupOutcome{}, fmt.Errorf("reading how the group %s ended: %w", grp.t.Group, err)
+		return engine.GroupOutcome{}, fmt.Errorf("reading the outcome of the group %s: %w", grp.t.Group, err)
 	}
 	return out, grp.each(func(m *member) error {
 		if err := m.w.releaseAll(ctx); err != nil {

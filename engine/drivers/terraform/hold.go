@@ -37,14 +37,14 @@ func (w *workdir) hold(ctx context.Context) (*hold, error) {
 		h := w.holdAt(n)
 		st, err := exec.Recover(h.dir)
 		if err != nil && !errors.Is(err, exec.ErrNotStarted) {
-			return nil, fmt.Errorf("holding the state of root %s: %w", w.t.Root.Name, err)
+			return nil, fmt.Errorf("locking the state of root %s: %w", w.t.Root.Name, err)
 		}
 		if err != nil || st.State == exec.Exited || st.State == exec.Unknown {
 			continue // an earlier console's
 		}
 		if st.State == exec.None {
 			if err := w.startConsole(ctx, h); err != nil {
-				return nil, fmt.Errorf("holding the state of root %s: %w", w.t.Root.Name, err)
+				return nil, fmt.Errorf("locking the state of root %s: %w", w.t.Root.Name, err)
 			}
 		}
 		ended, err := h.await(ctx)
@@ -159,7 +159,7 @@ func (h *hold) await(ctx context.Context) (ended *exec.Result, err error) {
 	case e := <-ends:
 		_ = pipe.Close() // ends the write
 		if e.err == nil && e.st.State != exec.Exited {
-			e.err = errors.New("the end of a console was not observed")
+			e.err = errors.New("the console's exit status is unknown")
 		}
 		return &e.st.Result, e.err
 	}

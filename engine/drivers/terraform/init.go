@@ -126,7 +126,7 @@ func (w *workdir) checkState() error {
 	if path != "" {
 		file += fmt.Sprintf(" (%s)", path)
 	}
-	return engine.Tell(fmt.Errorf("root %s keeps its state in %s that is not kept: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of the root in chant.config.json) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
+	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of the root in chant.config.json) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
 		w.t.Root.Name, file, key))
 }
 

@@ -69,7 +69,7 @@ func (d *Driver) keepState(t engine.Target, place, id string, state digest.Value
 		err = writeDurably(path, []byte(state.String()))
 	}
 	if err != nil {
-		return "", fmt.Errorf("keeping the state of %s: %w", t.Member, err)
+		return "", fmt.Errorf("saving the state of %s: %w", t.Member, err)
 	}
 	return path, nil
 }
@@ -81,7 +81,7 @@ func (d *Driver) Keeps(id string) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("looking for kept states: %w", err)
+		return false, fmt.Errorf("looking for unpushed states: %w", err)
 	}
 	for _, e := range entries {
 		if keptID(e.Name()) == id {
@@ -97,7 +97,7 @@ func (d *Driver) isKept(member, path string) string {
 	if keptID(path) != "" {
 		where = ""
 	}
-	return fmt.Sprintf("is kept in %s of the machine that applied, and nothing of %s is planned %sbefore: compare it with the present one and push it by hand (%s state push), or %s", path, member, where, d.planner, isDealt(path))
+	return fmt.Sprintf("is saved in %s on the machine that applied, and %s cannot be planned %suntil you compare it with the current state and push it (%s state push), or %s", path, member, where, d.planner, isDealt(path))
 }
 
 // isDealt is how people say that a kept state is dealt with: one that others know of is
@@ -110,7 +110,7 @@ func isDealt(path string) string {
 }
 
 func unlockWith(id string) string {
-	return fmt.Sprintf("have an administrator comment: chant unlock %s (or whoever may write the ledger run that in a checkout)", id)
+	return fmt.Sprintf("have an administrator comment: chant unlock %s (or run that in a checkout that can push to the ledger)", id)
 }
 
 // keep saves a member's part that can't be pushed, and says so.
@@ -148,7 +148,7 @@ func (w *workdir) unpushed(ctx context.Context) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("looking for kept states of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("looking for unpushed states of root %s: %w", w.t.Root.Name, err)
 	}
 	place, err := w.place()
 	if err != nil {
@@ -177,7 +177,7 @@ func (w *workdir) isDealtWith(ctx context.Context, path string, belongs bool) er
 	if known {
 		void, err := w.t.Keeper.Void(ctx, id)
 		if err != nil {
-			return fmt.Errorf("asking whether a kept state of root %s still counts: %w", w.t.Root.Name, err)
+			return fmt.Errorf("checking the lock for an unpushed state of root %s: %w", w.t.Root.Name, err)
 		}
 		if void {
 			return w.d.putAside(path)
@@ -192,11 +192,11 @@ func (w *workdir) isDealtWith(ctx context.Context, path string, belongs bool) er
 	}
 	if known {
 		if err := w.t.Keeper.Stored(ctx, id); err != nil {
-			return fmt.Errorf("telling that the kept state of root %s is stored: %w", w.t.Root.Name, err)
+			return fmt.Errorf("recording that the state of root %s was pushed: %w", w.t.Root.Name, err)
 		}
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("removing a kept state of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("removing an unpushed state of root %s: %w", w.t.Root.Name, err)
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func (w *workdir) isDealtWith(ctx context.Context, path string, belongs bool) er
 func (w *workdir) isPushed(ctx context.Context, path string) (pushed, hidden bool, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return false, false, fmt.Errorf("reading a kept state of root %s: %w", w.t.Root.Name, err)
+		return false, false, fmt.Errorf("reading an unpushed state of root %s: %w", w.t.Root.Name, err)
 	}
 	now, err := w.pull(ctx)
 	if err != nil {
@@ -219,20 +219,20 @@ func (w *workdir) isPushed(ctx context.Context, path string) (pushed, hidden boo
 
 // notPushed says so, and has others know, whom a crash may have kept from that.
 func (w *workdir) notPushed(ctx context.Context, path string, known, hidden bool) error {
-	done := "remove it once all that it holds is in the present state"
+	done := "remove it once the current state has all its resources"
 	if known {
-		done = "once all that it holds is in the present state, " + isDealt(path)
+		done = "once the current state has all its resources, " + isDealt(path)
 	}
-	why := fmt.Errorf("root %s is not planned: an apply left its state in %s of this machine, since its backend did not take it, and from the present state what exists would be made again. Push that file (%s state push), or %s", w.t.Root.Name, path, w.d.planner, done)
+	why := fmt.Errorf("root %s is not planned: an apply left an unpushed state in %s on this machine, and a plan without it would create existing resources again. Push that file (%s state push), or %s", w.t.Root.Name, path, w.d.planner, done)
 	switch {
 	case hidden && known:
-		why = fmt.Errorf("%w. What it holds can't be read here, as where it is encrypted: do that too when you pushed it", why)
+		why = fmt.Errorf("%w. chant can't read the file (it may be encrypted), so unlock it even after you push it", why)
 	case hidden:
-		why = fmt.Errorf("%w. What it holds can't be read here, as where it is encrypted: remove it too when you pushed it", why)
+		why = fmt.Errorf("%w. chant can't read the file (it may be encrypted), so remove it after you push it", why)
 	}
 	if known {
 		if err := w.t.Keeper.Keep(ctx, engine.KeptState{ID: keptID(path), Member: w.t.Member, File: path}); err != nil {
-			why = fmt.Errorf("%w. Other machines can't be told of it now", why)
+			why = fmt.Errorf("%w. The lock could not be recorded for other machines", why)
 		}
 	}
 	return engine.Tell(why)
@@ -246,7 +246,7 @@ func (d *Driver) putAside(path string) error {
 		err = os.Rename(path, filepath.Join(aside, filepath.Base(path)))
 	}
 	if err != nil {
-		return fmt.Errorf("putting a kept state aside: %w", err)
+		return fmt.Errorf("archiving an unpushed state: %w", err)
 	}
 	return nil
 }

@@ -305,11 +305,11 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	err := res.Err(w.name(c))
 	// Without who holds it, it is a backend that gives nobody the lock.
 	if text := err.Error(); says(text, "acquiring the state lock") && says(text, "lock info:") {
-		err = fmt.Errorf("somebody else has its state locked, so nothing was done with it; when that ended, try again, and where nobody works on it any more, free it with %s force-unlock: %w", w.d.planner, err)
+		err = fmt.Errorf("its state is locked by another process, so nothing was changed; try again later, or release a stale lock with %s force-unlock: %w", w.d.planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
 	if w.t.Base != "" && says(err.Error(), readOnly) {
-		err = fmt.Errorf("%w\n\nOf the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with \"../\" in its configuration", err, w.t.Root.Name, strings.Join(w.t.Own, ", "))
+		err = fmt.Errorf("%w\n\nIn the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with \"../\" in its configuration", err, w.t.Root.Name, strings.Join(w.t.Own, ", "))
 	}
 	if text := w.withoutPaths(err.Error()); text != err.Error() {
 		err = errors.New(text)

@@ -135,7 +135,7 @@ func (c Config) fromFile(file File, arguments map[string]string) error {
 	if strings.HasSuffix(file.Name, ".json") {
 		v, err := digest.Decode(file.Text)
 		if err != nil || v.Kind() != digest.Object {
-			return fmt.Errorf("%s is no JSON object: %w", file.Name, err)
+			return fmt.Errorf("%s is not a JSON object: %w", file.Name, err)
 		}
 		for i, name := range v.Keys() {
 			if declared(c.Variables, name) {
@@ -177,7 +177,7 @@ func (c Config) fromReads(g Given, arguments map[string]string) error {
 		case kind == Untyped || kind == Any:
 			return &ReadError{fmt.Sprintf("its variable %s has no type; give it one", name)}
 		case kind == Primitive && len(read.Path) > 1:
-			return &ReadError{fmt.Sprintf("its variable %s is no collection, and gets the output %s within one", name, read.Output)}
+			return &ReadError{fmt.Sprintf("its variable %s is not a collection, and gets the output %s within one", name, read.Output)}
 		}
 		t := tree{}
 		for _, r := range g.Reads {
@@ -220,7 +220,7 @@ func (t tree) expression(v digest.Value) (string, error) {
 	for _, l := range t {
 		if len(l.path) == 0 {
 			if len(t) > 1 {
-				return "", errors.New("two outputs go to one place")
+				return "", errors.New("two outputs set the same value")
 			}
 			return l.expression, nil
 		}
@@ -248,7 +248,7 @@ func (t tree) expression(v digest.Value) (string, error) {
 func (t tree) list(v digest.Value) (string, error) {
 	for _, l := range t {
 		if i, err := strconv.Atoi(l.path[0]); err != nil || i < 0 || i >= v.Len() {
-			return "", fmt.Errorf("a list of %d has no place %s", v.Len(), l.path[0])
+			return "", fmt.Errorf("a list of %d has no index %s", v.Len(), l.path[0])
 		}
 	}
 	items := make([]string, v.Len())

@@ -115,8 +115,8 @@ func TestWhatMeansSomethingElseInAModule(t *testing.T) {
 		"locals {\n  x = core::file(\"x\")\n}":                                                          "uses core::file() on a path",
 		"locals {\n  x = filebase64(local.p)\n}":                                                        "uses filebase64() on a path",
 		"locals {\n  x = file(\"../${path.module}/x\")\n}":                                              "uses file() on a path",
-		"locals {\n  x = path.module\n}":                                                                "uses path.module, which is another",
-		"locals {\n  x = templatefile(\"${path.module}/x\", { a = path.module })\n}":                    "uses path.module, which is another",
+		"locals {\n  x = path.module\n}":                                                                "uses path.module, which has a different value",
+		"locals {\n  x = templatefile(\"${path.module}/x\", { a = path.module })\n}":                    "uses path.module, which has a different value",
 		"resource \"a\" \"b\" {\n  x = [for k in [1] : \"${path.root}/x\"]\n}":                          "uses path.root",
 		"output \"x\" {\n  value = path.cwd\n}":                                                         "uses path.cwd",
 		"import {\n  to = a.b\n  id = \"x\"\n}":                                                         "has an import block",
@@ -250,13 +250,13 @@ func TestWhatCantBeAnArgument(t *testing.T) {
 		"a template in an expression":            {Given{Vars: value("list", `"[\"${b}\"]"`)}, "the variable list: Variables not allowed", false},
 		"a file that is broken":                  {Given{Files: []File{{"a.tfvars", []byte("x = ")}}}, "reading a.tfvars", false},
 		"a file that computes":                   {Given{Files: []File{{"a.tfvars", []byte("text = upper(\"x\")")}}}, "reading text of a.tfvars", false},
-		"a file of JSON that is broken":          {Given{Files: []File{{"a.tfvars.json", []byte("[]")}}}, "a.tfvars.json is no JSON object", false},
+		"a file of JSON that is broken":          {Given{Files: []File{{"a.tfvars.json", []byte("[]")}}}, "a.tfvars.json is not a JSON object", false},
 		"a read into none that is declared":      {Given{Reads: []Read{{"m1", "id", []string{"other"}}}}, "declares no variable other", true},
 		"a read into one without a type":         {Given{Reads: []Read{{"m1", "id", []string{"plain"}}}}, "its variable plain has no type", true},
 		"a read into one of any type":            {Given{Reads: []Read{{"m1", "id", []string{"any"}}}}, "its variable any has no type", true},
-		"a read within a text":                   {Given{Reads: []Read{{"m1", "id", []string{"text", "0"}}}}, "its variable text is no collection", true},
-		"two reads of one place":                 {Given{Reads: []Read{{"m1", "id", []string{"list"}}, {"m2", "id", []string{"list"}}}}, "two outputs go to one place", true},
-		"a read past the end of a list":          {Given{Vars: value("list", `[1]`), Reads: []Read{{"m1", "id", []string{"list", "1"}}}}, "a list of 1 has no place 1", true},
+		"a read within a text":                   {Given{Reads: []Read{{"m1", "id", []string{"text", "0"}}}}, "its variable text is not a collection", true},
+		"two reads of one place":                 {Given{Reads: []Read{{"m1", "id", []string{"list"}}, {"m2", "id", []string{"list"}}}}, "two outputs set the same value", true},
+		"a read past the end of a list":          {Given{Vars: value("list", `[1]`), Reads: []Read{{"m1", "id", []string{"list", "1"}}}}, "a list of 1 has no index 1", true},
 	} {
 		_, err := argumentsConfig.Arguments(tc.given)
 		_, read := err.(*ReadError) //nolint:errorlint // it is not wrapped

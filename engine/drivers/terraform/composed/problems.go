@@ -65,7 +65,7 @@ func (s *search) visit(node hclsyntax.Node) hcl.Diagnostics {
 		}
 	case *hclsyntax.ScopeTraversalExpr:
 		if what := pathOf(n); what != "" && (what != "path.module" || !s.isAllowed(n.Range())) {
-			s.add(n.Range(), what+", which is another in a module")
+			s.add(n.Range(), what+", which has a different value in a module")
 		}
 	}
 	return nil
@@ -110,7 +110,7 @@ var jsonPaths = regexp.MustCompile(`path\.(?:cwd|root|module)|\b(?:core::)?(?:fi
 
 func textProblems(name string, src []byte) []string {
 	if m := jsonPaths.Find(src); m != nil {
-		return []string{fmt.Sprintf("%s uses %s, which configuration in JSON is not looked into for", name, m)}
+		return []string{fmt.Sprintf("%s uses %s, which chant cannot check in JSON configuration", name, m)}
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func (r *reader) data(file string, b *hcl.Block) {
 	address := "data." + b.Labels[0] + "." + b.Labels[1]
 	switch {
 	case b.Labels[0] == "external" && attribute(b, "working_dir") == nil:
-		r.problems([]string{fmt.Sprintf("%s in %s runs its program in the directory the tool runs in; give it a working_dir", address, file)})
+		r.problems([]string{fmt.Sprintf("%s in %s runs its program in Terraform's working directory; give it a working_dir", address, file)})
 	case b.Labels[0] == "terraform_remote_state":
 		state := RemoteState{Address: address, Config: map[string]string{}}
 		state.Backend, _ = plainText(attribute(b, "backend"))
@@ -147,9 +147,9 @@ func (r *reader) provisioners(file string, b *hcl.Block) {
 		at := fmt.Sprintf("the %s provisioner of %s.%s in %s", p.Labels[0], b.Labels[0], b.Labels[1], file)
 		switch {
 		case p.Labels[0] == "local-exec" && attribute(p, "working_dir") == nil:
-			r.problems([]string{at + " runs in the directory the tool runs in; give it a working_dir"})
+			r.problems([]string{at + " runs in Terraform's working directory; give it a working_dir"})
 		case attribute(p, "source") != nil, attribute(p, "script") != nil, attribute(p, "scripts") != nil:
-			r.problems([]string{at + " reads a file from the directory the tool runs in"})
+			r.problems([]string{at + " reads a file from Terraform's working directory"})
 		}
 	}
 }

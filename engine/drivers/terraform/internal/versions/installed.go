@@ -123,7 +123,7 @@ func (c *Chooser) inspect(ctx context.Context, name string) (candidate, error) {
 		c.reported[path], err = askVersion(ctx, path)
 	}
 	if err != nil {
-		return candidate{}, fmt.Errorf("asking %s for its version: %w", name, err)
+		return candidate{}, fmt.Errorf("reading the version of %s: %w", name, err)
 	}
 	return candidate{path: path, version: c.reported[path]}, nil
 }
