@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/executor"
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -30,6 +31,9 @@ func (ex *execution) holdStaleReaders(ctx context.Context) error {
 	if !a.Passes().Complete() {
 		return nil
 	}
+	controls := runctl.From(ctx)
+	controls.Cancel = nil // every step has run, so a late cancel must not prevent the record
+	ctx = runctl.With(ctx, controls)
 	var names []string
 	stale, tasks := map[string][]run.InputRead{}, executor.TasksOf(ex.session, a.Set)
 	for _, name := range a.State.Order {

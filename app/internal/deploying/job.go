@@ -64,6 +64,9 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 			events := run.Passes{&state}.Events(false)
 			for _, e := range events[emitted:] {
 				if e.Phase != "" { // the rollout reports components and waves
+					if t := tasks[e.Member]; t != nil {
+						e.Member = t.Member()
+					}
 					j.emit(e)
 				}
 			}

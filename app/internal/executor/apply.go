@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recovery"
@@ -88,6 +89,9 @@ func (ex *Executor) hasChanges(ctx context.Context, unit []string) (changes bool
 // apply applies exactly the saved plan of a running unit.
 func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEnd, error) {
 	if changes, err := ex.hasChanges(ctx, unit); err != nil || !changes {
+		if g := ex.Tasks[unit[0]].group(); g != nil {
+			ex.Session.Progress(g.String() + ": no changes")
+		}
 		return sameEnd(unit, run.Outcome{NoChanges: true}), err
 	}
 	for _, name := range unit {
@@ -123,7 +127,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		return nil, cmp.Or(interrupted, err)
 	}
 	for name, end := range ends {
-		if interrupted != nil && end.Error != "" {
+		if interrupted != nil && end.Error != "" && !strings.Contains(end.Error, interrupted.Error()) {
 			end.Error = interrupted.Error() + ": " + end.Error
 			ends[name] = end
 		}

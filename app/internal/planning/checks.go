@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -128,8 +129,10 @@ func (p *planner) locateState(ctx context.Context, m *member) error {
 		return err
 	}
 	defer p.in.trees.remove(m.name) // nothing is applied from it
-	m.planned.Planned.State, err = p.driver.Place(ctx, target)
-	return err
+	return runctl.Read(ctx, func(ctx context.Context) (err error) {
+		m.planned.Planned.State, err = p.driver.Place(ctx, target)
+		return err
+	})
 }
 
 // refuseSharedStates fails members that keep one state: each plans the end of what the

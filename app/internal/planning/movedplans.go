@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -118,7 +119,7 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	p.in.trees.remove(m.name) // the failed plan may have changed its files
 	defer p.in.trees.remove(m.name)
 	_, target, err := p.bind(m.StepRef, nil)
-	return err == nil && validator.Validate(ctx, target) == nil
+	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return validator.Validate(ctx, target) }) == nil
 }
 
 // phaseMoves reports whether an earlier step of m's component changes the output that it reads.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
@@ -78,7 +79,11 @@ func (s *Session) readOutputs(ctx context.Context, ref StepRef) (outputs, error)
 		return nil, err
 	}
 	target.Input = values
-	read, err := driver.Outputs(ctx, target)
+	var read outputs
+	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
+		read, err = driver.Outputs(ctx, target)
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("reading the outputs of %s: %w", ref.Component.Name, err)
 	}

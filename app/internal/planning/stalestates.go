@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine"
@@ -38,7 +39,11 @@ func (s *Session) StaleStates(ctx context.Context, ref StepRef, set *PlanSet) ([
 	if group != nil {
 		check.Position = slices.Index(group.Members, name) + 1
 	}
-	stale, err := checker.StaleOutputs(ctx, check)
+	var stale []engine.StaleOutput
+	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
+		stale, err = checker.StaleOutputs(ctx, check)
+		return err
+	})
 	cleanup()
 	root := in.scope.roots[name]
 	if errors.Is(err, fs.ErrNotExist) { // resumed on another machine: only a new plan can tell

@@ -152,3 +152,15 @@ func (s *Step) End() error {
 	s.Line("chant: " + err.Error())
 	return err
 }
+
+// Read runs a driver call that only reads. It has a plan's timeout and can be cancelled, but has no log.
+func Read(ctx context.Context, read func(context.Context) error) error {
+	o := From(ctx)
+	o.Log = nil
+	ctx, step := Begin(With(ctx, o), Plan, "")
+	err := read(ctx)
+	if interrupted := step.End(); err != nil && interrupted != nil {
+		return interrupted
+	}
+	return err
+}
