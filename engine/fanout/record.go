@@ -64,10 +64,10 @@ type WaveFailure struct {
 func ParseRecord(data []byte) (Record, error) {
 	var r Record
 	if err := json.Unmarshal(data, &r); err != nil {
-		return Record{}, fmt.Errorf("it is no attempt record; remove it to start over: %w", err)
+		return Record{}, fmt.Errorf("it is not a resume record; remove it to start over: %w", err)
 	}
 	if r.Digest.IsZero() || r.Completed == nil || r.Failed == nil {
-		return Record{}, errors.New("it is no attempt record, so it is not written over: digest, completed and failed are not all there; name another file, or remove it to start over")
+		return Record{}, errors.New("it is not a resume record (digest, completed or failed is missing) and will not be overwritten; name another file, or remove it to start over")
 	}
 	return r, nil
 }

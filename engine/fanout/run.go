@@ -119,7 +119,7 @@ func (r *Run) LeftBefore(k int) error {
 			}
 		}
 		if len(left) > 0 {
-			return fmt.Errorf("wave %d has work left: %s; run it before, and give this run its attempt record with --resume", i+1, strings.Join(left, ", "))
+			return fmt.Errorf("wave %d has work left: %s; run it first, and pass its record with --resume", i+1, strings.Join(left, ", "))
 		}
 	}
 	return nil

@@ -28,17 +28,17 @@ func (r Record) Of(p Place) string {
 	case p.Promote != (r.Promote != nil):
 		return "it is a record of " + map[bool]string{false: "pr-apply", true: "promote"}[r.Promote != nil]
 	case a.Env != p.Env:
-		return fmt.Sprintf("it is of env %s, and this apply is of %s", a.Env, p.Env)
+		return fmt.Sprintf("it is for env %s, but this apply is for %s", a.Env, p.Env)
 	case a.Head != p.Head:
-		return fmt.Sprintf("it is of commit %.12s, and this apply is of %.12s", a.Head, p.Head)
+		return fmt.Sprintf("it is for commit %.12s, but this apply is for %.12s", a.Head, p.Head)
 	case a.Base != p.Base:
-		return fmt.Sprintf("it was measured from commit %.12s, and this apply is from %.12s", a.Base, p.Base)
+		return fmt.Sprintf("its base is commit %.12s, but this apply's is %.12s", a.Base, p.Base)
 	case a.Op != p.Op:
-		return fmt.Sprintf("it is of op %s, and this apply is of %s", a.Op, p.Op)
+		return fmt.Sprintf("it is for op %s, but this apply is for %s", a.Op, p.Op)
 	case a.Gate != p.Gate:
-		return fmt.Sprintf("it is of gate %s, and this apply is of %s", a.Gate, p.Gate)
+		return fmt.Sprintf("it is for gate %s, but this apply is for %s", a.Gate, p.Gate)
 	case !digest.Same(r.Digest, p.FanOut):
-		return "what it selected are not the components selected now"
+		return "it selected different components"
 	}
 	return ""
 }
@@ -128,9 +128,9 @@ func (r Record) stands(p Plan, ledger Approved) string {
 	if a.Via == record.ViaGate {
 		switch {
 		case !ledger.Stands:
-			return fmt.Sprintf("the approval of %s at %s %s no longer stands", a.Digest.Short(), a.Op, a.Gate)
+			return fmt.Sprintf("the approval of %s at %s %s is no longer valid", a.Digest.Short(), a.Op, a.Gate)
 		case ledger.Document.Doc == nil:
-			return fmt.Sprintf("the document approved as %s is not on the ledger; approve in a comment, or with --from and the plan's report folder, and it is", a.Digest.Short())
+			return fmt.Sprintf("the document approved as %s is not on the ledger; to store it, approve in a comment or pass the plan's report directory with --from", a.Digest.Short())
 		case !digest.Same(ledger.Document.Doc.Digest, a.Digest) || !ledger.Document.Doc.Verify():
 			return fmt.Sprintf("the document on the ledger is not the one approved as %s", a.Digest.Short())
 		}
@@ -138,7 +138,7 @@ func (r Record) stands(p Plan, ledger Approved) string {
 	}
 	for _, g := range a.Gates {
 		if _, stands := ledger.Gates[g.Op]; !stands && !slices.Contains(r.Completed, g.Op) {
-			return fmt.Sprintf("the approval of %s at %s %s no longer stands", g.Digest.Short(), g.Op, g.Gate)
+			return fmt.Sprintf("the approval of %s at %s %s is no longer valid", g.Digest.Short(), g.Op, g.Gate)
 		}
 	}
 	for _, m := range a.Merges {
@@ -149,7 +149,7 @@ func (r Record) stands(p Plan, ledger Approved) string {
 			return now.PR == m.PR && now.Op == m.Op && now.Gate == m.Gate && digest.Same(now.Digest, m.Digest) && !now.Revoked
 		})
 		if !stands {
-			return fmt.Sprintf("the approval of #%d, which covered what is still to apply, no longer stands", m.PR)
+			return fmt.Sprintf("the approval of #%d, which covered the remaining changes, is no longer valid", m.PR)
 		}
 	}
 	return ""
@@ -168,11 +168,11 @@ func (r Record) CompletedIsDone(p Plan) string {
 			// The planner's own word is not asked for: outputs that no plan leaves
 			// as they are, such as a time, did apply.
 			if !cover.Nothing(p.Doc, m.Member, true) {
-				return fmt.Sprintf("%s applied, and planned again it has changes", m.Member)
+				return fmt.Sprintf("%s applied, but its new plan has changes", m.Member)
 			}
 		}
 		if !found {
-			return fmt.Sprintf("%s applied, and is not planned any more", c)
+			return fmt.Sprintf("%s applied, but is not planned any more", c)
 		}
 	}
 	return ""
@@ -191,7 +191,7 @@ func (r Record) readsAreThose(p Plan) string {
 		for _, read := range now {
 			within := Read{From: read.From, Output: read.Output, Hash: Within}
 			if !slices.Contains(then, read) && !slices.Contains(then, within) {
-				return fmt.Sprintf("%s reads %s.%s, which has another value than in its approved plan", m.Member, read.From, read.Output)
+				return fmt.Sprintf("%s reads %s.%s, which has changed since its approved plan", m.Member, read.From, read.Output)
 			}
 		}
 		if len(now) != len(then) {

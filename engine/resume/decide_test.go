@@ -158,11 +158,11 @@ func TestAPromoteIsCarriedOnUnderTheGatesOfItsComponents(t *testing.T) {
 		why    string
 	}{
 		{"taken by pr-apply", func(s *stopped) { s.place.Promote = false }, "it is a record of promote"},
-		{"the gate fell", func(s *stopped) { s.ledger.Gates = nil }, "at app go-live no longer stands"},
+		{"the gate fell", func(s *stopped) { s.ledger.Gates = nil }, "at app go-live is no longer valid"},
 		{"another source behind a gate", func(s *stopped) { s.plan.Sources["app"] = "other" }, "app is not covered"},
 		{"what applied has changes again", func(s *stopped) {
 			s.plan.Side = side(s.t, part(s.t, "net", "a", "net"), part(s.t, "app", "e", "app"), part(s.t, "db", "c", "db"))
-		}, "net applied, and planned again it has changes"},
+		}, "net applied, but its new plan has changes"},
 	}
 	for _, tt := range tests {
 		s := promote()
@@ -221,13 +221,13 @@ func TestARecordIsRefusedForEachConditionThatDoesNotHold(t *testing.T) {
 		change func(*stopped)
 		why    string
 	}{
-		{"another env", "gate", func(s *stopped) { s.place.Env = "test" }, "of env prod, and this apply is of test"},
-		{"another op", "gate", func(s *stopped) { s.place.Op = "green-111111111111-web" }, "op green-111111111111, and"},
-		{"another gate", "gate", func(s *stopped) { s.place.Gate = "release" }, "gate pr-apply, and this apply is of release"},
-		{"another head", "gate", func(s *stopped) { s.place.Head = base }, "of commit 111111111111, and this apply is of 222222222222"},
-		{"another base", "merges", func(s *stopped) { s.place.Base = head }, "measured from commit 222222222222"},
-		{"another selection", "gate", func(s *stopped) { s.place.FanOut = hexDigest(s.t, "0") }, "not the components selected now"},
-		{"the approval was revoked", "gate", func(s *stopped) { s.ledger.Stands = false }, "no longer stands"},
+		{"another env", "gate", func(s *stopped) { s.place.Env = "test" }, "for env prod, but this apply is for test"},
+		{"another op", "gate", func(s *stopped) { s.place.Op = "green-111111111111-web" }, "op green-111111111111, but"},
+		{"another gate", "gate", func(s *stopped) { s.place.Gate = "release" }, "gate pr-apply, but this apply is for release"},
+		{"another head", "gate", func(s *stopped) { s.place.Head = base }, "for commit 111111111111, but this apply is for 222222222222"},
+		{"another base", "merges", func(s *stopped) { s.place.Base = head }, "its base is commit 222222222222"},
+		{"another selection", "gate", func(s *stopped) { s.place.FanOut = hexDigest(s.t, "0") }, "different components"},
+		{"the approval was revoked", "gate", func(s *stopped) { s.ledger.Stands = false }, "no longer valid"},
 		{"the approval came without its document", "gate", func(s *stopped) { s.ledger.Document = cover.Side{} }, "is not on the ledger"},
 		{"another document", "gate", func(s *stopped) { s.ledger.Document = s.plan.Side }, "not the one approved"},
 		{"a document that does not verify", "gate", func(s *stopped) {
@@ -235,14 +235,14 @@ func TestARecordIsRefusedForEachConditionThatDoesNotHold(t *testing.T) {
 		}, "not the one approved"},
 		{"what applied has changes again", "gate", func(s *stopped) {
 			s.plan.Side = side(s.t, part(s.t, "net", "a", "net"), part(s.t, "app", "e", "app"), part(s.t, "db", "c", "db"))
-		}, "net applied, and planned again it has changes"},
+		}, "net applied, but its new plan has changes"},
 		{"what applied has changes again, covered by its merge or not", "merges", func(s *stopped) {
 			s.plan.Side = side(s.t, part(s.t, "net", "a", "net"), part(s.t, "app", "e", "app"), part(s.t, "db", "c", "db"))
-		}, "net applied, and planned again it has changes"},
+		}, "net applied, but its new plan has changes"},
 		{"what applied is planned no more", "gate", func(s *stopped) {
 			s.plan.Side = side(s.t, part(s.t, "app", "e", "app"), part(s.t, "db", "c", "db"))
-		}, "net applied, and is not planned any more"},
-		{"an output that is read moved", "gate", func(s *stopped) { s.plan.Reads["app"][0].Hash = "other" }, "app reads net.cidr, which has another value"},
+		}, "net applied, but is not planned any more"},
+		{"an output that is read moved", "gate", func(s *stopped) { s.plan.Reads["app"][0].Hash = "other" }, "app reads net.cidr, which has changed since"},
 		{"an output that had no value has one", "gate", func(s *stopped) { s.record.PrApply.Reads["app"][0].Hash = "" }, "app reads net.cidr"},
 		{"an output more is read", "gate", func(s *stopped) { s.plan.Reads["db"] = []Read{{From: "net", Output: "id"}} }, "db reads net.id"},
 		{"an output less is read", "gate", func(s *stopped) { s.plan.Reads["app"] = nil }, "app reads other outputs"},
@@ -261,7 +261,7 @@ func TestARecordIsRefusedForEachConditionThatDoesNotHold(t *testing.T) {
 			s.ledger.Document = side(s.t, part(s.t, "net", "a", "net"), hole, part(s.t, "db", "c", "db"))
 			s.record.PrApply.Digest = s.ledger.Document.Doc.Digest
 		}, "app is not covered"},
-		{"a merge of what is left was revoked", "merges", func(s *stopped) { s.ledger.Merges[0].Revoked = true }, "the approval of #2, which covered what is still to apply"},
+		{"a merge of what is left was revoked", "merges", func(s *stopped) { s.ledger.Merges[0].Revoked = true }, "the approval of #2, which covered the remaining changes"},
 		{"a merge of what is left has another approved document", "merges", func(s *stopped) { s.ledger.Merges[0].Digest = hexDigest(s.t, "0") }, "the approval of #2"},
 		{"the document of a merge of what is left was approved at another pull request", "merges", func(s *stopped) { s.ledger.Merges[0].PR = 3 }, "the approval of #2"},
 		{"the document of a merge of what is left was approved at another op", "merges", func(s *stopped) { s.ledger.Merges[0].Op = "pr-2-web" }, "the approval of #2"},

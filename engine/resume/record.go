@@ -112,13 +112,13 @@ func Parse(data []byte) (Record, error) {
 	in := json.NewDecoder(bytes.NewReader(data))
 	in.DisallowUnknownFields()
 	if err := in.Decode(&r); err != nil {
-		return Record{}, fmt.Errorf("it is no resume record of this version: %w", err)
+		return Record{}, fmt.Errorf("it is not a resume record of this version: %w", err)
 	}
 	if _, err := in.Token(); !errors.Is(err, io.EOF) {
-		return Record{}, errors.New("it is no resume record of this version: text follows it")
+		return Record{}, errors.New("it is not a resume record of this version: text follows it")
 	}
 	if err := r.check(); err != nil {
-		return Record{}, fmt.Errorf("it is no resume record of this version: %w", err)
+		return Record{}, fmt.Errorf("it is not a resume record of this version: %w", err)
 	}
 	return r, nil
 }
@@ -132,7 +132,7 @@ func (r Record) check() error {
 	}
 	switch {
 	case a == nil:
-		return errors.New("field prApply: missing; it is a record of something else than pr-apply or promote")
+		return errors.New("field prApply: missing; it is not a record of pr-apply or promote")
 	case r.PrApply != nil && r.Promote != nil:
 		return errors.New("fields prApply and promote: want one of them")
 	case r.Digest.IsZero():
@@ -150,15 +150,15 @@ func (r Record) check() error {
 	case r.Promote != nil && a.Via != record.ViaGate && a.Via != record.ViaRelease:
 		return fmt.Errorf("field promote.via: want gate or release, got %q", a.Via)
 	case a.Via != record.ViaMerges && len(a.Merges) > 0:
-		return fmt.Errorf("field %s.merges: want those of an apply via merges, and of no other", key)
+		return fmt.Errorf("field %s.merges: must be set if and only if via is merges", key)
 	case a.Via != record.ViaRelease && len(a.Gates) > 0:
-		return fmt.Errorf("field %s.gates: want those of a promote via release, and of no other", key)
+		return fmt.Errorf("field %s.gates: must be set if and only if via is release", key)
 	case a.Reads == nil:
 		return fmt.Errorf("field %s.reads: missing", key)
 	}
 	for i, c := range r.Completed {
 		if slices.Contains(r.Completed[:i], c) || slices.Contains(r.Failed, c) {
-			return fmt.Errorf("component %q stands in it twice", c)
+			return fmt.Errorf("component %q appears twice", c)
 		}
 	}
 	return nil

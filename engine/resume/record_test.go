@@ -37,7 +37,7 @@ func TestARecordOfAnotherShapeIsRefused(t *testing.T) {
 		change func(*Record)
 		why    string
 	}{
-		{"of a fan-out", func(r *Record) { r.PrApply = nil }, "prApply: missing; it is a record of something else than pr-apply"},
+		{"of a fan-out", func(r *Record) { r.PrApply = nil }, "prApply: missing; it is not a record of pr-apply"},
 		{"no selection", func(r *Record) { r.Digest = digest.Digest{} }, "field digest: missing"},
 		{"no env", func(r *Record) { r.PrApply.Env = "" }, "prApply.env"},
 		{"no op", func(r *Record) { r.PrApply.Op = "" }, "prApply.env, op"},
@@ -53,8 +53,8 @@ func TestARecordOfAnotherShapeIsRefused(t *testing.T) {
 		{"no reads", func(r *Record) { r.PrApply.Reads = nil }, "prApply.reads"},
 		{"no list of what applied", func(r *Record) { r.Completed = nil }, "completed and failed: want two lists"},
 		{"no list of what failed", func(r *Record) { r.Failed = nil }, "completed and failed: want two lists"},
-		{"completed twice", func(r *Record) { r.Completed = []string{"net", "net"} }, `"net" stands in it twice`},
-		{"completed and failed", func(r *Record) { r.Failed = []string{"net"} }, `"net" stands in it twice`},
+		{"completed twice", func(r *Record) { r.Completed = []string{"net", "net"} }, `"net" appears twice`},
+		{"completed and failed", func(r *Record) { r.Failed = []string{"net"} }, `"net" appears twice`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

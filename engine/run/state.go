@@ -121,7 +121,7 @@ func New(c Config) (State, error) {
 	for i, components := range c.Waves {
 		for _, component := range components {
 			if wave[component] != 0 {
-				return State{}, fmt.Errorf("component %q stands in the waves twice", component)
+				return State{}, fmt.Errorf("component %q appears in the waves twice", component)
 			}
 			wave[component] = i + 1
 		}

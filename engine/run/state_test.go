@@ -303,7 +303,7 @@ func TestNewRefuses(t *testing.T) {
 func TestMovesOutOfTurnAreRefused(t *testing.T) {
 	t.Parallel()
 	s := diamond(t)
-	if err := s.Start("edge"); !strings.Contains(err.Error(), "has not ended") {
+	if err := s.Start("edge"); !strings.Contains(err.Error(), "has not finished") {
 		t.Errorf("why edge may not start: %v", err)
 	}
 	halted := diamond(t)

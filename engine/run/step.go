@@ -39,7 +39,7 @@ func (s *State) why(member string) string {
 	case m.Status != Pending:
 		return "it is " + string(m.Status)
 	}
-	return "what it depends on, or an earlier wave, has not ended"
+	return "a dependency or an earlier wave has not finished"
 }
 
 // Settle records how a running member ended, and blocks what depends on it when
@@ -127,7 +127,7 @@ func (s *State) Recover() {
 			continue
 		}
 		m.Status, m.Ended = Unknown, s.tick()
-		m.Error = "it started, and how it ended was not seen; it is planned again before anything else is done"
+		m.Error = "it started, but its outcome is unknown; it must be planned again"
 	}
 	s.spread()
 }

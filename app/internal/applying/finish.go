@@ -82,13 +82,13 @@ func (a *Apply) whyEndless() string {
 	passes := a.Passes()
 	for _, name := range a.State.Order {
 		if passes.Member(name).Status == run.Unknown {
-			why = append(why, fmt.Sprintf("how the apply of %s ended was not seen", name))
+			why = append(why, fmt.Sprintf("the outcome of the apply of %s is unknown", name))
 		}
 	}
 	if halted := passes.Halted(); halted != "" {
 		why = append(why, halted)
 	}
-	return fmt.Sprintf("stopped after %d applies one after another: %s. Comment `chant apply`, or run this again, to start over",
+	return fmt.Sprintf("stopped after %d consecutive applies: %s. Comment `chant apply`, or run this again, to start over",
 		a.Again+1, strings.Join(why, "; "))
 }
 

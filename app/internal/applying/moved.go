@@ -102,7 +102,7 @@ func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report
 	for i, v := range r.Members {
 		if v.Status == cover.Covered && len(moved[v.Member]) > 0 {
 			read := moved[v.Member][0]
-			r.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Uncovered, Reason: fmt.Sprintf("`%s.%s` is not what its plan was approved with", read.From, read.Output)}
+			r.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Uncovered, Reason: fmt.Sprintf("`%s.%s` has changed since its plan was approved", read.From, read.Output)}
 		}
 	}
 	return r

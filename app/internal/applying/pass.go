@@ -129,7 +129,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 			return "", err
 		}
 		if !d.Satisfied {
-			return fmt.Sprintf("the approval at %s %s no longer stands", a.opOf(g), g.Gate), nil
+			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
 		}
 	}
 	for _, m := range a.Merges {
@@ -141,7 +141,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 			return "", err
 		}
 		if !stands {
-			return fmt.Sprintf("the approval of #%d no longer stands", *m.PR), nil
+			return fmt.Sprintf("the approval of #%d is no longer valid", *m.PR), nil
 		}
 		if lost, err := lostReliance(ctx, st, site, snap, a, m); err != nil || lost != "" {
 			return cover.LostRelianceReason(*m.PR, lost), err

@@ -51,9 +51,9 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 	}
 	switch {
 	case t.Refusal != "":
-		return nil, nil, failure.Refusef("%s; a release is made of a green commit", t.Refusal)
+		return nil, nil, failure.Refusef("%s; a release needs a green commit", t.Refusal)
 	case t.Commit != in.Head:
-		return nil, nil, failure.Refusef("%s is to be released and %s is checked out; check out %s", project.Short(t.Commit), project.Short(in.Head), t.Commit)
+		return nil, nil, failure.Refusef("%s is to be released, but %s is checked out; check out %s", project.Short(t.Commit), project.Short(in.Head), t.Commit)
 	}
 	a, err := newRelease(st, in, &t)
 	if err != nil || t.Done {
@@ -101,7 +101,7 @@ func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
 	t.Policy.OnlyEnv = false // every env has these ops and gates
 	switch {
 	case in.Gate != "" && env.WaveGate != "":
-		return nil, failure.Refusef("env %s gates each wave (%s), so one gate for all of them is not asked; leave it out", env.Name, env.WaveGate)
+		return nil, failure.Refusef("env %s has a wave gate (%s), so --gate cannot be used; omit it", env.Name, env.WaveGate)
 	case env.WaveGate != "":
 		env.Gate = project.WaveGate(env.WaveGate, 1)
 	case in.Gate == "":
@@ -114,7 +114,7 @@ func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
 	}
 	a.address(*t)
 	if t.Done {
-		a.Report.Status, a.Report.Message = report.Nothing, t.Commit+" is what "+in.Env+" has already"
+		a.Report.Status, a.Report.Message = report.Nothing, t.Commit+" is already deployed to "+in.Env
 	}
 	return a, nil
 }

@@ -58,7 +58,7 @@ func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
 		case nothing[m.Member]:
 			v.Status = cover.NothingToDo
 		case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:
-			v.Status, v.Reason = cover.Uncovered, "it was held back, and its round decides"
+			v.Status, v.Reason = cover.Uncovered, "it was held back for a round"
 		}
 		r.Members = append(r.Members, v)
 	}

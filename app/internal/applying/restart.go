@@ -32,7 +32,7 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*App
 			return err
 		}
 		if plans {
-			a.current().State.Halt("superseded: the files of this run are gone, so it is planned again")
+			a.current().State.Halt("superseded: the files of this run are missing, so it is planned again")
 		}
 		resumed = a
 		return execute(ctx, in, a, session, held)
@@ -45,7 +45,7 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*App
 func (a *Apply) Abandon(cause string) {
 	state := &a.current().State
 	state.Recover()
-	state.Halt(fmt.Sprintf("superseded: this run could not be carried on after a restart (%s), so it is planned again", cause))
+	state.Halt(fmt.Sprintf("superseded: this run could not be resumed after a restart (%s), so it is planned again", cause))
 	a.conclude()
 	if a.Passes().Complete() {
 		a.Fresh = true // what is left is to record it

@@ -46,7 +46,7 @@ func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a 
 	if in.Resume == nil {
 		return false, nil, nil
 	}
-	return false, []string{"the resume record is not used: " + reason + ". Everything is planned and decided anew"}, nil
+	return false, []string{"the resume record is not used: " + reason + ". Everything is planned and checked again"}, nil
 }
 
 // owesRound names a member that a record would let apply and that has its round, since
@@ -186,7 +186,7 @@ func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	progress := "resuming: the earlier approval covers the remaining changes"
 	if len(r.Completed) > 0 {
 		a.Report.Resumed = &report.Resumed{Applied: r.Completed}
-		progress = fmt.Sprintf("carrying on: %s applied before, the rest applies under the approvals it had", strings.Join(r.Completed, ", "))
+		progress = fmt.Sprintf("resuming: already applied %s; the rest applies under the original approvals", strings.Join(r.Completed, ", "))
 	}
 	a.Report.Green.Cover = coverRows(covered)
 	if allNothing(covered) && !a.endsAtGate() {

@@ -54,7 +54,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	counting := green.Count(tags, repository.SHAs(t.line))
 	if t.Commit = in.Commit; t.Commit == "" {
 		if t.Commit, _ = green.Last(repository.SHAs(t.line), tags); t.Commit == "" {
-			return t, failure.Refusef("no commit of %s has a counting ci/green tag; chant ci tick gives one to what is green", in.Branch)
+			return t, failure.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
 		}
 	}
 	if !counting.Green[t.Commit] {
@@ -95,7 +95,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	t.first, t.tried = applied == nil, record.Unfinished(t.Commit, repository.SHAs(t.line), attempt, applied)
 	t.base = baseOf(t.Commit, in.Base, t.line, attempt, applied, first, counting)
 	if t.base == "" {
-		return failure.Refusef("%s is the first commit of %s, so there is nothing to measure a change from; the next green commit is measured from it", project.Short(t.Commit), in.Branch)
+		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}
 	t.Done = applied != nil && applied.Commit == t.Commit
 	atBase, err := in.Site.Declaration(ctx, t.base)
@@ -144,12 +144,12 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Decla
 		switch {
 		case in.WaveGate == "" || in.WaveGate == env.WaveGate:
 		case env.WaveGate != "":
-			return failure.Refusef("env %s declares the wave gate %s; leave out another one", env.Name, env.WaveGate)
+			return failure.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
 		default:
 			env.WaveGate = in.WaveGate
 		}
 		if in.Wave > 0 && env.WaveGate == "" {
-			return failure.Refusef("env %s gates no waves, so that none can be applied alone; declare its waveGate, or name one", env.Name)
+			return failure.Refusef("env %s has no wave gate, which --wave needs; declare waveGate or pass --wave-gate", env.Name)
 		}
 		t.Policy = gating.PolicyOf(d, env)
 		t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
@@ -182,7 +182,7 @@ func notGreen(commit, branch string, counting green.Counting) string {
 	for _, p := range counting.Problems {
 		return fmt.Sprintf("%s is not green: %s", project.Short(commit), p)
 	}
-	return fmt.Sprintf("%s has no counting ci/green tag on %s, or was revoked", project.Short(commit), branch)
+	return fmt.Sprintf("%s has no valid ci/green tag on %s, or was revoked", project.Short(commit), branch)
 }
 
 // trustedDeclaration is the declaration that binds gates: of the branch's tip and of the

@@ -79,7 +79,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 			return nil, nil //nolint:nilnil // no wave is left
 		}
 		if a.OnlyWave > 0 && wave > a.OnlyWave {
-			a.Waits = fmt.Sprintf("wave %d is over, and wave %d is left to a run of its own", a.OnlyWave, wave)
+			a.Waits = fmt.Sprintf("wave %d has finished; run wave %d separately", a.OnlyWave, wave)
 			return nil, nil //nolint:nilnil // the run of the next wave goes on
 		}
 		snap, err := ex.in.Site.Ledger.Snapshot(ctx)

@@ -18,7 +18,7 @@ import (
 // they came to, nor under what they applied.
 func (in ApplyInput) waveRecord() error {
 	if in.Wave > 1 && in.Resume == nil {
-		return failure.Refusef("wave %d has no record of the waves before it, so nothing of it is applied; run them first, with the same resume record", in.Wave)
+		return failure.Refusef("wave %d has no record of the waves before it, so it is not applied; run them first, with the same resume record", in.Wave)
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func (in ApplyInput) waveRecord() error {
 func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, snap *ledger.Snapshot) error {
 	r := *in.Resume
 	if why := r.Of(a.place()); why != "" {
-		return failure.Refusef("the record is not one of the waves before wave %d: %s", a.OnlyWave, why)
+		return failure.Refusef("the resume record does not match the waves before wave %d: %s", a.OnlyWave, why)
 	}
 	if a.PastLastWave() {
 		a.Report.Status, a.Report.Message = report.Nothing, fmt.Sprintf("there are %d waves, so wave %d has nothing to apply", len(a.Set.Selection.Waves), a.OnlyWave)
@@ -38,17 +38,17 @@ func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply,
 	if waits, err := a.wavesBefore(r); err != nil {
 		return err
 	} else if waits > 0 {
-		a.Report.Status, a.Report.Message, a.Report.Waves = report.Waiting, fmt.Sprintf("wave %d waits, so nothing of wave %d is applied", waits, a.OnlyWave), r.Waves
+		a.Report.Status, a.Report.Message, a.Report.Waves = report.Waiting, fmt.Sprintf("wave %d waits, so wave %d is not applied", waits, a.OnlyWave), r.Waves
 		return nil
 	}
 	a.followWaves(r)
 	if reason, err := checkMainPass(ctx, st, in.Site, snap, a); err != nil {
 		return err
 	} else if reason != "" {
-		return failure.Refusef("nothing of wave %d is applied: %s", a.OnlyWave, reason)
+		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
 	if reason := r.CompletedIsDone(a.freshPlan()); reason != "" {
-		return failure.Refusef("nothing of wave %d is applied: %s", a.OnlyWave, reason)
+		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
 	var err error
 	if a.State, err = a.newState(a.Set, r.Apply().Digest); err != nil {
@@ -69,7 +69,7 @@ func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
 		i := slices.IndexFunc(r.Waves, func(w report.Wave) bool { return w.Wave == k })
 		switch {
 		case i < 0 || r.Waves[i].Status == report.WaveNotStarted:
-			return 0, failure.Refusef("wave %d has not run, so nothing of wave %d is applied; run it first, with the same resume record", k, a.OnlyWave)
+			return 0, failure.Refusef("wave %d has not run, so wave %d is not applied; run it first, with the same resume record", k, a.OnlyWave)
 		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // else a component's own gate is shut, which holds what follows it
 			return k, nil
 		}
@@ -112,10 +112,10 @@ func (a *Apply) endBefore(r resume.Record) error {
 		}
 		if a.atGateBefore(r, name) {
 			a.holdAtGate(name)
-			a.Warnings = append(a.Warnings, fmt.Sprintf("%s waits since wave %d, at a gate of its component or of one that it follows; run that wave again once it is open", name, m.Wave))
+			a.Warnings = append(a.Warnings, fmt.Sprintf("%s is still waiting in wave %d, at its own gate or a dependency's; run that wave again once it is approved", name, m.Wave))
 			continue
 		}
-		why := fmt.Sprintf("it did not end well in wave %d; run that wave again", m.Wave)
+		why := fmt.Sprintf("it did not succeed in wave %d; run that wave again", m.Wave)
 		if problem := a.Set.Members[name].Error; problem != "" {
 			why += ": " + problem
 		}

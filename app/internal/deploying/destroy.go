@@ -141,7 +141,7 @@ func (e *teardown) run(ctx context.Context) error {
 		e.emit(done)
 	}
 	if skipped > 0 {
-		return failure.Refusef("%d lines about env %s on the ledger are not understood and may name what is still there; run this with a newer version", skipped, e.result.Env)
+		return failure.Refusef("%d ledger lines about env %s are unreadable and may list remaining resources; run this with a newer version", skipped, e.result.Env)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func (e *teardown) order(ctx context.Context, standing []pullenv.Entry) (order [
 		c, err := e.componentOf(ctx, entry)
 		switch {
 		case ctx.Err() != nil:
-			return nil, nil, fmt.Errorf("stopped before the end of anything: %w", ctx.Err())
+			return nil, nil, fmt.Errorf("stopped before destroying anything: %w", ctx.Err())
 		case err != nil:
 			state.unopened = e.Words(ctx, err)
 		default:
@@ -201,7 +201,7 @@ func (e *teardown) deployment(ctx context.Context, entry pullenv.Entry) (*Deploy
 	d, err := openPullEnv(ctx, e.Stage, in)
 	switch {
 	case errors.Is(err, git.ErrUnknownRevision):
-		return nil, failure.Refusef("%s is destroyed as %s merged into %s made it, and one of these commits is not here; fetch both", entry.Component, entry.Head, entry.Base)
+		return nil, failure.Refusef("destroying %s needs the merge of %s into %s, but one of these commits is missing; fetch both", entry.Component, entry.Head, entry.Base)
 	case err != nil:
 		return nil, err
 	}
@@ -241,7 +241,7 @@ func (e *teardown) destroyComponent(ctx context.Context, name string) error {
 			why = append(why, fmt.Sprintf("the ledger says that component %s applied root %s, which none of its steps does", name, s.Root))
 			continue
 		case s.step() < kept:
-			why = append(why, fmt.Sprintf("root %s stays, as a later step of %s does", s.Root, name))
+			why = append(why, fmt.Sprintf("root %s remains, because a later step of %s was not destroyed", s.Root, name))
 			continue
 		}
 		err := e.destroyState(ctx, s.Entry, s.steps[s.step()])

@@ -31,7 +31,7 @@ func (r *rollout) composition() compose.Input {
 	due := r.in.Run.Due(order)
 	for _, name := range order {
 		if _, known := in.Refused[name]; !known && !slices.Contains(due, name) {
-			in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "it ran before, or what it follows failed"}
+			in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "it already ran, or a dependency failed"}
 		}
 	}
 	return in

@@ -166,7 +166,7 @@ func (in PullEnvInput) declaredAtBase(ctx context.Context) ([]*project.Workspace
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("what the base branch declares: %w", err)
+		return nil, fmt.Errorf("reading the base branch's declaration: %w", err)
 	}
 	return []*project.Workspace{checkout.Workspace}, nil
 }
@@ -203,7 +203,7 @@ func (o *pullEnv) admit(ctx context.Context, d *Deployment, t *executor.Task) er
 func stateOf(t *executor.Task) (string, error) {
 	place := t.Set.Members[t.Member()].Planned.State
 	if place == "" {
-		return "", fmt.Errorf("where the state of root %s is was not found out", t.Member())
+		return "", fmt.Errorf("cannot determine the state location of root %s", t.Member())
 	}
 	d, err := digest.Of("pull-env-state", digest.StringOf(place))
 	return d.String(), err

@@ -116,7 +116,7 @@ func groupEnd(o engine.GroupOutcome, m engine.MemberOutcome) run.Outcome {
 	case m.Status == report.OutcomeNotStarted && failed:
 		return run.Outcome{NotReached: true}
 	case why == "":
-		why = "its group ended before it was begun"
+		why = "its group stopped before it started"
 	}
 	return run.Outcome{Error: why}
 }

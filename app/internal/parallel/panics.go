@@ -13,7 +13,7 @@ type panicError struct {
 
 // Error implements error. It is for the log: people are told where to look.
 func (f *panicError) Error() string {
-	return fmt.Sprintf("a fault of the program: %v\n%s", f.value, f.stack)
+	return fmt.Sprintf("panic: %v\n%s", f.value, f.stack)
 }
 
 // Catch gives a panic as an error: it is tried again, said and given up as any other,

@@ -22,7 +22,7 @@ func TestAPanicOfAStageIsAnErrorThatSaysWhere(t *testing.T) {
 		Each(1, []int{1}, func(int) { nowhere["x"] = 1 })
 		return 1, nil
 	})
-	if err == nil || strings.Count(err.Error(), "a fault of the program") != 1 {
+	if err == nil || strings.Count(err.Error(), "panic") != 1 {
 		t.Errorf("a panic of one step of several came to %v", err)
 	}
 	refused := errors.New("refused")

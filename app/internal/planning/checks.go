@@ -93,7 +93,7 @@ func (p *planner) refuseUndeclared(m *member) error {
 		}
 		name, _, _ := strings.Cut(read.Output, ".")
 		if declared, understood := p.declares(from, name); understood && !declared {
-			return failure.Refusef("%s:%d: %s reads the output %q of %s, which declares none of that name; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
+			return failure.Refusef("%s:%d: %s reads the output %q of %s, which does not declare it; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
 		}
 	}
 	return nil
@@ -179,5 +179,5 @@ func (s *stateOwners) claim(member, place string) (other string) {
 }
 
 func sharedState(one, other string) error {
-	return failure.Refusef("%s and %s keep their state in one place, so that each would destroy what the other makes; give each root a state of its own", one, other)
+	return failure.Refusef("%s and %s share one state, so each would destroy the other's resources; give each root its own state", one, other)
 }

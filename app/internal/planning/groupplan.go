@@ -128,7 +128,7 @@ func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, ou
 	within := map[string]bool{}
 	for _, read := range missing {
 		if read.Source != project.FromOutput || !slices.Contains(g.Members, read.Component) || len(read.Path) < 2 || read.Path[0] != "vars" {
-			return nil, failure.Refusef("%s:%d: %s is no value that a group can pass to a variable", m.Step().File, read.Line, read)
+			return nil, failure.Refusef("%s:%d: a group cannot pass %s to a variable", m.Step().File, read.Line, read)
 		}
 		from := p.components[read.Component]
 		plan.Reads[m.name] = append(plan.Reads[m.name], engine.GroupRead{Member: from.MemberOf(from.Steps()[0]), Output: read.Output, Path: read.Path[1:]})
@@ -147,7 +147,7 @@ func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, ou
 func (in PlanInput) groupTarget(g *GroupPlan, targets []engine.Target) (engine.GroupTarget, error) {
 	t := engine.GroupTarget{Group: g.ID, RunDir: g.RunDir}
 	if err := repository.MakeDir(filepath.Dir(g.RunDir)); err != nil {
-		return t, fmt.Errorf("making the directory of a group: %w", err)
+		return t, fmt.Errorf("creating the directory of a group: %w", err)
 	}
 	if err := in.trees.prepareGroup(g.Name(), targets, in.Project.Dir); err != nil {
 		return t, err

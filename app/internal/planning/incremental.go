@@ -71,7 +71,7 @@ func (inc *Incremental) accept(m *member) error {
 	case other == "":
 		return nil
 	case in.instance != nil:
-		return failure.Refusef("roots %s and %s keep one state in workspace %s; give each a state of its own (workspace_dir of a local backend, key of s3)", other, m.name, in.Env.Name)
+		return failure.Refusef("roots %s and %s share one state in workspace %s; give each a state of its own (workspace_dir of a local backend, key of s3)", other, m.name, in.Env.Name)
 	default:
 		return sharedState(other, m.name)
 	}

@@ -97,7 +97,7 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 		if len(unknown) == len(m.planned.Unknown) || m.rejected && !p.valid(ctx, m) {
 			continue
 		}
-		p.Progress(m.name + " waits for what it reads")
+		p.Progress(m.name + " waits for its inputs")
 		p.in.trees.remove(m.name)
 		failure := m.planned.Error
 		m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown}

@@ -28,7 +28,7 @@ func (s *scope) refuseDropped(before *scanned) error {
 		if s.roots[name] != nil || states[before.stateOf(name)] || !manages(filepath.Join(before.checkout.Dir, dir)) {
 			continue
 		}
-		return failure.Refusef("%s:%d: root %q is no longer declared, and what it made would be left behind; first merge a change that empties %s, let it apply, then remove the root",
+		return failure.Refusef("%s:%d: root %q is no longer declared, and its resources would be orphaned; first merge a change that empties %s, let it apply, then remove the root",
 			root.File, root.Line, name, dir)
 	}
 	return nil

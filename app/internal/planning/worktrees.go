@@ -33,7 +33,7 @@ type worktrees struct {
 func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planner, runDir, phase string) (*worktrees, error) {
 	t := &worktrees{planner: planner, from: c.Dir, dir: filepath.Join(runDir, phase+"-"+st.NewID()+savedByDriver), made: map[string][]string{}}
 	if err := repository.MakeDir(t.dir); err != nil {
-		return nil, fmt.Errorf("making the directory of worktrees: %w", err)
+		return nil, fmt.Errorf("creating the directory of worktrees: %w", err)
 	}
 	return t, nil
 }
@@ -49,7 +49,7 @@ func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 		var err error
 		if own, err = t.copy(target, projectDir, dir); err != nil {
 			_ = os.RemoveAll(dir)
-			return fmt.Errorf("giving %s files of its own: %w", target.Member, err)
+			return fmt.Errorf("creating the worktree of %s: %w", target.Member, err)
 		}
 		t.made[target.Member] = own
 	}
@@ -73,7 +73,7 @@ func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDi
 		}
 		if err != nil {
 			_ = os.RemoveAll(dir)
-			return fmt.Errorf("giving %s files of its own: %w", name, err)
+			return fmt.Errorf("creating the worktree of %s: %w", name, err)
 		}
 		t.made[name] = []string{"."}
 	}
@@ -93,7 +93,7 @@ func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]strin
 		return own, err
 	}
 	if err := t.takeWritten(target.Member, dir); err != nil {
-		return nil, fmt.Errorf("taking over what its plan wrote: %w", err)
+		return nil, fmt.Errorf("copying the files that its plan wrote: %w", err)
 	}
 	return own, nil
 }

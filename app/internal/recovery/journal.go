@@ -57,14 +57,14 @@ func Track(ctx context.Context, session *planning.Session, memo Memo, token stri
 			})
 		})
 		if err != nil {
-			return fmt.Errorf("noting on the ledger that the apply of %s begins: %w", g, err)
+			return fmt.Errorf("recording the start of the apply of %s in the ledger: %w", g, err)
 		}
 		return nil
 	}
 	t.Settled = func() error {
 		err := at.Update(ctx, "Group apply ended", func(groups *record.Groups) bool { return groups.End(g.LockID()) })
 		if err != nil {
-			return fmt.Errorf("noting on the ledger that the apply of %s ended: %w", g, err)
+			return fmt.Errorf("recording the end of the apply of %s in the ledger: %w", g, err)
 		}
 		return nil
 	}

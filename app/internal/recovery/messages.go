@@ -11,11 +11,11 @@ import (
 // notRecovered is what people are told of a group whose journal is here and can't be ended
 // now. Most of what keeps it from that passes or can be mended, so it is tried again.
 func (e *recoverer) notRecovered(memo Memo, mark, why, journal string) error {
-	text := fmt.Sprintf("the apply of %s at commit %s did not end, and its members can't be given their states: %s. Its journal is %s", memo.Plan, project.Short(memo.Commit), why, journal)
+	text := fmt.Sprintf("the apply of %s at commit %s was interrupted, and its states can't be recovered: %s. Its journal is %s", memo.Plan, project.Short(memo.Commit), why, journal)
 	if mark == "" {
 		return failure.Refusef("%s", text)
 	}
-	return failure.Refusef("%s; mend that and run it again. %s", text, e.unlockAdvice("that can't be mended", mark))
+	return failure.Refusef("%s; fix that and run it again. %s", text, e.unlockAdvice("that can't be fixed", mark))
 }
 
 // lockedElsewhere is what people are told of a mark whose journal is not here.
@@ -24,9 +24,8 @@ func (e *recoverer) lockedElsewhere(o record.OpenGroup) error {
 	if e.Reopen != nil {
 		again = "Run chant components pr-env for this pull request there again, to apply or with --destroy"
 	}
-	return failure.Refusef("%s is neither planned nor applied in %s: an apply of it at commit %s%s, begun %s on %s, is not seen to have ended, and what it made is in no state. "+
-		"Its journal is %s of that machine. %s, on the same files, and it ends by itself. %s",
-		o, e.in.Env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine, o.Journal, again, e.unlockAdvice("the machine or those files are gone for good", o.ID))
+	return failure.Refusef("%s is neither planned nor applied in %s: its apply at commit %s%s, started %s on %s, has not finished, so its state may lack new resources. Its journal is %s on that machine. %s, with the same files, to recover it. %s",
+		o, e.in.Env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine, o.Journal, again, e.unlockAdvice("the machine or those files are lost", o.ID))
 }
 
 // unlockAdvice is how people go on where nothing can end a group any more.
@@ -38,13 +37,13 @@ func (e *recoverer) unlockAdvice(lost, mark string) string {
 // environment takes nothing over: what exists is not imported into it, but deleted.
 func (e *recoverer) manualRepair() string {
 	if e.Reopen != nil {
-		return "nothing else ends it: delete by hand what it made, since no state names that and --destroy does not find it"
+		return "manually delete the resources it created, which are in no state and unknown to --destroy"
 	}
-	return "compare the state of each of these roots with what exists, import what is missing"
+	return "compare each root's state with the real resources, import what is missing"
 }
 
 func unlockLine(mark string) string {
-	return fmt.Sprintf("have an administrator comment: chant unlock %s (or whoever may write the ledger run that in a checkout)", mark)
+	return fmt.Sprintf("have an administrator comment: chant unlock %s (or run that in a checkout that can push to the ledger)", mark)
 }
 
 func inRun(token string) string {
@@ -56,8 +55,6 @@ func inRun(token string) string {
 
 // storedElsewhere is what people are told of such a mark where the file is not.
 func (e *recoverer) storedElsewhere(o record.OpenGroup) error {
-	return failure.Refusef("%s is neither planned nor applied in %s: the backend did not take its state after an apply at commit %s, %s on %s, and what that made is in no state. "+
-		"The state is kept in %s of that machine. Push that file by hand (state push), and then run chant on that machine again, or %s. "+
-		"If the machine or that file is gone for good, do this first: %s",
+	return failure.Refusef("%s is neither planned nor applied in %s: the backend rejected its state after an apply at commit %s, %s on %s. The unpushed state is saved in %s on that machine. Push that file (state push), and then run chant on that machine again, or %s. If the machine or that file is lost, do this first: %s",
 		o, e.in.Env.Name, project.Short(o.Commit), o.StartedAt, o.Machine, o.Journal, unlockLine(o.ID), e.manualRepair())
 }

@@ -118,7 +118,7 @@ func (e *recoverer) journals() ([]engine.UnendedGroup, error) {
 			left = append(left, u)
 		case e.DryRun:
 		default:
-			e.Session.Progress(fmt.Sprintf("the journal %s is void, since its group was unlocked; it is put aside", u.Journal))
+			e.Session.Progress(fmt.Sprintf("the journal %s is ignored and archived, because its group was unlocked", u.Journal))
 			if err := e.grouper.Forget(u); err != nil {
 				return nil, err
 			}
@@ -147,10 +147,10 @@ func isOf(o record.OpenGroup, journal string) bool {
 func (e *recoverer) unreadable(journal string, why error) error {
 	i := slices.IndexFunc(e.locks.Open, func(o record.OpenGroup) bool { return isOf(o, journal) })
 	if i < 0 {
-		return failure.Refusef("an apply of a group did not end, and its journal can't be read: %v. Configure the key it was written with. If that is lost, compare the states of the group's members with what exists, mend them by hand, and move %s away", why, journal)
+		return failure.Refusef("a group apply was interrupted, and its journal can't be read: %v. Configure the key it was written with. If that is lost, compare the members' states with the real resources, correct them, and move %s away", why, journal)
 	}
 	o := e.locks.Open[i]
-	e.locked.Add(o.Members, o.ID, failure.Refusef("%s is neither planned nor applied in %s: an apply of it at commit %s did not end, and its journal %s can't be read: %v. Configure the key it was written with, and it ends by itself. %s",
+	e.locked.Add(o.Members, o.ID, failure.Refusef("%s is neither planned nor applied in %s: its apply at commit %s was interrupted, and its journal %s can't be read: %v. Configure the key it was written with to recover it. %s",
 		o, e.in.Env.Name, project.Short(o.Commit), journal, why, e.unlockAdvice("that is lost", o.ID)))
 	return nil
 }
@@ -173,10 +173,10 @@ func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 			continue // another lease's
 		}
 		if e.DryRun {
-			return found, failure.Refusef("the apply of %s at commit %s did not end. Without --dry-run that would be ended first: its members get the states of what was applied, and are planned from those. A dry run ends nothing, so what would be deployed after it can't be told", memo.Plan, project.Short(memo.Commit))
+			return found, failure.Refusef("the apply of %s at commit %s was interrupted. Its states must be recovered before planning, which a dry run does not do; run this without --dry-run", memo.Plan, project.Short(memo.Commit))
 		}
 		found = true
-		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s did not end; it is ended first", memo.Plan, project.Short(memo.Commit))) // which takes as long as what lives of it
+		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s was interrupted; recovering it first", memo.Plan, project.Short(memo.Commit))) // which takes as long as what lives of it
 		if err := e.recoverGroup(ctx, memo); err != nil {
 			if ctx.Err() != nil {
 				return found, ctx.Err()
@@ -216,7 +216,7 @@ func (e *recoverer) recoverGroup(ctx context.Context, memo Memo) error {
 	}
 	outcome, _, err := grouper.RecoverGroup(ctx, planned)
 	for _, m := range outcome.Members {
-		e.Session.Progress(fmt.Sprintf("an earlier apply of %s is ended: %s", m.Member, strings.TrimSuffix(string(m.Status)+": "+m.Error, ": ")))
+		e.Session.Progress(fmt.Sprintf("recovered an earlier apply of %s: %s", m.Member, strings.TrimSuffix(string(m.Status)+": "+m.Error, ": ")))
 	}
 	return errors.Join(err, outcome.Fault)
 }

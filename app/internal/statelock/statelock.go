@@ -63,8 +63,7 @@ type GroupsUnreadableError struct {
 func (g GroupsUnreadableError) Unwrap() error { return &failure.Refusal{Message: g.Error()} }
 
 func (g GroupsUnreadableError) Error() string {
-	return fmt.Sprintf("%s on the branch %s can't be read: %v. It says which applies of groups did not end, so nothing of its environment is applied until it can. "+
-		"Its history there says who wrote it. Restore it as it was before, by a new commit on that branch, and apply again.", g.path, ledger.Branch, g.why)
+	return fmt.Sprintf("%s on the branch %s can't be read: %v. It lists interrupted applies, so its environment is blocked. Check its history, restore it with a new commit on that branch, and apply again.", g.path, ledger.Branch, g.why)
 }
 
 // Read is the record as the remote has it now.
@@ -126,7 +125,7 @@ func (o Locked) Spread(declared []string) {
 		if open, ok := errors.AsType[LockedError](o[name]); ok {
 			mark = open.ID
 		}
-		o.Add(declared, mark, failure.Refusef("%v. This commit declares no root %s, and which of its roots has that state now can't be told, so all of them wait", o[name], name))
+		o.Add(declared, mark, failure.Refusef("%v. This commit declares no root %s, and any of its roots could now have that state, so all of them wait", o[name], name))
 	}
 }
 

@@ -53,7 +53,7 @@ func Unlock(ctx context.Context, st *stage.Stage, site *repository.Site, mark, b
 }
 
 func noSuchLock(mark string) error {
-	return failure.Refusef("no apply of a group is open by the name %s, nor is a state kept by it; it ended by itself, or was unlocked before", mark)
+	return failure.Refusef("no lock with ID %s; it was recovered automatically or already unlocked", mark)
 }
 
 // findLock looks for an open group in every environment of a project and of the members

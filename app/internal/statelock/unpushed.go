@@ -34,7 +34,7 @@ func (k unpushedStates) Keep(ctx context.Context, s engine.KeptState) error {
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("noting on the ledger that the state of %s is kept: %w", s.Member, err)
+		return fmt.Errorf("recording the unpushed state of %s in the ledger: %w", s.Member, err)
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (k unpushedStates) Void(ctx context.Context, id string) (bool, error) {
 func (k unpushedStates) Stored(ctx context.Context, id string) error {
 	err := k.Update(ctx, "State is stored", func(marks *record.Groups) bool { return marks.End(id) })
 	if err != nil {
-		return fmt.Errorf("noting on the ledger that a state is stored: %w", err)
+		return fmt.Errorf("recording a pushed state in the ledger: %w", err)
 	}
 	return nil
 }

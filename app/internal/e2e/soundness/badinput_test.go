@@ -39,11 +39,11 @@ func TestWhatNobodyCanHaveMeantIsRefusedAtThePlan(t *testing.T) {
 	}{
 		{"a cycle through reads", map[string]string{"net.component.json": component("net", readsFrom("app"))}, "components depend on each other in a cycle"},
 		{"a read of what is not declared", map[string]string{"app.component.json": component("app", object{"from": object{"stackOutput": object{"stack": "net", "name": "nope"}}})},
-			"app reads the output \"nope\" of net, which declares none of that name"},
+			"app reads the output \"nope\" of net, which does not declare it"},
 		{"an output that is read gets another name", tf("net", strings.Replace(plain("two"), `output "value"`, `output "other"`, 1)),
-			"app reads the output \"value\" of net, which declares none of that name"},
-		{"two roots in one state", with(oneState, both), "keep their state in one place"},
-		{"two roots in one state, of which one can't be planned yet", with(oneStateHole, map[string]string{"roots/net/main.tf": plain("two")}), "net and app keep their state in one place"},
+			"app reads the output \"value\" of net, which does not declare it"},
+		{"two roots in one state", with(oneState, both), "share one state"},
+		{"two roots in one state, of which one can't be planned yet", with(oneStateHole, map[string]string{"roots/net/main.tf": plain("two")}), "net and app share one state"},
 	} {
 		pr := w.propose(strings.ReplaceAll(strings.ReplaceAll(tt.name, " ", "-"), ",", ""), tt.files)
 		w.awaitStatus(pr.Head(), "chant/plan", "failure", "")

@@ -55,7 +55,7 @@ func TestARecordOfOpenGroupsThatIsBrokenIsNamed(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply@staging", "failure", "chant apply")
 	plain := strings.NewReplacer("`", "")
 	const says = "_groups/staging.json on the branch chant/lifecycle can't be read: reading open groups: open[0].id:"
-	if note := plain.Replace(w.noteOf(pr, "staging")); !strings.Contains(note, says) || !strings.Contains(note, "Restore it as it was before") {
+	if note := plain.Replace(w.noteOf(pr, "staging")); !strings.Contains(note, says) || !strings.Contains(note, "restore it with a new commit") {
 		t.Errorf("the note says\n%s", note)
 	}
 	asked := must(w.Forge.As(w.Alice).Comment(pr, "chant unlock 0123456789ab"))(t)
