@@ -20,16 +20,15 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// ApplyInput is one environment whose green commit is to be applied.
+// ApplyInput names the environment and green commit to apply.
 type ApplyInput struct {
 	Site   *repository.Site
 	Branch string
 	Env    string
 	Member string // workspace member, "" for the root project
-	// Commit is the commit to apply; "" takes the newest counting green one.
+	// Commit is the commit to apply; "" means the newest green one.
 	Commit string
-	// Base is where the change is measured from when nothing was applied yet; ""
-	// takes the previous green commit, else the parent.
+	// Base is the base of the first apply; "" means the previous green commit, or else the parent.
 	Base string
 	// Gate overrides the env's gate and RequireReview adds the review rule, as
 	// the command line may; neither can loosen the declaration.
@@ -37,88 +36,78 @@ type ApplyInput struct {
 	RequireReview bool
 	// ReadComments records approve and revoke comments first, where no server does.
 	ReadComments bool
-	// WaveGate has each wave after the first wait at a gate of its own, as the env's
-	// waveGate has. Wave is the only one to apply then, from 1; 0 for all.
+	// WaveGate gates each wave after the first. Wave is the only wave to apply, from 1; 0 means all.
 	WaveGate string
 	Wave     int
-	// Earlier is the apply of this env before, where it is kept.
+	// Earlier is the previous apply of this environment, if it is stored.
 	Earlier *Apply
-	// Resume is the record of an apply that stopped part way, where a file is what is
-	// kept of it; nil for none.
+	// Resume is the resume record of an unfinished apply, or nil.
 	Resume   *resume.Record
-	DryRun   bool   // only plan, and write nothing; of a promote
-	Dir      string // of this apply, kept until it is over
+	DryRun   bool   // promote only: plan and write nothing
+	Dir      string // run directory, needed until the apply finishes
 	Journal  Journal
 	Progress func(line string)
-	// Found is told the commit to apply once it is found, before anything else is done
-	// about it; nil for nobody.
+	// Found is called as soon as the commit is known. It may be nil.
 	Found func(commit string) error
 }
 
-// Apply is one apply, JSON-serialisable: whoever loads it after a crash carries
-// on where it stopped.
+// Apply is the state of one apply. It is stored as JSON, to resume after a crash.
 type Apply struct {
 	Branch string        `json:"branch"`
 	Policy gating.Policy `json:"policy"`
 	Member string        `json:"member,omitempty"`
 	Prefix string        `json:"prefix"`
 	Op     string        `json:"op"`
-	Token  string        `json:"token"` // of the attempt, drawn once
-	// Follows is the token of the attempt that stood before it planned, dead by
-	// then: it held the lease. Any other one is of a run that came later.
+	Token  string        `json:"token"` // identifies the attempt
+	// Follows is the token of the previous attempt. Any other token belongs to a newer run.
 	Follows string `json:"follows,omitempty"`
 	Dir     string `json:"dir"`
-	// Pass is the main one: it plans every member. Later are those that followed.
+	// Pass is the main pass, which plans every member. Later has the following ones.
 	Pass
 	Later  []*Pass        `json:"later,omitempty"`
-	FanOut digest.Digest  `json:"fanOut"`          // component-fan-out of what it selected
-	Tried  []string       `json:"tried,omitempty"` // as of its PlanInput
+	FanOut digest.Digest  `json:"fanOut"`          // component-fan-out digest of the selection
+	Tried  []string       `json:"tried,omitempty"` // see PlanInput
 	Report report.Report  `json:"report"`
 	Merges []record.Merge `json:"merges,omitempty"` // of the range, newest first
-	// Before is what the apply before this one, of the same commit, came to.
+	// Before has the results of earlier applies of the same commit.
 	Before Before `json:"before"`
 	// ComponentGates are the components' own gates that were checked, each with the plans behind
 	// it, and AtGate the members that wait at one. A promote has its gates in Release.
 	ComponentGates []*Pass  `json:"componentGates,omitempty"`
 	AtGate         []string `json:"atGate,omitempty"`
-	// Release is set where this is a promote.
+	// Release is set for a promote.
 	Release *Release `json:"release,omitempty"`
-	// OnlyWave is the gated wave that this apply is of, 0 for all of them.
+	// OnlyWave is the only gated wave to apply; 0 means all.
 	OnlyWave int `json:"onlyWave,omitempty"`
-	// Stopped is how far the apply before it came, as long as it has not started.
+	// Stopped is the previous apply's progress, until this one starts.
 	Stopped *resume.Record `json:"stopped,omitempty"`
 	// Round is the last round that opened; the main pass is round 1.
 	Round int `json:"round"`
-	// Waits says what it waits for, where no round's row says it all.
+	// Waits is the reason for waiting, if no round explains it.
 	Waits string `json:"waits,omitempty"`
-	// closedReason says why its gate is shut, where the report says it with a line that approves:
-	// a promote gives another one.
+	// closedReason is why the gate is closed, without the approve command, which differs for a promote.
 	closedReason string
-	// Fresh: the run ended, and a fresh apply of the same commit is due at once
-	// (nothing more of it may start, or how a step ended is not known).
+	// Fresh requests a new apply of the same commit, after a halt or an unknown outcome.
 	Fresh bool `json:"fresh,omitempty"`
-	// Open are the marks of groups that kept it from being planned.
+	// Open has the IDs of the locks that prevented planning.
 	Open []string `json:"open,omitempty"`
-	// Again counts the applies of this commit that led here one after another,
-	// each asking for the next.
+	// Again counts the consecutive fresh applies that led to this one.
 	Again int `json:"again,omitempty"`
-	// Tries counts the failed tries to carry it on after a crash.
+	// Tries counts failed attempts to resume after a crash.
 	Tries int `json:"tries,omitempty"`
-	// Warnings are for whoever runs it: one sentence each.
+	// Warnings are shown to the user.
 	Warnings []string `json:"warnings,omitempty"`
 
 	components map[string]*project.Component // while it runs
 }
 
-// Journal keeps an apply across restarts. Save returns only when it is durable.
+// Journal stores an apply across restarts. Save returns only when it is durable.
 type Journal interface {
 	Save(ctx context.Context, a *Apply) error
 }
 
-// Run plans the green commit, decides under whose approval it may apply, and
-// applies it wave by wave. What it decided is in the returned apply's report; an
-// error means that nothing could be decided and the job is to be tried again. One
-// apply of an environment runs at a time.
+// Run plans the green commit, checks its approvals and applies it under the environment's lease.
+// The result is in the apply's report. After an error, the caller should retry.
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
 	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (err error) {
@@ -134,8 +123,8 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 // finished reports that the decision itself ended the apply.
 func (a *Apply) finished() bool { return a.Report.Status != report.Planned }
 
-// decideApply finds the commit, plans it and decides. Afterwards the report's
-// status is Planned when there is something to carry out.
+// decideApply finds, plans and authorises the commit. It leaves the status Planned if there is work
+// to execute.
 func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *planning.Session, error) {
 	t, err := GreenTarget(ctx, st, in)
 	if err == nil && in.Found != nil {
@@ -181,8 +170,8 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	return a, session, nil
 }
 
-// listMerges names the merges of a commit that did not plan: their pull requests show
-// how its apply ended.
+// listMerges lists the merges of a commit that failed to plan, so that their pull requests show the
+// failure.
 func listMerges(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	if err != nil || a.Release != nil {
@@ -192,7 +181,7 @@ func listMerges(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	return err
 }
 
-// address says which commit, env and gate the report is of.
+// address sets the report's commit, environment and gate.
 func (a *Apply) address(t Target) {
 	r := &a.Report
 	r.Env, r.Member, r.Head, r.Base, r.Op, r.Gate = t.Policy.Env.Name, a.Member, t.Commit, t.base, a.Op, t.Policy.Env.Gate
@@ -220,10 +209,10 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	a.Before.mark(a.Set)
 	a.Open = a.Set.LockIDs()
 	switch {
-	case len(a.Open) > 0: // also of a wave
+	case len(a.Open) > 0: // also for a wave
 		a.Report.Status, a.Report.Message = report.PlanFailed, a.Set.LockMessage()
 	case a.Report.Status != report.PlanFailed:
-	case a.OnlyWave > 1: // fails the readers of what does not plan, and no more
+	case a.OnlyWave > 1: // fails only the readers of a failed plan
 		a.Report.Status = report.Planned
 	default:
 		a.Report.Message = report.PlanFailedMessage(a.Report.Members)

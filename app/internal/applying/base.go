@@ -12,12 +12,9 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// baseOf is where the change is measured from (step 2): the commit last applied.
-// Where nothing was applied yet it is the furthest back of what the ledger and the
-// caller name, so that what waited, failed or was tried before stays part of the
-// change until it is applied; a wider range plans more and applies nothing twice,
-// since what is applied already plans empty. Only where none of them is below the
-// commit is it the green commit before, else the parent.
+// baseOf returns the last applied commit. Before the first apply, it returns the oldest base that
+// the ledger or caller names, so that no unapplied change is lost. Failing that, it uses the
+// previous green commit or the parent.
 func baseOf(commit, given string, line []git.Commit, attempt *record.Attempt, applied *record.Apply, first *record.Base, counting green.Counting) string {
 	if applied != nil {
 		return applied.Commit
@@ -49,9 +46,8 @@ func baseOf(commit, given string, line []git.Commit, attempt *record.Attempt, ap
 	return parent
 }
 
-// recordedFrom is the commit before the furthest back of those that are recorded,
-// nil for none: what they merged before anything went green would else be no part
-// of the first change.
+// recordedFrom returns the parent of the oldest recorded merge, or nil. The first apply must
+// include merges from before the first green commit.
 func recordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) (*record.Base, error) {
 	var first *record.Base
 	since := 0
@@ -63,18 +59,15 @@ func recordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) 
 		if since++; found {
 			first, since = &record.Base{Env: env, Commit: c.Parent}, 0
 		}
-		if since > recording.FirstContact { // recording began no further back
+		if since > recording.FirstContact { // recording started here
 			break
 		}
 	}
 	return first, nil
 }
 
-// storeBase writes from where an env of which nothing was applied yet is measured,
-// before anything is planned, once. Without it §6.4 step 2 would measure the next
-// green commit from this one, whatever becomes of this one, and its changes would
-// be lost. It is in the ledger, where a server and a pipeline that take turns both
-// see it, and means nothing any more once something was applied.
+// storeBase records the base of an environment's first apply, once. Otherwise the next green commit
+// would be compared with this one even if it never applied.
 func storeBase(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
 	if !t.first || t.Done {
 		return nil
@@ -83,16 +76,16 @@ func storeBase(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) er
 	if err != nil {
 		return err
 	}
-	if kept, err := repository.ReadBase(snap, t.Prefix, in.Env); err != nil || kept != nil && kept.Commit == t.base {
+	if stored, err := repository.ReadBase(snap, t.Prefix, in.Env); err != nil || stored != nil && stored.Commit == t.base {
 		return err
 	}
 	path := record.BasePath(t.Prefix, in.Env)
 	written, err := in.Site.Ledger.Update(ctx, "Base of the first apply", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		kept, err := repository.ReadBase(snap, t.Prefix, in.Env)
-		if err != nil || kept != nil && kept.Commit == t.base {
+		stored, err := repository.ReadBase(snap, t.Prefix, in.Env)
+		if err != nil || stored != nil && stored.Commit == t.base {
 			return nil, err
 		}
-		if kept != nil && repository.Older(t.line, kept.Commit, t.base) {
+		if stored != nil && repository.Older(t.line, stored.Commit, t.base) {
 			return nil, nil
 		}
 		return []ledger.File{{Path: path, Content: record.Base{Env: in.Env, Commit: t.base}.JSON()}}, nil

@@ -10,15 +10,15 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// decideCover decides under what the plan may apply: the merges' approvals, the
-// green commit's own gate, or nothing at all when there is nothing to apply.
+// decideCover authorises the plan by the merges' approvals or the green gate. An empty plan needs
+// neither.
 func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	var merges []cover.Merge
-	if a.Release == nil { // else no merge's approval deploys anything
+	if a.Release == nil { // otherwise merge approvals do not count
 		if merges, err = readMerges(ctx, st, in.Site, snap, t, a); err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 			return decideGate(ctx, st, in, t, a, covered)
 		}
 		a.Report.Resumed = a.doneBefore()
-		unused = nil // the round is what was left to ask for
+		unused = nil // only the round remains
 	}
 	a.Warnings = append(a.Warnings, unused...)
 	a.State = state
@@ -82,7 +82,7 @@ func allNothing(r cover.Report) bool {
 	return true
 }
 
-// coverRows is the coverage as the report says it.
+// coverRows converts coverage verdicts for the report.
 func coverRows(r cover.Report) []report.Cover {
 	rows := make([]report.Cover, 0, len(r.Members))
 	for _, v := range r.Members {
@@ -105,7 +105,7 @@ func coveringOf(r cover.Report) map[string][]string {
 	return out
 }
 
-// allow notes under what the apply runs.
+// allow records what authorises the apply.
 func (a *Apply) allow(via string, covering map[string][]string) {
 	a.State.Via, a.Covering = via, covering
 	if via != record.ViaMerges {

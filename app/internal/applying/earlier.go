@@ -10,29 +10,26 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Before is what the applies of the same commit before this one came to: its
-// record, as far as one more apply of it needs it. It opens nothing: what is
-// covered or approved is decided on the ledger, and everything is planned again.
+// Before has the results of earlier applies of the same commit. It authorises nothing: approvals
+// are read from the ledger.
 type Before struct {
-	// Applied are the members that ended well, with what they read.
+	// Applied are the successful members, with their reads.
 	Applied map[string][]run.InputRead `json:"applied,omitempty"`
-	// Components are those of which a member is among them.
+	// Components are those of the applied members.
 	Components []string `json:"components,omitempty"`
-	// Held are those that were held back, with the reads that moved.
+	// Held are the held members, with their changed reads.
 	Held map[string][]run.InputRead `json:"held,omitempty"`
 	// Rounds are the rounds that opened, and Waves the gated waves.
 	Rounds []report.Round `json:"rounds,omitempty"`
 	Waves  []report.Wave  `json:"waves,omitempty"`
-	// Gates and Covering are what the main pass applied under: gates of the op, and
-	// merges by their commit.
+	// Gates and Covering are the gates and merge commits that authorised the main pass.
 	Gates    []Opened `json:"gates,omitempty"`
 	Covering []string `json:"covering,omitempty"`
 	// Plans are what they applied, for Total.
 	Plans []AppliedPlan `json:"plans,omitempty"`
 }
 
-// follow takes over where the apply before this one stopped. One of another commit,
-// base or gate has nothing to say.
+// follow inherits the previous apply's progress if its commit, base and gate match.
 func (a *Apply) follow(earlier *Apply) {
 	if earlier == nil || earlier.Report.Head != a.Report.Head {
 		return
@@ -64,7 +61,7 @@ func (a *Apply) follow(earlier *Apply) {
 			b.Applied[m.Member], b.Components = last.Reads, append(b.Components, m.Component)
 		case m.Status == run.NoChanges:
 		case m.Status == run.Held || len(moved[m.Member]) > 0 || m.Status == run.Pending && last != earlier.Set.Members[m.Member]:
-			b.Held[m.Member] = moved[m.Member] // one that failed, or that a halted round did not come to, too
+			b.Held[m.Member] = moved[m.Member] // includes failed and unreached members
 		}
 	}
 	for _, r := range earlier.Report.Rounds {
@@ -75,9 +72,8 @@ func (a *Apply) follow(earlier *Apply) {
 	a.Before, a.Round = b, max(1, earlier.Round)
 }
 
-// mark notes which members of a plan were applied before and come to no change of
-// a resource now. An output that no plan leaves as it is, such as a time, would
-// else apply its root once more, and move under whoever reads it, for ever.
+// mark flags applied members that now change no resource. Otherwise an output such as a timestamp
+// would be applied again, and invalidate its readers, forever.
 func (b Before) mark(set *planning.PlanSet) {
 	for name, reads := range b.Applied {
 		if m := set.Members[name]; m != nil {

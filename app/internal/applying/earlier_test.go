@@ -8,9 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// What an apply came to counts for the next one of the same commit, base and gate
-// alone.
-func TestAnApplyFollowsTheOneBeforeOfTheSameCommitOnly(t *testing.T) {
+func TestApplyInheritsProgressOnlyForTheSameCommit(t *testing.T) {
 	t.Parallel()
 	earlier := kept(t)
 	stagetest.Must(t, earlier.State.Start("net"))

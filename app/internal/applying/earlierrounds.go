@@ -6,11 +6,10 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// heldByLedger notes the members that a round was asked for with exactly the plan that
-// they have now: they were held back, though neither a row nor a record may know of it
-// any more, and merges that would cover them by now spare no round.
+// heldByLedger holds members whose current plan matches a round requested in the ledger. They need
+// that round even if the stored run is lost or merges now cover them.
 func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error {
-	if a.Release != nil { // it keeps them on the ledger by name
+	if a.Release != nil { // a promote lists them in its attempt record
 		return nil
 	}
 	newest, err := a.newestRound(snap, nil)
@@ -21,7 +20,7 @@ func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error 
 	if err != nil {
 		return err
 	}
-	for _, names := range askedTogether(covered) {
+	for _, names := range roundCandidates(covered) {
 		n, err := a.askedFor(snap, s, a.Set.WithDependents(run.Passes{&s}, names))
 		if err != nil {
 			return err
@@ -35,9 +34,9 @@ func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error 
 	return nil
 }
 
-// askedTogether are the sets that a round may have been asked for: all that is still to
-// apply, and each member with what follows it.
-func askedTogether(covered cover.Report) [][]string {
+// roundCandidates returns the possible members of a round: all remaining ones, or one with its
+// dependents.
+func roundCandidates(covered cover.Report) [][]string {
 	sets := [][]string{nil}
 	for _, v := range covered.Members {
 		if v.Status != cover.NothingToDo {

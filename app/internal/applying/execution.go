@@ -91,9 +91,8 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 	return ex.finish(ctx)
 }
 
-// claim pushes the attempt, which proves that the ledger can be written and
-// fences older commits off. A resumed apply finds its own; one that finds
-// another's, which was not there when it planned, is over: ErrTaken.
+// claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run
+// has written one.
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
@@ -120,11 +119,8 @@ func (ex *execution) claim(ctx context.Context) error {
 	return repository.Pushed(written, err)
 }
 
-// checkAuthority reads everything again that the next wave rests on: the lease, the
-// green tag and the checks behind it, the fence, and every approval it applies
-// under, with the permissions and reviews behind it. It returns why nothing more
-// may start; an error says that it could not be read, and then nothing starts
-// either and the apply is carried on later.
+// checkAuthority rereads the lease, green status, attempt record and approvals before a wave. It
+// returns the reason to halt, if any. After an error nothing starts, and the apply resumes later.
 func (ex *execution) checkAuthority(ctx context.Context) (string, error) {
 	if err := ex.lease.Renew(ctx); err != nil {
 		return "", fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
@@ -142,14 +138,12 @@ func (ex *execution) checkAuthority(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if err := record.Fence(a.State.Commit, repository.SHAs(ex.line), attempt, applied, a.Token); err != nil {
-		return err.Error(), nil //nolint:nilerr // the answer: why not
+		return err.Error(), nil //nolint:nilerr // the reason is the result
 	}
 	return ex.checkPass(ctx, snap)
 }
 
-// stillGreen counts the tags again and judges the checks again, on the branch as
-// the remote has it now: a commit may be revoked while a server is down, or while
-// a wave runs.
+// stillGreen rereads the tags and checks, because a commit can be revoked during an apply.
 func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	a, site := ex.apply, ex.in.Site
 	if err := site.Refetch(ctx, a.Branch); err != nil {

@@ -33,7 +33,7 @@ func line(commits ...string) []git.Commit {
 	return out
 }
 
-func TestAnApplyIsMeasuredFromWhereItsEnvWasFirstMeasured(t *testing.T) {
+func TestFirstApplyUsesTheStoredBase(t *testing.T) {
 	t.Parallel()
 	branch := line("g3", "g2", "m", "g1", "old", "root") // newest first
 	counting := green.Counting{Green: map[string]bool{"g1": true, "g2": true, "g3": true}}
@@ -76,7 +76,7 @@ func TestAnApplyIsMeasuredFromWhereItsEnvWasFirstMeasured(t *testing.T) {
 	}
 }
 
-// kept is an apply of two members, one after the other, with their plans saved.
+// kept returns an apply of two sequential members with saved plans.
 func kept(t *testing.T) *Apply {
 	t.Helper()
 	dir := t.TempDir()
@@ -99,7 +99,7 @@ func kept(t *testing.T) *Apply {
 	return a
 }
 
-func TestAStepWhoseFilesAreGoneIsNotTakenForOneThatNeverStarted(t *testing.T) {
+func TestStepWithMissingFilesHasUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	a := kept(t)
 	stagetest.Must(t, a.State.Start("net"))
@@ -127,7 +127,7 @@ func TestAStepWhoseFilesAreGoneIsNotTakenForOneThatNeverStarted(t *testing.T) {
 	}
 }
 
-func TestAnAbandonedApplyIsOverAndAFreshOneDecides(t *testing.T) {
+func TestAbandonRequestsAFreshApply(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		before func(t *testing.T, s *run.State)
@@ -162,7 +162,7 @@ func TestAnAbandonedApplyIsOverAndAFreshOneDecides(t *testing.T) {
 	}
 }
 
-func TestAnApplyThatIsTakenOverEachTimeEndsTheFreshApplies(t *testing.T) {
+func TestRepeatedTakeoversStopRetries(t *testing.T) {
 	t.Parallel()
 	var before *Apply
 	for n := 1; ; n++ {

@@ -20,8 +20,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// finish records the end. A commit is recorded as applied only when every
-// member ended applied or without changes.
+// finish records the result. A commit counts as applied only if every member applied or had no
+// changes.
 func (ex *execution) finish(ctx context.Context) error {
 	a := ex.apply
 	ctx = context.WithoutCancel(ctx)
@@ -43,7 +43,7 @@ func (ex *execution) finish(ctx context.Context) error {
 	return ex.in.Journal.Save(ctx, a)
 }
 
-// conclude turns the states into the report's words.
+// conclude sets the report's final status.
 func (a *Apply) conclude() {
 	a.updateReport()
 	passes := a.Passes()
@@ -53,11 +53,11 @@ func (a *Apply) conclude() {
 	a.Fresh = a.Report.Status == report.Waiting && passes.Halted() != "" || a.hasUnknown()
 	if a.Fresh && a.Again >= len(a.State.Members) {
 		a.Fresh = false
-		a.Report.Message = a.whyEndless()
+		a.Report.Message = a.retryLimitReason()
 	}
 }
 
-// updateReport writes into the report how everything that was planned stands.
+// updateReport copies each member's current status into the report.
 func (a *Apply) updateReport() {
 	a.Report.Take(a.Passes())
 	a.reportGroups()
@@ -66,7 +66,7 @@ func (a *Apply) updateReport() {
 	a.Report.Waves = a.waveRows()
 }
 
-// SoFar is the report of an apply that goes on, as it stands now.
+// SoFar returns the current report of a running apply.
 func (a *Apply) SoFar() report.Report {
 	now := *a
 	now.Report.Members, now.Report.Rounds = slices.Clone(a.Report.Members), slices.Clone(a.Report.Rounds)
@@ -75,9 +75,8 @@ func (a *Apply) SoFar() report.Report {
 	return now.Report
 }
 
-// whyEndless says why no fresh apply follows by itself any more: one that ended in
-// the same way as often as there are members is not going to end in another.
-func (a *Apply) whyEndless() string {
+// retryLimitReason returns why automatic retries stop. More retries than members cannot make progress.
+func (a *Apply) retryLimitReason() string {
 	var why []string
 	passes := a.Passes()
 	for _, name := range a.State.Order {
@@ -102,8 +101,7 @@ func (a *Apply) hasUnknown() bool {
 	return false
 }
 
-// writeApplied writes the record that the commit was applied, the document
-// beside it, and nothing when it stands already.
+// writeApplied writes the apply record and its document, unless they exist.
 func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
 	done := record.Apply{
 		Env: a.Policy.Env.Name, Commit: a.Report.Head, Base: a.Report.Base, Digest: a.Report.Digest,
@@ -154,8 +152,7 @@ func (a *Apply) AllWarnings() []string {
 	return all
 }
 
-// reportGroups says in the report how the members of each group ended, those of later
-// passes too: what a group did not reach may have been planned in a smaller one.
+// reportGroups adds the group outcomes of all passes to the report.
 func (a *Apply) reportGroups() {
 	a.Report.Groups = nil
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {

@@ -10,8 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// What its group would have passed on to a member was approved whatever it comes to;
-// a value it was planned with from elsewhere was not.
+// An approval covers any value passed within a group, but not one from outside.
 func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 	t.Parallel()
 	read := func(from, hash string) run.InputRead { return run.InputRead{From: from, Output: "id", Hash: hash} }
@@ -34,10 +33,8 @@ func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 	}
 }
 
-// A hole always has a round, also when it is planned again in a group that passes on
-// what it waited for; and what any plan of this apply was made with counts, not the
-// newest alone.
-func TestWhatAnyPlanOfTheApplyWasMadeWithMayHaveMoved(t *testing.T) {
+// A hole needs a round even if it is later planned in a group. Every earlier plan's reads count.
+func TestReadsOfEveryEarlierPlanAreCompared(t *testing.T) {
 	t.Parallel()
 	known := func(hash string) *planning.PlannedMember {
 		return &planning.PlannedMember{Reads: []run.InputRead{{From: "net", Output: "id", Planned: hash, Hash: hash}}}
@@ -72,9 +69,7 @@ func TestWhatAnyPlanOfTheApplyWasMadeWithMayHaveMoved(t *testing.T) {
 	}
 }
 
-// What is applied with a member waits with it, and so does all that follows from
-// either.
-func TestWhatIsAppliedTogetherWaitsTogether(t *testing.T) {
+func TestGroupMembersWaitTogether(t *testing.T) {
 	t.Parallel()
 	set := &planning.PlanSet{Members: map[string]*planning.PlannedMember{
 		"net": {Component: "net", Group: "net"}, "app": {Component: "app", Group: "net"}, "dns": {Component: "dns"}, "log": {Component: "log"},

@@ -11,9 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stagetest"
 )
 
-// The rule for a gate holds for the rounds and the waves of it, wherever one is
-// asked.
-func TestIdentityShutsTheRoundsAndWavesOfAGate(t *testing.T) {
+func TestIdentityRuleClosesRoundAndWaveGates(t *testing.T) {
 	t.Parallel()
 	st := &stage.Stage{Now: time.Now}
 	for _, c := range []struct {
@@ -36,7 +34,7 @@ func TestIdentityShutsTheRoundsAndWavesOfAGate(t *testing.T) {
 		if c.release {
 			a.Release = &Release{gates: gating.ManualGates{Stage: st, Site: &repository.Site{}, Binds: d, Policy: gating.PolicyOf(d, env)}}
 		}
-		// A resume record names the gate alone, not what it is a round or wave of.
+		// A resume record stores the gate's name, but not its base gate.
 		q, err := questionAt(t.Context(), st, &repository.Site{}, a, Opened{Gate: c.gate}, &planning.PlanSet{})
 		if err != nil {
 			t.Fatal(err)

@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// lostReliance names the op of an approval that a merge relies on and that is no longer valid.
-func lostReliance(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (string, error) {
+// invalidDependency names the op of an approval that a merge relies on and that is no longer valid.
+func invalidDependency(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (string, error) {
 	for _, r := range m.ReliesOn {
 		if valid, err := recording.RelianceValid(ctx, st, site, snap, a.Prefix, a.Policy, r); err != nil || !valid {
 			return r.Op, err
@@ -69,8 +69,8 @@ func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
 	return false, nil
 }
 
-// readMerges loads the merges of the range that were recorded approved, newest
-// first, each with whether its approval stands now. All merges go to the report.
+// readMerges loads the approved merges, newest first, and checks that each approval is still valid.
+// The report lists all merges.
 func readMerges(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, t Target, a *Apply) ([]cover.Merge, error) {
 	var err error
 	if a.Report.Green.Merges, a.Merges, err = MergesOf(snap, t); err != nil {
@@ -79,7 +79,7 @@ func readMerges(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 	return coverMerges(ctx, st, site, snap, a)
 }
 
-// coverMerges are the approved ones of the apply's merges.
+// coverMerges returns the apply's approved merges.
 func coverMerges(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]cover.Merge, error) {
 	var out []cover.Merge
 	for _, m := range a.Merges {
@@ -95,8 +95,7 @@ func coverMerges(ctx context.Context, st *stage.Stage, site *repository.Site, sn
 	return out, nil
 }
 
-// MergesOf are the commits of the range, newest first, with how each was merged, and the
-// records of those that have one.
+// MergesOf returns the commits of the range, newest first, and their merge records.
 func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []record.Merge, err error) {
 	for _, c := range repository.Between(t.line, t.Commit, t.base) {
 		data, found, err := snap.Read(record.MergePath(t.Prefix, t.Policy.Env.Name, c.SHA))
@@ -121,7 +120,7 @@ func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []re
 }
 
 func coverMerge(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (cover.Merge, error) {
-	standing, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
+	valid, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
 	if err != nil {
 		return cover.Merge{}, err
 	}
@@ -132,11 +131,11 @@ func coverMerge(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 	if side.Doc != nil {
 		side.Sources, side.Code = m.Sources, m.Code
 	}
-	lost, err := lostReliance(ctx, st, site, snap, a, m)
+	lost, err := invalidDependency(ctx, st, site, snap, a, m)
 	if err != nil {
 		return cover.Merge{}, err
 	}
 	return cover.Merge{
-		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !standing || lost != "", LostReliance: lost, Side: side.WithSources(m.ApprovedSources),
+		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !valid || lost != "", LostReliance: lost, Side: side.WithSources(m.ApprovedSources),
 	}, nil
 }

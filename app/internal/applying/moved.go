@@ -10,9 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// moved are the members that were planned with other values than the ones they read
-// now, here or in the apply before, with those reads. Nothing that was approved
-// before covers such a member. again is a set that is planned again, nil for none.
+// moved returns the members whose reads changed since they were planned, in this apply or an
+// earlier one. No earlier approval covers them. again is the new plan, or nil.
 func (a *Apply) moved(again *planning.PlanSet) map[string][]run.InputRead {
 	out := map[string][]run.InputRead{}
 	add := func(member string, reads []run.InputRead) {
@@ -65,14 +64,13 @@ func (a *Apply) lastPlan(member string) *planning.PlannedMember {
 	return plans[len(plans)-1]
 }
 
-// movedSince are the reads that have another value now than an earlier plan of the
-// member was made with. A hole has read nothing, so that each of its reads moved, also
-// where a group passes the value on by now (a hole always has a round).
+// movedSince returns the reads that changed since an earlier plan of the member. For a hole that is
+// all of them, so it always gets a round.
 func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []run.InputRead {
 	var out []run.InputRead
 	for _, now := range m.Reads {
 		if readsWithin(earlier, now) {
-			continue // whatever its group would have passed on is what was approved
+			continue // any value passed within the group is approved
 		}
 		then := run.PlannedRead(now.From, now.Output, digest.Value{}, now.Sensitive)
 		for _, r := range earlier.Reads {
@@ -92,12 +90,12 @@ func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []ru
 	return out
 }
 
-// readsWithin tells that a member was planned together with what it reads.
+// readsWithin reports whether a member was grouped with its upstream.
 func readsWithin(m *planning.PlannedMember, r run.InputRead) bool {
 	return slices.ContainsFunc(m.Within, func(x run.InputRead) bool { return x.From == r.From && x.Output == r.Output })
 }
 
-// uncoverMoved takes back the coverage of the members that moved.
+// uncoverMoved removes the coverage of members whose reads changed.
 func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report {
 	for i, v := range r.Members {
 		if v.Status == cover.Covered && len(moved[v.Member]) > 0 {
@@ -108,8 +106,7 @@ func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report
 	return r
 }
 
-// anyRead are the reads of a member as far as one may have moved since a plan that is not
-// known.
+// anyRead returns the reads that may have changed when the earlier plan is unknown.
 func anyRead(m *planning.PlannedMember) []run.InputRead {
 	var out []run.InputRead
 	for _, r := range m.Reads {

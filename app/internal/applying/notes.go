@@ -8,8 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Asked are the plans that the gates of rounds and waves were asked for, which
-// whoever approves one has to see. The report has the plan of the whole apply alone.
+// Asked returns the plans at the gates of rounds and waves. The report has only the main plan.
 func (a *Apply) Asked() []note.Asked {
 	var out []note.Asked
 	for _, p := range a.Further() {
@@ -20,8 +19,8 @@ func (a *Apply) Asked() []note.Asked {
 	return out
 }
 
-// Ask is who may open the gate that an apply waits at: with the review rule nobody who
-// wrote a change it carries, and at a round or a wave only who reviewed one.
+// Ask returns who may approve at the waiting gate. The review rule excludes authors, and requires a
+// review at a round or wave.
 func (a *Apply) Ask(p gating.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Unenforced: p.Refuse}
 	if rule := a.greenRule(); rule != nil {

@@ -16,26 +16,23 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Pass is a set of members planned at one time, what it may be applied under, and
-// how applying it stands. An apply is a sequence of them: the main one plans every
-// member, and each one after it what was held back, against the outputs that stand
-// by then.
+// Pass is a set of members planned together, with its authorisation and progress. The main pass
+// plans everything, and later passes replan held members.
 type Pass struct {
 	Set   *planning.PlanSet `json:"set,omitempty"`
 	State run.State         `json:"state"`
-	// Covering are the merges that cover members of it, as merge commit to members,
-	// and Gates what opened for it: their approvals must keep standing.
+	// Covering maps merge commits to the members they cover, and Gates lists the opened gates. All
+	// these approvals must stay valid.
 	Covering map[string][]string `json:"covering,omitempty"`
 	Gates    []Opened            `json:"gates,omitempty"`
-	// Round is the number of the round that was asked for it, and Wave that of the
-	// gated wave it is; 0 for none.
+	// Round and Wave number the pass's round or gated wave; 0 means none.
 	Round int `json:"round,omitempty"`
 	Wave  int `json:"wave,omitempty"`
-	// Asked is the gate of the round or wave, nil where what was approved before
-	// covers it. It is among Gates once it opened, by ApprovedBy.
+	// Asked is the gate of the round or wave, or nil if earlier approvals cover it. It is added to
+	// Gates when it opens.
 	Asked      *Opened  `json:"asked,omitempty"`
 	ApprovedBy []string `json:"approvedBy,omitempty"`
-	// Moved are the reads for which it was asked, by member.
+	// Moved has the changed reads, by member.
 	Moved map[string][]run.InputRead `json:"moved,omitempty"`
 	// Component is set in Apply.ComponentGates, and Unenforced lists the rules for that gate
 	// which keep it closed.
@@ -43,13 +40,12 @@ type Pass struct {
 	Unenforced []string `json:"unenforced,omitempty"`
 }
 
-// waits tells that the gate of the pass is shut.
+// waits reports whether the pass's gate is closed.
 func (p *Pass) waits() bool { return p.Asked != nil && len(p.Gates) == 0 }
 
 // Opened is a gate of the apply's op that let a pass apply.
 type Opened struct {
-	// Op is that of the gate where it is another one than the apply's, and Base the gate
-	// that it is a round or a wave of.
+	// Op is set if it differs from the apply's. Base is the base gate of a round or wave.
 	Op     string        `json:"op,omitempty"`
 	Base   string        `json:"base,omitempty"`
 	Gate   string        `json:"gate"`
@@ -59,7 +55,7 @@ type Opened struct {
 // opOf is the op of one of the apply's gates.
 func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
 
-// current is the pass that is carried out.
+// current returns the pass being executed.
 func (a *Apply) current() *Pass {
 	if n := len(a.Later); n > 0 {
 		return a.Later[n-1]
@@ -88,8 +84,7 @@ func (ex *execution) begin(ctx context.Context, p *Pass) error {
 	return ex.in.Journal.Save(ctx, ex.apply)
 }
 
-// passes carries out the pass at hand and those that follow from it, one after the
-// other.
+// passes executes the current pass and all following ones.
 func (ex *execution) passes(ctx context.Context) error {
 	for {
 		steps, err := ex.executor()
@@ -112,16 +107,15 @@ func (ex *execution) passes(ctx context.Context) error {
 	}
 }
 
-// checkPass tells why an approval that the pass rests on no longer stands, ""
-// while all do.
+// checkPass returns why an approval of the pass is no longer valid, or "".
 func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (string, error) {
 	return checkApprovals(ctx, ex.Stage, ex.in.Site, snap, ex.apply, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
 	})
 }
 
-// checkApprovals tells why the approval at one of the gates, or that of one of the apply's merges
-// that counts, no longer stands, "" while all do. set is what the gates bind.
+// checkApprovals returns why an approval of a gate or covering merge is no longer valid, or "". set
+// is what the gates bind.
 func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []Opened, set *planning.PlanSet, counts func(merge string) bool) (string, error) {
 	for _, g := range gates {
 		d, err := Ask(ctx, st, site, snap, a, g, set)
@@ -143,14 +137,14 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if !stands {
 			return fmt.Sprintf("the approval of #%d is no longer valid", *m.PR), nil
 		}
-		if lost, err := lostReliance(ctx, st, site, snap, a, m); err != nil || lost != "" {
+		if lost, err := invalidDependency(ctx, st, site, snap, a, m); err != nil || lost != "" {
 			return cover.LostRelianceReason(*m.PR, lost), err
 		}
 	}
 	return "", nil
 }
 
-// Opened are the gates whose approvals the apply rests on, of every pass.
+// Opened returns the opened gates of all passes.
 func (a *Apply) Opened() []Opened {
 	out := slices.Clone(a.Gates)
 	for _, p := range a.Further() {

@@ -17,19 +17,16 @@ import (
 // PromoteOp is the op of the gates of a whole release and of its waves.
 const PromoteOp = "promote"
 
-// PromoteInput is an environment to which what was merged is deployed by hand, where
-// merges only record. Its Gate is asked for everything before any of it is deployed, and
-// its WaveGate for each wave; "" for neither, and never both.
+// PromoteInput describes a release. Gate gates the whole release and WaveGate each wave; at most
+// one is set.
 type PromoteInput struct {
 	ApplyInput
 
-	Head string // the commit checked out, which has to be the one to deploy
+	Head string // the checked-out commit, which must be the one to deploy
 }
 
-// Promote plans everything that was merged since the last release, as one document, and
-// deploys it as an apply does, pass by pass: a component with gates of its own when
-// these are open for the document, any other at once, and one that was planned with an
-// input which is not known, or is another by then, in a round. Nothing is rolled back.
+// Promote plans all merges since the last release as one document, and applies it in passes. Gated
+// components wait for an approval of that document. Nothing is rolled back.
 func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, error) {
 	var a *Apply
 	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (err error) {
@@ -42,8 +39,7 @@ func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, err
 	return a, err
 }
 
-// decideRelease finds the commit, plans it, and decides what may be decided before
-// anything is deployed.
+// decideRelease finds and plans the commit, and checks the release's own gate.
 func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, *planning.Session, error) {
 	t, err := GreenTarget(ctx, st, in.ApplyInput)
 	if err != nil {
@@ -72,7 +68,7 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 		return nil, nil, err
 	}
 	if a.Report.Status == report.PlanFailed {
-		return nil, nil, failure.Refusef("%s", a.whyUnplanned())
+		return nil, nil, failure.Refusef("%s", a.planFailure())
 	}
 	if err := openRelease(ctx, st, in, t, a, session); err != nil || in.DryRun {
 		return a, session, err
@@ -80,9 +76,8 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 	return a, session, decideCover(ctx, st, in.ApplyInput, t, a)
 }
 
-// whyUnplanned says why a plan keeps the whole release back: nobody could approve all
-// of it.
-func (a *Apply) whyUnplanned() string {
+// planFailure returns the plan failure that blocks the release.
+func (a *Apply) planFailure() string {
 	for _, m := range a.Report.Members {
 		if m.Status == report.MemberPlanFailed {
 			return "planning " + m.Member + " failed, so nothing is released: " + m.Error
@@ -91,7 +86,7 @@ func (a *Apply) whyUnplanned() string {
 	return "planning failed, so nothing is released: " + a.Report.Message
 }
 
-// newRelease is a release of which nothing is planned yet.
+// newRelease returns an unplanned release.
 func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
 	a := &Apply{
 		Branch: in.Branch, Member: in.Member, Prefix: t.Prefix, Op: PromoteOp, Token: st.NewID(), Follows: t.follows,
@@ -119,8 +114,7 @@ func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
 	return a, nil
 }
 
-// openRelease reads what the gates of a release that is planned need, and says what it
-// is made of.
+// openRelease loads what the gates need, and prints the release.
 func openRelease(ctx context.Context, st *stage.Stage, in PromoteInput, t Target, a *Apply, session *planning.Session) error {
 	binds, err := trustedDeclaration(ctx, in.Site, in.Branch, t.base)
 	if err != nil {
@@ -147,7 +141,7 @@ func openRelease(ctx context.Context, st *stage.Stage, in PromoteInput, t Target
 	return nil
 }
 
-// printRelease says what the release is made of.
+// printRelease prints the release's contents.
 func (a *Apply) printRelease(session *planning.Session) {
 	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Report.Head, a.Report.Env, a.Report.Base))
 	for _, m := range a.Report.Green.Merges {

@@ -16,30 +16,27 @@ import (
 	"github.com/chant-bot/chant/engine/resume"
 )
 
-// Release is what an apply is more where it is a promote: its components have gates of
-// their own, which bind the document of everything.
+// Release is the extra state of a promote, whose component gates bind the whole document.
 type Release struct {
-	// AppliesOnMerge: merges deploy to the env by themselves too.
+	// AppliesOnMerge reports that merges also deploy to the environment.
 	AppliesOnMerge bool `json:"appliesOnMerge"`
-	// Sources name what each component is made from.
+	// Sources has each component's source hash.
 	Sources map[string]digest.Digest `json:"sources"`
-	// Waiting are the gates that are shut, by component, and Open those that let
-	// something of it deploy.
+	// Waiting and Open are the closed and opened gates, by component.
 	Waiting map[string]gating.GateAnswer `json:"waiting"`
 	Open    []resume.Gate                `json:"open"`
-	// Plans are the plans that a shut gate binds, by component.
+	// Plans has the plans at closed gates, by component.
 	Plans map[string]*planning.PlanSet `json:"-"`
 	// AtGate are the members that wait at one of them.
 	AtGate map[string]bool `json:"atGate"`
-	// Rounds are the members that a promote of this commit before held back, with the
-	// number of the round that was asked for each, 0 for none yet.
+	// Rounds maps members held by an earlier promote to their round, or to 0 if none was requested yet.
 	Rounds map[string]int `json:"rounds"`
 
 	gates      gating.ManualGates
 	components []*project.Component
 }
 
-// Plan is what is deployed, as every deployment has it.
+// Plan is the selection in fan-out form.
 func (r *Release) Plan(a *Apply) (fanout.Plan, error) {
 	return fanout.Derive(r.components, a.Set.Selection, r.Sources)
 }
@@ -78,7 +75,7 @@ func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (
 	return true, nil
 }
 
-// validGates are the documents of the gates in a record that still stand, by op.
+// validGates returns the documents of a record's still valid approvals, by op.
 func validGates(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []resume.Gate) (map[string]cover.Side, error) {
 	out := map[string]cover.Side{}
 	for _, g := range gates {

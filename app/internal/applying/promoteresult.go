@@ -15,18 +15,16 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Shut is a gate that something of a release waits at, with the plans it binds; nil
-// where it binds a composition.
+// Shut is a closed gate of a release, with its plans. They are nil if it binds a declaration.
 type Shut struct {
 	gating.GateAnswer
 
 	Set *planning.PlanSet
-	// OfComponent: it is a component's own, and in the component's result too.
+	// OfComponent marks a component's gate, which is also in its result.
 	OfComponent bool
 }
 
-// ShutGates are the gates that are shut: of the whole, of its rounds and waves, and of
-// components.
+// ShutGates returns the closed gates of the release, its rounds, waves and components.
 func (a *Apply) ShutGates() []Shut {
 	var out []Shut
 	add := func(at Opened, p *Pass, why string) {
@@ -63,7 +61,7 @@ func (a *Apply) ShutGates() []Shut {
 	return out
 }
 
-// Results is how the components of a release ended, as every deployment says it.
+// Results returns the component results of a release.
 func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
 	plan, err := a.Release.Plan(a)
 	if err != nil {
@@ -83,7 +81,7 @@ func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
 	return r, out, nil
 }
 
-// componentResult is how a component ended; settled is false where it was not reached.
+// componentResult returns a component's result; settled is false if it was not reached.
 func (a *Apply) componentResult(name string) (result executor.ComponentResult, settled bool) {
 	result = executor.ComponentResult{Component: name, Status: fanout.OK, Records: []executor.StepRecord{}}
 	if shut, waits := a.Release.Waiting[name]; waits {
@@ -109,7 +107,7 @@ func (a *Apply) componentResult(name string) (result executor.ComponentResult, s
 	return result, true
 }
 
-// readsOf says which reads hold a member back.
+// readsOf describes the reads that hold a member back.
 func readsOf(m *run.MemberState) []string {
 	var out []string
 	for _, r := range m.Reads {

@@ -14,8 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// heldBefore are the members that a promote of this commit before held back, and that
-// still have something to apply: the round decides about them.
+// heldBefore returns members that an earlier promote held for a round and that still have changes.
 func (a *Apply) heldBefore() {
 	nothing := a.Set.Nothing()
 	for name := range a.Release.Rounds {
@@ -42,12 +41,11 @@ func (a *Apply) holdForRounds() error {
 	return nil
 }
 
-// byComponents tells that the gates of the components are the only ones of a release.
+// byComponents reports whether the release has only component gates.
 func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Gate == "" }
 
-// allowed has no gate of the whole be asked: what guards a member is asked when it
-// starts. One that was held back is allowed by nothing but its round, as far as there is
-// a gate to ask one at.
+// allowed authorises members without a release-wide gate; their own gates are checked when they
+// start. A held member still needs its round, if there is any gate.
 func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
 	var r cover.Report
 	nothing := set.Nothing()
@@ -65,14 +63,13 @@ func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
 	return r
 }
 
-// isOpened tells that a round of the member opened in this apply.
+// isOpened reports whether the member's round opened in this apply.
 func (a *Apply) isOpened(member string) bool {
 	return slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.Asked != nil && !p.waits() && p.Set.Members[member] != nil })
 }
 
-// roundGate is the gate at which a member's round is asked: the last one before it in
-// its component, else the first of the release, and none where nothing has a gate. All
-// of them bind the document of the first pass.
+// roundGate returns the base gate of a member's round: the preceding gate in its component, or else
+// the release's first, if any.
 func (a *Apply) roundGate(member string) []planning.StepRef {
 	m := a.Set.Members[member]
 	var own []planning.StepRef
@@ -92,8 +89,8 @@ func (a *Apply) roundGate(member string) []planning.StepRef {
 	return nil
 }
 
-// waitingElsewhere are the held members that no next pass takes up: those that wait at a gate
-// of a component or at a round that was asked, and what follows from one of them.
+// waitingElsewhere returns the members that wait at a component gate or requested round, and their
+// dependents.
 func (a *Apply) waitingElsewhere(passes run.Passes) []string {
 	var names []string
 	for _, name := range passes.Held() {
@@ -105,15 +102,14 @@ func (a *Apply) waitingElsewhere(passes run.Passes) []string {
 	return a.Set.WithDependents(passes, names)
 }
 
-// atGates are the held members that wait at a gate of a component, and what follows from
-// one of them.
+// atGates returns the members that wait at a component gate, and their dependents.
 func (a *Apply) atGates(passes run.Passes) []string {
 	names := slices.DeleteFunc(passes.Held(), func(name string) bool { return !slices.Contains(a.AtGate, name) })
 	return a.Set.WithDependents(passes, names)
 }
 
-// askRounds asks the rounds of a set, one at each gate. What follows from a member of
-// another round is asked for once that one was applied.
+// askRounds requests one round per gate. Dependents of another round's members are requested after
+// it applies.
 func (ex *execution) askRounds(ctx context.Context, passes run.Passes, set *planning.PlanSet) (*Pass, error) {
 	a := ex.apply
 	if !a.byComponents() {
@@ -150,8 +146,8 @@ func (ex *execution) askRounds(ctx context.Context, passes run.Passes, set *plan
 	return nil, nil //nolint:nilnil // all of them wait
 }
 
-// roundAt is the number of the next round at a gate: that which was asked for the
-// members before, and never one that opened already.
+// roundAt returns the next round number at a gate. It reuses a pending number, but never one that
+// opened.
 func (a *Apply) roundAt(at Opened, members []string) int {
 	n := 2
 	for _, name := range members {
@@ -165,51 +161,50 @@ func (a *Apply) roundAt(at Opened, members []string) int {
 	return n
 }
 
-// heldForRounds are the members that only a round may apply, with its number, for the
-// promote that follows.
+// heldForRounds returns the members that need a round, with its number.
 func (a *Apply) heldForRounds() map[string]int {
 	if !a.byComponents() {
 		return nil
 	}
-	kept := maps.Clone(a.Release.Rounds)
-	if kept == nil {
-		kept = map[string]int{}
+	pending := maps.Clone(a.Release.Rounds)
+	if pending == nil {
+		pending = map[string]int{}
 	}
 	passes := a.Passes()
 	for _, name := range a.State.Order {
 		hole, moved := a.isHole(name), len(passes.Member(name).Reads) > 0
-		if _, known := kept[name]; !known && (hole || moved) && len(a.roundGate(name)) > 0 {
-			kept[name] = 0
+		if _, known := pending[name]; !known && (hole || moved) && len(a.roundGate(name)) > 0 {
+			pending[name] = 0
 		}
 	}
 	for _, p := range a.Later {
 		for name := range p.Set.Members {
 			if p.waits() {
-				kept[name] = p.Round
+				pending[name] = p.Round
 			}
 		}
 	}
-	maps.DeleteFunc(kept, func(name string, _ int) bool {
+	maps.DeleteFunc(pending, func(name string, _ int) bool {
 		m := passes.Member(name)
 		return m == nil || m.Status == run.Applied || m.Status == run.NoChanges
 	})
-	return kept
+	return pending
 }
 
-// storeRounds notes in the attempt which members a round decides about. Whoever promotes
-// next would else find their inputs known, and no gate before them.
+// storeRounds writes each round's members to the attempt record. Otherwise the next promote would
+// apply them ungated.
 func (ex *execution) storeRounds(ctx context.Context) error {
 	a := ex.apply
 	if !a.byComponents() {
 		return nil
 	}
-	kept := a.heldForRounds()
+	pending := a.heldForRounds()
 	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		attempt, _, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
-		if err != nil || attempt == nil || attempt.Token != a.Token || maps.Equal(attempt.Rounds, kept) {
+		if err != nil || attempt == nil || attempt.Token != a.Token || maps.Equal(attempt.Rounds, pending) {
 			return nil, err
 		}
-		attempt.Rounds = kept
+		attempt.Rounds = pending
 		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: attempt.JSON()}}, nil
 	})
 	return repository.Pushed(written, err)

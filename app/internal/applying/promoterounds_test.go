@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// released is a release of components with their steps: a name in them is a gate, and
-// "root" a step that applies the member of the component's name.
+// released builds a release. The step "root" applies the component's member, and any other name is
+// a gate.
 func released(t *testing.T, waves [][]string, steps map[string][]string) *Apply {
 	t.Helper()
 	a := &Apply{components: map[string]*project.Component{}, Release: &Release{Rounds: map[string]int{}, AtGate: map[string]bool{}}}
@@ -39,9 +39,8 @@ func released(t *testing.T, waves [][]string, steps map[string][]string) *Apply 
 	return a
 }
 
-// ADR 18: a round is asked at the last gate before the member, else at the first of the
-// release.
-func TestARoundIsAskedAtTheGateThatCoveredTheFirstPass(t *testing.T) {
+// A round uses the member's preceding gate, or else the release's first.
+func TestRoundUsesThePrecedingGate(t *testing.T) {
 	t.Parallel()
 	a := released(t, [][]string{{"net", "web"}, {"app", "shop"}}, map[string][]string{
 		"net": {"root"}, "web": {"go-live", "root", "seen"}, "app": {"root"}, "shop": {"first", "second", "root", "after"},
@@ -62,9 +61,8 @@ func TestARoundIsAskedAtTheGateThatCoveredTheFirstPass(t *testing.T) {
 	}
 }
 
-// What a round decides about is known to the next promote by the attempt, with the
-// number that was asked; what ended well is forgotten.
-func TestWhatOnlyARoundMayApplyIsKept(t *testing.T) {
+// The attempt record stores the round of each unfinished member.
+func TestAttemptStoresPendingRounds(t *testing.T) {
 	t.Parallel()
 	a := released(t, [][]string{{"net", "web"}, {"app", "late", "shop"}}, map[string][]string{
 		"net": {"root"}, "web": {"go-live", "root"}, "app": {"root"}, "late": {"root"}, "shop": {"root"},
@@ -99,8 +97,8 @@ func TestWhatOnlyARoundMayApplyIsKept(t *testing.T) {
 	}
 }
 
-// Each gate has rounds of its own, so that two of them have one number.
-func TestEachRoundEndsByItself(t *testing.T) {
+// Rounds are numbered per gate, so two can share a number.
+func TestRoundsHaveSeparateStatuses(t *testing.T) {
 	t.Parallel()
 	a := released(t, [][]string{{"app", "shop"}}, map[string][]string{"app": {"root"}, "shop": {"root"}})
 	for op, status := range map[string]run.Status{"web": run.Applied, "api": run.Failed} {

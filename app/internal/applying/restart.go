@@ -10,10 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// Resume carries an apply on that a crash interrupted: what a supervisor saw end
-// is taken, what nobody saw end is not repeated, the rest applies under the
-// approvals that still stand. Where its saved plans are gone the run ends there,
-// and a fresh apply is due.
+// Resume continues an apply after a crash. Steps with an unknown outcome are not repeated. If saved
+// plans are missing, it requests a fresh apply.
 func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*Apply, error) {
 	var resumed *Apply
 	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
@@ -40,19 +38,18 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*App
 	return resumed, err
 }
 
-// Abandon ends an apply that can't be carried on. What may have run is unknown; a
-// fresh plan decides about everything.
+// Abandon ends an apply that cannot be resumed, and requests a fresh one.
 func (a *Apply) Abandon(cause string) {
 	state := &a.current().State
 	state.Recover()
 	state.Halt(fmt.Sprintf("superseded: this run could not be resumed after a restart (%s), so it is planned again", cause))
 	a.conclude()
 	if a.Passes().Complete() {
-		a.Fresh = true // what is left is to record it
+		a.Fresh = true // only the record remains
 	}
 }
 
-// plansMissing tells whether a saved plan that is still to be applied is not there.
+// plansMissing reports whether a pending step's saved plan is missing.
 func (a *Apply) plansMissing() bool {
 	p := a.current()
 	for name, m := range p.State.Members {
@@ -63,9 +60,7 @@ func (a *Apply) plansMissing() bool {
 	return false
 }
 
-// haltIfLocked ends what the run may still apply where a group that another run
-// applied meanwhile left its members without their states: one of them, or what reads
-// outputs that may not stand any more.
+// haltIfLocked halts the run if another run has since locked a pending member or one that it reads.
 func haltIfLocked(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session) error {
 	open, err := in.recovery(session).Run(ctx, a.Token)
 	if err != nil {

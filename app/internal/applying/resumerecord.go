@@ -18,11 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// tryResume carries on the apply that stopped part way, when its record is accepted:
-// what applied is not applied again, and the rest applies under the approvals that
-// one had. Taken says that it decided. A record that is refused changes nothing, and
-// what follows decides as if there were none: unused says why, where a record was
-// handed in.
+// tryResume resumes an unfinished apply under its original approvals, and reports whether it did. A
+// rejected record changes nothing; unused has the reason.
 func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) (taken bool, unused []string, err error) {
 	r := in.stopped()
 	if r == nil || r.Empty() {
@@ -37,7 +34,7 @@ func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a 
 		approved.Merges = merges
 		var covered cover.Report
 		if covered, reason = r.Accept(a.freshPlan(), approved); reason == "" {
-			reason = a.owesRound(covered)
+			reason = a.needsRound(covered)
 		}
 		if reason == "" {
 			return true, nil, resumeFrom(ctx, st, in, t, a, *r, covered, who)
@@ -49,10 +46,10 @@ func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a 
 	return false, []string{"the resume record is not used: " + reason + ". Everything is planned and checked again"}, nil
 }
 
-// owesRound names a member that a record would let apply and that has its round, since
-// it moved in an apply before: also where it reads by now what it did. "" for none.
-func (a *Apply) owesRound(covered cover.Report) string {
-	if a.gated() || a.Release != nil { // those wait where they are asked
+// needsRound returns a member that the record would apply but that needs a round, even if its reads
+// have changed back, or "".
+func (a *Apply) needsRound(covered cover.Report) string {
+	if a.gated() || a.Release != nil { // they wait at their own gates
 		return ""
 	}
 	moved := a.moved(nil)
@@ -64,8 +61,7 @@ func (a *Apply) owesRound(covered cover.Report) string {
 	return ""
 }
 
-// stopped is how far the apply came that this one may carry on: by the record that
-// was handed in, else by what is kept of the apply before.
+// stopped returns the progress to resume from: the resume record, or else the previous apply.
 func (in ApplyInput) stopped() *resume.Record {
 	switch {
 	case in.Resume != nil || in.Earlier == nil:
@@ -81,9 +77,8 @@ func (a *Apply) place() resume.Place {
 	return resume.Place{Env: a.Report.Env, Op: a.Op, Gate: a.Report.Gate, Head: a.Report.Head, Base: a.Report.Base, FanOut: a.FanOut, Promote: a.Release != nil}
 }
 
-// followRecord takes from a record of this apply what it applied, with what that
-// read, and what else was planned with another value than it reads now, whether or not
-// the rest of it can be carried on: that waits for its round, whoever runs the apply.
+// followRecord loads a record's applied members and changed reads. The latter need a round even if
+// the record cannot be resumed.
 func (a *Apply) followRecord(r *resume.Record) {
 	if r == nil || r.Of(a.place()) != "" {
 		return
@@ -109,8 +104,8 @@ func (a *Apply) followRecord(r *resume.Record) {
 	}
 }
 
-// holdMoved notes reads that moved since an apply before planned a member, but for those
-// that are known. Gated waves have no rounds: each is planned again anyway.
+// holdMoved adds reads that changed since an earlier apply. Gated waves are replanned anyway, and
+// have no rounds.
 func (a *Apply) holdMoved(member string, moved []run.InputRead) {
 	if _, known := a.Before.Held[member]; known || len(moved) == 0 || a.gated() {
 		return
@@ -121,7 +116,7 @@ func (a *Apply) holdMoved(member string, moved []run.InputRead) {
 	a.Before.Held[member] = moved
 }
 
-// plannedWith is a member as a record says that it was planned, as far as its reads.
+// plannedWith returns a member with the reads stored in a record.
 func plannedWith(reads []resume.Read) *planning.PlannedMember {
 	m := &planning.PlannedMember{}
 	for _, r := range reads {
@@ -137,8 +132,7 @@ func plannedWith(reads []resume.Read) *planning.PlannedMember {
 	return m
 }
 
-// appliedBefore are the components that earlier applies of the commit applied, as far
-// as its files say so: it decides what is planned together, and nothing else.
+// appliedBefore returns the components that earlier runs applied. It only affects grouping.
 func (a *Apply) appliedBefore(r *resume.Record) []string {
 	names := slices.Clone(a.Before.Components)
 	if r != nil && r.Apply().Head == a.Report.Head {
@@ -147,8 +141,7 @@ func (a *Apply) appliedBefore(r *resume.Record) []string {
 	return names
 }
 
-// doneBefore are the components of which earlier applies of the commit applied a
-// member that has nothing to apply now; nil for none.
+// doneBefore returns the components with an already applied member that now has no changes.
 func (a *Apply) doneBefore() *report.Resumed {
 	var names []string
 	nothing := a.Set.Nothing()
@@ -164,8 +157,8 @@ func (a *Apply) doneBefore() *report.Resumed {
 	return &report.Resumed{Applied: names}
 }
 
-// stillApproved asks the gate, without a word to it, whether its approval of the
-// record's digest stands, and reads what was approved from the ledger.
+// stillApproved checks, without writing, that the record's approval is valid, and loads the
+// approved plan.
 func stillApproved(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, r resume.Record) (approved resume.Approved, who []string, err error) {
 	switch r.Apply().Via {
 	case record.ViaMerges:
@@ -178,7 +171,7 @@ func stillApproved(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	return resume.Approved{Stands: d.Satisfied, Document: side}, d.ApprovedBy, err
 }
 
-// resumeFrom starts the apply of what a record left.
+// resumeFrom starts applying a record's remaining members.
 func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, r resume.Record, covered cover.Report, who []string) error {
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
@@ -211,7 +204,7 @@ func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	return nil
 }
 
-// freshPlan is the plan as a resume record is held against it.
+// freshPlan returns the new plan for comparison with a resume record.
 func (a *Apply) freshPlan() resume.Plan {
 	p := a.Set
 	plan := resume.Plan{Side: p.Side(), Nothing: p.Nothing(), Component: map[string]string{}, Reads: recordedReads(p), Later: map[string]bool{}}
@@ -224,7 +217,7 @@ func (a *Apply) freshPlan() resume.Plan {
 	return plan
 }
 
-// recordedReads are what the plans were made with, for a record.
+// recordedReads converts the plans' reads for a record.
 func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
 	out := map[string][]resume.Read{}
 	for name, m := range p.Members {
@@ -241,7 +234,7 @@ func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
 	return out
 }
 
-// ResumeRecord is how far an apply that has started came.
+// ResumeRecord returns the progress of a started apply.
 func (a *Apply) ResumeRecord() resume.Record {
 	of := &resume.Apply{
 		Env: a.Report.Env, Op: a.Op, Gate: a.Report.Gate, Head: a.Report.Head, Base: a.Report.Base,
@@ -251,7 +244,7 @@ func (a *Apply) ResumeRecord() resume.Record {
 	if a.Release != nil {
 		r.PrApply, r.Promote = nil, of
 	}
-	if of.Via == record.ViaRelease { // else it rests on the gate of everything, and these are asked again
+	if of.Via == record.ViaRelease { // otherwise the release gate authorises it, and these are checked again
 		of.Gates = a.Release.Open
 	}
 	for _, m := range a.Merges {
@@ -270,8 +263,8 @@ func (a *Apply) ResumeRecord() resume.Record {
 	return r
 }
 
-// reads are what the approved plans read, of what moved since as it was in the first of
-// them, but for a hole, and of what a later pass applied what it read then.
+// reads returns the reads to record: those a member applied with, or else those of its first plan
+// that was not a hole.
 func (a *Apply) reads() map[string][]resume.Read {
 	out := recordedReads(a.Set)
 	for name, moved := range a.moved(nil) {
@@ -294,7 +287,7 @@ func (a *Apply) reads() map[string][]resume.Read {
 	return out
 }
 
-// endOf tells whether a component applied whole, now or before, or failed.
+// endOf reports whether a component completed or failed, in this run or an earlier one.
 func (a *Apply) endOf(component string) (whole, failed bool) {
 	whole = true
 	applied := a.Report.Resumed != nil && slices.Contains(a.Report.Resumed.Applied, component)

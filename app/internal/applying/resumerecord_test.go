@@ -17,8 +17,7 @@ import (
 // cidr is app's read of net's cidr, known by a hash.
 func cidr(hash string) run.InputRead { return run.InputRead{From: "net", Output: "cidr", Hash: hash} }
 
-// stoppedAfterARound applied net, held app for what net gave and applied it in a
-// round, and failed at db.
+// stoppedAfterARound applied net, applied app in a round, and failed at db.
 func stoppedAfterARound(t *testing.T) *Apply {
 	t.Helper()
 	member := func(component string, reads ...run.InputRead) *planning.PlannedMember {
@@ -62,9 +61,8 @@ func stoppedAfterARound(t *testing.T) *Apply {
 	return a
 }
 
-// What applied in a round is recorded with what it read then, and what is left with
-// what its approved plan read.
-func TestARecordKnowsWhatARoundApplied(t *testing.T) {
+// Applied members are recorded with their final reads, and the rest with their approved ones.
+func TestRecordIncludesAppliedRounds(t *testing.T) {
 	t.Parallel()
 	r := stoppedAfterARound(t).ResumeRecord()
 	want := map[string][]resume.Read{
@@ -79,9 +77,7 @@ func TestARecordKnowsWhatARoundApplied(t *testing.T) {
 	}
 }
 
-// Only an apply that has started says how far it came; until then what the one before
-// it left is handed on.
-func TestWhatWasLeftIsHandedOnUntilAnApplyStarts(t *testing.T) {
+func TestEarlierProgressSurvivesUntilAnApplyStarts(t *testing.T) {
 	t.Parallel()
 	given := &resume.Record{Completed: []string{"net"}}
 	planFailed := &Apply{Stopped: given, Report: report.Report{Status: report.PlanFailed}}
@@ -110,9 +106,7 @@ func TestWhatWasLeftIsHandedOnUntilAnApplyStarts(t *testing.T) {
 	}
 }
 
-// A component that applied before stays completed in the record of the apply that
-// carries on.
-func TestWhatWasCarriedOverStaysCompleted(t *testing.T) {
+func TestResumedComponentsStayCompleted(t *testing.T) {
 	t.Parallel()
 	a := stoppedAfterARound(t)
 	s, err := run.New(run.Config{Waves: [][]string{{"net", "app", "db"}}, Units: []run.Unit{
@@ -135,10 +129,9 @@ func TestWhatWasCarriedOverStaysCompleted(t *testing.T) {
 	}
 }
 
-// What was planned with another value than it reads now has its round in each apply of
-// the commit that follows, until it applied: the record tells it on, and so does what is
-// kept of the apply before, also of a member that failed or was blocked.
-func TestWhatMovedWaitsForItsRoundUntilItApplied(t *testing.T) {
+// Both the resume record and the stored apply preserve a pending round, even for a failed or
+// blocked member.
+func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 	t.Parallel()
 	earlier := stoppedAfterARound(t) // db failed, and was planned with the old value
 	next := func(follow func(a *Apply)) *Apply {
@@ -171,9 +164,8 @@ func TestWhatMovedWaitsForItsRoundUntilItApplied(t *testing.T) {
 	}
 }
 
-// A record lets nothing apply that an apply before held back, also where it reads by now
-// what it was approved with. Waves and promotes ask for it elsewhere.
-func TestARecordSparesNoRound(t *testing.T) {
+// A held member needs its round even if its reads have changed back.
+func TestRecordCannotSkipARound(t *testing.T) {
 	t.Parallel()
 	covered := cover.Report{Members: []cover.Verdict{{Member: "app", Status: cover.NothingToDo}, {Member: "db", Status: cover.Covered}}}
 	for name, tt := range map[string]struct {
@@ -189,7 +181,7 @@ func TestARecordSparesNoRound(t *testing.T) {
 	} {
 		a := &Apply{Before: Before{Held: map[string][]run.InputRead{tt.held: {cidr("planned")}}}}
 		tt.change(a)
-		if got := a.owesRound(covered); got != tt.want {
+		if got := a.needsRound(covered); got != tt.want {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
 		}
 	}

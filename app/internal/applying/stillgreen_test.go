@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// checked is a forge whose one check ended in a conclusion.
+// checked is a forge with one completed check.
 type checked struct {
 	forges.Forge
 	conclusion string
@@ -25,9 +25,8 @@ func (f checked) CheckRuns(context.Context, engine.Repo, string) ([]green.CheckR
 	return []green.CheckRun{{ID: 1, Name: "test", Status: "completed", Conclusion: f.conclusion}}, nil
 }
 
-// A tag says what the checks were. They are read again where an apply begins and before
-// each of its steps, and one that failed since stops it.
-func TestAGreenTagIsNotBelievedOverAFailedCheck(t *testing.T) {
+// Checks are read again before an apply and each of its steps.
+func TestFailedCheckOverridesGreenTag(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})

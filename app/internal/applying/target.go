@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Target is the commit to apply and what it is measured from.
+// Target is the commit to apply and its base.
 type Target struct {
 	Commit, base string
 	line         []git.Commit // the branch's first-parent line, newest first
@@ -23,16 +23,16 @@ type Target struct {
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
 	first        bool   // nothing was applied to the env yet
-	// follows is the token of the attempt that stood when this was found.
+	// follows is the token of the previous attempt.
 	follows string
 	// tried are the commits whose apply started since the last that finished.
 	tried []string
-	// held are the members that a release of this commit kept for rounds.
+	// held has the members that an earlier promote held for rounds.
 	held map[string]int
 }
 
-// GreenTarget finds the commit to apply, proves that it counts as green and
-// that it is not older than what was applied or tried before.
+// GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
+// attempt.
 func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, error) {
 	var t Target
 	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
@@ -111,8 +111,8 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	return err
 }
 
-// recheckGreen reads the checks once more where this server makes the tags itself,
-// and says why the commit is not green after all.
+// recheckGreen rereads the checks if this server creates the tags, and returns why the commit is
+// not green.
 func recheckGreen(ctx context.Context, st *stage.Stage, site *repository.Site, commit string, d *project.Declaration) (string, error) {
 	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
 		return "", nil
@@ -158,8 +158,8 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Decla
 	return failure.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
 }
 
-// PolicyNow is the policy that binds an apply's gates as the branch stands now: that under
-// which an approval given now is decided, whatever the apply began under.
+// PolicyNow returns the policy for an approval given now, which may differ from the one that the
+// apply started with.
 func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply) (gating.Policy, error) {
 	tip, err := site.TipOf(ctx, a.Branch)
 	if err != nil {
@@ -185,9 +185,8 @@ func notGreen(commit, branch string, counting green.Counting) string {
 	return fmt.Sprintf("%s has no valid ci/green tag on %s, or was revoked", project.Short(commit), branch)
 }
 
-// trustedDeclaration is the declaration that binds gates: of the branch's tip and of the
-// commit released before, the stricter of the two. One that did not read then bound
-// nothing.
+// trustedDeclaration returns the stricter of the declarations at the tip and at the last release.
+// An invalid old one is ignored.
 func trustedDeclaration(ctx context.Context, s *repository.Site, branch, base string) (*project.Declaration, error) {
 	tip, _, err := s.History(ctx, branch)
 	if err != nil {
@@ -202,7 +201,7 @@ func trustedDeclaration(ctx context.Context, s *repository.Site, branch, base st
 	case err == nil:
 		return project.Stricter(before, binds), nil
 	case failure.ForUser(err) != nil:
-		return binds, nil //nolint:nilerr // as said above
+		return binds, nil //nolint:nilerr // an invalid old declaration is ignored
 	}
 	return nil, err
 }

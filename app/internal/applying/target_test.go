@@ -6,9 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Neither the base of the applied range nor the branch's tip alone says who may
-// approve: a change can loosen the one by being merged, the other by not being
-// merged yet.
+// Either end of the range may have the weaker rules.
 func TestTheStricterOfBaseAndTipBindsAnApply(t *testing.T) {
 	t.Parallel()
 	declaring := func(approvers ...string) *project.Declaration {

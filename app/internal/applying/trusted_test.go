@@ -8,8 +8,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// The policy of an apply is read at the base of its range and at the tip, and the
-// stricter counts, whichever of the two is.
 func TestAPolicyIsReadAtTheBaseAndAtTheTip(t *testing.T) {
 	t.Parallel()
 	weak := project.Env{Name: "prod", Branch: "main", Gate: "pr-apply", ApplyOnMerge: true, MinApprovals: 1}

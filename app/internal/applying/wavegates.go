@@ -15,12 +15,11 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// gated tells that each wave after the first is a pass of its own, with a gate.
-// Such an apply asks for no rounds.
+// gated reports whether each later wave is a gated pass. Such an apply has no rounds.
 func (a *Apply) gated() bool { return a.Policy.Env.WaveGate != "" }
 
-// holdLaterWaves holds the waves after the first back in the main pass: each is planned
-// again when it is reached. Those before the only wave of this apply are over.
+// holdLaterWaves holds all waves after the first, to replan each when it is reached. Waves before
+// OnlyWave have finished.
 func (a *Apply) holdLaterWaves() error {
 	if !a.gated() {
 		return nil
@@ -35,11 +34,10 @@ func (a *Apply) holdLaterWaves() error {
 	return nil
 }
 
-// askedForWave tells that the ledger has a wave gate that was asked for exactly the
-// plan of the first wave in which anything is left to apply: an apply before came
-// that far, and what the waves before it were let apply is there.
+// askedForWave reports whether the ledger has a wave gate request for the first remaining wave's
+// plan, which shows that an earlier apply got that far.
 func (a *Apply) askedForWave(snap *ledger.Snapshot, s *run.State) (bool, error) {
-	wave, members := a.firstLeft(s)
+	wave, members := a.firstPending(s)
 	if wave < 2 {
 		return false, nil
 	}
@@ -51,9 +49,8 @@ func (a *Apply) askedForWave(snap *ledger.Snapshot, s *run.State) (bool, error) 
 	return slices.Contains(gates, project.WaveGate(a.Policy.Env.WaveGate, wave)), err
 }
 
-// firstLeft is the first wave in which the plan has something to apply, and all its
-// members; 0 for none.
-func (a *Apply) firstLeft(s *run.State) (wave int, members []string) {
+// firstPending returns the first wave with changes and its members, or 0.
+func (a *Apply) firstPending(s *run.State) (wave int, members []string) {
 	nothing := a.Set.Nothing()
 	for _, name := range s.Order {
 		if m := s.Members[name]; wave == 0 && !nothing[name] {
@@ -68,9 +65,8 @@ func (a *Apply) firstLeft(s *run.State) (wave int, members []string) {
 	return wave, members
 }
 
-// nextWave plans the next wave that is left against the outputs the waves before it
-// left. Where what was approved covers all of it, it is the next pass; else its gate
-// is asked, and nothing of it or after it applies before that opens.
+// nextWave replans the next wave with current outputs. It becomes the next pass if it is covered or
+// its gate is open.
 func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, error) {
 	a := ex.apply
 	for {
@@ -80,7 +76,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 		}
 		if a.OnlyWave > 0 && wave > a.OnlyWave {
 			a.Waits = fmt.Sprintf("wave %d has finished; run wave %d separately", a.OnlyWave, wave)
-			return nil, nil //nolint:nilnil // the run of the next wave goes on
+			return nil, nil //nolint:nilnil // the next wave has its own run
 		}
 		snap, err := ex.in.Site.Ledger.Snapshot(ctx)
 		if err != nil {
@@ -98,7 +94,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 		due = failUnplanned(passes, set, due)
 		if holes := set.Holes(); len(holes) > 0 {
 			a.Waits = valueless(set, holes)
-			return nil, nil //nolint:nilnil // nothing gives a value to what is read
+			return nil, nil //nolint:nilnil // an input has no value
 		}
 		if len(due) == 0 {
 			continue
@@ -110,8 +106,8 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 	}
 }
 
-// firstHeld is the first wave that has a held member, and those that it has, without
-// those that wait elsewhere.
+// firstHeld returns the first wave with held members, and those of them that do not wait at another
+// gate.
 func firstHeld(passes run.Passes, elsewhere []string) (wave int, members []string) {
 	for _, name := range lists.Without(passes.Held(), elsewhere) {
 		at := passes[0].Members[name].Wave
@@ -125,7 +121,7 @@ func firstHeld(passes run.Passes, elsewhere []string) (wave int, members []strin
 	return wave, members
 }
 
-// decideWave gives the pass of a wave, nil where it waits at its gate.
+// decideWave returns a wave's pass, or nil if its gate is closed.
 func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet, wave int) (*Pass, error) {
 	a := ex.apply
 	covered, gates, err := ex.covered(ctx, snap, set)
@@ -149,9 +145,8 @@ func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set 
 	return p, nil
 }
 
-// checkMainPass tells why an approval that the first wave applied under no longer
-// stands, "" while all do: nothing of a later wave applies then, whoever approved
-// it.
+// checkMainPass returns why an approval of the first wave is no longer valid, or "". That also
+// blocks all later waves.
 func checkMainPass(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (string, error) {
 	return checkApprovals(ctx, st, site, snap, a, a.mainGates(), a.Set, func(merge string) bool {
 		return len(a.Covering[merge]) > 0 || slices.Contains(a.Before.Covering, merge)
@@ -167,7 +162,7 @@ func (a *Apply) mainGates() []Opened {
 	return a.Before.Gates
 }
 
-// waveRows are the gated waves as the report says them.
+// waveRows describes the gated waves for the report.
 func (a *Apply) waveRows() []report.Wave {
 	if !a.gated() || a.Set == nil || len(a.State.Members) == 0 {
 		return nil
@@ -205,7 +200,7 @@ func (a *Apply) passOf(wave int) *Pass {
 	return nil
 }
 
-// waveStatus is how the members of a wave stand.
+// waveStatus combines the statuses of a wave's members.
 func (a *Apply) waveStatus(wave int) report.WaveStatus {
 	count, all, waits := map[run.Status]int{}, 0, 0
 	atGates := a.atGates(a.Passes())

@@ -14,8 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// waveRecord refuses a wave that has no record of those before it: nobody can say what
-// they came to, nor under what they applied.
+// waveRecord refuses a wave without a record of the earlier waves.
 func (in ApplyInput) waveRecord() error {
 	if in.Wave > 1 && in.Resume == nil {
 		return failure.Refusef("wave %d has no record of the waves before it, so it is not applied; run them first, with the same resume record", in.Wave)
@@ -23,9 +22,8 @@ func (in ApplyInput) waveRecord() error {
 	return nil
 }
 
-// resumeAtWave goes on with one wave after the waves before it, each of which ran by
-// itself. What they came to, and under what, is in their record; that it all still
-// stands is read again. What did not end well in them is not tried again here.
+// resumeAtWave runs one wave from the record of the earlier ones, after checking their approvals
+// again. It does not retry their failures.
 func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, snap *ledger.Snapshot) error {
 	r := *in.Resume
 	if why := r.Of(a.place()); why != "" {
@@ -59,26 +57,25 @@ func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply,
 		a.Report.Approval = report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest}
 	}
 	a.Report.Resumed = &report.Resumed{Applied: r.Completed}
-	return a.endBefore(r)
+	return a.finishEarlierWaves(r)
 }
 
-// wavesBefore is the first wave before this one that waits at its gate, 0 for none. One
-// that the record does not have is an error.
+// wavesBefore returns the first earlier wave that waits at its gate, or 0. A wave missing from the
+// record is an error.
 func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
 	for k := 1; k < a.OnlyWave; k++ {
 		i := slices.IndexFunc(r.Waves, func(w report.Wave) bool { return w.Wave == k })
 		switch {
 		case i < 0 || r.Waves[i].Status == report.WaveNotStarted:
 			return 0, failure.Refusef("wave %d has not run, so wave %d is not applied; run it first, with the same resume record", k, a.OnlyWave)
-		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // else a component's own gate is shut, which holds what follows it
+		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // otherwise a closed component gate holds only its dependents
 			return k, nil
 		}
 	}
 	return 0, nil
 }
 
-// followWaves takes from the record of a gated apply under what its first wave applied,
-// and which waves came after it.
+// followWaves loads a record's waves and the first wave's authorisation.
 func (a *Apply) followWaves(r resume.Record) {
 	a.Before.Waves = r.Waves
 	if r.Apply().Via == record.ViaGate {
@@ -95,9 +92,8 @@ func (a *Apply) followWaves(r resume.Record) {
 	}
 }
 
-// endBefore has the waves before this one be over: what they applied has nothing to
-// apply, and what else they left to apply did not end well, and blocks what follows.
-func (a *Apply) endBefore(r resume.Record) error {
+// finishEarlierWaves marks the earlier waves as finished. Their unapplied members block their dependents.
+func (a *Apply) finishEarlierWaves(r resume.Record) error {
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
 	}
@@ -124,18 +120,16 @@ func (a *Apply) endBefore(r resume.Record) error {
 	return nil
 }
 
-// atGateBefore tells that a member did not fail in its wave and waited at a gate of a
-// component.
+// atGateBefore reports whether a member stopped at a component gate in an earlier wave.
 func (a *Apply) atGateBefore(r resume.Record, member string) bool {
 	m := a.Set.Members[member]
 	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
 }
 
-// PastLastWave tells that the only wave of an apply is one that it does not have.
+// PastLastWave reports whether OnlyWave is beyond the last wave.
 func (a *Apply) PastLastWave() bool { return a.Set != nil && a.OnlyWave > len(a.Set.Selection.Waves) }
 
-// WaveEnded tells that the only wave of an apply is over and the waves after it are left
-// to runs of their own.
+// WaveEnded reports whether OnlyWave has finished and later waves remain.
 func (a *Apply) WaveEnded() bool {
 	left := func(w report.Wave) bool { return w.Wave > a.OnlyWave && w.Status == report.WaveNotStarted }
 	waits := func(w report.Wave) bool { return w.Wave <= a.OnlyWave && w.Status != report.WaveApplied }
