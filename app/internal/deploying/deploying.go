@@ -19,20 +19,17 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// DeployInput is one project at one commit, to be deployed because somebody who holds
-// the credentials says so: no pull request and no green commit, but the gates they ask
-// for and those the components have.
+// DeployInput is a project to deploy directly, without a pull request or green commit.
 type DeployInput struct {
 	Site   *repository.Site
-	Commit string // what is deployed: its files, never those of a working tree
+	Commit string // the working tree is never deployed
 	Member string // workspace member, "" for the root project
 	Env    string
-	// Binds is the declaration that binds gates: of the base branch, never of the
-	// commit deployed.
+	// Binds is the declaration with the approval rules. It comes from the base branch.
 	Binds    *project.Declaration
 	Dir      string
 	Progress func(line string)
-	// Follow is told what happens, one event at a time; nil is nobody.
+	// Follow receives progress events, one at a time. It may be nil.
 	Follow func(run.Event)
 }
 

@@ -20,22 +20,22 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// PullEnvEnd is how the end of an environment went. Lists are of components.
+// PullEnvEnd is the result of destroying an environment, by component.
 type PullEnvEnd struct {
 	Env       string       `json:"env"`
 	PR        int          `json:"pr"`
 	Destroyed []string     `json:"destroyed"`
 	Failed    []EndFailure `json:"failed"`
-	Blocked   []string     `json:"blocked"` // what depends on them is still there
+	Blocked   []string     `json:"blocked"` // a dependent still exists
 }
 
-// EndFailure is a component that is still there, and why.
+// EndFailure is a component that could not be destroyed.
 type EndFailure struct {
 	Component string `json:"component"`
 	Error     string `json:"error"`
 }
 
-// Left are the components that are still there, sorted.
+// Left returns the remaining components, sorted.
 func (e PullEnvEnd) Left() []string {
 	left := slices.Clone(e.Blocked)
 	for _, f := range e.Failed {
@@ -45,7 +45,7 @@ func (e PullEnvEnd) Left() []string {
 	return left
 }
 
-// teardown is one EndPullEnv under way.
+// teardown is one DestroyPullEnv call.
 type teardown struct {
 	*stage.Stage
 
@@ -57,8 +57,8 @@ type teardown struct {
 	result PullEnvEnd
 }
 
-// deployedState is a state that may hold something, with the steps of its component as they
-// applied it, or why the commits that made it can't be opened.
+// deployedState is a state that may have resources, with the steps that applied it or the error
+// from loading them.
 type deployedState struct {
 	pullenv.Entry
 
@@ -66,15 +66,14 @@ type deployedState struct {
 	unopened string
 }
 
-// step is the place of the state's root among the steps of its component, -1 for none.
+// step returns the index of the root's step in its component, or -1.
 func (s deployedState) step() int {
 	return slices.IndexFunc(s.steps, func(step planning.StepRef) bool { return !step.IsGate() && step.Member() == s.Root })
 }
 
-// DestroyPullEnv destroys everything the ledger says the environment has, each state from
-// the files of the commits that made it last, and each component after all that
-// depend on it. Head is not asked for, since the branch may be gone; what BaseTip
-// declares now must stay as it is too.
+// DestroyPullEnv destroys every state that the ledger lists, dependents first, from the commits
+// that last applied it. It needs no Head, since the branch may be deleted. States declared at
+// BaseTip are protected.
 func DestroyPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (PullEnvEnd, error) {
 	name := pullenv.Name(in.Number)
 	e := &teardown{
@@ -146,12 +145,11 @@ func (e *teardown) run(ctx context.Context) error {
 	return nil
 }
 
-// order opens what each state was made from and gives the components in the order of
-// their end, with those that each follows. Where the commits of one are gone, the ledger
-// says what that is: it stays, and keeps nothing else.
-func (e *teardown) order(ctx context.Context, standing []pullenv.Entry) (order []string, dependsOn map[string][]string, err error) {
+// order returns the components in destroy order, with their dependencies. For missing commits it
+// uses the dependencies in the ledger.
+func (e *teardown) order(ctx context.Context, deployed []pullenv.Entry) (order []string, dependsOn map[string][]string, err error) {
 	dependsOn = map[string][]string{}
-	for _, entry := range standing {
+	for _, entry := range deployed {
 		deps := entry.DependsOn
 		state := deployedState{Entry: entry}
 		c, err := e.componentOf(ctx, entry)
@@ -166,7 +164,7 @@ func (e *teardown) order(ctx context.Context, standing []pullenv.Entry) (order [
 		e.states[entry.Component] = append(e.states[entry.Component], state)
 		dependsOn[entry.Component] = append(dependsOn[entry.Component], deps...)
 	}
-	for _, states := range e.states { // a state that can't be opened is of a step that others tell of
+	for _, states := range e.states { // other states identify the step of one that failed to load
 		known := slices.IndexFunc(states, func(s deployedState) bool { return s.unopened == "" })
 		for i := range states {
 			if states[i].unopened != "" && known >= 0 {
@@ -180,7 +178,7 @@ func (e *teardown) order(ctx context.Context, standing []pullenv.Entry) (order [
 	return order, dependsOn, nil
 }
 
-// needed tells that something which is left depends on a component.
+// needed reports whether a remaining component depends on this one.
 func needed(left map[string]bool, dependsOn map[string][]string, name string) bool {
 	for other := range left {
 		if slices.Contains(dependsOn[other], name) {
@@ -225,22 +223,22 @@ func (e *teardown) componentOf(ctx context.Context, entry pullenv.Entry) (*proje
 	return c, nil
 }
 
-// destroyComponent destroys the states of one component, the last step's first. One that is left keeps
-// those of the steps before it, and no other.
+// destroyComponent destroys a component's states in reverse step order. A failure preserves those
+// of earlier steps.
 func (e *teardown) destroyComponent(ctx context.Context, name string) error {
 	states := e.states[name]
 	slices.SortStableFunc(states, func(a, b deployedState) int { return b.step() - a.step() })
 	var why []string
-	kept := -1 // the last step of which a state is left
+	remaining := -1 // the last step whose state remains
 	for _, s := range states {
 		switch {
 		case s.unopened != "":
-			kept, why = max(kept, s.step()), append(why, s.unopened)
+			remaining, why = max(remaining, s.step()), append(why, s.unopened)
 			continue
 		case s.step() < 0:
 			why = append(why, fmt.Sprintf("the ledger says that component %s applied root %s, which none of its steps does", name, s.Root))
 			continue
-		case s.step() < kept:
+		case s.step() < remaining:
 			why = append(why, fmt.Sprintf("root %s remains, because a later step of %s was not destroyed", s.Root, name))
 			continue
 		}
@@ -250,7 +248,7 @@ func (e *teardown) destroyComponent(ctx context.Context, name string) error {
 			err = writePullEnv(ctx, e.Stage, e.in, s.Entry)
 		}
 		if err != nil {
-			kept, why = max(kept, s.step()), append(why, e.Words(ctx, err))
+			remaining, why = max(remaining, s.step()), append(why, e.Words(ctx, err))
 		}
 	}
 	if len(why) > 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// emit gives an event to whoever follows the deployment, one at a time.
+// emit sends an event to Follow, one at a time.
 func (d *Deployment) emit(e run.Event) {
 	if d.in.Follow == nil {
 		return
@@ -17,7 +17,7 @@ func (d *Deployment) emit(e run.Event) {
 	d.in.Follow(e)
 }
 
-// eventOf is the word of an end in events.
+// eventOf converts a result to an event status.
 func eventOf(s fanout.Status) run.EventStatus {
 	switch s {
 	case fanout.OK:
@@ -38,7 +38,7 @@ func (r *rollout) waveOf(component string) int {
 	return 0
 }
 
-// emitWaveDone says how the components of a wave that ran ended, as one.
+// emitWaveDone emits the combined status of a wave.
 func (r *rollout) emitWaveDone(w rolloutWave) {
 	ends := []fanout.Status{}
 	for _, result := range r.result.Results {
@@ -46,13 +46,13 @@ func (r *rollout) emitWaveDone(w rolloutWave) {
 			ends = append(ends, result.Status)
 		}
 	}
-	if len(ends) < len(w.due) { // its gate is shut
+	if len(ends) < len(w.due) { // its gate is closed
 		ends = append(ends, fanout.Gated)
 	}
 	r.emit(run.Event{Type: "wave-done", Wave: w.number, Status: eventOf(worst(ends))})
 }
 
-// emitRunDone says what was not run, and how the run ended.
+// emitRunDone emits the skipped components and the run's status.
 func (r *rollout) emitRunDone(failure error) {
 	for _, b := range r.in.Run.Blocked() {
 		r.emit(run.Event{Type: "component-done", Wave: r.waveOf(b.Component), Component: b.Component, Status: run.EventFailed, BlockedBy: b.BlockedBy})

@@ -14,16 +14,15 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// rolloutWave is what runs next, side by side.
+// rolloutWave is the next set of concurrent work.
 type rolloutWave struct {
 	number int
-	due    []string // components, those of the groups too
+	due    []string // components, including group members
 	groups []*planning.PlanSet
 }
 
-// composition is what groups follow from now. A component that ended, or waits for one
-// that did, is in none any more, so that what is left joins a smaller one. That a read has
-// no value is found out when its wave is reached: until then the rollout may make it.
+// composition returns the current input for grouping, without finished or blocked components.
+// Missing outputs are checked later, since an earlier wave may create them.
 func (r *rollout) composition() compose.Input {
 	in := r.session.ComposeInput(graph.Selection{Changed: r.in.Run.Plan.Changed, Waves: r.in.Run.Plan.Waves})
 	in.Canary, in.Refused, in.WaveGates = r.in.Canary, r.refused, r.in.WaveGate != ""
@@ -37,15 +36,14 @@ func (r *rollout) composition() compose.Input {
 	return in
 }
 
-// compose says what runs in which wave before any of it is planned.
+// compose assigns waves before anything is planned.
 func (r *rollout) compose() error {
 	c, err := compose.Of(r.composition())
 	r.take(c)
 	return err
 }
 
-// take keeps a composition, and of each component that is still to run the first reason
-// why it is in no group.
+// take stores a composition and each pending component's first fallback reason.
 func (r *rollout) take(c compose.Composition) {
 	r.composed = c.Waves
 	for _, f := range c.Fallbacks {
@@ -56,8 +54,8 @@ func (r *rollout) take(c compose.Composition) {
 	}
 }
 
-// nextDue is the first wave with something to run, 0 for none.
-func (r *rollout) nextDue(waves [][]string) (number int, due []string) {
+// nextPending is the first wave with something to run, 0 for none.
+func (r *rollout) nextPending(waves [][]string) (number int, due []string) {
 	for i, wave := range waves {
 		if r.in.Wave != 0 && r.in.Wave != i+1 {
 			continue
@@ -69,11 +67,11 @@ func (r *rollout) nextDue(waves [][]string) (number int, due []string) {
 	return 0, nil
 }
 
-// planNext plans the groups of the next wave, against the outputs that stand.
+// planNext plans the next wave's groups against current outputs.
 func (r *rollout) planNext(ctx context.Context) (rolloutWave, error) {
 	var w rolloutWave
 	c, groups, err := r.plans.Groups(ctx, r.composition(), func(c compose.Composition) []compose.Group {
-		w.number, w.due = r.nextDue(c.Waves)
+		w.number, w.due = r.nextPending(c.Waves)
 		return slices.DeleteFunc(slices.Clone(c.Groups), func(g compose.Group) bool { return g.Wave != w.number })
 	})
 	w.groups = groups

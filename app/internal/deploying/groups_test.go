@@ -82,7 +82,7 @@ func rolledOut(t *testing.T, instance *planning.Instance) (*rollout, *grouping) 
 
 // A member whose state is locked is planned neither in a group nor alone, and its outputs are
 // not read.
-func TestAMemberThatWaitsForItsStateIsPlannedNowhere(t *testing.T) {
+func TestLockedMemberIsNotPlanned(t *testing.T) {
 	t.Parallel()
 	r, _ := rolledOut(t, nil)
 	locked := statelock.Locked{}
@@ -104,10 +104,9 @@ func TestAMemberThatWaitsForItsStateIsPlannedNowhere(t *testing.T) {
 	}
 }
 
-// Within a fan-out each member of a group ends for itself. A member that was not reached
-// is planned again, in the same run, unless it follows one that failed; and nothing that
-// follows one that failed counts as done.
-func TestTheEndsOfAGroupInAFanOut(t *testing.T) {
+// An unreached member is replanned in the same run. A dependent of a failed member never counts as
+// done.
+func TestFanOutGroupOutcomes(t *testing.T) {
 	t.Parallel()
 	const applied, failed, partial = report.OutcomeApplied, report.OutcomeFailed, report.OutcomePartial
 	const unreached, unchanged = report.OutcomeNotStarted, report.OutcomeNoChanges
@@ -166,8 +165,7 @@ func TestTheEndsOfAGroupInAFanOut(t *testing.T) {
 	}
 }
 
-// Who in a fan-out is planned together.
-func TestWhoJoinsAGroupInAFanOut(t *testing.T) {
+func TestFanOutGroupMembership(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change func(*rollout)

@@ -27,13 +27,13 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// PullEnvInput is the environment that a pull request has of its own: what it
-// changes is applied there as merged, without a gate.
+// PullEnvInput describes a pull request environment. The merge result is applied there without
+// gates.
 type PullEnvInput struct {
 	Site   *repository.Site
 	Number int
 	Member string // workspace member, "" for the root project
-	// Head is merged into BaseTip, as a plan of the pull request is made.
+	// Head is merged into BaseTip.
 	Head, BaseTip string
 	Dir           string
 	Progress      func(line string)
@@ -41,7 +41,7 @@ type PullEnvInput struct {
 	Follow func(run.Event)
 }
 
-// pullEnv is what sets the environment of a pull request apart from a declared one.
+// pullEnv is the extra state of a pull request environment.
 type pullEnv struct {
 	in PullEnvInput
 	planning.Instance
@@ -50,8 +50,8 @@ type pullEnv struct {
 	taken map[string]bool // the states that the ledger has
 }
 
-// OpenPullEnv merges the pull request and selects what it changes, what follows that,
-// and what either depends on: nothing is there before. Nothing runs yet.
+// OpenPullEnv merges the pull request and selects the changed components, their dependents and all
+// their dependencies. Nothing runs yet.
 func OpenPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deployment, graph.Selection, error) {
 	d, err := openPullEnv(ctx, st, in)
 	if err != nil {
@@ -104,7 +104,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	return d, nil
 }
 
-// mergedAt is the pull request as a group of its environment was applied from it.
+// mergedAt reopens the merge that a group was applied from.
 func (d *Deployment) mergedAt(ctx context.Context, memo recovery.Memo) (*planning.Session, error) {
 	in := d.own.in
 	in.Head, in.BaseTip, in.Dir = memo.Head, memo.Base, filepath.Join(d.in.Dir, "group-"+d.session.NewID())
@@ -141,8 +141,7 @@ func declaredRoots(declared []*project.Workspace) []project.Root {
 	return roots
 }
 
-// ownCredentials refuses an environment that has none of its own: a pull request is
-// never applied with those of a declared one.
+// ownCredentials requires separate credentials. Those of a declared environment are never used.
 func ownCredentials(ctx context.Context, st *stage.Stage, site *repository.Site, env string) error {
 	for _, kind := range []stage.CredentialKind{stage.ForPlan, stage.ForApply} {
 		pairs, err := st.Credentials.For(ctx, site.Repo, env, kind)
@@ -156,8 +155,8 @@ func ownCredentials(ctx context.Context, st *stage.Stage, site *repository.Site,
 	return nil
 }
 
-// declaredAtBase is what the base branch declares, nothing where it declares nothing
-// yet. What can't be read there may declare anything, so it is an error.
+// declaredAtBase returns the base branch's declaration, if any. An unreadable one is an error,
+// since its states could not be protected.
 func (in PullEnvInput) declaredAtBase(ctx context.Context) ([]*project.Workspace, error) {
 	dir := filepath.Join(in.Dir, "base")
 	defer os.RemoveAll(dir)
@@ -171,9 +170,8 @@ func (in PullEnvInput) declaredAtBase(ctx context.Context) ([]*project.Workspace
 	return []*project.Workspace{checkout.Workspace}, nil
 }
 
-// admit is asked before a plan that changes something is applied. What would take over
-// something that exists is refused: ending the environment would destroy it. And the state
-// is on the ledger before it holds anything, so that it can be ended from anywhere.
+// admit refuses imports, which teardown would destroy. It records the state in the ledger before
+// the apply, so that any machine can destroy it.
 func (o *pullEnv) admit(ctx context.Context, d *Deployment, t *executor.Task) error {
 	for _, e := range t.Set.Document.EntriesOf(t.Member()) {
 		if e.Importing {
@@ -218,7 +216,7 @@ func writePullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput, e pulle
 	}))
 }
 
-// readPullEnv reads the lines of the environment, and how many are not understood.
+// readPullEnv returns the environment's ledger lines and the number of unreadable ones.
 func readPullEnv(ctx context.Context, in PullEnvInput) ([]pullenv.Entry, int, error) {
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	if err != nil {

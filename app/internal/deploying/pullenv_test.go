@@ -20,7 +20,7 @@ import (
 	"github.com/chant-bot/chant/examples"
 )
 
-// unended is a driver with one apply of a group that did not end.
+// unended is a driver with one interrupted group.
 type unended struct {
 	stagetest.Hostile
 
@@ -57,10 +57,8 @@ func (ownKeys) For(context.Context, engine.Repo, string, stage.CredentialKind) (
 	return []string{"KEY=own"}, nil
 }
 
-// ADR 17, soundness I13: whoever ends a group of a pull request's environment works on the
-// states of that environment, as the merge that was applied declares them, even when the
-// pull request went on since.
-func TestAGroupOfAPullRequestsEnvironmentIsEndedInItsOwnWorkspace(t *testing.T) {
+// Recovery uses the merge that was applied, even after later pushes.
+func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	example, err := examples.Files("two-roots")

@@ -19,39 +19,36 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// RolloutInput says how the waves of a fan-out are run.
+// RolloutInput configures a fan-out.
 type RolloutInput struct {
 	Run     *fanout.Run
-	Sources map[string]digest.Digest // by component, as Sources gives them
-	// Gate is asked for everything, WaveGate for each wave's plans; "" for neither,
-	// and never both.
+	Sources map[string]digest.Digest // by component
+	// Gate gates the whole rollout and WaveGate each wave; at most one is set.
 	Gate, WaveGate string
 	Wave           int      // the only wave to run, from 1; 0 for all
 	Canary         []string // components that go first, in no group
 	// StopAfterFailure starts no wave after one in which a component failed.
 	StopAfterFailure bool
-	// Save keeps how far the run came: before the first step, after every component
-	// and every wave. nil keeps nothing.
+	// Save stores progress before the first step and after every component and wave. It may be nil.
 	Save func(fanout.Record) error
 }
 
-// rollout is one RollOut under way.
+// rollout is one RollOut call.
 type rollout struct {
 	*Deployment
 
 	in RolloutInput
 
 	composed [][]string                 // the waves, each group as one
-	refused  map[string]compose.Refusal // why components are in no group any more
+	refused  map[string]compose.Refusal // fallback reasons
 
-	mu        sync.Mutex // guards what follows, and the run
+	mu        sync.Mutex // guards the fields below and the run
 	result    executor.Rollout
 	running   []string // components that have started
 	succeeded []*executor.Task
 }
 
-// RollOut runs what is due, wave by wave, the components of a wave side by side. A
-// failure blocks what follows it and nothing else.
+// RollOut runs the pending components wave by wave. A failure blocks only its dependents.
 func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (executor.Rollout, error) {
 	r := &rollout{Deployment: d, in: in, refused: map[string]compose.Refusal{}, composed: in.Run.Plan.Waves}
 	d.warnOnce(d.session.Warnings(in.Run.Plan.Order()))
@@ -64,7 +61,7 @@ func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (executor.Rol
 		return executor.Rollout{}, err
 	}
 	var err error
-	if _, due := r.nextDue(r.composed); due == nil {
+	if _, due := r.nextPending(r.composed); due == nil {
 		r.emit(run.Event{Type: "run-start", Waves: r.composed})
 	} else {
 		err = d.Deploy(ctx, func() error {
@@ -91,7 +88,7 @@ func (r *rollout) waves(ctx context.Context) error {
 		return err
 	}
 	r.emit(run.Event{Type: "run-start", Waves: r.composed})
-	for k, due := r.nextDue(r.composed); due != nil; k, due = r.nextDue(r.composed) {
+	for k, due := r.nextPending(r.composed); due != nil; k, due = r.nextPending(r.composed) {
 		if err := executor.Interrupted(ctx); err != nil {
 			return fmt.Errorf("stopped before wave %d: %w", k, err)
 		}
@@ -119,7 +116,7 @@ func (r *rollout) waves(ctx context.Context) error {
 	return nil
 }
 
-// wave runs one wave. It is not open when its gate is shut: then nothing of it ran.
+// wave runs one wave, unless its gate is closed.
 func (r *rollout) wave(ctx context.Context, w rolloutWave) (open bool, err error) {
 	if r.in.WaveGate == "" {
 		return true, r.run(ctx, w, nil)
@@ -245,9 +242,8 @@ func (r *rollout) save() error {
 	return r.in.Save(progress)
 }
 
-// setGate asks the gate of everything, whose digest names what is rolled out and what
-// that is made from. It is asked before every wave, so that an approval taken back
-// stops what has not started.
+// setGate checks the gate of the whole rollout. It runs before every wave, so that a revocation
+// stops the rest.
 func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	if r.in.Gate == "" {
 		return true, nil

@@ -11,8 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// gatedWave plans every step of a wave, asks the wave's gate about exactly these
-// plans, and applies them when it is open.
+// gatedWave plans a wave, and applies those plans if its gate is open for them.
 func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool, err error) {
 	set, failed, err := r.plans.Wave(ctx, due, r.in.Sources)
 	for _, name := range due {
@@ -58,7 +57,7 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 	return true, r.save()
 }
 
-// endWave keeps how a wave ended.
+// endWave stores a wave's result.
 func (r *rollout) endWave(wave fanout.Wave, due []string) {
 	for _, result := range r.result.Results {
 		if !slices.Contains(due, result.Component) {
