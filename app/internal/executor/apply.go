@@ -103,7 +103,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		}
 	}
 	plan, err := ex.load(ctx, unit)
-	if _, told := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && !told {
+	if _, forUser := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && !forUser {
 		return nil, notStartedError{err}
 	} else if err != nil {
 		return nil, err

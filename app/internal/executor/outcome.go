@@ -79,7 +79,7 @@ func (ex *Executor) memberEnds(ctx context.Context, g *planning.GroupPlan, o eng
 	return ends
 }
 
-// everyMember are the ends of all members, also of one that the outcome does not name.
+// everyMember returns a result for each member, even one that the outcome omits.
 func everyMember(g *planning.GroupPlan, o engine.GroupOutcome) []engine.MemberOutcome {
 	out := make([]engine.MemberOutcome, len(g.Members))
 	for i, name := range g.Members {
@@ -93,9 +93,8 @@ func everyMember(g *planning.GroupPlan, o engine.GroupOutcome) []engine.MemberOu
 	return out
 }
 
-// groupEnd is how a member of a group ended. One that was not reached may be tried
-// again only where another failed instead: else nothing tells that a second try ends
-// in another way.
+// groupEnd returns a group member's result. An unreached member is retried only if another failed;
+// otherwise a retry would end the same way.
 func groupEnd(o engine.GroupOutcome, m engine.MemberOutcome) run.Outcome {
 	why := m.Error
 	if why == "" {

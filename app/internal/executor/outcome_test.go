@@ -11,9 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Each member of a group ends for itself, and one that was not reached is tried again
-// only where another failed instead of it.
-func TestAMemberOfAGroupEndsForItself(t *testing.T) {
+// An unreached member is retried only if another failed.
+func TestGroupMemberOutcomes(t *testing.T) {
 	t.Parallel()
 	end := func(member string, status report.OutcomeStatus) engine.MemberOutcome {
 		return engine.MemberOutcome{Member: member, Status: status}

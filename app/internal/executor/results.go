@@ -15,8 +15,8 @@ import (
 // StepStatus is how a step ended.
 type StepStatus string
 
-// The ends of a step. RollbackOptedOut: it was carried out, the component failed
-// later, and nothing takes it back.
+// Step statuses. RollbackOptedOut means that the step applied, its component failed later, and it
+// has no rollback.
 const (
 	StepOK           StepStatus = "ok"
 	StepFailed       StepStatus = "fail"
@@ -24,8 +24,7 @@ const (
 	RollbackOptedOut StepStatus = "rollback-opted-out"
 )
 
-// StepRecord is one step of a component that ran, or did not. What a step put out is
-// in the component's outputs.
+// StepRecord is the result of one step, without its outputs.
 type StepRecord struct {
 	Component  string     `json:"component"`
 	Phase      string     `json:"phase"`
@@ -42,8 +41,8 @@ type ComponentResult struct {
 	OK        bool               `json:"ok"`
 	Status    fanout.Status      `json:"status"`
 	Records   []StepRecord       `json:"records"`
-	Gate      *gating.GateAnswer `json:"gate,omitempty"` // its own gate, where it stopped there
-	// Waits says which input keeps it from being applied as it was planned.
+	Gate      *gating.GateAnswer `json:"gate,omitempty"` // the gate it stopped at, if any
+	// Waits names the changed input that holds it back.
 	Waits string `json:"waits,omitempty"`
 	// Moved says that it failed only because a target changed after it was planned.
 	Moved bool `json:"moved,omitempty"`
@@ -79,11 +78,11 @@ func (r *ComponentResult) Add(m *run.MemberState, took time.Duration, note strin
 type Rollout struct {
 	Status  fanout.Status
 	Results []ComponentResult
-	// Gate is the gate of the set or of a wave that is shut: nothing it guards ran.
+	// Gate is the closed gate of the rollout or a wave.
 	Gate *gating.GateAnswer
-	// Waiting is the wave that waits there, as it was planned.
+	// Waiting has the plans of the waiting wave.
 	Waiting *WavePlan
-	// Groups were planned and applied as one; Fallbacks say why others were not.
+	// Groups and Fallbacks list the groups, and why other components are in none.
 	Groups    []report.Group
 	Fallbacks []report.Fallback
 }
@@ -91,7 +90,7 @@ type Rollout struct {
 // WavePlan is the plans of one wave, for one gate.
 type WavePlan struct {
 	Document *changeset.Document
-	Digest   digest.Digest // of the set of its members' plans
+	Digest   digest.Digest // set digest of its members
 
 	shown gating.Shown
 }
