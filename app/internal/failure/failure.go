@@ -1,4 +1,4 @@
-// Package failure tells errors that users should read from internal ones.
+// Package failure separates user-facing errors from internal ones.
 package failure
 
 import (
@@ -9,12 +9,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Refusal is a decision not to go on, in words for people; the note, the
-// status and the command line show it as it stands.
-type Refusal struct{ Message string } //nolint:errname // reads as what it is
+// Refusal is a user-facing reason not to continue. It is shown unchanged.
+type Refusal struct{ Message string } //nolint:errname // the name is part of the API
 
-// ForUser is the error when its words are meant for whoever wrote the change,
-// nil when it is a fault of ours or of a system we depend on.
+// ForUser returns the user-facing error in err, or nil for an internal one.
 func ForUser(err error) error {
 	var refusal *Refusal
 	var problems project.Problems
@@ -34,7 +32,7 @@ func ForUser(err error) error {
 
 func (r *Refusal) Error() string { return r.Message }
 
-// Refusef is a Refusal.
+// Refusef formats a Refusal.
 func Refusef(format string, args ...any) error {
 	return &Refusal{Message: fmt.Sprintf(format, args...)}
 }
