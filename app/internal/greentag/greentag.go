@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// TickInput is a branch whose commits are judged.
+// TickInput names the branch whose commits are checked.
 type TickInput struct {
 	Site   *repository.Site
 	Green  project.Green
@@ -25,7 +25,7 @@ type TickInput struct {
 	// SkipCI asks GitLab to start no pipeline for the tags.
 	SkipCI bool
 
-	// applied holds the commit last applied to each environment. Nil judges the whole window.
+	// applied has the commit last applied to each environment. If nil, the whole window is checked.
 	applied map[string]bool
 }
 
@@ -34,17 +34,15 @@ type Judged struct {
 	Commit   string
 	Failed   []string      // required checks that failed
 	Tag      *green.TagDue // the tag that was pushed, if any
-	Rejected *git.Rejected // why the remote refused the tag that is due
+	Rejected *git.Rejected // why the remote refused the tag
 	Revoked  bool
 
 	passed bool
 }
 
-// Tick judges the first-parent commits of the branch's window by their checks
-// and makes the tags due, pushed one at a time. Tags are never moved, and a tick
-// that finds nothing new writes nothing. It returns the tags it made, or on a dry
-// run would have made. The caller has fetched the branch and its ci tags. A
-// rejected tag is an error, but the other tags are still pushed.
+// Tick checks the first-parent commits in the branch's window, and pushes and returns their new
+// tags. A dry run only returns them. Tags are never moved. The caller must fetch the branch and
+// tags first. A rejected tag is an error, but the others are still pushed.
 func Tick(ctx context.Context, st *stage.Stage, in TickInput) ([]green.TagDue, error) {
 	return tagsOf(tick(ctx, st, in))
 }
@@ -98,7 +96,7 @@ func tick(ctx context.Context, st *stage.Stage, in TickInput) ([]Judged, error) 
 	return judged, nil
 }
 
-// evaluate reads the checks of one commit, unless it is revoked, and pushes the tag that is due.
+// evaluate reads a commit's checks, unless it is revoked, and pushes any new tag.
 func (in TickInput) evaluate(ctx context.Context, sha string, tags []green.Tag, now time.Time) (j Judged, err error) {
 	j = Judged{Commit: sha, Revoked: slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Name == green.RevokedPrefix+sha })}
 	if j.Revoked {
@@ -120,7 +118,7 @@ func (in TickInput) evaluate(ctx context.Context, sha string, tags []green.Tag, 
 		j.Rejected = rejected
 	case err == nil:
 		j.Tag, j.Revoked = due, !j.passed
-	case !errors.Is(err, git.ErrTagExists): // else made elsewhere since the branch was fetched
+	case !errors.Is(err, git.ErrTagExists): // otherwise another writer created it
 		return j, err
 	}
 	return j, nil
@@ -137,7 +135,7 @@ func (in TickInput) push(ctx context.Context, tag *green.TagDue, now time.Time) 
 	return in.Site.Clone.PushTagOption(ctx, tag.Name, tag.Commit, tag.Message, now, option)
 }
 
-// TickBranch fetches a branch and ticks it where it is the one ci.green names.
+// TickBranch fetches a branch and runs Tick if it is ci.green.branch.
 func TickBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]green.TagDue, error) {
 	return tagsOf(JudgeBranch(ctx, st, site, branch))
 }
@@ -155,7 +153,7 @@ func JudgeBranch(ctx context.Context, st *stage.Stage, site *repository.Site, br
 	d, err := site.Declaration(ctx, tip)
 	if err != nil || d.Green == nil || d.Green.Branch != branch {
 		if err != nil && failure.ForUser(err) != nil {
-			return nil, nil //nolint:nilerr // what does not read names no branch
+			return nil, nil //nolint:nilerr // an invalid declaration names no branch
 		}
 		return nil, err
 	}
