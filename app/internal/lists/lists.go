@@ -9,7 +9,7 @@ func Without(names, these []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return slices.Contains(these, n) })
 }
 
-// Union adds to names those of more that are not among them.
+// Union appends the items of more that names lacks.
 func Union(names, more []string) []string {
 	for _, name := range more {
 		if !slices.Contains(names, name) {
