@@ -6,23 +6,21 @@ import (
 	"testing"
 )
 
-// A run that meets a fault of the program each time is given up like any other that
-// can't be carried on, which takes an error.
-func TestAPanicOfAStageIsAnErrorThatSaysWhere(t *testing.T) {
+func TestCatchReturnsPanicWithStack(t *testing.T) {
 	t.Parallel()
 	var nowhere map[string]int
 	done, err := Catch(func() (int, error) {
 		nowhere["x"] = 1
 		return 1, nil
 	})
-	if f, ok := errors.AsType[*panicError](err); !ok || done != 0 || !strings.Contains(f.Error(), "nil map") || !strings.Contains(f.Error(), "survive_test.go") {
+	if f, ok := errors.AsType[*panicError](err); !ok || done != 0 || !strings.Contains(f.Error(), "nil map") || !strings.Contains(f.Error(), "panics_test.go") {
 		t.Errorf("it came to %d, %v", done, err)
 	}
 	_, err = Catch(func() (int, error) {
 		Each(1, []int{1}, func(int) { nowhere["x"] = 1 })
 		return 1, nil
 	})
-	if err == nil || strings.Count(err.Error(), "panic") != 1 {
+	if err == nil || strings.Count(err.Error(), "panic: ") != 1 {
 		t.Errorf("a panic of one step of several came to %v", err)
 	}
 	refused := errors.New("refused")

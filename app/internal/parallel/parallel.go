@@ -5,9 +5,8 @@ import (
 	"sync"
 )
 
-// Each runs f for every item, in order and at most limit of them at one time, 0
-// being any number, and waits. An item waits for no other. Where one panics, the others
-// end, and then the caller panics.
+// Each calls f for every item, at most limit at a time (0 is unlimited), and waits. A panic is
+// raised again in the caller after the other calls finish.
 func Each[T any](limit int, items []T, f func(T)) {
 	if limit == 0 {
 		limit = len(items)
@@ -29,7 +28,7 @@ func Each[T any](limit int, items []T, f func(T)) {
 	close(next)
 	wg.Wait()
 	if fault := faults.First(); fault != nil {
-		panic(fault) //nolint:forbidigo // it is one already
+		panic(fault) //nolint:forbidigo // propagates the original panic
 	}
 }
 
