@@ -82,9 +82,8 @@ func onFailureLine(phases []project.DeployPhase) int {
 	return 0
 }
 
-// refuseUndeclared refuses a read of an output that no root of its component declares:
-// what stands of one that was taken out goes with the next apply, and another never
-// comes.
+// refuseUndeclared refuses a read of an undeclared output. A value left in the state would vanish
+// at the next apply.
 func (p *planner) refuseUndeclared(m *member) error {
 	for _, read := range m.outputReads() {
 		from := p.components[read.Component]
@@ -99,8 +98,7 @@ func (p *planner) refuseUndeclared(m *member) error {
 	return nil
 }
 
-// declares tells whether a root of a component declares an output, as far as all its
-// steps are roots whose code is understood.
+// declares reports whether a component declares an output, as far as its steps can be parsed.
 func (p *planner) declares(c *project.Component, output string) (declared, understood bool) {
 	understood = true
 	for _, step := range c.Steps() {
@@ -135,8 +133,8 @@ func (p *planner) locateState(ctx context.Context, m *member) error {
 	})
 }
 
-// refuseSharedStates fails members that keep one state: each plans the end of what the
-// other makes.
+// refuseSharedStates fails members that share a state, since each would destroy the other's
+// resources.
 func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 	var taken stateOwners
 	named := map[string]*member{}
@@ -153,15 +151,13 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 	}
 }
 
-// stateOwners are the places of states, each with the member that keeps its own there. Its
-// zero value has none.
+// stateOwners maps state locations to members. The zero value is empty.
 type stateOwners struct {
 	mu sync.Mutex
 	by map[string]string
 }
 
-// claim notes where a member keeps its state, "" where that can't be told, and names the
-// other member that keeps its own there, "" for none.
+// claim records a member's state location, if known, and returns another member that has it, or "".
 func (s *stateOwners) claim(member, place string) (other string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

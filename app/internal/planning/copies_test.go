@@ -62,7 +62,7 @@ func filesIn(t *testing.T, dir string) (n int) {
 	return n
 }
 
-func TestAMemberCostsCopiesOfWhatItMayWriteTo(t *testing.T) {
+func TestOnlyWritableFilesAreCopied(t *testing.T) {
 	t.Parallel()
 	const roots, whole = 50, 50 + 50 + 1
 	from := wide(t, roots)
@@ -110,8 +110,7 @@ func TestAMemberCostsCopiesOfWhatItMayWriteTo(t *testing.T) {
 	}
 }
 
-// crowd is a driver that works on two members at a time and looks how many have
-// files while it plans one of them.
+// crowd is a driver with two workers that counts the worktrees during each plan.
 type crowd struct {
 	stagetest.Hostile
 	mu          sync.Mutex
@@ -130,7 +129,7 @@ func (c *crowd) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.
 	return engine.Planned{Part: failedPart(t.Member, "not planned")}, err
 }
 
-func TestOnlyMembersThatAreWorkedOnHaveFiles(t *testing.T) {
+func TestOnlyRunningMembersHaveWorktrees(t *testing.T) {
 	t.Parallel()
 	const roots = 8
 	driver := &crowd{}
@@ -153,14 +152,14 @@ func TestOnlyMembersThatAreWorkedOnHaveFiles(t *testing.T) {
 	}
 }
 
-func TestEachDoesAllAndNoMoreAtATimeThanItMay(t *testing.T) {
+func TestEachRespectsItsLimit(t *testing.T) {
 	t.Parallel()
 	for limit, want := range map[int]int{0: 10, 1: 1, 3: 3, 20: 10} {
 		synctest.Test(t, func(t *testing.T) {
 			var done, now, most atomic.Int32
 			parallel.Each(limit, make([]int, 10), func(int) {
 				most.Store(max(most.Load(), now.Add(1)))
-				time.Sleep(time.Second) // of the bubble: when all that may run do
+				time.Sleep(time.Second) // fake time: waits until all workers block
 				now.Add(-1)
 				done.Add(1)
 			})

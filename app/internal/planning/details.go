@@ -38,7 +38,7 @@ func (p *PlanSet) PrintWarnings(progress func(string)) {
 	}
 }
 
-// RunsCode is what planning and applying the members executes, as the note says it.
+// RunsCode returns the code that planning and applying the members executes.
 func (p *PlanSet) RunsCode() map[string]report.RunsCode {
 	out := map[string]report.RunsCode{}
 	for name, m := range p.Members {

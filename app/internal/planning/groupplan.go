@@ -20,8 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// planGroup plans one group, or says why members of it fall back. What goes wrong with
-// it is no failure of theirs: they are planned one by one then.
+// planGroup plans one group, or returns why its members must be planned separately.
 func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup {
 	one := &plannedGroup{refused: map[string]compose.Refusal{}, plan: &GroupPlan{
 		ID: g.ID, Wave: g.Wave, Capability: g.Capability, Reads: map[string][]engine.GroupRead{}, After: map[string][]string{},
@@ -70,7 +69,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 	return one
 }
 
-// callPlanGroup has the driver plan a group in files of its own.
+// callPlanGroup plans a group in its own worktree.
 func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []engine.Target) (engine.PlannedGroup, error) {
 	grouper, can := p.driver.(engine.Grouper)
 	if !can {
@@ -94,7 +93,7 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 
 // take gives each member of a group its part of the plan.
 func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g compose.Group) {
-	planned.Target = engine.GroupTarget{} // its credentials and values are not kept with the plan
+	planned.Target = engine.GroupTarget{} // credentials and values are not stored with the plan
 	one.plan.Planned = planned
 	for i, m := range one.members {
 		own := planned.Members[i]
@@ -113,8 +112,7 @@ func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g c
 	}
 }
 
-// resolveInGroup resolves a member's step as far as its values come from outside the
-// group, and notes what it reads within.
+// resolveInGroup resolves a member's inputs from outside the group, and lists its reads within it.
 func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, outside upstream) (map[string]digest.Value, error) {
 	for _, read := range m.Component.Reads() {
 		if err := outside.errs[read.Component]; blocksRead(read, err) {
@@ -159,5 +157,5 @@ func (in PlanInput) groupTarget(g *GroupPlan, targets []engine.Target) (engine.G
 	return t, nil
 }
 
-// Name names the worktree of a group among those of members.
+// Name identifies the group's worktree.
 func (g *GroupPlan) Name() string { return "group " + g.ID }

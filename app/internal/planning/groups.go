@@ -29,14 +29,14 @@ type GroupPlan struct {
 	Capability string `json:"capability"`
 	// Members are change-set members, each after those it reads.
 	Members []string `json:"members"`
-	// Planned has no target: its values and credentials are not kept with the plan.
+	// Planned has no target, so that values and credentials are not stored.
 	Planned engine.PlannedGroup `json:"planned"`
 	// Reads and After are those within the group, by member.
 	Reads map[string][]engine.GroupRead `json:"reads"`
 	After map[string][]string           `json:"after"`
 	// RunDir is where the plan was saved and is applied from.
 	RunDir string `json:"runDir"`
-	// Ended is how each member of it ended, by member, once it was applied.
+	// Ended has each member's outcome after the apply.
 	Ended map[string]report.OutcomeStatus `json:"ended,omitempty"`
 }
 
@@ -48,8 +48,7 @@ type groupPlans struct {
 	members map[string]*member // by change-set member
 }
 
-// planGroups decides what is planned together and plans that, but for the groups that
-// are planned.
+// planGroups chooses the groups and plans the new ones.
 func (p *planner) planGroups(ctx context.Context, in compose.Input, planned map[string]*plannedGroup) (*groupPlans, error) {
 	c, plans, err := p.planDue(ctx, in, planned, func(c compose.Composition) []compose.Group { return c.Groups })
 	if err != nil {
@@ -65,9 +64,8 @@ func (p *planner) planGroups(ctx context.Context, in compose.Input, planned map[
 	return all, nil
 }
 
-// planDue composes, and plans the groups that are due and not among those planned, by
-// their members. Whoever can't be planned in its group falls back, into in.Refused, and
-// what is left is composed again: the run goes on, with fewer groups or none.
+// planDue plans the groups that due selects. It adds members that cannot be grouped to in.Refused,
+// and regroups the rest.
 func (p *planner) planDue(ctx context.Context, in compose.Input, planned map[string]*plannedGroup, due func(compose.Composition) []compose.Group) (compose.Composition, []*plannedGroup, error) {
 	for {
 		c, err := compose.Of(in)
@@ -96,7 +94,7 @@ func (p *planner) planDue(ctx context.Context, in compose.Input, planned map[str
 	}
 }
 
-// ComposeInput returns what decides the groups of a selection, but for unknown outputs.
+// ComposeInput returns the input for grouping a selection, without the unknown outputs.
 func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 	_, can := s.driver.(engine.Grouper)
 	in := compose.Input{
@@ -110,7 +108,7 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 	return in
 }
 
-// composeOff names what keeps anything from being planned together, "" for nothing.
+// composeOff returns the setting that disables groups, or "".
 func (in PlanInput) composeOff() string {
 	if c := in.Project.Config; c != nil && c.Terraform != nil && c.Terraform.Compose == "off" {
 		return "terraform.compose: off"
@@ -118,8 +116,7 @@ func (in PlanInput) composeOff() string {
 	return ""
 }
 
-// live are the components of which a root may be live: those of a project that choudoufu
-// applies, since which of its roots are is not told by all of their files.
+// live returns the components that may have no state. With choudoufu, any root may be live.
 func (in PlanInput) live() map[string]bool {
 	live := map[string]bool{}
 	if c := in.Project.Config; c == nil || c.Terraform == nil || c.Terraform.Binary != "choudoufu" {
@@ -145,7 +142,7 @@ func (p *planner) unknown(ctx context.Context, order []string) map[report.Unknow
 	return out
 }
 
-// plannedGroup is a group as it was planned, or why members of it fall back.
+// plannedGroup is a group's plan or its fallback reasons.
 type plannedGroup struct {
 	plan        *GroupPlan
 	members     []*member
@@ -155,8 +152,7 @@ type plannedGroup struct {
 
 func groupKey(g compose.Group) string { return strings.Join(g.Members, " ") }
 
-// planNew plans the groups that were not planned yet, as many at one time as the
-// driver works on. Its error is that planning was called off.
+// planNew plans the new groups concurrently. It fails only if interrupted.
 func (p *planner) planNew(ctx context.Context, groups []compose.Group, planned map[string]*plannedGroup) error {
 	due := slices.DeleteFunc(slices.Clone(groups), func(g compose.Group) bool { return planned[groupKey(g)] != nil })
 	var mu sync.Mutex
@@ -178,8 +174,8 @@ func (p *planner) planNew(ctx context.Context, groups []compose.Group, planned m
 	return ctx.Err()
 }
 
-// dropOthers forgets the plans of groups that are none any more, with their files: a
-// smaller one may have the same name.
+// dropOthers deletes the plans and files of dissolved groups, since a smaller group may reuse the
+// name.
 func (p *planner) dropOthers(groups []compose.Group, planned map[string]*plannedGroup) {
 	for key, one := range planned {
 		if one.plan != nil && !slices.ContainsFunc(groups, func(g compose.Group) bool { return groupKey(g) == key }) {
@@ -189,7 +185,7 @@ func (p *planner) dropOthers(groups []compose.Group, planned map[string]*planned
 	}
 }
 
-// dissolved is a group no member of which can be planned in it.
+// dissolved returns a group whose members all fall back.
 func dissolved(g compose.Group, why string) *plannedGroup {
 	out := &plannedGroup{refused: map[string]compose.Refusal{}}
 	for _, name := range g.Members {
@@ -198,7 +194,7 @@ func dissolved(g compose.Group, why string) *plannedGroup {
 	return out
 }
 
-// reportGroups gives a report the groups of a set, and why others are in none.
+// reportGroups adds a set's groups and fallbacks to a report.
 func (p *PlanSet) reportGroups(r *report.Report) {
 	for _, g := range p.Groups {
 		r.Groups = append(r.Groups, g.Row())
@@ -206,12 +202,12 @@ func (p *PlanSet) reportGroups(r *report.Report) {
 	r.Fallbacks = p.Fallbacks
 }
 
-// Row is the group as a report says it, before it is applied.
+// Row describes the group for a report, without outcomes.
 func (g *GroupPlan) Row() report.Group {
 	return report.Group{Group: g.ID, Wave: g.Wave, Capability: g.Capability, Members: g.Members, Digest: g.Planned.Digest}
 }
 
-// SetOutcomes keeps how members of a group ended.
+// SetOutcomes stores the outcomes of a group's members.
 func (g *GroupPlan) SetOutcomes(ends map[string]report.OutcomeStatus) {
 	if g.Ended == nil {
 		g.Ended = map[string]report.OutcomeStatus{}
@@ -236,8 +232,7 @@ func (p *PlanSet) GroupOf(member string) *GroupPlan {
 	return p.Groups[i]
 }
 
-// WithGroups adds to members everything that can only be applied with one of them: the
-// plan of a group is applied as it is or not at all.
+// WithGroups adds the other members of each member's group, since a group's plan cannot be split.
 func (p *PlanSet) WithGroups(members []string) []string {
 	out := slices.Clone(members)
 	for _, name := range members {
@@ -248,8 +243,7 @@ func (p *PlanSet) WithGroups(members []string) []string {
 	return out
 }
 
-// WithDependents are the members and everything that follows from one of them, or can only
-// be applied with one of those.
+// WithDependents returns the members with their dependents and groups.
 func (p *PlanSet) WithDependents(passes run.Passes, members []string) []string {
 	for {
 		more := passes.Dependents(p.WithGroups(members))
@@ -260,8 +254,7 @@ func (p *PlanSet) WithDependents(passes run.Passes, members []string) []string {
 	}
 }
 
-// LockID is the word by which everybody names the apply of the group: the name of its
-// run's directory is of this apply alone.
+// LockID identifies this apply of the group. It derives from the unique run directory.
 func (g *GroupPlan) LockID() string {
 	sum := sha256.Sum256([]byte(filepath.Base(g.RunDir)))
 	return hex.EncodeToString(sum[:6])

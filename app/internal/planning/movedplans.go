@@ -15,10 +15,9 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// planSelection plans all that is selected at one time, against the outputs that stand,
-// and looks what that moves. What reads a moved output from outside its group has a
-// plan with a value that will not stand: it is a hole. A group that it was a member of
-// is composed again without it. Each look finds more outputs that move or is the last.
+// planSelection plans the selection against current outputs. Readers of a changing output outside
+// their group become holes, and their groups are replanned. It repeats until no more outputs
+// change.
 func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
 	in := p.ComposeInput(selection)
 	in.Unknown = p.unknown(ctx, selection.Order())
@@ -53,9 +52,8 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 	}
 }
 
-// moves are the outputs that each component's plan moves. One that an earlier apply of
-// the commit applied, and that changes no resource now, is not applied again, whatever
-// becomes of its outputs: they stand.
+// moves returns the outputs that each component's plan changes. An already applied component
+// without resource changes has none.
 func (p *planner) moves(members []*member) (map[string][]string, error) {
 	moves := map[string][]string{}
 	for _, m := range members {
@@ -77,8 +75,8 @@ func (p *planner) moves(members []*member) (map[string][]string, error) {
 	return moves, nil
 }
 
-// makeHoles drops the plans that were made with a value that will not stand. A plan that
-// failed in a valid root may work with the new value, so its error becomes a warning.
+// makeHoles drops plans made with a value that will change. A valid root that failed may work with
+// the new value, so its error becomes a warning.
 func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[report.UnknownInput]bool) {
 	for _, m := range members {
 		if m.planned.Group != "" || m.planned.Error != "" && !m.rejected {

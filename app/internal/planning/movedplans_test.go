@@ -78,9 +78,7 @@ func (*moving) Unended() ([]engine.UnendedGroup, error) { return nil, nil }
 
 func (*moving) Forget(engine.UnendedGroup) error { return errors.New("not asked for") }
 
-// No reader outside the group keeps a plan made with a value that its upstream's plan
-// moves.
-func TestAReaderOfWhatAPlanMovesIsAHole(t *testing.T) {
+func TestReaderOfChangingOutputIsAHole(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		compose string
@@ -150,9 +148,8 @@ func TestAReaderOfWhatAPlanMovesIsAHole(t *testing.T) {
 	}
 }
 
-// ADR 0014: what an earlier apply of the commit applied is not applied again for an
-// output that no plan leaves as it is.
-func TestWhatIsNotAppliedAgainMovesNothing(t *testing.T) {
+// An output that differs in every plan must not cause a second apply.
+func TestAppliedComponentChangesNoOutputs(t *testing.T) {
 	t.Parallel()
 	update := changeset.Entry{Member: "net", Address: "a.b", Action: changeset.Update}
 	for name, tt := range map[string]struct {

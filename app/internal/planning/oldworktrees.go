@@ -14,23 +14,21 @@ import (
 // saves and restores.
 const savedByDriver = ".2"
 
-// takeWritten serves an apply that an earlier release planned: the files of its plans are
+// restorePlanFiles serves an apply that an earlier release planned: the files of its plans are
 // only in their worktrees.
-func (t *worktrees) takeWritten(member, fresh string) error {
+func (t *worktrees) restorePlanFiles(member, fresh string) error {
 	if t.written == "" || strings.HasSuffix(t.written, savedByDriver) {
 		return nil
 	}
 	return addWritten(filepath.Join(t.written, SafeName(member)), fresh)
 }
 
-// addWritten copies the regular files that a plan left in its worktree and the
-// commit does not have into a fresh one. Files of the commit are never replaced,
-// so the code that is applied is the commit's. What terraform keeps for itself
-// stays behind; no link is followed, and nothing is written outside.
+// addWritten copies the regular files that a plan created into a fresh worktree. It never replaces
+// committed files or follows links, and skips Terraform's own files.
 func addWritten(planned, fresh string) error {
 	from, err := os.OpenRoot(planned)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // nothing of it was planned by this process, or it is gone
+		return nil // the plan's worktree does not exist
 	}
 	if err != nil {
 		return err

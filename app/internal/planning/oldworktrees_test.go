@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAnApplyTakesOverWhatItsPlanWroteAndNothingOfTheCommit(t *testing.T) {
+func TestApplyCopiesOnlyFilesThePlanCreated(t *testing.T) {
 	t.Parallel()
 	planned, fresh, outside := t.TempDir(), t.TempDir(), t.TempDir()
 	write := func(dir, name, text string) {

@@ -29,29 +29,25 @@ type PlanInput struct {
 	// Base and Head bound the change: what differs between them selects the
 	// components.
 	Base, Head string
-	// Tried are commits between the two whose apply did not finish. What they changed may
-	// stand, so that what differs from one of them is part of the change, too.
+	// Tried lists commits in the range with an unfinished apply. Differences from them are selected
+	// too.
 	Tried []string
 	// Only are the members to plan, of those the change selects; nil is all.
 	Only []string
-	// WaveByWave: each wave is planned after the one before it applied, so nothing is
-	// planned together.
+	// WaveByWave plans each wave after the previous one applies, which disables groups.
 	WaveByWave bool
-	// Applied are components that an earlier apply of the commit applied: a group is of
-	// the others, and reads what stands of these.
+	// Applied lists components already applied at this commit. They join no group.
 	Applied []string
 	// Gated has no effect: every apply checks the gates of components.
 	Gated bool
-	// Paths keep a pull request that touches none of them from being planned;
-	// empty means every path (x-bot.plan.paths).
+	// Paths is x-bot.plan.paths. If set, only a pull request that touches one is planned.
 	Paths    []string
 	RunDir   string
 	Progress func(line string) // nil for none
-	// Ending is called when the last plan is made and has only to be read; it does not
-	// block. nil for nobody.
+	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
 	Ending func()
 
-	// Open are members that are not planned, and whose outputs are not read.
+	// Open lists locked members, which are neither planned nor read.
 	Open statelock.Locked
 
 	scope    *scope
@@ -59,18 +55,15 @@ type PlanInput struct {
 	keeper   engine.Keeper
 	kinds    kinds.Registry
 	instance *Instance
-	// KeepTrees leaves the members' worktrees for an apply to take over what the
-	// plans wrote; they go with RunDir.
+	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 
 	planOnly      bool // no apply follows
 	differingVars []string
 }
 
-// PlanMembers plans every selected component against the outputs standing now.
-// Nothing here fails a plan as a whole but a broken graph or a clone that can't
-// be read: what goes wrong with one member is that member's failure, said in
-// the document.
+// PlanMembers plans the selected components against current outputs. A member's failure is recorded
+// in the document, and is not an error.
 func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, error) {
 	s, err := NewSession(ctx, st, in, nil)
 	if err != nil {
@@ -144,9 +137,7 @@ func (p *planner) prepare(ctx context.Context, components []string) error {
 	return nil
 }
 
-// planAll plans every step of the selection that is in no group and was not planned
-// yet, as many at one time as the driver works on: the files of the others are not
-// made yet, or gone.
+// planAll plans the remaining ungrouped steps concurrently. Only running steps have worktrees.
 func (p *planner) planAll(ctx context.Context, order []string, grouped map[string]*member) []*member {
 	var all, due, together []*member
 	for _, name := range order {
@@ -188,8 +179,7 @@ func (p *planner) planAll(ctx context.Context, order []string, grouped map[strin
 	return append(all, together...)
 }
 
-// countDown has the last of the members whose plan is made tell whoever waits for
-// that, the first time: what is planned once more then is seldom much.
+// countDown calls Ending once, after the last member's first plan.
 func (p *planner) countDown(members []*member) {
 	var left atomic.Int64
 	left.Store(int64(len(members)))
@@ -202,7 +192,7 @@ func (p *planner) countDown(members []*member) {
 	}
 }
 
-// fail says in the document that a member could not be planned, and why.
+// fail records why a member failed to plan.
 func (p *planner) fail(ctx context.Context, m *member, err error) {
 	m.planned.Error, m.planned.Cause = p.Words(ctx, err), err
 	m.part = failedPart(m.name, m.planned.Error)
@@ -225,12 +215,12 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 	return set, err
 }
 
-// plans tells whether a member of the selection is to be planned.
+// plans reports whether a member is to be planned.
 func (in PlanInput) plans(member string) bool {
 	return in.Only == nil || slices.Contains(in.Only, member)
 }
 
-// planned tells whether a component has a step that is to be planned.
+// planned reports whether a component has a step to plan.
 func (p *planner) planned(component string) bool {
 	return slices.ContainsFunc(MembersOf(p.components[component]), func(ref StepRef) bool { return p.in.plans(ref.Member()) })
 }

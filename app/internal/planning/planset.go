@@ -21,13 +21,11 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// PlanSet is what planning a selection came to: a document, and what an apply
-// needs to carry exactly these plans out.
+// PlanSet is a planned selection: its document and the saved plans to apply.
 type PlanSet struct {
-	// Selection has the waves that are run: each group stands in one.
+	// Selection has the waves to run. Each group is in one wave.
 	Selection graph.Selection `json:"selection"`
-	// FanOut is the component-fan-out digest of what was selected, whatever was
-	// planned together.
+	// FanOut is the selection's component-fan-out digest, which ignores groups.
 	FanOut   digest.Digest       `json:"fanOut"`
 	Document *changeset.Document `json:"document"`
 	// Sources is the hash of what each member was planned from.
@@ -40,12 +38,12 @@ type PlanSet struct {
 	DependsOn map[string][]string `json:"dependsOn"`
 	// Positions say, by member, which steps may run at the same time.
 	Positions map[string]project.Position `json:"positions,omitempty"`
-	// Groups are planned, and applied, as one; Fallbacks say why others are not.
+	// Groups and Fallbacks list the groups, and why other components are in none.
 	Groups    []*GroupPlan      `json:"groups,omitempty"`
 	Fallbacks []report.Fallback `json:"fallbacks,omitempty"`
 	// Warnings are about the change as a whole; those of one plan are in its member.
 	Warnings []string `json:"warnings,omitempty"`
-	// Trees is the directory the plans ran in, "" where it was not kept.
+	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
 	Trees string `json:"trees"`
 
 	origin *gating.Origin
@@ -57,17 +55,16 @@ type PlanSet struct {
 type PlannedMember struct {
 	Component string `json:"component"`
 	Step      int    `json:"step"` // index of the step in the component
-	// Group is the group it is planned in, "" for none: then Planned is applied with it.
+	// Group names the group that it is planned and applied with, if any.
 	Group string `json:"group,omitempty"`
 	// Planned is the zero value when the member failed to plan or is a hole.
 	Planned engine.Planned `json:"planned"`
-	// Reads are the upstream outputs the plan was made with, as hashes: what is
-	// kept holds no output's value. Within are those that its group passes on.
+	// Reads has hashes of the upstream outputs that the plan used. Within lists the reads inside its
+	// group.
 	Reads   []run.InputRead `json:"reads"`
 	Within  []run.InputRead `json:"within,omitempty"`
 	Unknown []project.Read  `json:"unknown"` // reads without a value: the member is a hole
-	// Done: an apply of this commit applied it before, with the same reads, so that
-	// outputs that no plan leaves as they are do not apply it again.
+	// Done marks a member already applied at this commit with the same reads. It is not applied again.
 	Done  bool   `json:"done,omitempty"`
 	Error string `json:"error"`
 
@@ -75,7 +72,7 @@ type PlannedMember struct {
 	Cause error `json:"-"`
 }
 
-// Side is the set as coverage compares it.
+// Side converts the set for the coverage check.
 func (p *PlanSet) Side() cover.Side {
 	side := cover.Side{Doc: p.Document, Sources: p.Sources, SourcesV1: p.SourcesV1, Code: map[string]terraform.RunsCode{}}
 	for name, m := range p.Members {
@@ -84,7 +81,7 @@ func (p *PlanSet) Side() cover.Side {
 	return side
 }
 
-// Nothing tells which members have nothing to apply.
+// Nothing reports which members have nothing to apply.
 func (p *PlanSet) Nothing() map[string]bool {
 	out := map[string]bool{}
 	for name, m := range p.Members {
@@ -109,32 +106,32 @@ func (p *PlanSet) NothingDue() bool {
 	return true
 }
 
-// LockIDs are the marks of groups that kept members from being planned.
+// LockIDs returns the locks that prevented planning.
 func (p *PlanSet) LockIDs() []string {
-	var marks []string
+	var ids []string
 	for _, m := range p.Members {
 		if o, is := errors.AsType[statelock.LockedError](m.Cause); is {
-			marks = lists.Union(marks, []string{o.ID})
+			ids = lists.Union(ids, []string{o.ID})
 		}
 	}
-	slices.Sort(marks)
-	return marks
+	slices.Sort(ids)
+	return ids
 }
 
-// LockMessage says what has to be done about them, once for all members of each.
+// LockMessage explains how to release each lock.
 func (p *PlanSet) LockMessage() string {
-	var said []string
+	var messages []string
 	for _, u := range p.Units {
 		if m := p.Members[u.Member]; m != nil {
 			if _, is := errors.AsType[statelock.LockedError](m.Cause); is {
-				said = lists.Union(said, []string{m.Error})
+				messages = lists.Union(messages, []string{m.Error})
 			}
 		}
 	}
-	return strings.Join(said, "\n")
+	return strings.Join(messages, "\n")
 }
 
-// Holes are the members that read what has no value yet.
+// Holes returns the members with unknown inputs.
 func (p *PlanSet) Holes() []string {
 	var out []string
 	for name, m := range p.Members {
@@ -145,16 +142,14 @@ func (p *PlanSet) Holes() []string {
 	return out
 }
 
-// DigestOf is the digest of the set of some members, which is what the gate of a
-// round or a wave binds.
+// DigestOf returns the set digest of members, which a round or wave gate binds.
 func (p *PlanSet) DigestOf(members []string) (digest.Digest, error) {
 	return changeset.WaveDigest(slices.DeleteFunc(slices.Clone(p.Document.Members), func(m changeset.Member) bool {
 		return !slices.Contains(members, m.Member)
 	}))
 }
 
-// filterWaves are the waves with some of their components alone. A wave keeps its number,
-// so one may be empty.
+// filterWaves filters the waves' components. Empty waves remain, to preserve numbering.
 func filterWaves(waves [][]string, wanted func(component string) bool) [][]string {
 	out := make([][]string, len(waves))
 	for i, wave := range waves {
@@ -163,7 +158,7 @@ func filterWaves(waves [][]string, wanted func(component string) bool) [][]strin
 	return out
 }
 
-// Only is the set of the named members alone, with a document of its own.
+// Only returns a subset with its own document.
 func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 	if len(names) == len(p.Members) {
 		return p, nil
@@ -186,7 +181,7 @@ func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 	return set, nil
 }
 
-// Has tells that a member of the component is in the set.
+// Has reports whether the set has a member of the component.
 func (p *PlanSet) Has(component string) bool {
 	return slices.ContainsFunc(p.Units, func(u run.Unit) bool { return u.Component == component })
 }
@@ -201,7 +196,7 @@ func (p *PlanSet) PlanMissing(member string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// HolesOf are the members of a document that read what has no value yet, of so many.
+// HolesOf returns a document's holes and its number of members.
 func HolesOf(doc *changeset.Document) (holes []string, members int) {
 	if doc == nil {
 		return nil, 0

@@ -23,15 +23,14 @@ type PullInput struct {
 	// Head is planned merged into BaseTip.
 	Head, BaseTip, BaseBranch string
 	Number                    int
-	// Env keeps to one env, "" plans all of the branch.
+	// Env selects one environment; "" means all of the branch.
 	Env, Member string
-	// RootOnly keeps to the root project where Member is "".
+	// RootOnly selects only the root project if Member is "".
 	RootOnly bool
-	Gate     string // overrides the env's gate, "" does not
-	Dir      string // where the run keeps its files; the caller removes it
+	Gate     string // overrides the environment's gate if set
+	Dir      string // run directory; the caller removes it
 	Progress func(line string)
-	// Ending is called when the last plan is made and has only to be read; it does not
-	// block. nil for nobody.
+	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
 	Ending func()
 }
 
@@ -44,19 +43,18 @@ type PullPlan struct {
 	Report report.Report
 }
 
-// Trust says what a pull request's own declaration could not change yet.
+// Trust has the approval rules, which a pull request cannot change before it merges.
 type Trust struct {
 	Declaration *project.Declaration
 	// Changed: the head changes identity, security or x-bot; it counts after the
 	// merge.
 	Changed bool
 
-	commit string // that Declaration was read of
+	commit string // the source of Declaration
 }
 
-// PlanPull plans the merge of a pull request into its base branch, for every
-// env and project concerned. What the author can mend (a conflict, a broken
-// declaration) is a report that says so, not an error.
+// PlanPull plans a pull request's merge result for each environment and project. A conflict or
+// invalid declaration gives a failed report, not an error.
 func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, Trust, error) {
 	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
@@ -107,7 +105,7 @@ type envProject struct {
 	project project.Project
 }
 
-// wanted are the envs and projects that are asked for.
+// wanted returns the requested environments and projects.
 func (in PullInput) wanted(envs []project.Env, projects []project.Project) []envProject {
 	var all []envProject
 	for _, env := range envs {
@@ -126,9 +124,8 @@ func (in PullInput) wanted(envs []project.Env, projects []project.Project) []env
 	return all
 }
 
-// trust reads the declaration that binds the gates: the base branch's. Where
-// the base has none that reads, the head's serves for planning, so that a pull
-// request that adds or repairs one gets a plan.
+// trust reads the base branch's declaration. If that is missing or invalid, planning uses the
+// head's, so that a fix gets a plan.
 func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error) {
 	base, baseErr := in.Site.Declaration(ctx, in.BaseTip)
 	head, headErr := in.Site.Declaration(ctx, mergeResult)
@@ -169,7 +166,7 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 	return plan, nil
 }
 
-// address says which pull request, env and gate a report is of.
+// address sets a report's pull request, environment and gate.
 func (in PullInput) address(r *report.Report, p gating.Policy, member, mergeBase string) {
 	r.Env, r.Member, r.Base, r.Head = p.Env.Name, member, mergeBase, in.Head
 	r.Op, r.Gate = "pr-unknown", p.Env.Gate
@@ -179,7 +176,7 @@ func (in PullInput) address(r *report.Report, p gating.Policy, member, mergeBase
 	}
 }
 
-// FailedReport says of a project that it did not plan, and why.
+// FailedReport returns the report of a project that failed to plan.
 func (in PullInput) FailedReport(p gating.Policy, member, mergeBase string, problem error) (report.Report, error) {
 	r, err := report.New(report.Plan, nil, nil)
 	if err != nil {
@@ -190,9 +187,8 @@ func (in PullInput) FailedReport(p gating.Policy, member, mergeBase string, prob
 	return r, nil
 }
 
-// failedPlans is one failed report for every env and project, so that every
-// context gets its status. Without any declaration there is the default env
-// alone.
+// failedPlans returns a failed report per environment and project, so that each gets a status.
+// Without a declaration it uses the default environment.
 func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, mergeBase string, problem error) ([]PullPlan, Trust, error) {
 	b := repository.Undeclared()
 	if trust.Declaration != nil {
@@ -217,7 +213,7 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 	return plans, trust, nil
 }
 
-// Report is the set as a report, without its address.
+// Report converts the set to a report, without pull request, environment or gate.
 func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 	components := make(map[string]string, len(p.Members))
 	for name, m := range p.Members {
@@ -242,7 +238,7 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 	return r, nil
 }
 
-// codeRow is what a plan executes, as the note says it; nil when nothing.
+// codeRow describes the code that a plan executes, or returns nil.
 func codeRow(code terraform.RunsCode) *report.RunsCode {
 	if len(code.Provisioners) == 0 && len(code.External) == 0 && !code.HasDeferredReads {
 		return nil

@@ -34,8 +34,7 @@ func (s *scope) refuseDropped(before *scanned) error {
 	return nil
 }
 
-// manages tells whether a root directory's configuration holds a resource or a
-// module.
+// manages reports whether a root declares a resource or module.
 func manages(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

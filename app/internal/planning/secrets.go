@@ -11,27 +11,24 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// An output is a secret where its root says so. A root that reads one gets it as a plain
-// value, and may hand it on in an output of which it does not say so. Such an output is
-// treated as the secret that it holds: whoever reads it shows no more of it than the one
-// that read the secret did.
+// A root receives a sensitive output as a plain value, and may expose it in an output that it does
+// not mark. Such outputs are treated as sensitive too.
 
-// secretPaths tell how secrets may come from one component to another.
+// secretPaths tracks how secrets can flow between components.
 type secretPaths struct {
 	driver     engine.OutputReader
 	in         PlanInput
 	components map[string]*project.Component
 
 	mu       sync.Mutex
-	declared map[string]map[string]bool // outputs by root, as Declared; nil: not understood
+	declared map[string]map[string]bool // outputs by root; nil if it cannot be parsed
 }
 
 func newSecretPaths(driver engine.OutputReader, in PlanInput, components map[string]*project.Component) *secretPaths {
 	return &secretPaths{driver: driver, in: in, components: components, declared: map[string]map[string]bool{}}
 }
 
-// above are the components whose outputs may have reached another one, and those of them
-// of which an output is read there that they declare to be a secret.
+// above returns a component's transitive upstreams, and those whose sensitive outputs are read.
 func (p *secretPaths) above(name string) (all, secret map[string]bool) {
 	all, secret = map[string]bool{}, map[string]bool{}
 	for next := []string{name}; len(next) > 0; next = next[1:] {
@@ -52,8 +49,7 @@ func (p *secretPaths) above(name string) (all, secret map[string]bool) {
 	return all, secret
 }
 
-// declaresSecret tells that a component's code says of an output that it is a secret, or
-// is not understood.
+// declaresSecret reports whether an output is declared sensitive or its root cannot be parsed.
 func (p *secretPaths) declaresSecret(component, output string) bool {
 	c := p.components[component]
 	if c == nil {
@@ -86,8 +82,7 @@ func (p *secretPaths) declaredBy(root project.Root) map[string]bool {
 	return declared
 }
 
-// unread are the components that have to be read besides those that were, to know the
-// secrets that the outputs of names may hand on.
+// unread returns the further components to read to find the secrets that names may expose.
 func (p *secretPaths) unread(names []string, outputs map[string]outputs) []string {
 	found := map[string]bool{}
 	for _, name := range names {
@@ -101,8 +96,8 @@ func (p *secretPaths) unread(names []string, outputs map[string]outputs) []strin
 	return slices.Sorted(maps.Keys(found))
 }
 
-// mark gives outputs with those of names marked that hand a secret on. Where a secret
-// above one could not be read all of its outputs may.
+// mark flags the outputs of names that contain a secret. If an upstream secret is unreadable, it
+// flags all.
 func (p *secretPaths) mark(names []string, known map[string]outputs, failed map[string]error) map[string]outputs {
 	all := maps.Clone(known)
 	for _, name := range names {
@@ -119,7 +114,7 @@ func (p *secretPaths) mark(names []string, known map[string]outputs, failed map[
 		}
 		marked := make(outputs, len(known[name]))
 		for key, o := range known[name] {
-			o.Sensitive = o.Sensitive || hidden || holdsSecret(o.Value, secrets)
+			o.Sensitive = o.Sensitive || hidden || containsSecret(o.Value, secrets)
 			marked[key] = o
 		}
 		all[name] = marked
@@ -127,15 +122,14 @@ func (p *secretPaths) mark(names []string, known map[string]outputs, failed map[
 	return all
 }
 
-// What is shorter is a secret nowhere: too much else reads the same. Up to a certain
-// length a secret is only found where it is all of a text.
+// To limit false matches, very short secrets are ignored and short ones must match a whole string.
 const (
 	leastSecret = 4
 	leastWithin = 8
 )
 
-// holdsSecret tells that a value has the text of a secret in it.
-func holdsSecret(v digest.Value, secrets []digest.Value) bool {
+// containsSecret reports whether a value contains a secret.
+func containsSecret(v digest.Value, secrets []digest.Value) bool {
 	texts := textsOf(v)
 	for _, secret := range secrets {
 		for _, s := range textsOf(secret) {
@@ -149,7 +143,7 @@ func holdsSecret(v digest.Value, secrets []digest.Value) bool {
 	return false
 }
 
-// textsOf are the texts in a value, keys of objects among them.
+// textsOf returns the strings in a value, including object keys.
 func textsOf(v digest.Value) []string {
 	if text, ok := v.Text(); ok {
 		return []string{text}
@@ -161,12 +155,12 @@ func textsOf(v digest.Value) []string {
 	return texts
 }
 
-// secretsIn are a secret and those that it was made of.
+// secretsIn returns a secret and the secrets that it contains.
 func secretsIn(value digest.Value, outputs map[string]outputs) []digest.Value {
 	secrets := []digest.Value{value}
 	for _, outs := range outputs {
 		for _, o := range outs {
-			if o.Sensitive && holdsSecret(value, []digest.Value{o.Value}) {
+			if o.Sensitive && containsSecret(value, []digest.Value{o.Value}) {
 				secrets = append(secrets, o.Value)
 			}
 		}

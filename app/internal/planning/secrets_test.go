@@ -17,8 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// declaring is a driver of whose roots the outputs that begin with "secret" are declared
-// secrets, but for a root "odd", which is not understood.
+// declaring is a driver whose "secret" outputs are sensitive. The root "odd" cannot be parsed.
 type declaring struct{ engine.OutputReader }
 
 func (declaring) Declared(_, _ string, root project.Root) (map[string]bool, error) {
@@ -59,9 +58,7 @@ func output(value string, sensitive bool) outputs {
 	return outputs{"plain": {Value: v, Sensitive: sensitive}, "other": {Value: digest.StringOf("nothing of it")}}
 }
 
-// soundness, redaction: an output that holds a secret from further up is one too, whatever
-// its root says of it.
-func TestAnOutputThatHandsASecretOnIsOne(t *testing.T) {
+func TestOutputContainingASecretIsSensitive(t *testing.T) {
 	t.Parallel()
 	key := output(`"open-sesame-7"`, true)
 	chain := map[string][]string{"key": nil, "app": {"key.secret"}, "web": {"app.plain"}, "edge": {"web.plain"}}
@@ -99,7 +96,7 @@ func TestAnOutputThatHandsASecretOnIsOne(t *testing.T) {
 		if known[c.of]["plain"].Sensitive {
 			t.Errorf("%s: what was read was changed", name)
 		}
-		// What of it is shown is masked in what its readers say, too.
+		// The secret is masked in its readers' output too.
 		if secrets := secretsIn(got["plain"].Value, known); c.known["key"] != nil && c.want && c.failed == nil &&
 			!slices.ContainsFunc(secrets, func(v digest.Value) bool { return v.String() == key["plain"].Value.String() || v.String() == `"wxyz"` }) {
 			t.Errorf("%s: masked are %v", name, secrets)
@@ -107,8 +104,7 @@ func TestAnOutputThatHandsASecretOnIsOne(t *testing.T) {
 	}
 }
 
-// To know the secrets, those that declare one are read though nobody here reads them.
-func TestWhatDeclaresASecretFurtherUpIsRead(t *testing.T) {
+func TestIndirectUpstreamSecretsAreRead(t *testing.T) {
 	t.Parallel()
 	paths := pathsOf(t, map[string][]string{
 		"key": nil, "app": {"key.secret", "net.plain"}, "web": {"app.plain"}, "edge": {"web.plain"}, "net": nil, "odd": nil, "log": {"odd.plain"},

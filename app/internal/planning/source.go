@@ -117,7 +117,7 @@ func (s *Session) objectsV1(ctx context.Context, m *member) (objects map[string]
 	if !declared {
 		return nil, true, nil
 	}
-	given, err := givenTo(m, s.in.Env)
+	given, err := variablesText(m, s.in.Env)
 	if err != nil {
 		return nil, false, err
 	}
@@ -144,9 +144,8 @@ func coversFiles(objects, files map[string]string) bool {
 	return true
 }
 
-// givenTo is the text of what a member's root is given besides its files: a variable
-// may name one.
-func givenTo(m *member, env project.Env) (string, error) {
+// variablesText returns a root's component and variables as text, since they may name files.
+func variablesText(m *member, env project.Env) (string, error) {
 	component, err := m.Component.Node.ToValue()
 	if err != nil {
 		return "", err

@@ -24,7 +24,7 @@ type member struct {
 
 	planned  *PlannedMember
 	part     changeset.Part
-	made     func() // called once its plan is made, or it has none; any number of times
+	made     func() // called after planning; idempotent
 	rejected bool   // the driver ran and failed
 }
 
@@ -74,9 +74,9 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
 	planned, err := driver.Plan(stepCtx, target, step.Line)
 	if interrupted := step.End(); err != nil {
-		told, forUser := errors.AsType[*engine.Told](err)
+		userErr, forUser := errors.AsType[*engine.Told](err)
 		if m.rejected = forUser && interrupted == nil; m.rejected && m.Step().RootOf() == "" {
-			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, told) // Terraform names its own files
+			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform names its own files
 		}
 		return cmp.Or(interrupted, err)
 	}

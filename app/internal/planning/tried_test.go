@@ -14,9 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
-// Soundness I8: what an apply that did not finish changed, and a later commit took back,
-// is planned again, since it may stand; and a root that it may have made is not dropped.
-func TestAChangeTakenBackBeforeItsApplyFinishedIsPlanned(t *testing.T) {
+// An unfinished apply may have created resources, so its roots must be replanned and cannot be
+// dropped.
+func TestRevertOfUnfinishedApplyIsPlanned(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	component := func(name string) []byte {

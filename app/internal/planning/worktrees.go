@@ -13,23 +13,21 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// worktrees are the files the members of one phase run in, each member its own copy of
-// what its code may write to: the code of one can't change what another plans or
-// applies, and no apply runs where a plan's code ran before. All else of the
-// commit they see in the one checkout, read-only, where the planner can show it to
-// them; where it can't, they have copies of that too.
+// worktrees gives each member a private copy of its writable files, so that it cannot affect
+// another member or a later apply. The rest of the checkout is shared read-only if the sandbox
+// allows, and copied otherwise.
 type worktrees struct {
 	planner engine.Planner
 	from    string // directory of a Checkout
 	dir     string // of the copies, private to the phase
-	// written is the directory of the planning phase's copies, or empty. See takeWritten.
+	// written is the directory of the planning phase's copies, or empty. See restorePlanFiles.
 	written string
 
 	mu   sync.Mutex          // one copy at a time: the first member starts while the next is copied
-	made map[string][]string // by member, what it has of its own
+	made map[string][]string // private directories, by member
 }
 
-// newWorktrees makes the directory of a phase that is called once by that name.
+// newWorktrees creates a phase's directory. The name must be unique.
 func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planner, runDir, phase string) (*worktrees, error) {
 	t := &worktrees{planner: planner, from: c.Dir, dir: filepath.Join(runDir, phase+"-"+st.NewID()+savedByDriver), made: map[string][]string{}}
 	if err := repository.MakeDir(t.dir); err != nil {
@@ -38,8 +36,7 @@ func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planne
 	return t, nil
 }
 
-// prepare puts a member's files where it runs and says so in its target: its own
-// worktree, made when it is first asked for. projectDir is relative to it.
+// prepare sets the target's worktree, creating it on first use. projectDir is relative to it.
 func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -60,8 +57,7 @@ func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 	return nil
 }
 
-// prepareGroup puts all files where the members of a group run, in one worktree, and
-// says so in their targets.
+// prepareGroup gives all targets of a group one complete worktree.
 func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDir string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -69,7 +65,7 @@ func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDi
 	if _, made := t.made[name]; !made {
 		err := git.CopyWorktree(t.from, dir, ".")
 		if err == nil {
-			err = t.takeWritten(name, dir)
+			err = t.restorePlanFiles(name, dir)
 		}
 		if err != nil {
 			_ = os.RemoveAll(dir)
@@ -92,19 +88,19 @@ func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]strin
 	if err := git.CopyWorktree(t.from, dir, own...); err != nil {
 		return own, err
 	}
-	if err := t.takeWritten(target.Member, dir); err != nil {
+	if err := t.restorePlanFiles(target.Member, dir); err != nil {
 		return nil, fmt.Errorf("copying the files that its plan wrote: %w", err)
 	}
 	return own, nil
 }
 
-// remove removes a member's worktree, which nothing more runs in.
+// remove deletes a member's worktree.
 func (t *worktrees) remove(member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if _, made := t.made[member]; made {
 		delete(t.made, member)
-		// What is left goes with the run's directory.
+		// Leftovers are deleted with the run directory.
 		_ = git.RemoveWorktree(filepath.Join(t.dir, SafeName(member)))
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/examples"
 )
 
-func TestWhatOneMembersPlanWritesIsNotWhatAnotherPlansOrApplies(t *testing.T) {
+func TestWorktreesIsolateMembers(t *testing.T) {
 	t.Parallel()
 	files := map[string][]byte{}
 	example, err := examples.Files("two-roots")
@@ -52,8 +52,7 @@ func TestWhatOneMembersPlanWritesIsNotWhatAnotherPlansOrApplies(t *testing.T) {
 	}
 }
 
-// planned plans all of a repository, whose one commit after an empty one holds
-// files, in the directory that it returns.
+// planned commits files, plans them and returns the run directory.
 func planned(t *testing.T, drivers stage.Drivers, files map[string][]byte) (*stage.Stage, *repository.Checkout, string, *PlanSet) {
 	t.Helper()
 	remote := gittest.Bare(t)
