@@ -14,21 +14,20 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Memo is what the journal of a group's apply keeps for whoever has to end it
-// without the apply that it was part of.
+// Memo is stored in a group's journal, so that recovery needs no other record of the run.
 type Memo struct {
 	// Repo and Env are where a server applied it.
 	Repo   string `json:"repo,omitempty"`
 	Env    string `json:"env,omitempty"`
 	Member string `json:"member,omitempty"` // of the workspace
 	Commit string `json:"commit"`
-	// Head and Base make that commit where it is a pull request in its own environment.
+	// Head and Base are the merged commits of a pull request environment.
 	Head string              `json:"head,omitempty"`
 	Base string              `json:"base,omitempty"`
 	Plan *planning.GroupPlan `json:"plan"`
 }
 
-// memoOf reads what a journal keeps.
+// memoOf decodes a journal's memo.
 func memoOf(u engine.UnendedGroup) (memo Memo, err error) {
 	if err = u.Err; err == nil {
 		err = json.Unmarshal(u.Memo, &memo)

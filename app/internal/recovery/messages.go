@@ -8,17 +8,16 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// notRecovered is what people are told of a group whose journal is here and can't be ended
-// now. Most of what keeps it from that passes or can be mended, so it is tried again.
-func (e *recoverer) notRecovered(memo Memo, mark, why, journal string) error {
+// notRecovered is the message for a local journal whose recovery failed and will be retried.
+func (e *recoverer) notRecovered(memo Memo, lockID, why, journal string) error {
 	text := fmt.Sprintf("the apply of %s at commit %s was interrupted, and its states can't be recovered: %s. Its journal is %s", memo.Plan, project.Short(memo.Commit), why, journal)
-	if mark == "" {
+	if lockID == "" {
 		return failure.Refusef("%s", text)
 	}
-	return failure.Refusef("%s; fix that and run it again. %s", text, e.unlockAdvice("that can't be fixed", mark))
+	return failure.Refusef("%s; fix that and run it again. %s", text, e.unlockAdvice("that can't be fixed", lockID))
 }
 
-// lockedElsewhere is what people are told of a mark whose journal is not here.
+// lockedElsewhere is the message for a lock whose journal is on another machine.
 func (e *recoverer) lockedElsewhere(o record.OpenGroup) error {
 	again := "Start chant there again"
 	if e.Reopen != nil {
@@ -28,13 +27,13 @@ func (e *recoverer) lockedElsewhere(o record.OpenGroup) error {
 		o, e.in.Env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine, o.Journal, again, e.unlockAdvice("the machine or those files are lost", o.ID))
 }
 
-// unlockAdvice is how people go on where nothing can end a group any more.
-func (e *recoverer) unlockAdvice(lost, mark string) string {
-	return fmt.Sprintf("If %s, %s, and then %s", lost, e.manualRepair(), unlockLine(mark))
+// unlockAdvice explains what to do if recovery is impossible.
+func (e *recoverer) unlockAdvice(lost, lockID string) string {
+	return fmt.Sprintf("If %s, %s, and then %s", lost, e.manualRepair(), unlockLine(lockID))
 }
 
-// manualRepair is what is to be done where what was made is in no state. A pull request's
-// environment takes nothing over: what exists is not imported into it, but deleted.
+// manualRepair explains what to do with untracked resources. A pull request environment cannot
+// import them.
 func (e *recoverer) manualRepair() string {
 	if e.Reopen != nil {
 		return "manually delete the resources it created, which are in no state and unknown to --destroy"
@@ -42,8 +41,8 @@ func (e *recoverer) manualRepair() string {
 	return "compare each root's state with the real resources, import what is missing"
 }
 
-func unlockLine(mark string) string {
-	return fmt.Sprintf("have an administrator comment: chant unlock %s (or run that in a checkout that can push to the ledger)", mark)
+func unlockLine(lockID string) string {
+	return fmt.Sprintf("have an administrator comment: chant unlock %s (or run that in a checkout that can push to the ledger)", lockID)
 }
 
 func inRun(token string) string {
@@ -53,7 +52,7 @@ func inRun(token string) string {
 	return ", run " + project.Short(token)
 }
 
-// storedElsewhere is what people are told of such a mark where the file is not.
+// storedElsewhere is the message for an unpushed state on another machine.
 func (e *recoverer) storedElsewhere(o record.OpenGroup) error {
 	return failure.Refusef("%s is neither planned nor applied in %s: the backend rejected its state after an apply at commit %s, %s on %s. The unpushed state is saved in %s on that machine. Push that file (state push), and then run chant on that machine again, or %s. If the machine or that file is lost, do this first: %s",
 		o, e.in.Env.Name, project.Short(o.Commit), o.StartedAt, o.Machine, o.Journal, unlockLine(o.ID), e.manualRepair())

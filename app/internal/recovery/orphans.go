@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// LeftGroup is what the journal of a group's apply says of where it was applied.
+// LeftGroup identifies where an interrupted group was applied.
 type LeftGroup struct {
 	Repo   string // its key
 	Env    string
@@ -21,7 +21,8 @@ type LeftGroup struct {
 	commit string
 }
 
-// OrphanOf reads it; ok is false where only the next apply of its environment can tell.
+// OrphanOf reads a journal's origin. If ok is false, only the environment's next apply can recover
+// it.
 func OrphanOf(u engine.UnendedGroup) (left LeftGroup, ok bool) {
 	memo, err := memoOf(u)
 	if err != nil {
@@ -30,9 +31,8 @@ func OrphanOf(u engine.UnendedGroup) (left LeftGroup, ok bool) {
 	return LeftGroup{memo.Repo, memo.Env, memo.Member, memo.Commit}, memo.Repo != "" && memo.Env != ""
 }
 
-// RecoverOrphans ends the applies of groups that a killed server left here in an environment, for
-// whom others wait who can't. It needs no run, and nothing to apply. The error is
-// *lease.Held while somebody works on the environment.
+// RecoverOrphans recovers an environment's local journals without a run. It returns *lease.Held if
+// the environment is busy.
 func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site, left LeftGroup, dir string) error {
 	return st.WithLease(ctx, site, left.Env, left.Member, func(*lease.Lease) error {
 		declaration, err := site.Declaration(ctx, left.commit)
@@ -55,7 +55,7 @@ func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site,
 	})
 }
 
-// all ends those whose journals are here, and is the reasons why some can't be.
+// all recovers the local journals and returns their failures.
 func (e *recoverer) all(ctx context.Context) error {
 	if _, err := e.recoverLocal(ctx); err != nil {
 		return err

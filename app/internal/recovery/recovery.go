@@ -79,7 +79,7 @@ func (e *recoverer) recoverAll(ctx context.Context, run string) (statelock.Locke
 	if err != nil {
 		return nil, err
 	}
-	if found { // and with it its mark, unless that could not be taken away
+	if found { // this also releases its lock, if possible
 		if e.locks, err = e.at().Read(ctx); err != nil {
 			return nil, err
 		}
@@ -100,9 +100,8 @@ func (e *recoverer) recoverAll(ctx context.Context, run string) (statelock.Locke
 	return e.locked, nil
 }
 
-// journals are the journals here that still count. Those that are void by somebody's word are
-// put aside, since their states must not be given to anybody any more; a dry run passes
-// over them.
+// journals returns the valid local journals. Those of unlocked groups must never be pushed, so they
+// are archived, or skipped in a dry run.
 func (e *recoverer) journals() ([]engine.UnendedGroup, error) {
 	if e.grouper == nil {
 		return nil, nil
@@ -127,25 +126,24 @@ func (e *recoverer) journals() ([]engine.UnendedGroup, error) {
 	return left, nil
 }
 
-// wasUnlocked tells that somebody released a group. Of a journal that can't be read its name
-// tells which one it is of.
+// wasUnlocked reports whether a group was unlocked. An unreadable journal is matched by file name.
 func (e *recoverer) wasUnlocked(u engine.UnendedGroup) bool {
 	memo, err := memoOf(u)
 	if err != nil {
-		return slices.ContainsFunc(e.locks.Released, func(r record.ReleasedGroup) bool { return isOf(r.OpenGroup, u.Journal) })
+		return slices.ContainsFunc(e.locks.Released, func(r record.ReleasedGroup) bool { return namesJournal(r.OpenGroup, u.Journal) })
 	}
 	return memo.Member == e.in.Project.Member && e.locks.WasReleased(memo.Plan.LockID())
 }
 
-// isOf tells whether the mark of a group names a journal; no two have one name.
-func isOf(o record.OpenGroup, journal string) bool {
+// namesJournal reports whether a lock names this journal.
+func namesJournal(o record.OpenGroup, journal string) bool {
 	return filepath.Base(o.Journal) == filepath.Base(journal)
 }
 
-// unreadable has the members of a group wait whose journal can't be read, as its mark
-// tells who they are. Without a mark nobody is planned: that is the error.
+// unreadable blocks the members that an unreadable journal's lock lists. Without a lock they are
+// unknown, which is an error.
 func (e *recoverer) unreadable(journal string, why error) error {
-	i := slices.IndexFunc(e.locks.Open, func(o record.OpenGroup) bool { return isOf(o, journal) })
+	i := slices.IndexFunc(e.locks.Open, func(o record.OpenGroup) bool { return namesJournal(o, journal) })
 	if i < 0 {
 		return failure.Refusef("a group apply was interrupted, and its journal can't be read: %v. Configure the key it was written with. If that is lost, compare the members' states with the real resources, correct them, and move %s away", why, journal)
 	}
@@ -155,7 +153,7 @@ func (e *recoverer) unreadable(journal string, why error) error {
 	return nil
 }
 
-// recoverLocal ends those whose journals are here, and tells whether there were any.
+// recoverLocal recovers the local journals and reports whether there were any.
 func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 	left, err := e.journals()
 	if err != nil {
@@ -176,16 +174,16 @@ func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 			return found, failure.Refusef("the apply of %s at commit %s was interrupted. Its states must be recovered before planning, which a dry run does not do; run this without --dry-run", memo.Plan, project.Short(memo.Commit))
 		}
 		found = true
-		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s was interrupted; recovering it first", memo.Plan, project.Short(memo.Commit))) // which takes as long as what lives of it
+		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s was interrupted; recovering it first", memo.Plan, project.Short(memo.Commit))) // may wait for a surviving process
 		if err := e.recoverGroup(ctx, memo); err != nil {
 			if ctx.Err() != nil {
 				return found, ctx.Err()
 			}
-			mark := memo.Plan.LockID()
-			if !e.locks.IsOpen(mark) {
-				mark = "" // written by a version without marks
+			lockID := memo.Plan.LockID()
+			if !e.locks.IsOpen(lockID) {
+				lockID = "" // written by a version without locks
 			}
-			e.locked.Add(memo.Plan.Members, mark, e.notRecovered(memo, mark, e.Words(ctx, err), u.Journal))
+			e.locked.Add(memo.Plan.Members, lockID, e.notRecovered(memo, lockID, e.Words(ctx, err), u.Journal))
 		}
 	}
 	return found, nil
@@ -221,8 +219,7 @@ func (e *recoverer) recoverGroup(ctx context.Context, memo Memo) error {
 	return errors.Join(err, outcome.Fault)
 }
 
-// membersOf are the members that a project declares and that have a state, those of
-// rollbacks too.
+// membersOf returns a project's members that have a state, including rollback steps.
 func membersOf(proj project.Project) []string {
 	var names []string
 	for _, c := range proj.Components {
@@ -235,7 +232,7 @@ func membersOf(proj project.Project) []string {
 	return names
 }
 
-// LockOn is why a planned member waits: for its own state, or for that of what it reads.
+// LockOn returns the lock on a member or on one that it reads.
 func LockOn(o statelock.Locked, proj project.Project, name string, m *planning.PlannedMember) error {
 	if why := o.Of(name); why != nil {
 		return why
@@ -252,8 +249,8 @@ func LockOn(o statelock.Locked, proj project.Project, name string, m *planning.P
 	return nil
 }
 
-// storedHere tells that a mark is of a state that is kept on this machine: its driver plans
-// nothing of the root before that is dealt with, and sees when it is.
+// storedHere reports whether a lock's unpushed state is on this machine. The driver then blocks the
+// root itself.
 func (e *recoverer) storedHere(o record.OpenGroup) (bool, error) {
 	if !o.Kept || e.applier == nil {
 		return false, nil

@@ -25,14 +25,14 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// sealedAway has journals that can't be read.
-type sealedAway struct {
+// unreadableJournals has journals that can't be read.
+type unreadableJournals struct {
 	engine.Grouper
 
 	left, forgotten []string
 }
 
-func (s *sealedAway) Unended() ([]engine.UnendedGroup, error) {
+func (s *unreadableJournals) Unended() ([]engine.UnendedGroup, error) {
 	var out []engine.UnendedGroup
 	for _, path := range s.left {
 		out = append(out, engine.UnendedGroup{Journal: path, Err: errors.New("the key is another one")})
@@ -40,14 +40,13 @@ func (s *sealedAway) Unended() ([]engine.UnendedGroup, error) {
 	return out, nil
 }
 
-func (s *sealedAway) Forget(u engine.UnendedGroup) error {
+func (s *unreadableJournals) Forget(u engine.UnendedGroup) error {
 	s.forgotten = append(s.forgotten, u.Journal)
 	return nil
 }
 
-// The key of a journal is gone: its mark tells whom it keeps waiting, all others go on, and
-// once somebody answered for their states it is void (adr/0025).
-func TestAJournalThatCantBeReadKeepsItsOwnMembersWaiting(t *testing.T) {
+// With the key lost, only the lock's members wait, until they are unlocked.
+func TestUnreadableJournalBlocksOnlyItsMembers(t *testing.T) {
 	t.Parallel()
 	one := record.OpenGroup{ID: "0123456789ab", Members: []string{"net", "app"}, Commit: "c", Machine: "here", Journal: "/state/groups/one"}
 	for name, tt := range map[string]struct {
@@ -64,7 +63,7 @@ func TestAJournalThatCantBeReadKeepsItsOwnMembersWaiting(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			grouper := &sealedAway{left: []string{"/moved/groups/one"}}
+			grouper := &unreadableJournals{left: []string{"/moved/groups/one"}}
 			e := &recoverer{grouper: grouper, Recovery: Recovery{Session: &planning.Session{}, DryRun: tt.dry}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locks: tt.marks, locked: statelock.Locked{}}
 			_, err := e.recoverLocal(t.Context())
 			if diff := cmp.Diff(tt.forgotten, grouper.forgotten); diff != "" {
@@ -85,27 +84,26 @@ func TestAJournalThatCantBeReadKeepsItsOwnMembersWaiting(t *testing.T) {
 	}
 }
 
-// journaledHere has journals that can be read.
-type journaledHere struct {
+// localJournals has journals that can be read.
+type localJournals struct {
 	engine.Grouper
 
 	memo Memo
 }
 
-func (j journaledHere) Unended() ([]engine.UnendedGroup, error) {
+func (j localJournals) Unended() ([]engine.UnendedGroup, error) {
 	memo, err := json.Marshal(j.memo)
 	return []engine.UnendedGroup{{Journal: "/state/groups/one", Memo: memo}}, err
 }
 
-// What keeps a group from being ended may never pass, such as a state of which the tool
-// wrote half: whoever reads of it is told the way out.
-func TestAGroupThatCantBeEndedSaysHowToGoOn(t *testing.T) {
+// Recovery may never succeed, for example with a half-written state.
+func TestFailedRecoveryExplainsHowToUnlock(t *testing.T) {
 	t.Parallel()
 	memo := Memo{Commit: "c", Plan: &planning.GroupPlan{ID: "net", Members: []string{"net", "app"}, RunDir: "/runs/one"}}
 	broken := engine.Tell(errors.New("its state can't be used"))
 	for _, marked := range []bool{true, false} {
 		e := &recoverer{
-			Stage: &stage.Stage{}, grouper: journaledHere{memo: memo}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locked: statelock.Locked{},
+			Stage: &stage.Stage{}, grouper: localJournals{memo: memo}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locked: statelock.Locked{},
 			Recovery: Recovery{Session: &planning.Session{}, Reopen: func(context.Context, Memo) (*planning.Session, error) { return nil, broken }},
 		}
 		if marked {
@@ -124,9 +122,8 @@ func TestAGroupThatCantBeEndedSaysHowToGoOn(t *testing.T) {
 	}
 }
 
-// A run that is carried on starts nothing that reads outputs of a group which another run
-// left open, though it is no member of it: they may not stand any more.
-func TestAReaderOfAnOpenGroupIsNotCarriedOn(t *testing.T) {
+// The outputs of a locked group may be outdated.
+func TestReaderOfLockedGroupIsNotResumed(t *testing.T) {
 	t.Parallel()
 	var proj project.Project
 	for _, name := range []string{"net", "app"} {

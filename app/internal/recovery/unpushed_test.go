@@ -20,7 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// keeping is a machine that has a kept state, or not.
+// keeping is a driver that may have an unpushed state.
 type keeping struct {
 	stagetest.Hostile
 
@@ -32,16 +32,15 @@ func (k *keeping) Keeps(id string) (bool, error) {
 	return k.here && id == "0123456789ab", k.err
 }
 
-// A state that no backend took keeps its root from being planned wherever it is not, until it
-// is stored or somebody answers for the present one (adr/0025).
-func TestAKeptStateIsKnownToEveryMachine(t *testing.T) {
+// The lock lasts until the state is pushed or the root is unlocked.
+func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	t.Parallel()
 	site, ctx := stagetest.NewSite(t, gittest.Bare(t)), t.Context()
 	st := &stage.Stage{Now: time.Now}
 	in := planning.PlanInput{Site: site, Checkout: &repository.Checkout{Commit: strings.Repeat("c", 40)}, Env: project.Env{Name: "prod"}}
 	marks := statelock.For(st, site, "", "prod").Keeper(in.Checkout.Commit)
 	state := engine.KeptState{ID: "0123456789ab", Member: "net", File: "/locks/kept/one"}
-	for range 2 { // as one finds it that looks again
+	for range 2 { // locking is idempotent
 		if err := marks.Keep(ctx, state); err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +107,7 @@ func TestAKeptStateIsKnownToEveryMachine(t *testing.T) {
 	}
 }
 
-// A root of a rollback that waits is declared, and keeps no other one waiting.
+// A locked rollback root must not block the others.
 func TestTheRootOfARollbackIsDeclared(t *testing.T) {
 	t.Parallel()
 	apply := func(root string) []project.DeployPhase {
