@@ -31,10 +31,8 @@ func (st *Stage) WithLease(ctx context.Context, site *repository.Site, env, memb
 	return do(held)
 }
 
-// keepRenewed renews a lease at intervals until stop is called, so that planning
-// and waves may take longer than the lease lasts. A renewal that fails is tried
-// again soon. It ends nothing that runs: whoever is about to start a step asks the
-// lease itself.
+// keepRenewed renews a lease until stop is called, and retries failures. It never interrupts work:
+// each step checks the lease before it starts.
 func keepRenewed(ctx context.Context, renew func(context.Context) error, every time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-func TestALeaseIsRenewedForAsLongAsWhatItGuardsTakes(t *testing.T) {
+func TestLeaseIsRenewedUntilStopped(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		answer func(n int) error

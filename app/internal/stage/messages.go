@@ -9,12 +9,11 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// Words is what people read of an error: what was meant for them, or else only
-// where an operator finds it. The text of a fault can name paths of this
-// machine.
+// Words returns an error's user-facing text. An internal error may contain local paths, so it gets
+// only a log reference.
 func (st *Stage) Words(ctx context.Context, err error) string {
-	if told, ok := errors.AsType[*engine.Told](err); ok {
-		return told.Error()
+	if userErr, ok := errors.AsType[*engine.Told](err); ok {
+		return userErr.Error()
 	}
 	if rejected, ok := git.Forbidden(err); ok {
 		return rejected.Error()

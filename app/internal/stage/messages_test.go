@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-func TestOnlyWhatIsMeantForPeopleIsShownThem(t *testing.T) {
+func TestInternalErrorsAreHiddenFromUsers(t *testing.T) {
 	t.Parallel()
 	fault := errors.New("open /var/lib/chant/runs/apply-1/plan.tfplan: no such file or directory")
 	for name, tt := range map[string]struct {

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// CredentialKind tells the two sets of credentials apart (soundness, walls).
+// CredentialKind distinguishes plan credentials from apply credentials.
 type CredentialKind string
 
 // The two sets. A process that runs unapproved code never holds ForApply.
@@ -23,8 +23,8 @@ const (
 	ForApply CredentialKind = "apply"
 )
 
-// Credentials hands out KEY=VALUE pairs for a child. None configured means
-// none: an empty list, no error.
+// Credentials provides KEY=VALUE pairs for a child process. The list is empty if none are
+// configured.
 type Credentials interface {
 	For(ctx context.Context, repo engine.Repo, env string, kind CredentialKind) ([]string, error)
 }
@@ -36,12 +36,10 @@ type Driver interface {
 	engine.OutputReader
 }
 
-// Drivers gives the driver of one repository and env: what it may write to and
-// which runs exclude each other differ between them.
+// Drivers provides a driver per repository and environment, each with its own writable paths and
+// locks.
 type Drivers interface {
-	// binary is what the project's configuration names, "" for the default. kind
-	// is what the driver's runs hold: those that plan and those that apply share
-	// nothing that one of them writes.
+	// binary is the project's setting, or "". Drivers of different kinds share no writable files.
 	For(repo engine.Repo, env, binary string, kind CredentialKind) (Driver, error)
 }
 
@@ -51,15 +49,14 @@ type Stage struct {
 	Credentials Credentials
 	// Kinds are step kinds besides the built-in ones.
 	Kinds kinds.Registry
-	// Dir holds worktrees and runs, one directory each, private to us.
+	// Dir is the private directory of worktrees and runs.
 	Dir     string
 	Version string // of this program, for documents
 	// DefaultEnv names the env of a repository without x-bot.
 	DefaultEnv string
 	Now        func() time.Time
 	NewID      func() string // for runs and tokens, unique
-	// Fault keeps the text of an error that is not for people where an operator
-	// finds it by the reference it returns.
+	// Fault logs an internal error and returns a reference to it.
 	Fault func(context.Context, error) (ref string)
 }
 
