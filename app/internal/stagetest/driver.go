@@ -13,11 +13,11 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Hostile is a driver whose every plan, before it looks at anything, overwrites
-// all it can reach. It stands for its own factory and credentials too.
+// Hostile is a driver whose plans first overwrite every file they can reach. It also implements
+// Drivers and Credentials.
 type Hostile struct {
 	All  sync.WaitGroup // plans that have not overwritten yet
-	Seen sync.Map       // root to its main.tf as its plan then found it
+	Seen sync.Map       // main.tf as each root's plan saw it
 }
 
 func (h *Hostile) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {

@@ -28,7 +28,7 @@ func Must(t *testing.T, err error) {
 	}
 }
 
-// NewSite is a clone of its own of a remote, with its ledger.
+// NewSite returns a new clone of a remote, with its ledger.
 func NewSite(t *testing.T, remote string) *repository.Site {
 	t.Helper()
 	clone, err := git.Open(t.Context(), filepath.Join(t.TempDir(), "clone.git"), remote, git.Auth{})
@@ -39,8 +39,7 @@ func NewSite(t *testing.T, remote string) *repository.Site {
 	return &repository.Site{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
 }
 
-// Identified declares who a gate takes an approval of, which this version does not
-// enforce: the gate stays shut.
+// Identified declares an unsupported identity rule, which keeps its gate closed.
 func Identified(gates ...string) *project.Declaration {
 	d := &project.Declaration{Identity: &project.Identity{Gates: map[string]project.GateRule{}}, Bot: &project.Bot{Envs: []project.Env{
 		{Name: "prod", Branch: "main", Gate: "pr-apply", WaveGate: "release", Execution: "server", MinApprovals: 1},
