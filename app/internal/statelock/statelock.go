@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Locks is where the open groups of one environment stand on a ledger.
+// Locks locates one environment's lock record in a ledger.
 type Locks struct {
 	st          *stage.Stage
 	site        *repository.Site
@@ -28,7 +28,7 @@ func For(st *stage.Stage, site *repository.Site, member, env string) Locks {
 	return Locks{st, site, project.LedgerPrefix(member), env}
 }
 
-// ReadGroups reads which groups of an env did not end.
+// ReadGroups reads an environment's lock record.
 func ReadGroups(snap *ledger.Snapshot, prefix, env string) (record.Groups, error) {
 	groups, found, err := groupsIn(snap, record.GroupsPath(prefix, env))
 	if err == nil && !found {
@@ -53,8 +53,8 @@ func groupsIn(snap *ledger.Snapshot, path string) (groups record.Groups, found b
 	return groups, true, nil
 }
 
-// GroupsUnreadableError is a record of open groups that says nothing for certain, until it is
-// as it was before. No unlock helps.
+// GroupsUnreadableError reports an invalid lock record. It must be restored; unlocking does not
+// help.
 type GroupsUnreadableError struct {
 	path string
 	why  error
@@ -66,7 +66,7 @@ func (g GroupsUnreadableError) Error() string {
 	return fmt.Sprintf("%s on the branch %s can't be read: %v. It lists interrupted applies, so its environment is blocked. Check its history, restore it with a new commit on that branch, and apply again.", g.path, ledger.Branch, g.why)
 }
 
-// Read is the record as the remote has it now.
+// Read fetches the current record.
 func (at Locks) Read(ctx context.Context) (record.Groups, error) {
 	snap, err := at.site.Ledger.Snapshot(ctx)
 	if err != nil {
@@ -75,8 +75,8 @@ func (at Locks) Read(ctx context.Context) (record.Groups, error) {
 	return ReadGroups(snap, at.prefix, at.env)
 }
 
-// Update makes a move of the record. It returns when the remote has it. What could not be
-// read again is not written: nobody could take it away.
+// Update changes and pushes the record. It refuses an unreadable result, which could never be
+// unlocked.
 func (at Locks) Update(ctx context.Context, message string, move func(*record.Groups) (changed bool)) error {
 	return repository.Pushed(at.site.Ledger.Update(ctx, message, func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		groups, err := ReadGroups(snap, at.prefix, at.env)
@@ -91,11 +91,10 @@ func (at Locks) Update(ctx context.Context, message string, move func(*record.Gr
 	}))
 }
 
-// Locked are why members can't be planned or applied: an apply of a group that they
-// are in did not give them their states, and nothing here can end it.
+// Locked maps locked members to the reason.
 type Locked map[string]error
 
-// LockedError is the reason, typed: the mark is what has to go before.
+// LockedError identifies the lock that blocks a member.
 type LockedError struct {
 	error
 
@@ -104,32 +103,31 @@ type LockedError struct {
 
 func (o LockedError) Unwrap() error { return o.error }
 
-// Add has all members of a group wait.
-func (o Locked) Add(members []string, mark string, why error) {
+// Add locks all members of a group.
+func (o Locked) Add(members []string, lockID string, why error) {
 	for _, name := range members {
 		if o[name] == nil {
-			o[name] = LockedError{why, mark}
+			o[name] = LockedError{why, lockID}
 		}
 	}
 }
 
-// Spread has everything that is declared wait where one that waits is not declared any
-// more: renamed, it would be planned by another name from the state that lacks what its
-// group made.
+// Spread locks every declared member if a locked one is no longer declared, since it may have been
+// renamed.
 func (o Locked) Spread(declared []string) {
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		if slices.Contains(declared, name) {
 			continue
 		}
-		var mark string
+		var lockID string
 		if open, ok := errors.AsType[LockedError](o[name]); ok {
-			mark = open.ID
+			lockID = open.ID
 		}
-		o.Add(declared, mark, failure.Refusef("%v. This commit declares no root %s, and any of its roots could now have that state, so all of them wait", o[name], name))
+		o.Add(declared, lockID, failure.Refusef("%v. This commit declares no root %s, and any of its roots could now have that state, so all of them wait", o[name], name))
 	}
 }
 
-// Of is why one of the members waits, nil when none does.
+// Of returns the lock on any of the members, or nil.
 func (o Locked) Of(members ...string) error {
 	for _, name := range members {
 		if o[name] != nil {

@@ -9,8 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 )
 
-// A root that waits for its state is not planned under another name.
-func TestARenamedRootOfAnOpenGroupIsNotPlanned(t *testing.T) {
+func TestRenamedLockedRootIsNotPlanned(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ declared, waits []string }{
 		"as it was":      {[]string{"net", "app", "data"}, []string{"net", "app"}},

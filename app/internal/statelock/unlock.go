@@ -15,50 +15,48 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// UnlockedGroup is a group that was open.
+// UnlockedGroup describes a released lock.
 type UnlockedGroup struct {
 	Env, Member string // Member is that of the workspace
 	Group       record.OpenGroup
 }
 
-// Unlock takes the mark of a group, or of a state that no backend took, away on
-// somebody's word that the states of its members are right as they are. Its journal, or the
-// file of that state, wherever it is, is void from then on. The
-// error is *lease.Held while somebody holds the environment, and a Refusal where no group
-// is open by that name.
-func Unlock(ctx context.Context, st *stage.Stage, site *repository.Site, mark, by, url string) (UnlockedGroup, error) {
+// Unlock releases a lock and invalidates its journal or unpushed state. The user asserts that the
+// current states are correct. It returns *lease.Held if the environment is busy, and a Refusal for
+// an unknown ID.
+func Unlock(ctx context.Context, st *stage.Stage, site *repository.Site, lockID, by, url string) (UnlockedGroup, error) {
 	snap, err := site.Ledger.Snapshot(ctx)
 	if err != nil {
 		return UnlockedGroup{}, err
 	}
-	found, ok, err := findLock(snap, "", "", mark)
+	found, ok, err := findLock(snap, "", "", lockID)
 	if err != nil {
 		return UnlockedGroup{}, err
 	}
 	if !ok {
-		return UnlockedGroup{}, noSuchLock(mark)
+		return UnlockedGroup{}, noSuchLock(lockID)
 	}
 	err = st.WithLease(ctx, site, found.Env, found.Member, func(*lease.Lease) error {
 		was := false
 		err := For(st, site, found.Member, found.Env).Update(ctx, "Group unlocked", func(groups *record.Groups) bool {
-			was = groups.Release(mark, by, gate.Timestamp(st.Now()), url)
+			was = groups.Release(lockID, by, gate.Timestamp(st.Now()), url)
 			return was
 		})
 		if err == nil && !was {
-			err = noSuchLock(mark) // it ended meanwhile
+			err = noSuchLock(lockID) // it was released meanwhile
 		}
 		return err
 	})
 	return found, err
 }
 
-func noSuchLock(mark string) error {
-	return failure.Refusef("no lock with ID %s; it was recovered automatically or already unlocked", mark)
+func noSuchLock(lockID string) error {
+	return failure.Refusef("no lock with ID %s; it was recovered automatically or already unlocked", lockID)
 }
 
-// findLock looks for an open group in every environment of a project and of the members
-// below it. A record that can't be read is the error only where none of the others has it.
-func findLock(snap *ledger.Snapshot, prefix, member, mark string) (UnlockedGroup, bool, error) {
+// findLock searches all environments of a project and its members. An unreadable record is an error
+// only if no other has the lock.
+func findLock(snap *ledger.Snapshot, prefix, member, lockID string) (UnlockedGroup, bool, error) {
 	files, err := snap.List(prefix + record.GroupsDir)
 	if err != nil {
 		return UnlockedGroup{}, false, err
@@ -74,7 +72,7 @@ func findLock(snap *ledger.Snapshot, prefix, member, mark string) (UnlockedGroup
 			return UnlockedGroup{}, false, err
 		}
 		for _, o := range groups.Open {
-			if o.ID == mark {
+			if o.ID == lockID {
 				return UnlockedGroup{Env: groups.Env, Member: member, Group: o}, true, nil
 			}
 		}
@@ -88,7 +86,7 @@ func findLock(snap *ledger.Snapshot, prefix, member, mark string) (UnlockedGroup
 		if !isDir {
 			continue
 		}
-		found, ok, err := findLock(snap, prefix+"_members/"+dir, strings.TrimPrefix(member+"/"+name, "/"), mark)
+		found, ok, err := findLock(snap, prefix+"_members/"+dir, strings.TrimPrefix(member+"/"+name, "/"), lockID)
 		if _, is := errors.AsType[GroupsUnreadableError](err); is {
 			unreadable = cmp.Or(unreadable, err)
 			continue

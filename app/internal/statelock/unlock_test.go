@@ -12,10 +12,9 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// What is open in one environment can be unlocked while the record of another one can't be
-// read, and that one is named where nothing else has the group. No record is written that
-// could not be read again.
-func TestAGroupIsFoundBesideARecordThatCannotBeRead(t *testing.T) {
+// The unreadable record is reported only if the lock is not found. Invalid records are never
+// written.
+func TestUnlockSkipsUnreadableRecords(t *testing.T) {
 	t.Parallel()
 	site, ctx := stagetest.NewSite(t, gittest.Bare(t)), t.Context()
 	open := record.Groups{Env: "staging", Open: []record.OpenGroup{{ID: "0123456789ab", Members: []string{"net"}, Commit: strings.Repeat("c", 40)}}}

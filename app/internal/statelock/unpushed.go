@@ -10,8 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// unpushedStates has every machine see the states of single roots that no backend took: a mark
-// beside those of groups, by the id of the state.
+// unpushedStates records locks for single roots whose state could not be pushed.
 type unpushedStates struct {
 	Locks
 
@@ -27,8 +26,8 @@ func (k unpushedStates) Keep(ctx context.Context, s engine.KeptState) error {
 	if err != nil {
 		return fmt.Errorf("naming this machine: %w", err)
 	}
-	err = k.Update(ctx, "State is in no backend", func(marks *record.Groups) bool {
-		return !marks.WasReleased(s.ID) && marks.Begin(record.OpenGroup{
+	err = k.Update(ctx, "State is in no backend", func(lockRecord *record.Groups) bool {
+		return !lockRecord.WasReleased(s.ID) && lockRecord.Begin(record.OpenGroup{
 			ID: s.ID, Group: s.Member, Members: []string{s.Member}, Commit: k.commit,
 			Machine: machine, Journal: s.File, StartedAt: gate.Timestamp(k.st.Now()), Kept: true,
 		})
@@ -41,13 +40,13 @@ func (k unpushedStates) Keep(ctx context.Context, s engine.KeptState) error {
 
 // Void implements engine.Keeper.
 func (k unpushedStates) Void(ctx context.Context, id string) (bool, error) {
-	marks, err := k.Read(ctx)
-	return marks.WasReleased(id), err
+	lockRecord, err := k.Read(ctx)
+	return lockRecord.WasReleased(id), err
 }
 
 // Stored implements engine.Keeper.
 func (k unpushedStates) Stored(ctx context.Context, id string) error {
-	err := k.Update(ctx, "State is stored", func(marks *record.Groups) bool { return marks.End(id) })
+	err := k.Update(ctx, "State is stored", func(lockRecord *record.Groups) bool { return lockRecord.End(id) })
 	if err != nil {
 		return fmt.Errorf("recording a pushed state in the ledger: %w", err)
 	}
