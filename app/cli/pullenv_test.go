@@ -27,7 +27,7 @@ func (f oneChange) Change(context.Context, engine.Repo, int) (engine.Change, err
 	return f.change, f.err
 }
 
-// soundness, walls: forks never; and what is closed has no environment that would be
+// Forks never; and what is closed has no environment that would be
 // made anew by a job that comes late.
 func TestAPullRequestThatIsAForksOrClosedHasNoEnvironment(t *testing.T) {
 	t.Parallel()

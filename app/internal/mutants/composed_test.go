@@ -18,7 +18,7 @@ var composed = []mutant{
 	},
 	{
 		name: "compose: what choudoufu applies is never live", function: "ComposeInput",
-		old: "Live: s.in.live(),", new: "", killers: "./app/internal/deploying", run: "TestWhoJoinsAGroupInAFanOut",
+		old: "Live: s.in.live(),", new: "", killers: "./app/internal/deploying", run: "TestFanOutGroupMembership",
 	},
 	{
 		name: "compose: a canary joins", function: "groupKind",
@@ -58,11 +58,11 @@ var composed = []mutant{
 	},
 	{
 		name: "compose: a reader keeps the plan with the value that moves", function: "planSelection",
-		old: "p.makeHoles(ctx, members, moved)", new: "", killers: "./app/internal/planning", run: "TestAReaderOfWhatAPlanMovesIsAHole",
+		old: "p.makeHoles(ctx, members, moved)", new: "", killers: "./app/internal/planning", run: "TestReaderOfChangingOutputIsAHole",
 	},
 	{
 		name: "compose: a group that reads what moves stays", function: "planSelection",
-		old: "if len(in.Unknown) > known {", new: "if len(in.Unknown) > known && false {", killers: "./app/internal/planning", run: "TestAReaderOfWhatAPlanMovesIsAHole",
+		old: "if len(in.Unknown) > known {", new: "if len(in.Unknown) > known && false {", killers: "./app/internal/planning", run: "TestReaderOfChangingOutputIsAHole",
 	},
 	{
 		name: "compose: a wave gate leaves groups", function: "takeBack",

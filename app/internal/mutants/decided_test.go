@@ -22,15 +22,15 @@ var decided = []mutant{
 	},
 	{
 		name: "apply: a green tag is believed where it begins", function: "measure",
-		old: "t.Refusal, err = recheckGreen(ctx, st, in.Site, t.Commit, declaration)", new: "", killers: "./app/internal/applying", run: "TestAGreenTagIsNotBelievedOverAFailedCheck",
+		old: "t.Refusal, err = recheckGreen(ctx, st, in.Site, t.Commit, declaration)", new: "", killers: "./app/internal/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: a green tag is believed before a step", function: "stillGreen",
-		old: "return recheckGreen(ctx, ex.Stage, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/internal/applying", run: "TestAGreenTagIsNotBelievedOverAFailedCheck",
+		old: "return recheckGreen(ctx, ex.Stage, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/internal/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: what an unfinished one changed is forgotten", function: "changes",
-		old: "append([]string{in.Base}, in.Tried...)", new: "[]string{in.Base}", killers: "./app/internal/planning", run: "TestAChangeTakenBackBeforeItsApplyFinishedIsPlanned",
+		old: "append([]string{in.Base}, in.Tried...)", new: "[]string{in.Base}", killers: "./app/internal/planning", run: "TestRevertOfUnfinishedApplyIsPlanned",
 	},
 	{
 		name: "apply: only the newest unfinished one is known", function: "Unfinished",
@@ -42,15 +42,15 @@ var decided = []mutant{
 	},
 	{
 		name: "a secret that is handed on is shown", function: "mark",
-		old: "|| hidden || holdsSecret(o.Value, secrets)", new: "|| hidden && secrets == nil", killers: "./app/internal/planning", run: "TestAnOutputThatHandsASecretOnIsOne",
+		old: "|| hidden || containsSecret(o.Value, secrets)", new: "|| hidden && secrets == nil", killers: "./app/internal/planning", run: "TestOutputContainingASecretIsSensitive",
 	},
 	{
 		name: "a secret that could not be read hides nothing", function: "mark",
-		old: "|| hidden || holdsSecret", new: "|| holdsSecret", killers: "./app/internal/planning", run: "TestAnOutputThatHandsASecretOnIsOne",
+		old: "|| hidden || containsSecret", new: "|| containsSecret", killers: "./app/internal/planning", run: "TestOutputContainingASecretIsSensitive",
 	},
 	{
 		name: "a secret further up is not read", function: "above",
-		old: "all[from], next = true, append(next, from)", new: "all[from] = true", killers: "./app/internal/planning", run: "TestWhatDeclaresASecretFurtherUpIsRead",
+		old: "all[from], next = true, append(next, from)", new: "all[from] = true", killers: "./app/internal/planning", run: "TestIndirectUpstreamSecretsAreRead",
 	},
 	{
 		name: "a plan takes the outputs for what their roots declare", function: "of",

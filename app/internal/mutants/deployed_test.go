@@ -77,7 +77,7 @@ var deployed = []mutant{
 	},
 	{
 		name: "a group of a pull request's environment is ended in the states of the declared one", function: "begin",
-		old: "interrupted.Reopen = d.mergedAt", new: "_ = d.mergedAt", killers: "./app/internal/deploying", run: "TestAGroupOfAPullRequestsEnvironment",
+		old: "interrupted.Reopen = d.mergedAt", new: "_ = d.mergedAt", killers: "./app/internal/deploying", run: "TestPullEnvGroupIsRecoveredInItsWorkspace",
 	},
 	{
 		name: "a group of a pull request's environment is applied before the ledger knows of it", function: "admit",

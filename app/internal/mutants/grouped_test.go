@@ -75,7 +75,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "kept state: its mark is not looked at", function: "storedHere",
-		old: "return e.applier.Keeps(o.ID)", new: "return true, nil", killers: "./app/internal/recovery", run: "TestAKeptStateIsKnown",
+		old: "return e.applier.Keeps(o.ID)", new: "return true, nil", killers: "./app/internal/recovery", run: "TestUnpushedStateLocksEveryMachine",
 	},
 	{
 		name: "kept state: nobody else is told", function: "keepErrored",
@@ -95,7 +95,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "kept state: a void one is planned without", function: "Void",
-		old: "return marks.WasReleased(id), err", new: "return marks.WasReleased(id) || id != \"\", err", killers: "./app/internal/recovery", run: "TestAKeptStateIsKnown",
+		old: "return lockRecord.WasReleased(id), err", new: "return lockRecord.WasReleased(id) || id != \"\", err", killers: "./app/internal/recovery", run: "TestUnpushedStateLocksEveryMachine",
 	},
 	{
 		name: "fan-out: two roots of two waves keep one state", function: "waves",
@@ -111,7 +111,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "group: one that waits for its state is planned with others", function: "planGroup",
-		old: "if p.in.Open.Of(m.name) != nil {", new: "if false {", killers: "./app/internal/deploying", run: "TestAMemberThatWaitsForItsState",
+		old: "if p.in.Open.Of(m.name) != nil {", new: "if false {", killers: "./app/internal/deploying", run: "TestLockedMemberIsNotPlanned",
 	},
 	{
 		name: "group: its recovery is skipped", function: "recoverUnit",

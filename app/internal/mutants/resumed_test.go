@@ -58,19 +58,19 @@ var resumed = []mutant{
 	{name: "resume: a field of another version", function: "Parse", old: "in.DisallowUnknownFields()", new: "", killers: "./engine/resume"},
 	{
 		name: "resume: a record forgets what moved", function: "followRecord",
-		old: "a.holdMoved(name, movedSince(m, plannedWith(then)))", new: "_ = then", killers: "./app/internal/applying", run: "TestWhatMovedWaits",
+		old: "a.holdMoved(name, movedSince(m, plannedWith(then)))", new: "_ = then", killers: "./app/internal/applying", run: "TestChangedInputNeedsARoundUntilApplied",
 	},
 	{
 		name: "resume: a record knows what moved as it is now", function: "reads",
-		old: "out[name][i].Hash = was.Hash", new: "_ = i", killers: "./app/internal/applying", run: "TestWhatMovedWaits",
+		old: "out[name][i].Hash = was.Hash", new: "_ = i", killers: "./app/internal/applying", run: "TestChangedInputNeedsARoundUntilApplied",
 	},
 	{
 		name: "resume: what moved and failed is forgotten", function: "follow",
-		old: "len(moved[m.Member]) > 0 ||", new: "", killers: "./app/internal/applying", run: "TestWhatMovedWaits",
+		old: "len(moved[m.Member]) > 0 ||", new: "", killers: "./app/internal/applying", run: "TestChangedInputNeedsARoundUntilApplied",
 	},
 	{
-		name: "resume: a value that is back spares its round", function: "owesRound",
-		old: "v.Status == cover.Covered && len(moved[v.Member]) > 0", new: "v.Status == cover.Covered && false && moved != nil", killers: "./app/internal/applying", run: "TestARecordSparesNoRound",
+		name: "resume: a value that is back spares its round", function: "needsRound",
+		old: "v.Status == cover.Covered && len(moved[v.Member]) > 0", new: "v.Status == cover.Covered && false && moved != nil", killers: "./app/internal/applying", run: "TestRecordCannotSkipARound",
 	},
 	{name: "seal: for another purpose", function: "open", old: "case h.purpose != purpose:", new: "case false:", killers: "./engine/drivers/sealed"},
 	{
