@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -142,12 +144,7 @@ func (s *Settler) gateOpened(ctx context.Context, site *usecase.Site, a *usecase
 	if relinked, err := a.Relinked(snap); err != nil || relinked {
 		return relinked, err
 	}
-	for at, pass := range a.AllWaiting() {
-		if d, err := s.Ask(ctx, site, snap, a, at, pass.Set); err != nil || a.Opens(pass, d) {
-			return err == nil, err
-		}
-	}
-	return false, nil
+	return applying.CanResume(ctx, (*stage.Stage)(s.Stage), site, snap, a)
 }
 
 // showGreen says on the green commit itself how its apply stands.

@@ -1,10 +1,11 @@
 package settle
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -182,13 +183,11 @@ func (c *Commander) approveAt(ctx context.Context, site *usecase.Site, at place,
 		return refusal(note.Unenforced, bare), nil
 	}
 	principal := site.Repo.Instance.Principal(comment.Author.Login)
-	who := site.Approvers(g.policy.Env, g.rule)
-	if reason := who.Refuse(ctx, principal); who.Err != nil {
-		return answer{}, who.Err
-	} else if reason != "" {
-		kind, about := g.kindOf(principal)
-		bare.Names, bare.Forge = about, site.Repo.Instance
-		return refusal(kind, bare), nil
+	if reason, err := repository.CheckApprover(ctx, site.Approvers(g.policy.Env, g.rule), principal); err != nil {
+		return answer{}, err
+	} else if reason.Code != "" {
+		bare.Names, bare.Forge = reason.Names, site.Repo.Instance
+		return refusal(replyTo(reason), bare), nil
 	}
 	kind, revoked, err := c.writeApproval(ctx, site, *g, comment, principal, cmd.Digest)
 	if revoked != nil && revoked.ActedAt == "" {
@@ -272,25 +271,18 @@ func deref(gates []*gateAt) []gateAt {
 	return out
 }
 
-// kindOf tells which rule keeps a principal from approving here, and whom or what it
-// is about.
-func (g gateAt) kindOf(principal string) (kind note.Kind, about []string) {
-	rule := g.rule
-	switch {
-	case rule == nil || rule.Refuse(principal) == "":
-		about = slices.Concat(append([][]string{g.policy.Env.Approvers}, g.policy.Env.AlsoApprovers...)...)
-		if len(about) == 0 {
-			return note.NoPermission, nil // taken away since the comment was begun with
-		}
-		return note.NotAnApprover, slices.Compact(slices.Sorted(slices.Values(about)))
-	case rule.Wrote(principal):
-		return note.WroteChange, []string{principal}
-	case len(rule.Unresolved) > 0:
-		return note.AuthorsUnknown, rule.Unresolved
-	case len(rule.Unrecorded) > 0:
-		return note.NotRecorded, rule.Unrecorded
+// replyTo returns the reply to a rejected approver.
+func replyTo(reason gate.Reason) note.Kind {
+	if reason.Code == gate.CodeNotListed && len(reason.Names) == 0 {
+		return note.NoPermission // there is no approver to name
 	}
-	return note.NoReview, nil
+	return cmp.Or(map[gate.Code]note.Kind{
+		gate.CodeNotListed:     note.NotAnApprover,
+		gate.CodeAuthor:        note.WroteChange,
+		gate.CodeUnknownAuthor: note.AuthorsUnknown,
+		gate.CodeUnrecorded:    note.NotRecorded,
+		gate.CodeNoReview:      note.NoReview,
+	}[reason.Code], note.NoPermission)
 }
 
 // older tells whether a digest is of an earlier plan of the pull request.

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -26,13 +25,15 @@ func TestARefusedApprovalIsAboutWhoItNames(t *testing.T) {
 	}{
 		"not on the lists":  {listed, nil, note.NotAnApprover, "approved by `@acme/ops`, `@alice`. You are not among them"},
 		"lost write":        {project.Env{}, nil, note.NoPermission, "requires write permission"},
-		"wrote it":          {listed, &gate.ReviewRule{NeedReview: true, Authors: []string{bob}, Unresolved: []string{"x@example.com"}}, note.WroteChange, "`@bob` wrote part of this change"},
-		"authors unknown":   {listed, &gate.ReviewRule{Unresolved: []string{"x@example.com"}}, note.AuthorsUnknown, "cannot identify the author for `x@example.com`"},
-		"not recorded":      {listed, &gate.ReviewRule{Unrecorded: []string{"0123456789ab"}}, note.NotRecorded, "no merge record yet for `0123456789ab`"},
-		"reviewed nothing":  {listed, &gate.ReviewRule{NeedReview: true, Reviewers: []string{forge.Principal("carol")}}, note.NoReview, "your current approving review"},
+		"wrote it":          {project.Env{}, &gate.ReviewRule{NeedReview: true, Authors: []string{bob}, Unresolved: []string{"x@example.com"}}, note.WroteChange, "`@bob` wrote part of this change"},
+		"authors unknown":   {project.Env{}, &gate.ReviewRule{Unresolved: []string{"x@example.com"}}, note.AuthorsUnknown, "cannot identify the author for `x@example.com`"},
+		"not recorded":      {project.Env{}, &gate.ReviewRule{Unrecorded: []string{"0123456789ab"}}, note.NotRecorded, "no merge record yet for `0123456789ab`"},
+		"reviewed nothing":  {project.Env{}, &gate.ReviewRule{NeedReview: true, Reviewers: []string{forge.Principal("carol")}}, note.NoReview, "your current approving review"},
 		"on no list either": {listed, &gate.ReviewRule{NeedReview: true, Reviewers: []string{bob}}, note.NotAnApprover, "You are not among them"},
 	} {
-		kind, about := gateAt{policy: usecase.Policy{Env: tt.env}, rule: tt.rule}.kindOf(bob)
+		accounts := map[string]gate.Account{bob: {CanWrite: name != "lost write"}}
+		reason := gate.Approvers{Env: tt.env, Review: tt.rule, Forge: &gate.Forge{Accounts: accounts}}.Check(bob)
+		kind, about := replyTo(reason), reason.Names
 		if kind != tt.kind {
 			t.Errorf("%s: %s, want %s", name, kind, tt.kind)
 		}

@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/failure"
@@ -27,14 +28,24 @@ func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.Fi
 	return gating.ApprovalFiles(prefix, doc, s)
 }
 
-// ApprovalOf calls [gating.ApprovalOf].
+// ApprovalOf converts a decision for a report.
 func ApprovalOf(d gate.Decision) report.Approval {
-	return gating.ApprovalOf(d)
+	if d.Satisfied {
+		return report.Approval{Status: report.Approved, ApprovedBy: d.ApprovedBy}
+	}
+	return report.Approval{Status: report.Pending}.ChangedSince(d.Mismatch)
 }
 
-// Decide calls [gating.Decide].
+// Decide returns the decision of [gate.Decide] for the digest alone, and the gate's lines.
 func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *Approvers) (gate.Decision, []gate.Record, error) {
-	return gating.Decide(ctx, snap, prefix, q, who)
+	facts, err := gating.ReadFacts(ctx, snap, prefix, q, who, gate.Facts{})
+	if who != nil {
+		err = cmp.Or(who.Err, err)
+	}
+	if err != nil {
+		return gate.Decision{}, nil, err
+	}
+	return gate.Decide(q, facts).ByDigest, facts.Lines, nil
 }
 
 // ForPeople calls [failure.ForUser].

@@ -65,7 +65,8 @@ func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApprov
 
 // Ask calls [applying.Ask].
 func (st *Stage) Ask(ctx context.Context, site *Site, snap *ledger.Snapshot, a *Apply, g Opened, set *PlanSet) (gate.Decision, error) {
-	return applying.Ask(ctx, st.inner(), site, snap, a, g, set)
+	v, err := applying.Ask(ctx, st.inner(), site, snap, a, g, set)
+	return v.ByDigest, err
 }
 
 // EndLeft calls [recovery.RecoverOrphans].

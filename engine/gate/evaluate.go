@@ -1,7 +1,7 @@
 package gate
 
 import (
-	"fmt"
+	"iter"
 	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -23,8 +23,8 @@ type Query struct {
 	// Refuse are settings that bind this gate and this version does not enforce;
 	// while there is one, nothing opens the gate.
 	Refuse []string
-	// Exclude says why a resolution is not counted, "" when it counts: the
-	// review rule, authors, approvers, a permission read again. Nil counts all.
+	// Exclude is a caller's extra rule: it returns why an approval does not count, or "".
+	// chant's own rules are in Facts.
 	Exclude func(Record) string
 }
 
@@ -44,7 +44,7 @@ type Decision struct {
 	// Standing is the newest pending fact, expired or not.
 	Standing *Record
 	// NeedsPending: no pending fact stands for this plan, so one is to be
-	// recorded before anyone waits (step 7).
+	// recorded before anyone waits.
 	NeedsPending bool
 	// Refusals are approvals of this plan that stand and were not counted.
 	Refusals []Refusal
@@ -53,61 +53,60 @@ type Decision struct {
 	Unenforced []string
 }
 
-// Evaluate decides a gate from the lines of its op's file, in file order. Only a
-// person's approval counts, and only one that stands below the last pending fact
-// and is not stamped before any of them.
-func Evaluate(lines []Record, q Query) Decision {
-	standing, since := standingFact(lines, q.Op, q.Gate, q.Env)
+// Evaluate is Decide for the digest alone, with no rule about approvers but q.Exclude.
+func Evaluate(lines []Record, q Query) Decision { return Decide(q, Facts{Lines: lines}).ByDigest }
+
+// undecided returns the decision before any approval is weighed.
+func (q Query) undecided(lines []Record) Decision {
 	d := Decision{Unenforced: append([]string(nil), q.Refuse...)}
-	if standing >= 0 {
+	if standing, _ := standingFact(lines, q.Op, q.Gate, q.Env); standing >= 0 {
 		d.Standing = &lines[standing]
 	}
 	foreignBlock := d.Standing != nil && !d.Standing.Approval.IsNull()
 	if foreignBlock {
-		d.Unenforced = append(d.Unenforced, "approval (quorum or policy) of the standing pending fact")
+		d.Unenforced = append(d.Unenforced, "approval (quorum or policy) of the gate's pending record")
 	}
-	for i := len(lines) - 1; i > standing; i-- {
-		r := &lines[i]
-		if !r.IsResolution() || !q.concerns(*r) || !stampedSince(*r, since) {
-			continue
-		}
-		q.weigh(r, &d)
-	}
-	if d.Satisfied {
-		d.Mismatch = nil
-		return d
-	}
-	// A new fact would replace the block that asks for more than one approval,
-	// and the next run would no longer see it.
+	// A new record would replace the block, and the next run would no longer see it.
 	d.NeedsPending = !foreignBlock && !waitsFor(d.Standing, q)
 	return d
 }
 
-// weigh takes one standing resolution into the decision. Resolutions come newest
-// first, so the first of each sort is kept.
-func (q Query) weigh(r *Record, d *Decision) {
-	same := q.AnyPlan && q.Digest.IsZero() || !q.Digest.IsZero() && digest.Same(r.PlanDigest, q.Digest)
-	reason := q.refuses(*r)
-	switch {
-	case same && reason != "":
-		d.Refusals = append(d.Refusals, Refusal{Reason: reason})
+// approvals yields the gate's approvals, newest first, each with what voided it, if anything.
+func (q Query) approvals(lines []Record) iter.Seq2[*Record, Reason] {
+	return func(yield func(*Record, Reason) bool) {
+		standing, since := standingFact(lines, q.Op, q.Gate, q.Env)
+		void := reasonf(CodeSuperseded, "a run started to wait at the gate after this approval")
+		for i := len(lines) - 1; i >= 0; i-- {
+			r, reason := &lines[i], Reason{}
+			if r.revokes(q.Op, q.Gate, q.Env) {
+				void = reasonf(CodeRevoked, "the approval was revoked by %s", r.RevokedBy)
+			}
+			if i < standing || !stampedSince(*r, since) {
+				reason = void
+			}
+			if r.IsResolution() && q.concerns(*r) && !yield(r, reason) {
+				return
+			}
+		}
+	}
+}
+
+// weigh adds one approval to the decision. They come newest first, so the first of each kind wins.
+func (q Query) weigh(r *Record, refusal string, d *Decision) {
+	switch same := q.matches(*r); {
+	case same && refusal != "":
+		d.Refusals = append(d.Refusals, Refusal{Reason: refusal})
 	case same && len(d.Unenforced) == 0 && d.Record == nil:
 		d.Satisfied, d.Record, d.ApprovedBy = true, r, []string{r.ResolvedBy}
-	case !same && reason == "" && d.Mismatch == nil:
+		d.Mismatch, d.NeedsPending = nil, false
+	case !same && refusal == "" && d.Mismatch == nil && !d.Satisfied:
 		d.Mismatch = r
 	}
 }
 
-func (q Query) refuses(r Record) string {
-	switch {
-	case r.ResolvedBy == "":
-		return "it names nobody"
-	case r.ByAgent():
-		return fmt.Sprintf("%s approved as an agent; a person has to", r.ResolvedBy)
-	case q.Exclude != nil:
-		return q.Exclude(r)
-	}
-	return ""
+// matches reports whether an approval is for the query's digest.
+func (q Query) matches(r Record) bool {
+	return q.AnyPlan && q.Digest.IsZero() || !q.Digest.IsZero() && digest.Same(r.PlanDigest, q.Digest)
 }
 
 // concerns keeps the resolutions of this gate and environment.

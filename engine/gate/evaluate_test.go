@@ -49,7 +49,7 @@ func TestEvaluate(t *testing.T) {
 		{name: "a pending fact of another gate voids nothing", lines: []Record{alice, with(pendingAt(20, b), func(r *Record) { r.Gate = "release" })}, want: []string{"github:alice"}},
 		{name: "an agent's approval opens nothing", lines: []Record{with(alice, func(r *Record) { r.Approver = &Approver{Kind: "agent"} })}, refused: "a person has to", pending: true},
 		{name: "an approval over a model's channel is an agent's", lines: []Record{with(alice, func(r *Record) { r.Approver, r.Origin = nil, "mcp" })}, refused: "a person has to", pending: true},
-		{name: "an approval by nobody opens nothing", lines: []Record{with(alice, func(r *Record) { r.ResolvedBy = "" })}, refused: "names nobody", pending: true},
+		{name: "an approval by nobody opens nothing", lines: []Record{with(alice, func(r *Record) { r.ResolvedBy = "" })}, refused: "names no approver", pending: true},
 		{name: "an excluded approver does not count, with the reason", lines: []Record{alice}, query: func(q *Query) { q.Exclude = func(Record) string { return "wrote the change" } }, refused: "wrote the change", pending: true},
 		{name: "an older approval counts when the newest is excluded", lines: []Record{approvalAt(5, a, "github:carol"), alice}, query: excluding("github:alice"), want: []string{"github:carol"}, refused: "excluded"},
 		{name: "an excluded approval of another plan is no mismatch", lines: []Record{approvalAt(5, b, "github:alice")}, query: excluding("github:alice"), pending: true},

@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -58,20 +57,21 @@ type ReviewRule struct {
 	Unrecorded []string
 }
 
-// Refuse says why this approver does not count, "" when they do. It is what
-// Query.Exclude asks.
-func (r ReviewRule) Refuse(principal string) string {
+// Refuse returns why the rule rejects an approver, or "".
+func (r ReviewRule) Refuse(principal string) string { return r.check(principal).Message }
+
+func (r ReviewRule) check(principal string) Reason {
 	switch {
 	case r.Wrote(principal):
-		return principal + " wrote part of the change"
+		return reasonf(CodeAuthor, "%s wrote part of the change", principal).about(principal)
 	case len(r.Unresolved) > 0:
-		return fmt.Sprintf("the account of %s, who wrote part of the change, is not known, so nobody can be told apart from them", strings.Join(r.Unresolved, ", "))
+		return reasonf(CodeUnknownAuthor, "the account of %s, who wrote part of the change, is not known, so any approver could be an author", strings.Join(r.Unresolved, ", ")).about(r.Unresolved...)
 	case len(r.Unrecorded) > 0:
-		return r.NotRecorded()
+		return unrecorded(&r)
 	case r.NeedReview && !containsPrincipal(r.Reviewers, canonical(principal)):
-		return fmt.Sprintf("%s has no approving review standing on the pull request", principal)
+		return reasonf(CodeNoReview, "%s has no approving review on the pull request", principal)
 	}
-	return ""
+	return Reason{}
 }
 
 // Wrote tells that a principal is known to have written part of the change.
@@ -79,13 +79,14 @@ func (r ReviewRule) Wrote(principal string) bool {
 	return containsPrincipal(r.Authors, canonical(principal))
 }
 
-// NotRecorded says why no approval counts yet, and what makes one count; "" where
-// all is recorded.
-func (r ReviewRule) NotRecorded() string {
-	if len(r.Unrecorded) == 0 {
-		return ""
+// NotRecorded explains which merge records are missing, or returns "".
+func (r ReviewRule) NotRecorded() string { return unrecorded(&r).Message }
+
+func unrecorded(r *ReviewRule) Reason {
+	if r == nil || len(r.Unrecorded) == 0 {
+		return Reason{}
 	}
-	return fmt.Sprintf("no merge record says who wrote %s, so nobody can be told apart from them; chant ci run record with --forge writes it", strings.Join(r.Unrecorded, ", "))
+	return reasonf(CodeUnrecorded, "no merge record says who wrote %s, so any approver could be an author; chant ci run record with --forge writes it", strings.Join(r.Unrecorded, ", ")).about(r.Unrecorded...)
 }
 
 func containsPrincipal(list []string, who string) bool {

@@ -125,18 +125,7 @@ func (w *world) covering(of *row, c cover.Report) []resume.Merge {
 // withoutHoles leaves out members of which nothing applies yet: each has a round. Where
 // nothing else is due, their approval is what is asked for.
 func (n *note) withoutHoles(r cover.Report) cover.Report {
-	rest := cover.Report{}
-	due := false
-	for _, v := range r.Members {
-		if !n.effects[v.Member].hole {
-			rest.Members = append(rest.Members, v)
-			due = due || v.Status != cover.NothingToDo
-		}
-	}
-	if !due {
-		return r
-	}
-	return rest
+	return r.WithoutHoles(func(member string) bool { return n.effects[member].hole })
 }
 
 // stands asks a gate for a digest.
@@ -147,8 +136,13 @@ func (w *world) stands(n *note, d digest.Digest) gate.Decision {
 // opens asks a gate whether what is planned now was approved, under the sources it was
 // shown with.
 func (w *world) opens(n *note, d digest.Digest) bool {
-	got := w.stands(n, d)
-	return got.Satisfied && n.withoutHoles(cover.UnderApproval(n.side, got.Record.Sources, n.nothing())).Complete()
+	plan := &gate.Plan{Side: n.side, Nothing: n.nothing(), Holes: map[string][]string{}}
+	for member, effect := range n.effects {
+		if effect.hole {
+			plan.Holes[member] = []string{"an output"}
+		}
+	}
+	return gate.Decide(gate.Query{Op: n.op, Gate: n.gate, Env: prod, Digest: d, Now: w.now}, gate.Facts{Lines: w.lines[n.op], Plan: plan}).Open
 }
 
 // wait records that a gate waits, and shows the plan to people.

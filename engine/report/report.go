@@ -7,6 +7,7 @@ package report
 import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/graph"
 )
 
@@ -110,6 +111,9 @@ type Approval struct {
 	Behind []string `json:"behind,omitempty"`
 	// NotStored reports that the plan seems to show a secret, so the apply needs its own approval.
 	NotStored bool `json:"notStored,omitempty"`
+	// Code says why the gate is closed, and Rejected why each of its approvals does not count.
+	Code     gate.Code        `json:"reasonCode,omitempty"`
+	Rejected []gate.Rejection `json:"rejected,omitempty"`
 }
 
 // MemberStatus is how one member ended.
@@ -233,6 +237,7 @@ type Wave struct {
 	Components []string      `json:"components"`
 	Digest     digest.Digest `json:"digest"`
 	Status     WaveStatus    `json:"status"`
+	Code       gate.Code     `json:"reasonCode,omitempty"` // why the gate is closed
 	Via        Via           `json:"via,omitempty"`
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
 	Approve    string        `json:"approve,omitempty"` // the line to copy, while it waits
@@ -248,6 +253,7 @@ type Round struct {
 	Members    []RoundMember `json:"members"`
 	Digest     digest.Digest `json:"digest"` // set digest of the members; "" until they are planned
 	Status     WaveStatus    `json:"status"`
+	Code       gate.Code     `json:"reasonCode,omitempty"` // why the gate is closed
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
 	Approve    string        `json:"approve,omitempty"`
 }

@@ -136,11 +136,12 @@ func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (b
 	if err != nil {
 		return false, err
 	}
-	answer, err := q.AtStep(declared).About(set.Side(), set.Nothing()).AskFor(ctx, members)
+	q.Plan = gatePlan(set)
+	answer, err := q.AtStep(declared).AskFor(ctx, members)
 	if answer.Warning != "" {
 		a.Warnings = lists.Union(a.Warnings, []string{answer.Warning})
 	}
-	if answer.Approved {
+	if p.Code = answer.Code; answer.Approved {
 		p.Gates, p.ApprovedBy = []Opened{{Gate: at.Gate, Digest: answer.ApprovedDigest()}}, answer.ApprovedBy
 	} else if err == nil {
 		a.Waits = fmt.Sprintf("%s waits at its gate %s: %s", g.Component.Name, declared.Name, answer.Reason)

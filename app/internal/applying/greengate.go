@@ -15,41 +15,28 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// decideGate asks the green commit's own gate for the digest of the whole plan
-// and, when it is not open, records that it waits (step 6).
+// decideGate decides the green commit's own gate for the whole plan.
 func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
 	q, err := questionAt(ctx, st, in.Site, a, Opened{Gate: t.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set)
 	if err != nil {
 		return err
 	}
-	d, _, warning, err := gating.DecideOrWait(ctx, in.Site, t.Prefix, q.Query, new(a.Set.Side()), q.Approvers, gate.DefaultTimeout, a.describe())
+	out, err := a.decideOrWait(ctx, q, a.Set, a.describe())
 	if err != nil {
 		return err
 	}
-	if warning != "" {
-		a.Warnings = append(a.Warnings, warning)
+	if a.Report.Approval = report.ApprovalOf(out.Verdict); out.ByDigest.Satisfied {
+		a.Report.Green.Cover = coverRows(out.Cover)
 	}
-	if d.Satisfied {
-		under := cover.UnderApproval(a.Set.Side(), d.Record.Sources, a.Set.Nothing())
-		if !a.withoutHoles(under).Complete() {
-			a.refuse(report.NotApproved, a.notUnderApproval(under, d.Record.Sources))
-			a.Report.Green.Cover = coverRows(under)
-			return nil
-		}
-		a.Report.Approval = report.Approval{Status: report.Approved, ApprovedBy: d.ApprovedBy}
-		a.Report.Green.Cover = coverRows(under)
-		if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
-			return err
-		}
-		a.allow(record.ViaGate, nil)
-		a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest}}
+	if !out.Open {
+		a.wait(out, covered)
 		return nil
 	}
-	a.wait(d, covered)
-	if a.Report.Refusal == report.PlanChanged {
-		differs := gating.ExplainMismatch(ctx, in.Site, t.Prefix, d, a.Set.Document)
-		a.Report.Message, a.closedReason = a.Report.Message+differs, a.closedReason+differs
+	if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
+		return err
 	}
+	a.allow(record.ViaGate, nil)
+	a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest}}
 	return nil
 }
 
@@ -75,37 +62,25 @@ func (a *Apply) greenRule() *gate.ReviewRule {
 	return rule
 }
 
-// wait says why the gate is shut and what opens it.
-func (a *Apply) wait(d gate.Decision, covered cover.Report) {
+// wait refuses the apply at its closed gate, and adds the command that opens it.
+func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 	op, gateName, now := a.Op, a.Policy.Env.Gate, a.Report.Digest
-	a.Report.Green.Approve = report.CommentLine(op, gateName, now)
-	a.Report.Approval = report.Approval{Status: report.Pending}
-	switch {
-	case len(d.Unenforced) > 0:
-		a.refuse(report.NotApproved, report.NotEnforcedMessage(d.Unenforced))
-	case a.unrecorded() != "":
-		a.refuse(report.NotApproved, "No approval counts yet, so nothing was applied: "+a.unrecorded()+". Then run the apply again.")
-	case len(d.Refusals) > 0:
-		a.refuse(report.NotAReviewer, report.NotAReviewerMessage(d.Refusals))
-	case d.Mismatch != nil:
-		approved := d.Mismatch.PlanDigest
-		a.Report.Approval = report.Approval{Status: report.Changed, Approved: gating.DigestOrNil(approved)}
-		a.closedReason = report.PlanChangedReason(approved, now)
-		a.refuse(report.PlanChanged, report.PlanChangedMessage(op, gateName, approved, now, false))
-	default:
-		if a.closedReason = report.NotCoveredReason(covered); a.Release != nil {
-			a.closedReason = "nobody approved it yet" // no merge's approval deploys anything here
-		}
-		a.refuse(report.NotApproved, report.NotCoveredMessage(op, gateName, now, covered, false))
+	if !out.ByDigest.Satisfied {
+		a.Report.Green.Approve = report.CommentLine(op, gateName, now)
 	}
-}
-
-// unrecorded says of what the review rule lacks the record, "" for nothing.
-func (a *Apply) unrecorded() string {
-	if rule := a.greenRule(); rule != nil {
-		return rule.NotRecorded()
+	refusal, message := report.WhyClosed(out.Verdict)
+	a.Code, a.closedReason = out.Code, message
+	if refusal == report.PlanChanged {
+		a.closedReason = report.PlanChangedReason(out.Basis.PlanDigest, now) + out.Difference
+		message = report.PlanChangedMessage(op, gateName, out.Basis.PlanDigest, now, false) + out.Difference
 	}
-	return ""
+	if out.Code == gate.CodeNotApproved || out.Code == gate.CodeRevoked {
+		message = report.NotCoveredMessage(op, gateName, now, covered, false)
+	}
+	if out.Code == gate.CodeRevoked {
+		message = "At this gate, " + out.Message + ". " + message
+	}
+	a.refuse(refusal, message)
 }
 
 func (a *Apply) refuse(why report.Refusal, message string) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -29,8 +30,12 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	if rule.Refuse("github:alice") == "" {
 		t.Error("alice may be who wrote it, and counts")
 	}
-	a.wait(gate.Decision{}, cover.Report{})
-	want := "No approval counts yet, so nothing was applied: no merge record says who wrote 222222222222, so nobody can be told apart from them; " +
+	v := gate.Decide(gate.Query{}, gate.Facts{Approvers: gate.Approvers{Review: rule}})
+	if v.Code != gate.CodeUnrecorded {
+		t.Errorf("code %q, want %q", v.Code, gate.CodeUnrecorded)
+	}
+	a.wait(gating.Outcome{Verdict: v}, cover.Report{})
+	want := "No approval counts yet, so nothing was applied: no merge record says who wrote 222222222222, so any approver could be an author; " +
 		"chant ci run record with --forge writes it. Then run the apply again."
 	if diff := cmp.Diff(want, a.Report.Message); diff != "" || a.Report.Refusal != report.NotApproved {
 		t.Errorf("refused as %s (-want +got):\n%s", a.Report.Refusal, diff)

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -38,6 +39,8 @@ type Pass struct {
 	// which keep it closed.
 	Component  string   `json:"component,omitempty"`
 	Unenforced []string `json:"unenforced,omitempty"`
+	// Code says why the pass's gate is closed.
+	Code gate.Code `json:"reasonCode,omitempty"`
 }
 
 // waits reports whether the pass's gate is closed.
@@ -122,7 +125,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if err != nil {
 			return "", err
 		}
-		if !d.Satisfied {
+		if !d.Open {
 			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
 		}
 	}

@@ -168,7 +168,7 @@ func stillApproved(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		return approved, nil, err
 	}
 	d, side, err := approvedAt(ctx, st, site, snap, a, Opened{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}, a.Set)
-	return resume.Approved{Stands: d.Satisfied, Document: side}, d.ApprovedBy, err
+	return resume.Approved{Stands: d.Open, Document: side}, d.ApprovedBy(), err
 }
 
 // resumeFrom starts applying a record's remaining members.

@@ -288,18 +288,19 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 		return err
 	}
 	p.State.Via = record.ViaGate
-	decision, _, warning, err := gating.DecideOrWait(ctx, ex.in.Site, a.Prefix, q.Query, new(p.Set.Side()), q.Approvers, gate.DefaultTimeout, what+": "+strings.Join(p.State.Order, ", "))
+	out, err := a.decideOrWait(ctx, q, p.Set, what+": "+strings.Join(p.State.Order, ", "))
 	if err != nil {
 		return err
 	}
-	if warning != "" {
-		a.Warnings = append(a.Warnings, warning)
-	}
-	if a.Opens(p, decision) {
-		p.Gates, p.ApprovedBy, a.Waits = []Opened{*p.Asked}, decision.ApprovedBy, ""
+	if a.Waits, p.Code = "", out.Code; out.Open {
+		p.Gates, p.ApprovedBy = []Opened{*p.Asked}, out.ApprovedBy()
 		return nil
 	}
-	a.Waits = whyClosed(decision, q.Query) + gating.ExplainMismatch(ctx, ex.in.Site, a.Prefix, decision, p.Set.Document)
+	if out.Code == gate.CodeOtherDigest {
+		a.Waits = report.PlanChangedMessage(q.Query.Op, at.Gate, out.Basis.PlanDigest, at.Digest, false) + out.Difference
+	} else if out.Code != gate.CodeNotApproved { // the report's row already says that
+		_, a.Waits = report.WhyClosed(out.Verdict)
+	}
 	for _, member := range p.State.Order {
 		if err := p.State.HoldBack(member, moved[member]); err != nil {
 			return err
@@ -310,7 +311,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 
 // roundRow is a round as the report says it, with what its members read.
 func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round {
-	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, ApprovedBy: p.ApprovedBy}
+	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, Code: p.Code, ApprovedBy: p.ApprovedBy}
 	if p.waits() {
 		row.Status, row.Approve = report.WaveWaiting, report.CommentLine(a.opOf(*p.Asked), p.Asked.Gate, p.Asked.Digest)
 	}

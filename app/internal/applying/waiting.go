@@ -2,7 +2,6 @@ package applying
 
 import (
 	"context"
-	"fmt"
 	"iter"
 	"slices"
 
@@ -18,25 +17,50 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Ask decides a gate of the apply's op on a snapshot, for a set.
-func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (gate.Decision, error) {
+// Ask reports whether the approval of a gate's digest is still valid. It does not compare
+// sources, because set may be a later plan than the approved one.
+func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (gate.Verdict, error) {
 	q, err := questionAt(ctx, st, site, a, g, set)
 	if err != nil {
-		return gate.Decision{}, err
+		return gate.Verdict{}, err
 	}
-	d, _, err := gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers)
-	return d, err
+	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{})
+}
+
+// CanResume reports whether a gate that the apply waits at is now open. It must use the same
+// question and plan as the apply, or the server would start applies that only wait again.
+func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
+	for at, p := range a.AllWaiting() {
+		q, err := questionAt(ctx, st, site, a, at, p.Set)
+		if err != nil {
+			return false, err
+		}
+		if v, err := gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Plan: gatePlan(p.Set)}); err != nil || v.Open {
+			return v.Open, err
+		}
+	}
+	return false, nil
+}
+
+// decideOrWait decides a gate for a set, and keeps the ledger's warning.
+func (a *Apply) decideOrWait(ctx context.Context, q gating.Question, set *planning.PlanSet, description string) (gating.Outcome, error) {
+	q.Plan, q.Description = gatePlan(set), description
+	out, err := q.DecideOrWait(ctx)
+	if out.Warning != "" {
+		a.Warnings = append(a.Warnings, out.Warning)
+	}
+	return out, err
 }
 
 // approvedAt decides a gate of the apply's op, and reads from the ledger what was
 // approved there: a side without a Doc where no approval stands, or the ledger does not
 // have what it is of.
-func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (d gate.Decision, approved cover.Side, err error) {
-	if d, err = Ask(ctx, st, site, snap, a, g, set); err != nil || !d.Satisfied {
-		return d, approved, err
+func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (v gate.Verdict, approved cover.Side, err error) {
+	if v, err = Ask(ctx, st, site, snap, a, g, set); err != nil || !v.Open {
+		return v, approved, err
 	}
-	approved, err = gating.ApprovedSide(snap, a.Prefix, g.Digest, d.Record.Sources)
-	return d, approved, err
+	approved, err = gating.ApprovedSide(snap, a.Prefix, g.Digest, v.Basis.Sources)
+	return v, approved, err
 }
 
 // questionAt is what a gate of the apply's op is asked, and who judges its approvers.
@@ -81,10 +105,13 @@ func RuleAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Appl
 	return rule, nil
 }
 
-// Opens tells whether a decision lets a pass apply: there is an approval, and it was
-// given for the sources that the plans are made from.
+// Opens reports whether a decision's approval was given for the sources of a pass.
 func (a *Apply) Opens(p *Pass, d gate.Decision) bool {
-	return d.Satisfied && a.withoutHoles(cover.UnderApproval(p.Set.Side(), d.Record.Sources, p.Set.Nothing())).Complete()
+	if !d.Satisfied {
+		return false
+	}
+	_, reason := gatePlan(p.Set).Check(*d.Record)
+	return reason.Code == ""
 }
 
 // Waiting returns the first of AllWaiting. ok is false if no approval would resume the apply.
@@ -108,20 +135,4 @@ func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
 			}
 		}
 	}
-}
-
-// whyClosed says why an approval does not open the gate of a round, "" where there is
-// none yet.
-func whyClosed(d gate.Decision, q gate.Query) string {
-	switch {
-	case d.Satisfied:
-		return fmt.Sprintf("the approval at %s was given for other sources than the ones this commit has, or does not say for which; approve again in a comment", q.Gate)
-	case len(d.Unenforced) > 0:
-		return report.NotEnforcedMessage(d.Unenforced)
-	case len(d.Refusals) > 0:
-		return report.NotAReviewerMessage(d.Refusals)
-	case d.Mismatch != nil:
-		return report.PlanChangedMessage(q.Op, q.Gate, d.Mismatch.PlanDigest, q.Digest, false)
-	}
-	return ""
 }

@@ -156,13 +156,12 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		if err != nil || in.Site.Forge == nil && (a.Agent || strings.Contains(strings.Join(e.Approvers, ""), "/")) {
 			return err
 		}
-		who := in.Site.Approvers(e, rule)
-		reason := who.Refuse(ctx, a.By)
-		if who.Err != nil {
-			return who.Err
+		reason, err := repository.CheckApprover(ctx, in.Site.Approvers(e, rule), a.By)
+		if err != nil {
+			return err
 		}
-		if reason != "" {
-			return failure.Refusef("not recorded, as it would not count: %s. %s", reason, report.SomebodyElse)
+		if reason.Code != "" {
+			return failure.Refusef("not recorded, as it would not count: %s. %s", reason.Message, report.SomebodyElse)
 		}
 	}
 	return nil

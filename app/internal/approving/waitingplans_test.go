@@ -34,7 +34,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	q := gate.Query{Op: "green-1", Gate: "pr-apply-round-2", Env: "prod", Now: time.Now()}
 	q.Digest, _ = changeset.WaveDigest(approved.Members)
 	waitAndApprove := func(sources map[string]string) (HandApproved, error) {
-		if _, _, _, err := gating.DecideOrWait(t.Context(), site, "", q, &cover.Side{Doc: approved, Sources: sources}, nil, time.Hour, ""); err != nil {
+		if _, err := (gating.Question{Site: site, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Ask(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		return Approve(t.Context(), &stage.Stage{Now: time.Now}, HandApproval{
@@ -47,8 +47,10 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	if err != nil || !done.WithDocument || done.Line.Sources != cover.SourcesHash(sources) {
 		t.Fatalf("got %+v, %v", done, err)
 	}
-	if got := gating.ExplainMismatch(t.Context(), site, "", gate.Decision{Mismatch: &done.Line}, document("Tuesday")); !strings.Contains(got, "`a.b.stamp`") {
-		t.Errorf("the differing attribute is not named: %q", got)
+	later, changed := gating.Question{Site: site, Query: q}, document("Tuesday")
+	later.Query.Digest, _ = changeset.WaveDigest(changed.Members)
+	if got, err := later.About(cover.Side{Doc: changed}, nil).Ask(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b.stamp`") {
+		t.Errorf("the differing attribute is not named: %+v, %v", got, err)
 	}
 	if _, err := waitAndApprove(map[string]string{"app": "second"}); err == nil || !strings.Contains(err.Error(), "--from") {
 		t.Errorf("one digest with two sources gave %v", err)

@@ -1,10 +1,8 @@
 package gating
 
 import (
-	"context"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -12,17 +10,12 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// ExplainMismatch is a sentence, with a leading space, on how a plan differs from the one approved at
-// its gate. It only adds to a refusal, so a failure to read the ledger is not an error.
-func ExplainMismatch(ctx context.Context, site *repository.Site, prefix string, d gate.Decision, now *changeset.Document) string {
-	if d.Satisfied || d.Mismatch == nil || d.Mismatch.PlanDigest.IsZero() || now == nil {
+// explainMismatch returns Outcome.Difference.
+func explainMismatch(snap *ledger.Snapshot, prefix string, approval gate.Record, now *changeset.Document) string {
+	if approval.PlanDigest.IsZero() || now == nil {
 		return ""
 	}
-	snap, err := site.Ledger.Snapshot(ctx)
-	if err != nil {
-		return ""
-	}
-	approved := ApprovedDocument(snap, prefix, *d.Mismatch)
+	approved := ApprovedDocument(snap, prefix, approval)
 	if approved == nil {
 		return " Compare the values in the two plans" + cover.VolatileAdvice + "."
 	}

@@ -4,7 +4,6 @@ package gating
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -15,7 +14,6 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
 
 // Policy is what binds one env's gates, from the trusted declarations.
@@ -75,42 +73,25 @@ func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) 
 	return lines, nil
 }
 
-// Decide reads a gate on one snapshot and evaluates it with who as the judge of
-// approvers. A failed read of the forge is an error, never a "no" or a "yes".
-func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers) (gate.Decision, []gate.Record, error) {
-	lines, err := GateLines(snap, prefix, q.Op)
+// ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
+// who accepts every approver. A failed read is an error, never a verdict.
+func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts) (_ gate.Facts, err error) {
+	if f.Lines, err = GateLines(snap, prefix, q.Op); err == nil && who != nil {
+		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
+	}
 	if err != nil {
-		return gate.Decision{}, nil, err
+		return gate.Facts{}, err
 	}
-	if who != nil {
-		q.Exclude = who.OrWithdrawn(ctx, who.Exclude(ctx))
-	}
-	d := gate.Evaluate(lines, q)
-	if who != nil && who.Err != nil {
-		return gate.Decision{}, nil, who.Err
-	}
-	return d, lines, nil
+	return f, nil
 }
 
-// DecideOrWait decides a gate on the ledger as the remote has it and, when it is
-// shut, records there that it waits, for as long as timeout says. waits is the
-// pending fact it waits under, nil where there is none. warning is for people.
-func DecideOrWait(ctx context.Context, site *repository.Site, prefix string, q gate.Query, plan *cover.Side, who *repository.Approvers, timeout time.Duration, description string) (d gate.Decision, waits *gate.Record, warning string, err error) {
-	written, err := site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		var lines []gate.Record
-		var err error
-		if d, lines, err = Decide(ctx, snap, prefix, q, who); err != nil {
-			return nil, err
-		}
-		files, err := waitingFiles(snap, prefix, q, d, plan)
-		if waits = d.Standing; err != nil || d.Satisfied || !d.NeedsPending {
-			return files, err
-		}
-		pending := gate.NewPending(q, lines, timeout, description)
-		waits = &pending
-		return append(files, ledger.File{Path: gate.Path(prefix, q.Op), Content: pending.Line(), Append: true}), nil
-	})
-	return d, waits, written.Warning, err
+// Decide calls ReadFacts and returns the verdict.
+func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts) (gate.Verdict, error) {
+	f, err := ReadFacts(ctx, snap, prefix, q, who, f)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	return gate.Decide(q, f), nil
 }
 
 // ApprovedSide loads from the ledger what an approval of d was shown: the
@@ -136,24 +117,6 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	}
 	side.Sources, side.Code = shown.Sources, shown.Code
 	return side, nil
-}
-
-// ApprovalOf is a gate's answer as a report says it.
-func ApprovalOf(d gate.Decision) report.Approval {
-	switch {
-	case d.Satisfied:
-		return report.Approval{Status: report.Approved, ApprovedBy: d.ApprovedBy}
-	case d.Mismatch != nil:
-		return report.Approval{Status: report.Changed, Approved: DigestOrNil(d.Mismatch.PlanDigest)}
-	}
-	return report.Approval{Status: report.Pending}
-}
-
-func DigestOrNil(d digest.Digest) *digest.Digest {
-	if d.IsZero() {
-		return nil
-	}
-	return &d
 }
 
 // CurrentRule is the review rule of a merged pull request, with its reviews as

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -24,10 +25,11 @@ type GateAnswer struct {
 	Approved   bool          `json:"approved"`
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
 	// Other is another digest that is approved at the gate.
-	Other     string `json:"otherApproved,omitempty"`
-	Reason    string `json:"reason,omitempty"` // why it is shut
-	ExpiresAt string `json:"expiresAt,omitempty"`
-	Warning   string `json:"warning,omitempty"` // of the ledger
+	Other     string    `json:"otherApproved,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
+	Code      gate.Code `json:"reasonCode,omitempty"` // why the gate is closed
+	ExpiresAt string    `json:"expiresAt,omitempty"`
+	Warning   string    `json:"warning,omitempty"` // of the ledger
 	// Shut: no approval opens it, for the reason given.
 	Shut bool `json:"-"`
 
@@ -42,14 +44,13 @@ type Question struct {
 	Approvers   *repository.Approvers
 	Timeout     time.Duration
 	Description string
-
-	side    *cover.Side
-	nothing map[string]bool
+	// Plan is nil if the digest alone decides.
+	Plan *gate.Plan
 }
 
 // About names the plan that the digest is of. An approval then has to match its sources.
 func (q Question) About(plan cover.Side, nothing map[string]bool) Question {
-	q.side, q.nothing = &plan, nothing
+	q.Plan = &gate.Plan{Side: plan, Nothing: nothing}
 	return q
 }
 
@@ -63,22 +64,63 @@ func (q Question) unanswered() GateAnswer {
 	return GateAnswer{Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest}
 }
 
-// Ask evaluates the gate and, if it is closed, records on the ledger that it waits.
-func (q Question) Ask(ctx context.Context) (GateAnswer, error) {
-	answer, prefix := q.unanswered(), project.LedgerPrefix(q.Member)
-	decision, waits, warning, err := DecideOrWait(ctx, q.Site, prefix, q.Query, q.side, q.Approvers, cmp.Or(q.Timeout, gate.DefaultTimeout), q.Description)
+// Outcome is a verdict on the current ledger.
+type Outcome struct {
+	gate.Verdict
+
+	Pending *gate.Record // the record that a closed gate waits under, if any
+	Warning string       // from writing the ledger
+	// Difference is a sentence, with a leading space, on how the plan differs from the approved one.
+	Difference string
+}
+
+// DecideOrWait decides the gate on the remote's ledger. If it is closed, it records that it waits.
+func (q Question) DecideOrWait(ctx context.Context) (Outcome, error) {
+	var out Outcome
+	prefix := project.LedgerPrefix(q.Member)
+	written, err := q.Site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
+		if err != nil {
+			return nil, err
+		}
+		v := gate.Decide(q.Query, facts)
+		out = Outcome{Verdict: v, Pending: v.ByDigest.Standing}
+		if v.Code == gate.CodeOtherDigest && q.Plan != nil {
+			out.Difference = explainMismatch(snap, prefix, *v.Basis, q.Plan.Doc)
+		}
+		files, err := waitingFiles(snap, prefix, q.Query, v, q.Plan)
+		if err != nil || !v.ByDigest.NeedsPending {
+			return files, err
+		}
+		out.Pending = new(gate.NewPending(q.Query, facts.Lines, cmp.Or(q.Timeout, gate.DefaultTimeout), q.Description))
+		return append(files, ledger.File{Path: gate.Path(prefix, q.Query.Op), Content: out.Pending.Line(), Append: true}), nil
+	})
 	if err != nil {
-		return answer, err
+		return Outcome{}, err
 	}
-	if waits != nil {
-		answer.ExpiresAt = waits.ExpiresAt
+	out.Warning = written.Warning
+	return out, nil
+}
+
+// Ask is DecideOrWait with the result that deployments print.
+func (q Question) Ask(ctx context.Context) (GateAnswer, error) {
+	a := q.unanswered()
+	out, err := q.DecideOrWait(ctx)
+	a.Approved, a.ApprovedBy, a.Warning = out.Open, out.ApprovedBy(), out.Warning
+	if err != nil || out.Open {
+		return a, err
 	}
-	answer.Warning = warning
-	answer.take(decision, q)
-	if answer.Other != "" && q.side != nil {
-		answer.Reason += "." + ExplainMismatch(ctx, q.Site, prefix, decision, q.side.Doc)
+	a.Code, a.Shut = out.Code, out.Code == gate.CodeUnenforced
+	if _, a.Reason = report.WhyClosed(out.Verdict); out.Difference != "" {
+		a.Reason += "." + out.Difference
 	}
-	return answer, nil
+	if out.Code == gate.CodeOtherDigest {
+		a.Other = out.Basis.PlanDigest.String()
+	}
+	if out.Pending != nil {
+		a.ExpiresAt = out.Pending.ExpiresAt
+	}
+	return a, nil
 }
 
 // AskFor is Ask, but also accepts an approval of an earlier plan that covers the members. What
@@ -96,25 +138,29 @@ func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer,
 	if err != nil {
 		return answer, err
 	}
-	decision, _, err := Decide(ctx, snap, prefix, q.Query, q.Approvers)
-	if err != nil || decision.Satisfied || decision.Mismatch == nil {
+	facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{})
+	if err != nil {
 		return answer, err
 	}
-	earlier := decision.Mismatch.PlanDigest
+	v := gate.Decide(q.Query, facts)
+	if v.Open || v.Basis == nil {
+		return answer, nil
+	}
+	earlier := v.Basis.PlanDigest
 	q.Query.Digest = earlier
-	if decision, _, err = Decide(ctx, snap, prefix, q.Query, q.Approvers); err != nil || !decision.Satisfied {
-		return answer, err
+	if v = gate.Decide(q.Query, facts); !v.Open {
+		return answer, nil
 	}
-	side, err := ApprovedSide(snap, prefix, earlier, decision.Record.Sources)
+	side, err := ApprovedSide(snap, prefix, earlier, v.Basis.Sources)
 	if err != nil || side.Doc == nil {
 		return answer, err
 	}
 	for _, m := range members {
-		if ok, _ := cover.PlanCoveredBy(side, *q.side, m); !ok {
+		if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {
 			return answer, nil
 		}
 	}
-	answer.Approved, answer.ApprovedBy, answer.earlier = true, decision.ApprovedBy, earlier
+	answer.Approved, answer.ApprovedBy, answer.earlier = true, v.ApprovedBy(), earlier
 	answer.Reason = fmt.Sprintf("covered by the approval of %s", earlier)
 	return answer, nil
 }
@@ -125,29 +171,4 @@ func (a GateAnswer) ApprovedDigest() digest.Digest {
 		return a.Digest
 	}
 	return a.earlier
-}
-
-// take says what a decision comes to.
-func (a *GateAnswer) take(d gate.Decision, q Question) {
-	switch {
-	case d.Satisfied && q.uncovered(d.Record.Sources):
-		a.Reason = "the approval does not say for which sources it was given, or it was given for others; approve again with --from and the directory this run wrote"
-	case d.Satisfied:
-		a.Approved, a.ApprovedBy, a.ExpiresAt = true, d.ApprovedBy, ""
-	case len(d.Unenforced) > 0:
-		a.Reason, a.Shut = report.NotEnforcedMessage(d.Unenforced), true
-	case len(d.Refusals) > 0:
-		a.Reason = report.NotAReviewerMessage(d.Refusals)
-	case d.Mismatch != nil:
-		a.Other = d.Mismatch.PlanDigest.String()
-		a.Reason = fmt.Sprintf("the plan changed after it was approved: approved %s, planned now %s", d.Mismatch.PlanDigest, q.Query.Digest)
-	default:
-		a.Reason = "nobody approved it yet"
-	}
-}
-
-// uncovered tells that an approval of the very digest does not say enough about the
-// plan to apply it.
-func (q Question) uncovered(sources string) bool {
-	return q.side != nil && !cover.UnderApproval(*q.side, sources, q.nothing).Complete()
 }

@@ -46,15 +46,15 @@ func AllWaitingPlans(snap *ledger.Snapshot, prefix string, d digest.Digest) ([]W
 	return plans, err
 }
 
-// waitingFiles returns what the ledger lacks of a plan that d does not let apply. plan is nil
+// waitingFiles returns what the ledger lacks of a plan that v does not let apply. plan is nil
 // at a gate that binds none.
-func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, d gate.Decision, plan *cover.Side) ([]ledger.File, error) {
+func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Verdict, plan *gate.Plan) ([]ledger.File, error) {
 	if plan == nil || len(plan.Sources) == 0 {
 		return nil, nil
 	}
 	hash := cover.SourcesHash(plan.Sources)
 	known, err := WaitingPlans(snap, prefix, q)
-	if err != nil || d.Satisfied && d.Record.Sources == hash || slices.ContainsFunc(known, func(p WaitingPlan) bool { return p.Sources == hash }) {
+	if err != nil || v.ByDigest.Satisfied && v.Basis.Sources == hash || slices.ContainsFunc(known, func(p WaitingPlan) bool { return p.Sources == hash }) {
 		return nil, err
 	}
 	files, _, err := ApprovalFiles(prefix, plan.Doc, Shown{Sources: plan.Sources, Code: plan.Code})

@@ -60,7 +60,7 @@ var deployed = []mutant{
 	},
 	{
 		name: "promote: an earlier approval covers anything", function: "askEarlier",
-		old: "if ok, _ := cover.PlanCoveredBy(side, *q.side, m); !ok {", new: "if ok, _ := cover.PlanCoveredBy(side, *q.side, m); !ok && false {",
+		old: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {", new: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok && false {",
 		killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{

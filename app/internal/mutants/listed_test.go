@@ -9,12 +9,12 @@ var gates = []mutant{
 		old: "return ok && !t.Before(since)", new: "return ok && t.After(since)", killers: "./engine/gate",
 	},
 	{
-		name: "the order in the file is dropped", function: "Evaluate",
-		old: "for i := len(lines) - 1; i > standing; i-- {", new: "for i := len(lines) - 1; i >= 0; i-- {", killers: "./engine/gate",
+		name: "the order in the file is dropped", function: "approvals",
+		old: "i < standing ||", new: "i < standing && false ||", killers: "./engine/gate",
 	},
 	{
-		name: "the stamps are dropped", function: "Evaluate",
-		old: "!q.concerns(*r) || !stampedSince(*r, since)", new: "!q.concerns(*r) || false && since.IsZero()", killers: "./engine/gate",
+		name: "the stamps are dropped", function: "approvals",
+		old: "|| !stampedSince(*r, since)", new: "|| false && since.IsZero()", killers: "./engine/gate",
 	},
 	{
 		name: "the env of an approval is dropped", function: "concerns",
@@ -29,7 +29,7 @@ var gates = []mutant{
 		old: `r.Environment != "" && r.Environment != env {`, new: "r.Environment != env {", killers: "./engine/gate",
 	},
 	{
-		name: "an agent approves", function: "refuses",
+		name: "an agent approves", function: "inadmissible",
 		old: "case r.ByAgent():", new: "case r.ByAgent() && false:", killers: "./engine/gate",
 	},
 	{
@@ -37,8 +37,8 @@ var gates = []mutant{
 		old: "case same && len(d.Unenforced) == 0 && d.Record == nil:", new: "case same && d.Record == nil:", killers: "./engine/gate",
 	},
 	{
-		name: "a digest left out opens the gate", function: "weigh",
-		old: "same := q.AnyPlan && q.Digest.IsZero() ||", new: "same := q.Digest.IsZero() ||", killers: "./engine/gate",
+		name: "a digest left out opens the gate", function: "matches",
+		old: "return q.AnyPlan && q.Digest.IsZero() ||", new: "return q.Digest.IsZero() ||", killers: "./engine/gate",
 	},
 	{
 		name: "a rule for a gate leaves its rounds open", function: "countedGate",
@@ -305,8 +305,8 @@ var played = []mutant{
 		old: "case attempt.Token != token || attempt.Commit != commit:", new: "case false:", killers: "./engine/model",
 	},
 	{
-		name: "played: the order in the file is dropped", function: "Evaluate",
-		old: "for i := len(lines) - 1; i > standing; i-- {", new: "for i := len(lines) - 1; i >= 0; i-- {", killers: "./engine/model",
+		name: "played: the order in the file is dropped", function: "approvals",
+		old: "i < standing ||", new: "i < standing && false ||", killers: "./engine/model",
 	},
 	{
 		name: "played: another value", function: "uncoveredAttribute",

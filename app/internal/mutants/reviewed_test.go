@@ -37,7 +37,7 @@ var reviewed = []mutant{
 		old: "earlier.Author.ID == r.Author.ID", new: "false", killers: "./app/settle", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
 	},
 	{
-		name: "review: it counts once withdrawn", function: "OrWithdrawn",
-		old: "return a.withdrawn(ctx, r)", new: "return \"\"", killers: "./app/internal/e2e/conformance", run: "TestConformance/gitlab/cases/the_approve_button_counts_neither",
+		name: "review: it counts once withdrawn", function: "Approvers",
+		old: "CheckReviews: true", new: "CheckReviews: false", killers: "./app/internal/e2e/conformance", run: "TestConformance/gitlab/cases/the_approve_button_counts_neither",
 	},
 }

@@ -207,8 +207,8 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	}
 	q := gating.Query(st, p, r.Op, r.Digest)
 	q.Gate = r.Gate
-	d, _, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule))
-	return d.Satisfied, err
+	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
+	return v.Open, err
 }
 
 // MergeApprovalValid asks the pull request's own gate whether the approval the merge
@@ -220,8 +220,6 @@ func MergeApprovalValid(ctx context.Context, st *stage.Stage, site *repository.S
 	}
 	q := gating.Query(st, p, m.Op, *m.Approved)
 	q.Gate = m.Gate
-	who := site.Approvers(p.Env, rule)
-	who.Until = m.Timestamp
-	d, _, err := gating.Decide(ctx, snap, prefix, q, who)
-	return d.Satisfied, err
+	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{MergedAt: m.Timestamp})
+	return v.Open, err
 }

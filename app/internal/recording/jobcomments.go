@@ -132,7 +132,7 @@ func (r CommentReader) warn(text string) {
 }
 
 func (r CommentReader) run(ctx context.Context, c forges.Comment, cmd command.Command) error {
-	switch may, err := mayWrite(ctx, r.Site, c.Author.Login); {
+	switch may, err := repository.CanWrite(ctx, r.Site, c.Author.Login); {
 	case err != nil:
 		return err
 	case !may:
@@ -219,13 +219,13 @@ func (r CommentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate
 	if cmd.Verb == command.Revoke {
 		return gate.NewRevocation(act, lines, r.Now())
 	}
-	a, who := gate.Approval{Act: act, Digest: cmd.Digest}, r.Site.Approvers(r.Env, r.rule)
+	a := gate.Approval{Act: act, Digest: cmd.Digest}
 	shown, known := note.ShownAt(r.shown, act.At)
-	switch reason := who.Refuse(ctx, act.By); {
-	case who.Err != nil:
-		err = who.Err
-	case reason != "":
-		err = &failure.Refusal{Message: reason}
+	reason, err := repository.CheckApprover(ctx, r.Site.Approvers(r.Env, r.rule), act.By)
+	switch {
+	case err != nil:
+	case reason.Code != "":
+		err = &failure.Refusal{Message: reason.Message}
 	case gate.RevokedSince(lines, act.Op, act.Gate, act.Env, act.At) != nil:
 		err = failure.Refusef("%s %s was revoked after it", act.Op, act.Gate)
 	case act.Op == r.Green:
@@ -251,7 +251,7 @@ func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comme
 		}
 		trusted, err := c.Author.Bot, error(nil)
 		if !trusted {
-			trusted, err = mayWrite(ctx, s, c.Author.Login)
+			trusted, err = repository.CanWrite(ctx, s, c.Author.Login)
 		}
 		if err != nil {
 			return nil, err
@@ -264,9 +264,4 @@ func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comme
 		return nil, nil
 	}
 	return note.ParseShown(notes[0]), nil
-}
-
-func mayWrite(ctx context.Context, s *repository.Site, login string) (bool, error) {
-	p, err := repository.PermissionOf(ctx, s.Forge, s.Repo, login)
-	return p == forges.Write || p == forges.Admin, err
 }

@@ -32,15 +32,15 @@ type PullQuestion struct {
 
 	// reproduced is the plan of an approved head, where the approval stored none.
 	reproduced StoredPlan
+	mergedAt   string // see gate.Facts
 }
 
 // pullVerdict answers a PullQuestion.
 type pullVerdict struct {
-	cover.Pull
+	gate.Verdict
 
-	decision gate.Decision
-	lines    []gate.Record
-	approval *gate.Record // nil if there is none to compare with
+	query    gate.Query
+	facts    gate.Facts
 	approved cover.Side
 	reliesOn []record.Reliance
 	// uncovered says by member why the approval does not count.
@@ -55,19 +55,24 @@ func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Member) }
 
 // newestApproval finds the valid approval of the plan's digest, or else the newest valid one.
 func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (v pullVerdict, err error) {
-	query := gating.Query(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
-	if v.decision, v.lines, err = gating.Decide(ctx, snap, q.prefix(), query, q.Who); len(v.decision.Unenforced) == 0 {
-		v.approval = cmp.Or(v.decision.Record, v.decision.Mismatch)
+	v.query = gating.Query(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
+	if v.facts, err = gating.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, gate.Facts{MergedAt: q.mergedAt}); err == nil {
+		v.decide(cover.Pull{}) // closed until the plans are compared
 	}
 	return v, err
 }
 
+func (v *pullVerdict) decide(comparison cover.Pull) {
+	v.facts.Pull = &comparison
+	v.Verdict = gate.Decide(v.query, v.facts)
+}
+
 func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (pullVerdict, error) {
 	v, err := newestApproval(ctx, st, snap, q)
-	if err != nil || v.approval == nil || v.approval.PlanDigest.IsZero() {
+	if err != nil || v.Basis == nil || v.Basis.PlanDigest.IsZero() {
 		return v, err
 	}
-	t := &tracer{Stage: st, PullQuestion: q, snap: snap, approval: *v.approval}
+	t := &tracer{Stage: st, PullQuestion: q, snap: snap, approval: *v.Basis}
 	if v.approved, err = t.approvedPlan(ctx); err != nil || v.approved.Doc == nil {
 		return v, err
 	}
@@ -78,8 +83,8 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 		history[name] = traces[name].History
 	}
-	v.Pull = cover.ByPull(v.approved, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing, history)
-	for _, name := range slices.Sorted(maps.Keys(v.Sources)) {
+	v.decide(cover.ByPull(v.approved, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing, history))
+	for _, name := range slices.Sorted(maps.Keys(v.facts.Pull.Sources)) {
 		for _, r := range traces[name].reliesOn {
 			if !slices.Contains(v.reliesOn, r) {
 				v.reliesOn = append(v.reliesOn, r)
@@ -87,7 +92,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 	}
 	v.uncovered = map[string]record.Uncovered{}
-	for _, u := range v.Uncovered() {
+	for _, u := range v.facts.Pull.Uncovered() {
 		v.uncovered[u.Member] = WithCause(u.Reason, traces[u.Member].cause)
 	}
 	return v, nil
@@ -135,24 +140,24 @@ func (t *tracer) sameVars(ctx context.Context) bool {
 // were merged with this plan.
 func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (report.Approval, error) {
 	v, err := evaluatePull(ctx, st, snap, q)
-	switch {
-	case err != nil:
+	if err != nil {
 		return report.Approval{Status: report.Pending}, err
-	case v.approval == nil:
-		return gating.ApprovalOf(v.decision), nil
-	case v.Counts():
-		a := report.Approval{Status: report.Approved, ApprovedBy: []string{v.approval.ResolvedBy}, Behind: v.Behind}
-		if !v.decision.Satisfied {
-			a.Approved = &v.approval.PlanDigest
+	}
+	a := report.ApprovalOf(v.Verdict)
+	switch {
+	case v.Open:
+		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
+			a.Approved = &v.Basis.PlanDigest
 		}
 		return a, nil
-	case v.decision.Satisfied && gating.Withheld(q.Plan.Document) != "":
+	case v.ByDigest.Satisfied && gating.Withheld(q.Plan.Document) != "":
 		// Approving again cannot help, and blockMerge must be able to open.
-		a := gating.ApprovalOf(v.decision)
+		v.facts.Pull = nil
+		a = report.ApprovalOf(gate.Decide(v.query, v.facts))
 		a.NotStored = true
 		return a, nil
 	}
-	a := report.Approval{Status: report.Changed, Approved: gating.DigestOrNil(v.approval.PlanDigest)}
+	a = a.ChangedSince(cmp.Or(v.Basis, v.ByDigest.Mismatch))
 	links := DiffLinks{Site: q.Site}
 	for _, name := range slices.Sorted(maps.Keys(v.uncovered)) {
 		u := v.uncovered[name]

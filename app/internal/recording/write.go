@@ -84,27 +84,27 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	}
 	q := r.question(d)
 	if earlier != nil {
-		q.Who.Until = earlier.Timestamp
+		q.mergedAt = earlier.Timestamp
 	}
 	v, err := evaluatePull(ctx, r.Stage, snap, q)
 	if err != nil {
 		return m, nil, err
 	}
 	// Later than every approval it was decided on, whichever clock runs ahead.
-	at, _ := gate.Stamp(v.lines, r.Now())
+	at, _ := gate.Stamp(v.facts.Lines, r.Now())
 	if m.Timestamp = gate.Timestamp(at); earlier != nil {
 		m.Timestamp = earlier.Timestamp
 	}
-	if !v.Counts() {
-		if m.Uncovered = v.uncovered; v.decision.Mismatch != nil {
+	if !v.Open {
+		if m.Uncovered = v.uncovered; v.ByDigest.Mismatch != nil {
 			m.Approval.Status = "changed"
 		}
 		return m, nil, nil
 	}
-	m.Approved, m.Sources, m.Code = &v.approval.PlanDigest, v.approved.Sources, v.approved.Code
-	m.ApprovedSources, m.ReliesOn = v.Sources, v.reliesOn
-	m.Approval = record.Approval{Status: "approved", ApprovedBy: []string{v.approval.ResolvedBy}}
-	if !v.approval.HeadOnly() {
+	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
+	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
+	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
+	if !v.Basis.HeadOnly() {
 		return m, nil, nil
 	}
 	return m, []ledger.File{{Path: record.DocumentPath(q.prefix(), *m.Approved), Content: v.approved.Doc.JSON()}}, nil
@@ -122,16 +122,16 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	q.Who = nil // judged when the record is written
 	v, err := newestApproval(ctx, r.Stage, snap, q)
 	// Any other head has code that was never merged, and must not run in this job.
-	if a := v.approval; err != nil || a == nil || v.decision.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+	if a := v.Basis; err != nil || a == nil || v.ByDigest.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
 		return StoredPlan{}, err
 	}
-	if onBranch, _ := site.Clone.IsAncestor(ctx, v.approval.Base, r.base()); !onBranch {
+	if onBranch, _ := site.Clone.IsAncestor(ctx, v.Basis.Base, r.base()); !onBranch {
 		return StoredPlan{}, nil
 	}
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
 	plans, _, err := planning.PlanPull(ctx, r.Stage, planning.PullInput{
-		Site: site, Head: v.approval.Head, BaseTip: v.approval.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
+		Site: site, Head: v.Basis.Head, BaseTip: v.Basis.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
 		Env: r.policy.Env.Name, Member: d.member, RootOnly: true, Dir: dir, Progress: r.in.Progress,
 	})
 	if err != nil || len(plans) == 0 || plans[0].Set == nil {

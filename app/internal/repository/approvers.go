@@ -1,133 +1,154 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
 
-// Approvers answers, for one gate and one moment, why a principal's approval
-// does not count. It reads the forge as it stands now: a permission taken away
-// takes the approval with it. Not safe for concurrent use.
+// Approvers reads what a gate needs to know about approvers from the forge. It caches accounts,
+// so create one per decision. It is not safe for concurrent use.
 type Approvers struct {
-	forge forges.Forge
-	repo  engine.Repo
-	env   project.Env
-	// rule is nil where the review rule is off.
-	rule *gate.ReviewRule
-	// reviewers reads those of the rule when the first approver is judged; nil
-	// where the rule has them.
-	reviewers func(context.Context) ([]string, error)
-	// Until is the stamp of the merge's record: what is approved on a pull
-	// request after it merged does not count. Empty is no bound.
-	Until string
+	site  *Site
+	rules gate.Approvers
+	// unreadPull is the pull request whose reviewers the review rule still lacks, or 0.
+	unreadPull int
 
-	reasons map[string]string
-	Err     error // the first failed read; a decision made with it is void
+	Err error // the first read that failed in Refuse
 }
 
-// Approvers judge for an env, by rule where there is one.
+// Approvers returns the approvers of an environment. rule is nil if the review rule is off.
 func (s *Site) Approvers(env project.Env, rule *gate.ReviewRule) *Approvers {
-	return &Approvers{forge: s.Forge, repo: s.Repo, env: env, rule: rule, reasons: map[string]string{}}
+	a := &Approvers{site: s, rules: gate.Approvers{Env: env, Review: rule, CheckReviews: true}}
+	if instance := s.Repo.Instance; s.Forge != nil {
+		a.rules.Forge = &gate.Forge{Host: instance.Host, Repo: s.Repo.FullName(), Placeholder: instance.Principal("<you>"), Accounts: map[string]gate.Account{}}
+	}
+	return a
 }
 
-// ApproversOf judges by the review rule of a pull request whose authors are known; its
-// reviews are read once there is an approval to judge.
+// ApproversOf returns the review rule and the approvers of a pull request whose authors are
+// known. Its reviews are read only if there is an approval to check.
 func (s *Site) ApproversOf(env project.Env, number int, authors []string) (*gate.ReviewRule, *Approvers) {
 	rule := AuthorsRule(authors)
 	rule.NeedReview = true
-	who := s.Approvers(env, rule)
-	who.reviewers = func(ctx context.Context) ([]string, error) {
-		if s.reviewers == nil {
-			read, err := s.CurrentReviewers(ctx, number)
-			if err != nil {
-				return nil, err
-			}
-			s.reviewers = &read
-		}
-		return *s.reviewers, nil
-	}
+	who := s.Approvers(env, new(*rule))
+	who.unreadPull = number
 	return rule, who
 }
 
-// Exclude is what gate.Query.Exclude asks.
-func (a *Approvers) Exclude(ctx context.Context) func(gate.Record) string {
-	return func(r gate.Record) string {
-		if a.Until != "" && r.Timestamp > a.Until {
-			return "it was given after the merge"
-		}
-		return a.Refuse(ctx, r.ResolvedBy)
-	}
-}
-
-// Refuse says why principal's approval does not count, "" when it does.
+// Refuse returns why a principal may not approve, or "". It sets Err if the forge cannot be read.
 func (a *Approvers) Refuse(ctx context.Context, principal string) string {
-	if reason, ok := a.reasons[principal]; ok {
-		return reason
-	}
-	reason, err := a.evaluate(ctx, principal)
+	reason, err := CheckApprover(ctx, a, principal)
 	if err != nil {
-		if a.Err == nil {
-			a.Err = fmt.Errorf("reading whether %s may approve: %w", principal, err)
-		}
-		return "whether they may approve could not be read"
+		a.Err = cmp.Or(a.Err, err)
+		return "the approver's permissions could not be read"
 	}
-	a.reasons[principal] = reason
-	return reason
+	return reason.Message
 }
 
-func (a *Approvers) evaluate(ctx context.Context, principal string) (string, error) {
-	if a.reviewers != nil {
-		reviewers, err := a.reviewers(ctx)
-		if err != nil {
-			return "", err
-		}
-		rule := *a.rule
-		rule.Reviewers = reviewers
-		a.rule, a.reviewers = &rule, nil
+// CheckApprover returns why a principal may not approve, or the zero Reason.
+func CheckApprover(ctx context.Context, a *Approvers, principal string) (gate.Reason, error) {
+	err := a.readReviewers(ctx)
+	if err == nil {
+		err = a.readAccount(ctx, principal)
 	}
-	if a.forge != nil {
-		login, ours := a.repo.Instance.Login(principal)
-		if !ours {
-			return fmt.Sprintf("%s names no account of %s, so what it may do cannot be read; approve as %s", principal, a.repo.Instance.Host, a.repo.Instance.Principal("<you>")), nil
-		}
-		permission, err := PermissionOf(ctx, a.forge, a.repo, login)
-		if err != nil {
-			return "", err
-		}
-		if permission != forges.Write && permission != forges.Admin {
-			return fmt.Sprintf("%s has no write permission on %s", principal, a.repo.FullName()), nil
-		}
+	if err != nil {
+		return gate.Reason{}, fmt.Errorf("reading whether %s may approve: %w", principal, err)
 	}
-	for _, list := range append([][]string{a.env.Approvers}, a.env.AlsoApprovers...) {
-		if list == nil {
-			continue
-		}
-		on, err := a.listed(ctx, list, principal)
-		if err != nil {
-			return "", err
-		}
-		if !on {
-			return fmt.Sprintf("%s is not among the approvers of env %s: %s", principal, a.env.Name, strings.Join(list, ", ")), nil
-		}
-	}
-	if a.rule != nil {
-		return a.rule.Refuse(principal), nil
-	}
-	return "", nil
+	return a.rules.Check(principal), nil
 }
 
-// PermissionOf is what an account may do in a repository now. One the forge does
-// not know, because it was deleted or took another name, may do nothing; one
-// that wrote something and is deleted has no login any more.
+// ReadApprovers reads what gate.Decide needs to check the candidate approvals of one gate.
+func ReadApprovers(ctx context.Context, a *Approvers, candidates []gate.Record) (gate.Approvers, error) {
+	reviewed := 0
+	for _, r := range candidates {
+		reason, err := CheckApprover(ctx, a, r.ResolvedBy)
+		if err != nil {
+			return a.rules, err
+		}
+		if pull, _, ok := r.Review(); ok && reason.Code == "" {
+			reviewed = pull
+		}
+	}
+	if reviewed == 0 || a.rules.Forge == nil {
+		return a.rules, nil
+	}
+	// Reviews are not cached, because not every dismissal sends a webhook.
+	reviews, err := ApprovingReviews(ctx, a.site.Forge, a.site.Repo, reviewed)
+	a.rules.Forge.Reviews = nil
+	for _, review := range reviews {
+		a.rules.Forge.Reviews = append(a.rules.Forge.Reviews, review.ID)
+	}
+	return a.rules, err
+}
+
+func (a *Approvers) readReviewers(ctx context.Context) error {
+	if a.unreadPull == 0 {
+		return nil
+	}
+	if a.site.reviewers == nil {
+		reviewers, err := a.site.CurrentReviewers(ctx, a.unreadPull)
+		if err != nil {
+			return err
+		}
+		a.site.reviewers = &reviewers
+	}
+	a.rules.Review.Reviewers, a.unreadPull = *a.site.reviewers, 0
+	return nil
+}
+
+func (a *Approvers) readAccount(ctx context.Context, principal string) (err error) {
+	if a.rules.Forge == nil {
+		return nil
+	}
+	login, ours := a.site.Repo.Instance.Login(principal)
+	account, cached := a.rules.Forge.Accounts[principal]
+	if cached || !ours {
+		return nil
+	}
+	if account.CanWrite, err = CanWrite(ctx, a.site, login); account.CanWrite && err == nil {
+		err = a.readTeams(ctx, &account, principal, login)
+	}
+	if err == nil {
+		a.rules.Forge.Accounts[principal] = account
+	}
+	return err
+}
+
+// readTeams reads only the memberships that can change the result.
+func (a *Approvers) readTeams(ctx context.Context, account *gate.Account, principal, login string) error {
+	for _, list := range a.rules.Lists() {
+		for _, entry := range list {
+			org, team, isTeam := a.site.Repo.Instance.Team(entry)
+			if !isTeam || account.Listed(principal, list) {
+				continue
+			}
+			if member, err := a.site.Forge.TeamMember(ctx, org, team, login); err != nil {
+				return err
+			} else if member {
+				account.Teams = append(account.Teams, entry)
+			}
+		}
+		if !account.Listed(principal, list) {
+			break
+		}
+	}
+	return nil
+}
+
+// CanWrite reports whether an account has write permission on the repository.
+func CanWrite(ctx context.Context, s *Site, login string) (bool, error) {
+	permission, err := PermissionOf(ctx, s.Forge, s.Repo, login)
+	return permission == forges.Write || permission == forges.Admin, err
+}
+
+// PermissionOf returns an account's current permission. A deleted or renamed account has none.
 func PermissionOf(ctx context.Context, forge forges.Forge, repo engine.Repo, login string) (forges.Permission, error) {
 	if login == "" {
 		return forges.NoAccess, nil
@@ -137,151 +158,4 @@ func PermissionOf(ctx context.Context, forge forges.Forge, repo engine.Repo, log
 		return forges.NoAccess, nil
 	}
 	return permission, err
-}
-
-// listed tells whether principal, or a team it is in, is on the list.
-func (a *Approvers) listed(ctx context.Context, list []string, principal string) (bool, error) {
-	if slices.Contains(list, strings.ToLower(strings.TrimSpace(principal))) {
-		return true, nil
-	}
-	login, ours := a.repo.Instance.Login(principal)
-	if !ours || a.forge == nil {
-		return false, nil
-	}
-	for _, entry := range list {
-		org, team, ok := a.repo.Instance.Team(entry)
-		if !ok {
-			continue
-		}
-		in, err := a.forge.TeamMember(ctx, org, team, login)
-		if err != nil {
-			return false, err
-		}
-		if in {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// unresolvedAuthor marks, in a list of principals, an author whose account is
-// not known. No principal starts like it.
-const unresolvedAuthor = "unresolved:"
-
-// ReviewRule reads who wrote a pull request and who reviewed it. Authors come from
-// git, whole, and are joined with the forge's logins.
-func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
-	authors, err := s.Authors(ctx, change, base)
-	if err != nil {
-		return nil, err
-	}
-	reviewers, err := s.CurrentReviewers(ctx, change.Number)
-	if err != nil {
-		return nil, err
-	}
-	rule := AuthorsRule(authors)
-	rule.NeedReview, rule.Reviewers = true, reviewers
-	return rule, nil
-}
-
-// CurrentReviewers are the principals whose approving review stands now: nobody's
-// where the forge has no such thing.
-func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, error) {
-	reviews, err := s.Forge.Reviews(ctx, s.Repo, number)
-	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
-		return nil, fmt.Errorf("reading the reviews of #%d: %w", number, err)
-	}
-	plain := make([]gate.Review, 0, len(reviews))
-	for _, r := range reviews {
-		plain = append(plain, gate.Review{Principal: s.Repo.Instance.Principal(r.Author.Login), State: string(r.State)})
-	}
-	return gate.StandingReviewers(plain), nil
-}
-
-// AuthorsRule excludes the people who wrote the change and asks for no review.
-func AuthorsRule(authors []string) *gate.ReviewRule {
-	rule := &gate.ReviewRule{}
-	for _, a := range authors {
-		if email, unresolved := strings.CutPrefix(a, unresolvedAuthor); unresolved {
-			rule.Unresolved = append(rule.Unresolved, email)
-		} else {
-			rule.Authors = append(rule.Authors, a)
-		}
-	}
-	return rule
-}
-
-// Authors lists everybody who wrote the change, as principals; who has no known
-// account is marked with unresolvedAuthor.
-func (s *Site) Authors(ctx context.Context, change engine.Change, base string) ([]string, error) {
-	known, err := s.Forge.Authors(ctx, s.Repo, change.Number)
-	if err != nil {
-		return nil, fmt.Errorf("reading who wrote #%d: %w", change.Number, err)
-	}
-	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
-		return nil, err
-	}
-	commits, err := s.Clone.Commits(ctx, base, change.Head)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range commits {
-		unknown := func(p git.Person) bool { return known.ByEmail[strings.ToLower(p.Email)] == "" }
-		if !slices.ContainsFunc(c.CoAuthors, unknown) {
-			continue
-		}
-		for _, p := range c.CoAuthors {
-			known.Add(p.Email, "")
-		}
-		// A commit that the forge cannot show leaves its co-authors unresolved.
-		found, err := s.commitAccounts(ctx, c.SHA)
-		if err != nil && !errors.Is(err, forges.ErrNotFound) && !errors.Is(err, forges.ErrNotSupported) {
-			return nil, err
-		}
-		for email, login := range found.ByEmail {
-			known.Add(email, login)
-		}
-	}
-	if known, err = s.withoutUpdaters(ctx, known, commits, base); err != nil {
-		return nil, err
-	}
-	known.Logins = append(known.Logins, change.Author.Login)
-	return s.principals(known), nil
-}
-
-// CommitAuthors lists the author, committer and co-authors of one commit in the form that
-// Authors uses. It returns forges.ErrNotSupported without a forge that can tell.
-func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) {
-	found, err := s.commitAccounts(ctx, sha)
-	if err != nil {
-		return nil, err
-	}
-	return s.principals(found), nil
-}
-
-func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {
-	forge, ok := s.Forge.(forges.CommitAuthors)
-	if !ok {
-		return forges.Authors{}, fmt.Errorf("reading the authors of %s: %w", sha, forges.ErrNotSupported)
-	}
-	return forge.CommitAuthors(ctx, s.Repo, sha)
-}
-
-// principals sorts authors and marks the addresses that name no account.
-func (s *Site) principals(authors forges.Authors) []string {
-	instance := s.Repo.Instance
-	out := []string{}
-	for _, login := range authors.Logins {
-		out = append(out, instance.Principal(login))
-	}
-	for _, email := range authors.Unresolved {
-		email = strings.ToLower(strings.TrimSpace(email))
-		if login, ok := instance.LoginOfEmail(email); ok {
-			out = append(out, instance.Principal(login))
-		} else if email != "" && !instance.MachineEmail(email) {
-			out = append(out, unresolvedAuthor+email)
-		}
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
 }

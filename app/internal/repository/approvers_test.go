@@ -2,9 +2,11 @@ package repository
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
@@ -37,9 +39,48 @@ func TestAnApproverMustBeOnEveryList(t *testing.T) {
 		"on both, one by the team": {project.Env{Approvers: []string{"github:alice"}, AlsoApprovers: [][]string{{"github:@org/ops"}}}, true},
 	} {
 		site := &Site{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: people{}}
-		who := site.Approvers(c.env, nil)
-		if reason := who.Refuse(t.Context(), "github:alice"); (reason == "") != c.want || who.Err != nil {
-			t.Errorf("%s: refused with %q, %v; want counted: %v", name, reason, who.Err, c.want)
+		want := gate.CodeNotListed
+		if c.want {
+			want = ""
 		}
+		if reason, err := CheckApprover(t.Context(), site.Approvers(c.env, nil), "github:alice"); reason.Code != want || err != nil {
+			t.Errorf("%s: got %+v, %v; want %q", name, reason, err, want)
+		}
+	}
+}
+
+// countingForge counts the reads of people, and fails those of permissions with err.
+type countingForge struct {
+	people
+
+	calls int
+	err   error
+}
+
+func (f *countingForge) Permission(context.Context, engine.Repo, string) (forges.Permission, error) {
+	f.calls++
+	return forges.Write, f.err
+}
+
+func (f *countingForge) TeamMember(ctx context.Context, org, team, login string) (bool, error) {
+	f.calls++
+	return f.people.TeamMember(ctx, org, team, login)
+}
+
+func TestAnApproverIsReadOnceAndAFailedReadIsAnError(t *testing.T) {
+	t.Parallel()
+	forge := &countingForge{err: errors.New("unavailable")}
+	site := &Site{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: forge}
+	who := site.Approvers(project.Env{Approvers: []string{"github:@org/ops", "github:@org/dev"}}, nil)
+	approvals := []gate.Record{{ResolvedBy: "github:alice"}, {ResolvedBy: "gitlab:alice"}, {ResolvedBy: "github:alice"}}
+	if _, err := ReadApprovers(t.Context(), who, approvals); !errors.Is(err, forge.err) {
+		t.Errorf("ReadApprovers: %v", err)
+	}
+	if who.Refuse(t.Context(), "github:alice") == "" || !errors.Is(who.Err, forge.err) {
+		t.Errorf("Refuse did not report the failure: %v", who.Err)
+	}
+	*forge = countingForge{}
+	if _, err := ReadApprovers(t.Context(), who, approvals); err != nil || forge.calls != 2 {
+		t.Errorf("%d calls, %v; want one for the permission and one for the first team", forge.calls, err)
 	}
 }

@@ -1,0 +1,136 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/forges"
+)
+
+// unresolvedAuthor marks, in a list of principals, an author whose account is
+// not known. No principal starts like it.
+const unresolvedAuthor = "unresolved:"
+
+// ReviewRule reads who wrote a pull request and who reviewed it. Authors come from
+// git, whole, and are joined with the forge's logins.
+func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
+	authors, err := s.Authors(ctx, change, base)
+	if err != nil {
+		return nil, err
+	}
+	reviewers, err := s.CurrentReviewers(ctx, change.Number)
+	if err != nil {
+		return nil, err
+	}
+	rule := AuthorsRule(authors)
+	rule.NeedReview, rule.Reviewers = true, reviewers
+	return rule, nil
+}
+
+// CurrentReviewers are the principals whose approving review stands now: nobody's
+// where the forge has no such thing.
+func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, error) {
+	reviews, err := s.Forge.Reviews(ctx, s.Repo, number)
+	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
+		return nil, fmt.Errorf("reading the reviews of #%d: %w", number, err)
+	}
+	plain := make([]gate.Review, 0, len(reviews))
+	for _, r := range reviews {
+		plain = append(plain, gate.Review{Principal: s.Repo.Instance.Principal(r.Author.Login), State: string(r.State)})
+	}
+	return gate.StandingReviewers(plain), nil
+}
+
+// AuthorsRule excludes the people who wrote the change and asks for no review.
+func AuthorsRule(authors []string) *gate.ReviewRule {
+	rule := &gate.ReviewRule{}
+	for _, a := range authors {
+		if email, unresolved := strings.CutPrefix(a, unresolvedAuthor); unresolved {
+			rule.Unresolved = append(rule.Unresolved, email)
+		} else {
+			rule.Authors = append(rule.Authors, a)
+		}
+	}
+	return rule
+}
+
+// Authors lists everybody who wrote the change, as principals; who has no known
+// account is marked with unresolvedAuthor.
+func (s *Site) Authors(ctx context.Context, change engine.Change, base string) ([]string, error) {
+	known, err := s.Forge.Authors(ctx, s.Repo, change.Number)
+	if err != nil {
+		return nil, fmt.Errorf("reading who wrote #%d: %w", change.Number, err)
+	}
+	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
+		return nil, err
+	}
+	commits, err := s.Clone.Commits(ctx, base, change.Head)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range commits {
+		unknown := func(p git.Person) bool { return known.ByEmail[strings.ToLower(p.Email)] == "" }
+		if !slices.ContainsFunc(c.CoAuthors, unknown) {
+			continue
+		}
+		for _, p := range c.CoAuthors {
+			known.Add(p.Email, "")
+		}
+		// A commit that the forge cannot show leaves its co-authors unresolved.
+		found, err := s.commitAccounts(ctx, c.SHA)
+		if err != nil && !errors.Is(err, forges.ErrNotFound) && !errors.Is(err, forges.ErrNotSupported) {
+			return nil, err
+		}
+		for email, login := range found.ByEmail {
+			known.Add(email, login)
+		}
+	}
+	if known, err = s.withoutUpdaters(ctx, known, commits, base); err != nil {
+		return nil, err
+	}
+	known.Logins = append(known.Logins, change.Author.Login)
+	return s.principals(known), nil
+}
+
+// CommitAuthors lists the author, committer and co-authors of one commit in the form that
+// Authors uses. It returns forges.ErrNotSupported without a forge that can tell.
+func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) {
+	found, err := s.commitAccounts(ctx, sha)
+	if err != nil {
+		return nil, err
+	}
+	return s.principals(found), nil
+}
+
+func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {
+	forge, ok := s.Forge.(forges.CommitAuthors)
+	if !ok {
+		return forges.Authors{}, fmt.Errorf("reading the authors of %s: %w", sha, forges.ErrNotSupported)
+	}
+	return forge.CommitAuthors(ctx, s.Repo, sha)
+}
+
+// principals sorts authors and marks the addresses that name no account.
+func (s *Site) principals(authors forges.Authors) []string {
+	instance := s.Repo.Instance
+	out := []string{}
+	for _, login := range authors.Logins {
+		out = append(out, instance.Principal(login))
+	}
+	for _, email := range authors.Unresolved {
+		email = strings.ToLower(strings.TrimSpace(email))
+		if login, ok := instance.LoginOfEmail(email); ok {
+			out = append(out, instance.Principal(login))
+		} else if email != "" && !instance.MachineEmail(email) {
+			out = append(out, unresolvedAuthor+email)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}

@@ -1,0 +1,94 @@
+package gate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Approvers says who may approve at a gate. The zero value allows everyone.
+type Approvers struct {
+	Env    project.Env
+	Review *ReviewRule // nil if the review rule is off
+	Forge  *Forge      // nil without a forge: permissions are not checked, and teams have no members
+	// CheckReviews makes an approval that a review gave depend on that review.
+	CheckReviews bool
+}
+
+// Forge is what was read from the forge. Anything missing counts against an approval.
+type Forge struct {
+	// Host, Repo and Placeholder, such as github:<you>, are for messages.
+	Host, Repo, Placeholder string
+	// Accounts are by principal. A principal of another forge has none.
+	Accounts map[string]Account
+	// Reviews are the IDs of the pull request's valid approving reviews.
+	Reviews []string
+}
+
+// Account is one approver's account on the forge.
+type Account struct {
+	CanWrite bool
+	Teams    []string // as the approver lists spell them
+}
+
+// Listed reports whether the account's principal, or one of its teams, is on a list.
+func (a Account) Listed(principal string, list []string) bool {
+	return slices.ContainsFunc(list, func(entry string) bool { return entry == canonical(principal) || slices.Contains(a.Teams, entry) })
+}
+
+// Lists returns the approver lists. An approver must be on all of them.
+func (a Approvers) Lists() [][]string {
+	return slices.DeleteFunc(append([][]string{a.Env.Approvers}, a.Env.AlsoApprovers...), func(list []string) bool { return list == nil })
+}
+
+// Check returns why a principal may not approve, or the zero Reason.
+func (a Approvers) Check(principal string) Reason {
+	var account Account
+	if f := a.Forge; f != nil {
+		var known bool
+		if account, known = f.Accounts[principal]; !known {
+			return reasonf(CodeUnknownAccount, "%s names no account of %s, so its permissions cannot be checked; approve as %s", principal, f.Host, f.Placeholder)
+		}
+		if !account.CanWrite {
+			return reasonf(CodeNoPermission, "%s has no write permission on %s", principal, f.Repo)
+		}
+	}
+	lists := a.Lists()
+	for _, list := range lists {
+		if !account.Listed(principal, list) {
+			all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(list, ", ")).about(all...)
+		}
+	}
+	if a.Review != nil {
+		return a.Review.check(principal)
+	}
+	return Reason{}
+}
+
+// checkRecord is Check, plus the check of the review that gave an approval.
+func (a Approvers) checkRecord(r Record) Reason {
+	reason := a.Check(r.ResolvedBy)
+	switch _, id, byReview := r.Review(); {
+	case reason.Code != "" || !byReview || !a.CheckReviews:
+		return reason
+	case a.Forge == nil:
+		return reasonf(CodeReviewUnchecked, "it was given by a review, which cannot be checked without a forge; add --forge")
+	case !slices.Contains(a.Forge.Reviews, id):
+		return reasonf(CodeReviewWithdrawn, "the approving review of %s was dismissed or withdrawn", r.ResolvedBy)
+	}
+	return Reason{}
+}
+
+const reviewNotePrefix = "approving review "
+
+// ReviewNote returns the note of an approval that a review gave.
+func ReviewNote(id string) string { return reviewNotePrefix + id }
+
+// Review returns the pull request and the ID of the review that gave an approval, if one did.
+func (r Record) Review() (pull int, id string, ok bool) {
+	pull, _, ofPull := project.PullOf(r.Op)
+	id, ok = strings.CutPrefix(r.Note, reviewNotePrefix)
+	return pull, id, ok && ofPull && r.Origin == "forge"
+}
