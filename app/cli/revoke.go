@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/approving"
 	"github.com/chant-bot/chant/app/usecase"
@@ -63,9 +62,5 @@ func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (*projec
 	case usecase.ForPeople(err) == nil:
 		return nil, "", err
 	}
-	_, member, _ := project.PullOf(op)
-	if rest, green := strings.CutPrefix(op, "green-"); green {
-		_, member, _ = strings.Cut(rest, "-")
-	}
-	return &project.Declaration{}, cmp.Or(flag, member), nil
+	return &project.Declaration{}, cmp.Or(flag, project.MemberOfOp(op)), nil
 }

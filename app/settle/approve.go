@@ -319,7 +319,7 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 				return nil, nil
 			}
 		}
-		if revoked = gate.RevokedSince(lines, g.report.Op, g.report.Gate, g.policy.Env.Name, stampOf(comment)); revoked != nil {
+		if revoked = gate.RevokedSince(lines, g.report.Op, g.report.Gate, g.policy.Env.Name, repository.CommentTime(comment)); revoked != nil {
 			kind = note.Revoked
 			return nil, nil
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -54,6 +55,6 @@ func (c *Commander) Broken(ctx context.Context, site *usecase.Site, ref engine.C
 	if len(parsed.Commands) == 0 || comment.Author.Bot || comment.ViaApp || ours(site, comment, self) {
 		return nil
 	}
-	marker := fmt.Sprintf(ourMark+"trouble:%s-%d -->", ref.Kind, ref.ID)
+	marker := fmt.Sprintf(repository.CommentMarker+"trouble:%s-%d -->", ref.Kind, ref.ID)
 	return c.react(ctx, site, comment, forges.Seen, marker, note.Refusal(note.Refused{Kind: note.Internal, Ref: reference}))
 }

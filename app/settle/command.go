@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -105,7 +106,7 @@ func (c *Commander) Handle(ctx context.Context, site *usecase.Site, ref engine.C
 	if len(parsed.Commands) == 0 && len(parsed.Near) == 0 || ours(site, comment, self) {
 		return NoCommand, nil
 	}
-	if comment.Author.Bot || comment.ViaApp {
+	if repository.ByMachine(comment) {
 		// No words: two bots could answer each other forever.
 		return Refused, c.react(ctx, site, comment, forges.Refused, "", "")
 	}
@@ -138,12 +139,9 @@ func (c *Commander) Handle(ctx context.Context, site *usecase.Site, ref engine.C
 	return outcome, nil
 }
 
-// ourMark starts everything we write in words.
-const ourMark = "<!-- chant-"
-
 // ours tells whether we wrote a comment, whatever it says.
 func ours(site *usecase.Site, comment forges.Comment, self engine.Actor) bool {
-	return comment.Author.ID == self.ID && (!site.SharedAccount || strings.HasPrefix(comment.Body, ourMark))
+	return comment.Author.ID == self.ID && (!site.SharedAccount || strings.HasPrefix(comment.Body, repository.CommentMarker))
 }
 
 // answered makes the answer of a state that trying again does not change: people
@@ -231,7 +229,7 @@ func (c *Commander) tell(ctx context.Context, site *usecase.Site, at asked, cmd 
 // answerMarker starts every reply, so that an answer given just before a crash
 // is found again and not given twice.
 func answerMarker(ref engine.CommentRef, line int) string {
-	return fmt.Sprintf(ourMark+"answer:%s-%d-%d -->", ref.Kind, ref.ID, line)
+	return fmt.Sprintf(repository.CommentMarker+"answer:%s-%d-%d -->", ref.Kind, ref.ID, line)
 }
 
 // react answers by reaction, and in words where there are any or where the place
@@ -353,10 +351,6 @@ func (c *Commander) unlockGroup(ctx context.Context, site *usecase.Site, comment
 	}
 	return answer{rule: "unlock of the group " + mark}, nil
 }
-
-// stampOf is when a comment was made by the forge's clock, at the forge's
-// resolution of a second.
-func stampOf(c forges.Comment) time.Time { return c.CreatedAt.UTC().Truncate(time.Second) }
 
 func parseStamp(s string) time.Time {
 	t, _ := time.Parse(time.RFC3339Nano, s) // a zero time is left out of the answer

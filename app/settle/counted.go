@@ -2,7 +2,6 @@ package settle
 
 import (
 	"context"
-	"strings"
 
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
@@ -27,7 +26,7 @@ func (c *Commander) unlessCounted(ctx context.Context, site *usecase.Site, comme
 		return answer{}, err
 	}
 	for _, op := range ops {
-		lines, err := usecase.GateLines(snap, project.LedgerPrefix(memberOf(op)), op)
+		lines, err := usecase.GateLines(snap, project.LedgerPrefix(project.MemberOfOp(op)), op)
 		if err != nil {
 			return answer{}, err
 		}
@@ -62,17 +61,4 @@ func (c *Commander) opsOf(ctx context.Context, site *usecase.Site, comment forge
 		ops = append(ops, project.OpPull(change.Number, p.Member))
 	}
 	return ops, nil
-}
-
-// memberOf is the workspace member in the name of an op, "" for the root project.
-func memberOf(op string) string {
-	if _, member, ok := project.PullOf(op); ok {
-		return member
-	}
-	const sha = 12
-	rest, green := strings.CutPrefix(op, "green-")
-	if !green || len(rest) < sha {
-		return ""
-	}
-	return strings.TrimPrefix(rest[sha:], "-")
 }

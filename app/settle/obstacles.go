@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -162,7 +163,7 @@ func (c *Commander) ReplyRejected(ctx context.Context, site *usecase.Site, ref e
 	if err != nil {
 		return err
 	}
-	marker := fmt.Sprintf(ourMark+"rejected:%s-%d -->", ref.Kind, ref.ID)
+	marker := fmt.Sprintf(repository.CommentMarker+"rejected:%s-%d -->", ref.Kind, ref.ID)
 	return c.react(ctx, site, comment, forges.Seen, marker, "**Not recorded yet.** "+blockedByPush(rejectionOf(rejected)).Details)
 }
 

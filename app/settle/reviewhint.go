@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -46,7 +47,7 @@ func (s *Settler) hintAtReview(ctx context.Context, site *usecase.Site, change e
 	for i, v := range waiting {
 		hints[i] = note.ReviewRefusal(login, v.plan.Env, *v.refusal(note.ReviewOnly).refused)
 	}
-	return s.Poster.Once(ctx, site, change.Number, fmt.Sprintf(ourMark+"review:%d -->", change.Number), strings.Join(hints, "\n"))
+	return s.Poster.Once(ctx, site, change.Number, fmt.Sprintf(repository.CommentMarker+"review:%d -->", change.Number), strings.Join(hints, "\n"))
 }
 
 // reviewerToHint finds somebody who approved the pull request and wrote no approve command.

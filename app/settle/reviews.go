@@ -79,7 +79,7 @@ func (s *Settler) takeReview(ctx context.Context, site *usecase.Site, change eng
 		handled[target] = h
 	}
 	if len(replies) > 0 {
-		marker := fmt.Sprintf(ourMark+"review:%d:%s -->", change.Number, review.ID)
+		marker := fmt.Sprintf(repository.CommentMarker+"review:%d:%s -->", change.Number, review.ID)
 		if err := s.Poster.Once(ctx, site, change.Number, marker, strings.Join(replies, "\n")); err != nil {
 			return err
 		}

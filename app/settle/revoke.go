@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -38,7 +39,7 @@ func (c *Commander) revoke(ctx context.Context, site *usecase.Site, comment forg
 	}
 	for _, act := range acts {
 		act.By, act.URL, act.Origin = site.Repo.Instance.Principal(comment.Author.Login), comment.URL, "forge"
-		act.At = stampOf(comment)
+		act.At = repository.CommentTime(comment)
 		if _, err := c.Revoke(ctx, site, act.prefix, act.Act); err != nil {
 			return answer{}, err
 		}

@@ -43,6 +43,16 @@ func PullOf(op string) (n int, member string, ok bool) {
 	return n, m[2], err == nil
 }
 
+// MemberOfOp returns the workspace member in the op of a pull request or a green commit. It
+// returns "" for the root project and for other ops.
+func MemberOfOp(op string) string {
+	_, member, _ := PullOf(op)
+	if rest, green := strings.CutPrefix(op, "green-"); green {
+		_, member, _ = strings.Cut(rest, "-")
+	}
+	return member
+}
+
 // RoundGate is the gate of round n of an apply; the main pass is round 1.
 func RoundGate(gate string, n int) string { return gate + "-round-" + strconv.Itoa(n) }
 

@@ -98,21 +98,17 @@ func coverMerges(ctx context.Context, st *stage.Stage, site *repository.Site, sn
 // MergesOf returns the commits of the range, newest first, and their merge records.
 func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []record.Merge, err error) {
 	for _, c := range repository.Between(t.line, t.Commit, t.base) {
-		data, found, err := snap.Read(record.MergePath(t.Prefix, t.Policy.Env.Name, c.SHA))
+		m, err := repository.ReadMerge(snap, t.Prefix, t.Policy.Env.Name, c.SHA)
 		if err != nil {
 			return nil, nil, err
 		}
 		row := report.Merge{Commit: c.SHA}
-		if found {
-			m, err := record.ParseMerge(data)
-			if err != nil {
-				return nil, nil, err
-			}
+		if m != nil {
 			if len(rows) > 0 && rows[len(rows)-1].Commit == m.PartOf {
 				continue
 			}
 			row.PR, row.Approved, row.ApprovedBy = m.PR, m.Approved, m.Approval.ApprovedBy
-			merges = append(merges, m)
+			merges = append(merges, *m)
 		}
 		rows = append(rows, row)
 	}

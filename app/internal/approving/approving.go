@@ -83,7 +83,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		in := in
 		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
 		out.Holes, out.Members = planning.HolesOf(in.Document)
-		in.Site.Cached = snap // what is read to judge the approver is read of this
+		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
 		if err := allowed(ctx, st, in, approval); err != nil {
 			return nil, err
 		}

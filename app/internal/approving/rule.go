@@ -99,8 +99,12 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if t.Refusal != "" {
 		return nil, &failure.Refusal{Message: t.Refusal}
 	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
 	apply := &applying.Apply{Policy: t.Policy, Report: report.Report{Green: &report.Green{}}}
-	if apply.Report.Green.Merges, apply.Merges, err = applying.MergesOf(in.Site.Cached, t); err != nil {
+	if apply.Report.Green.Merges, apply.Merges, err = applying.MergesOf(snap, t); err != nil {
 		return nil, err
 	}
 	doc := in.Document

@@ -196,7 +196,7 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 		if err != nil {
 			return nil, trust, err
 		}
-		b = repository.Bound{Declaration: trust.Declaration, Members: projects}
+		b = repository.NewBound(trust.Declaration, projects)
 	}
 	var plans []PullPlan
 	for _, at := range b.Places(in.BaseBranch, defaultEnv) {

@@ -26,10 +26,7 @@ type scanned struct {
 }
 
 func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, error) {
-	tree, env := c.Tree, in.Env
-	if tree == nil {
-		tree = tfscan.NewTree(os.DirFS(c.Dir))
-	}
+	tree, env := repository.TreeOf(c), in.Env
 	steps := map[string]project.Step{}
 	for _, component := range p.Components {
 		for _, step := range component.Steps() {

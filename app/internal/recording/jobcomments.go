@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -41,7 +40,7 @@ type CommentReader struct {
 }
 
 func parseComment(c forges.Comment) command.Parsed {
-	if c.Author.Bot || c.ViaApp || strings.HasPrefix(c.Body, "<!-- chant-") {
+	if repository.ByMachine(c) || strings.HasPrefix(c.Body, repository.CommentMarker) {
 		return command.Parsed{}
 	}
 	return command.Parse(c.Body, "")
@@ -147,9 +146,9 @@ func (r CommentReader) run(ctx context.Context, c forges.Comment, cmd command.Co
 		return failure.Refusef("it names no gate; copy the whole line from the note")
 	}
 	act := gate.Act{
-		Env: r.Env.Name, By: r.Site.Repo.Instance.Principal(c.Author.Login), URL: c.URL, Origin: "forge", At: c.CreatedAt.UTC().Truncate(time.Second),
+		Env: r.Env.Name, By: r.Site.Repo.Instance.Principal(c.Author.Login), URL: c.URL, Origin: "forge", At: repository.CommentTime(c),
 	}
-	defer func() { r.Site.Cached = nil }()
+	defer repository.SetSnapshot(r.Site, nil)
 	return repository.Pushed(r.Site.Ledger.Update(ctx, "Gate record from a comment", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		gates, err := r.gatesOf(snap, act, cmd)
 		if err != nil {

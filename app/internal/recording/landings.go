@@ -86,7 +86,7 @@ func (in RecordInput) unlinked(ctx context.Context, b repository.Bound, env proj
 		return nil, err
 	}
 	direct := map[string]bool{}
-	for _, member := range b.Members {
+	for _, member := range repository.MembersOf(b) {
 		prefix := project.LedgerPrefix(member)
 		_, applied, err := repository.ReadProgress(snap, prefix, env.Name)
 		if err != nil {

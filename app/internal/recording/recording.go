@@ -208,7 +208,7 @@ func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord
 			drafts = append(drafts, d)
 		}
 	}
-	for _, member := range b.Members {
+	for _, member := range repository.MembersOf(b) {
 		switch {
 		case problem != nil:
 			drafts = append(drafts, notPlannedDraft(member, problem.Error()))

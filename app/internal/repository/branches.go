@@ -180,7 +180,7 @@ func (s *Site) Look(ctx context.Context, branch string) (both bool) {
 func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
 	s.isFetched(branch)
 	if snap != nil {
-		s.Cached = snap
+		s.snap = snap
 	}
 }
 

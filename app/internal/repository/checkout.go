@@ -19,7 +19,15 @@ type Checkout struct {
 	Dir, Commit string
 	Workspace   *project.Workspace
 
-	Tree *tfscan.Tree
+	tree *tfscan.Tree
+}
+
+// TreeOf returns a checkout's Terraform files, which its projects parse only once.
+func TreeOf(c *Checkout) *tfscan.Tree {
+	if c.tree == nil {
+		return tfscan.NewTree(os.DirFS(c.Dir))
+	}
+	return c.tree
 }
 
 // FindProject returns the project of a workspace member.
@@ -47,7 +55,7 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 	if err != nil {
 		return nil, err
 	}
-	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, Tree: tfscan.NewTree(os.DirFS(dir))}, nil
+	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, tree: tfscan.NewTree(os.DirFS(dir))}, nil
 }
 
 // Declaration reads the declaration as commit has it, without a checkout.

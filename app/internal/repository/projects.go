@@ -32,12 +32,20 @@ func (s *Site) Projects(ctx context.Context, commit string, d *project.Declarati
 type Bound struct {
 	*project.Declaration
 
-	Members []string
+	members []string
 }
+
+// NewBound returns a declaration with the given projects.
+func NewBound(d *project.Declaration, members []string) Bound {
+	return Bound{Declaration: d, members: members}
+}
+
+// MembersOf returns the workspace members that are projects. The root project is "".
+func MembersOf(b Bound) []string { return b.members }
 
 // Undeclared binds where nothing is declared: the root project alone.
 func Undeclared() Bound {
-	return Bound{Declaration: &project.Declaration{}, Members: []string{""}}
+	return Bound{Declaration: &project.Declaration{}, members: []string{""}}
 }
 
 // BoundAt reads the declaration of one commit. What people have to mend is an
@@ -48,7 +56,7 @@ func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
 		return Bound{}, err
 	}
 	projects, err := s.Projects(ctx, commit, d)
-	return Bound{Declaration: d, Members: projects}, err
+	return Bound{Declaration: d, members: projects}, err
 }
 
 // Bound is the declaration of a branch's tip; one that does not read declares
@@ -96,7 +104,7 @@ func (b Bound) Places(branch, defaultEnv string) []StatusPlace {
 	envs := b.EnvsOf(branch, defaultEnv)
 	var out []StatusPlace
 	for _, env := range envs {
-		for _, member := range b.Members {
+		for _, member := range b.members {
 			out = append(out, StatusPlace{Env: env, Member: member, WithEnv: project.SharedBranch(envs)})
 		}
 	}

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -10,15 +11,7 @@ import (
 
 // ReadBase reads from where an env was first measured, nil when it never was.
 func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
-	data, found, err := snap.Read(record.BasePath(prefix, env))
-	if err != nil || !found {
-		return nil, err
-	}
-	b, err := record.ParseBase(data)
-	if err != nil {
-		return nil, err
-	}
-	return &b, nil
+	return read(snap, record.BasePath(prefix, env), record.ParseBase)
 }
 
 // AppliedWith finds the record of the apply that carried a merge, whoever made it;
@@ -39,17 +32,11 @@ func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, m
 	}
 	carrying := newest
 	for _, c := range line { // newest first: the last one found stands lowest
-		data, found, err := snap.Read(record.AppliesPath(prefix, env, c.SHA))
+		a, err := ReadApply(snap, prefix, env, c.SHA)
 		if err != nil {
 			return nil, err
 		}
-		if found {
-			a, err := record.ParseApply(data)
-			if err != nil {
-				return nil, err
-			}
-			carrying = &a
-		}
+		carrying = cmp.Or(a, carrying)
 		if c.SHA == merge {
 			break
 		}
@@ -62,48 +49,30 @@ func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, m
 
 // ReadApply returns the record of the apply of a commit, or nil if it has none.
 func ReadApply(snap *ledger.Snapshot, prefix, env, sha string) (*record.Apply, error) {
-	data, found, err := snap.Read(record.AppliesPath(prefix, env, sha))
-	if err != nil || !found {
-		return nil, err
-	}
-	a, err := record.ParseApply(data)
-	return &a, err
+	return read(snap, record.AppliesPath(prefix, env, sha), record.ParseApply)
 }
 
 // ReadMerge returns the record of a commit, or nil if it has none.
 func ReadMerge(snap *ledger.Snapshot, prefix, env, sha string) (*record.Merge, error) {
-	data, found, err := snap.Read(record.MergePath(prefix, env, sha))
-	if err != nil || !found {
-		return nil, err
-	}
-	m, err := record.ParseMerge(data)
-	return &m, err
+	return read(snap, record.MergePath(prefix, env, sha), record.ParseMerge)
 }
 
 // ReadProgress reads the attempt and the last apply of an env.
 func ReadProgress(snap *ledger.Snapshot, prefix, env string) (*record.Attempt, *record.Apply, error) {
-	var attempt *record.Attempt
-	var applied *record.Apply
-	data, found, err := snap.Read(record.AttemptPath(prefix, env))
+	attempt, err := read(snap, record.AttemptPath(prefix, env), record.ParseAttempt)
 	if err != nil {
 		return nil, nil, err
 	}
-	if found {
-		a, err := record.ParseAttempt(data)
-		if err != nil {
-			return nil, nil, err
-		}
-		attempt = &a
+	applied, err := read(snap, record.GreenApplyPath(prefix, env), record.ParseApply)
+	return attempt, applied, err
+}
+
+// read parses a ledger file. It returns nil if the file does not exist.
+func read[T any](snap *ledger.Snapshot, path string, parse func([]byte) (T, error)) (*T, error) {
+	data, found, err := snap.Read(path)
+	if err != nil || !found {
+		return nil, err
 	}
-	if data, found, err = snap.Read(record.GreenApplyPath(prefix, env)); err != nil {
-		return nil, nil, err
-	}
-	if found {
-		a, err := record.ParseApply(data)
-		if err != nil {
-			return nil, nil, err
-		}
-		applied = &a
-	}
-	return attempt, applied, nil
+	parsed, err := parse(data)
+	return &parsed, err
 }

@@ -35,21 +35,24 @@ type Site struct {
 
 	fetched   map[string]bool
 	Bare      map[string]bool // markers of notes that nobody has written, when last looked
-	Cached    *ledger.Snapshot
+	snap      *ledger.Snapshot
 	reviewers *[]string // of the pull request that is settled, once they were read
 }
 
 // Snapshot is the ledger as this stage first read it.
 func (s *Site) Snapshot(ctx context.Context) (*ledger.Snapshot, error) {
-	if s.Cached == nil {
+	if s.snap == nil {
 		snap, err := s.Ledger.Snapshot(ctx)
 		if err != nil {
 			return nil, err
 		}
-		s.Cached = snap
+		s.snap = snap
 	}
-	return s.Cached, nil
+	return s.snap, nil
 }
+
+// SetSnapshot replaces the snapshot that Site.Snapshot returns. After nil, it reads the ledger again.
+func SetSnapshot(s *Site, snap *ledger.Snapshot) { s.snap = snap }
 
 // Pushed makes a write that stayed in a person's checkout an error, where what
 // comes next may run elsewhere and rests on it.
