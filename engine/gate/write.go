@@ -22,7 +22,7 @@ const maxSkew = 5 * time.Minute
 var (
 	// ErrSkew: another writer's clock runs ahead, so the approval's stamp would
 	// lie in the future. Wait until that time, or set the clocks.
-	ErrSkew = errors.New("the newest line of this gate is stamped more than 5 minutes ahead of this clock")
+	ErrSkew = errors.New("the gate's newest record has a timestamp more than 5 minutes ahead of this clock")
 	// ErrSameOrigin: a model may not approve, over its own channel, what was
 	// driven over that channel.
 	ErrSameOrigin = errors.New("the approval comes over the same channel as the run it approves")
@@ -86,7 +86,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 		return Record{}, err
 	}
 	if a.Digest.IsZero() {
-		return Record{}, errors.New("an approval names the plan it approves: add --plan and the full digest")
+		return Record{}, errors.New("an approval needs a plan: add --plan and the full digest")
 	}
 	standing, _ := standingFact(lines, a.Op, a.Gate, a.Env)
 	same := standing >= 0 && modelAuthored(a.Origin) && lines[standing].Origin == a.Origin
@@ -95,7 +95,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	}
 	at, skewed := Stamp(lines, now)
 	if skewed {
-		return Record{}, fmt.Errorf("%w: it would be stamped %s; check the clocks, or approve again after that time", ErrSkew, Timestamp(at))
+		return Record{}, fmt.Errorf("%w: its timestamp would be %s; check the clocks, or approve again after that time", ErrSkew, Timestamp(at))
 	}
 	kind := "human"
 	if a.Agent || modelAuthored(a.Origin) {
@@ -135,15 +135,15 @@ func NewRevocation(a Act, lines []Record, now time.Time) (Record, error) {
 func (a Act) check() error {
 	switch {
 	case a.Op == "" || a.Gate == "":
-		return errors.New("name the op and the gate")
+		return errors.New("the op and the gate are required")
 	case strings.TrimSpace(a.By) == "":
-		return errors.New("name who acts")
+		return errors.New("the approver is required")
 	case a.URL == "":
 		return nil
 	}
 	u, err := url.Parse(a.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return fmt.Errorf("the address %q is not an absolute http or https address", a.URL)
+		return fmt.Errorf("%q is not an absolute http or https URL", a.URL)
 	}
 	return nil
 }

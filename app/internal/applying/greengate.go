@@ -40,9 +40,8 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	return nil
 }
 
-// greenRule excludes whoever wrote one of the pull requests the commit carries;
-// the reviews were each pull request's own business. Who wrote a commit that has
-// no record is not known, and nobody counts until it has one.
+// greenRule excludes the authors of the commit's merges and requires no review. While a merge has no
+// record, its authors are unknown and no approval counts.
 func (a *Apply) greenRule() *gate.ReviewRule {
 	if !a.Policy.ReviewRules {
 		return nil
@@ -95,7 +94,7 @@ func (a *Apply) describe() string {
 	return fmt.Sprintf("green commit %s: %s", project.Short(a.Report.Head), strings.Join(names, ", "))
 }
 
-// nothingToApply records the commit as applied although nothing had to be.
+// nothingToApply records a commit without changes as applied.
 func nothingToApply(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
 	if err := writeApplied(ctx, st, in.Site, a, t.line, record.ViaNothing); err != nil {
 		return err

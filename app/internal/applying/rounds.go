@@ -22,10 +22,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// holdForLater holds members back that the approvals do not cover, and what follows
-// from them, when a round or a wave was asked for them before: the rest goes on, and
-// that one decides about them. Whether one was asked says the apply before, or the
-// ledger, where such a gate waits for exactly this plan of them.
+// holdForLater holds uncovered members and their dependents if they already waited at a round or wave,
+// according to the previous apply or the ledger. The other members can then proceed.
 func holdForLater(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, s *run.State, uncovered []cover.Verdict) (bool, error) {
 	names, held := make([]string, len(uncovered)), true
 	for i, v := range uncovered {
@@ -60,8 +58,8 @@ func holdForLater(ctx context.Context, st *stage.Stage, site *repository.Site, s
 	return true, nil
 }
 
-// askedFor is the number of the newest round whose gate was asked for exactly the
-// plan of these members, as far as they can be planned by now; 0 for none.
+// askedFor returns the newest round that waited with exactly the current plan of these members,
+// ignoring holes, or 0.
 func (a *Apply) askedFor(snap *ledger.Snapshot, s run.State, members []string) (int, error) {
 	ready := lists.Without(members, a.Set.WithDependents(run.Passes{&s}, a.Set.Holes()))
 	if len(ready) == 0 {
@@ -74,8 +72,7 @@ func (a *Apply) askedFor(snap *ledger.Snapshot, s run.State, members []string) (
 	return a.newestRound(snap, &d)
 }
 
-// newestRound is the number of the newest round whose gate was asked for a plan; nil is
-// any, and 0 for none.
+// newestRound returns the newest round that waited with a plan (any plan if nil), or 0.
 func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, error) {
 	gates, err := a.gatesAsked(snap, plan)
 	newest := 0
@@ -85,7 +82,7 @@ func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, er
 	return newest, err
 }
 
-// gatesAsked are the gates of the apply's op that were asked for a plan, nil for any.
+// gatesAsked returns the apply's gates that have a ledger line for a plan (any plan if nil).
 func (a *Apply) gatesAsked(snap *ledger.Snapshot, plan *digest.Digest) ([]string, error) {
 	lines, err := gating.GateLines(snap, a.Prefix, a.Op)
 	var names []string
@@ -97,17 +94,16 @@ func (a *Apply) gatesAsked(snap *ledger.Snapshot, plan *digest.Digest) ([]string
 	return names, err
 }
 
-// nextPass plans what was held back again, against the outputs that stand now, once
-// everything else settled. What is covered is the next pass; where nothing is, the
-// rest is, once the gate of its round opens. nil means that no pass follows:
-// nothing is held, the round waits, or nothing gives a value to what is read.
+// nextPass replans the held members with the current outputs. The covered ones form the next pass; if
+// there are none, the rest need a round's approval. It returns nil if nothing is held, the round waits
+// or an input still has no value.
 func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	a := ex.apply
 	passes := a.Passes()
 	passes.Spread()
 	held := lists.Without(passes.Held(), a.waitingElsewhere(passes))
 	if len(held) == 0 || passes.Halted() != "" {
-		return nil, nil //nolint:nilnil // as said above
+		return nil, nil
 	}
 	if err := a.refuseEndless(held); err != nil {
 		return nil, err
@@ -122,7 +118,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	ready := lists.Without(held, set.WithDependents(passes, set.Holes()))
 	if len(ready) == 0 {
 		a.Waits = valueless(set, lists.Without(passes.Held(), a.waitingElsewhere(passes)))
-		return nil, nil //nolint:nilnil // as said above
+		return nil, nil
 	}
 	if set, err = set.Only(ready); err != nil {
 		return nil, err
@@ -152,12 +148,11 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	return ex.askRounds(ctx, passes, set)
 }
 
-// planHeld plans members that were held back again, and gives those of them that are
-// still held. Where one that can't be planned takes others of a group with it, what is
-// left of that group is planned once more: its plan is applied whole or not at all.
+// planHeld replans held members and returns those still held. If a failure removes part of a group, the
+// rest is planned again, because a group's plan applies as a whole.
 func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []string) (*planning.PlanSet, []string, error) {
 	for {
-		ex.session.Progress(fmt.Sprintf("planning again what was held back: %s", strings.Join(held, ", ")))
+		ex.session.Progress(fmt.Sprintf("replanning held members: %s", strings.Join(held, ", ")))
 		set, err := ex.planAgain(ctx, held)
 		if err != nil {
 			return nil, nil, err
@@ -170,8 +165,7 @@ func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []str
 	}
 }
 
-// failUnplanned ends the members that could not be planned again, and gives those of
-// the others that are still held.
+// failUnplanned fails the members that could not be replanned, and returns those still held.
 func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) []string {
 	for _, name := range members {
 		if m := set.Members[name]; m.Error != "" {
@@ -188,8 +182,7 @@ func (ex *execution) planAgain(ctx context.Context, members []string) (*planning
 	return planning.PlanMembers(ctx, ex.Stage, in)
 }
 
-// valueless says why nothing follows, though members are held: what they read has
-// no value still.
+// valueless names the outputs that held members read and that still have no value.
 func valueless(p *planning.PlanSet, held []string) string {
 	var reads []string
 	for _, name := range held {
@@ -200,12 +193,11 @@ func valueless(p *planning.PlanSet, held []string) string {
 	if len(reads) == 0 {
 		return ""
 	}
-	return "what is read has no value, though everything it comes from was applied: " + strings.Join(reads, ", ") + "; correct the output's name, or give it a value other than null"
+	return "an upstream output is missing or null after its apply: " + strings.Join(reads, ", ") + "; correct the output's name, or give it a value other than null"
 }
 
-// covered compares a set planned again with what was approved before it: the
-// documents of the merges, or that of the green commit's own gate where the main
-// pass applied under it. gates are those whose approval it then rests on.
+// covered compares a replanned set with what the main pass applied under: the merges' approvals or the
+// green gate's. It also returns the gates that the result depends on.
 func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet) (cover.Report, []Opened, error) {
 	a := ex.apply
 	if a.byComponents() {
@@ -228,7 +220,7 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 	return cover.ByMerges(merges, set.Side(), set.Nothing()), nil, nil
 }
 
-// coveredPass is a pass of what was approved before.
+// coveredPass returns a pass that earlier approvals cover.
 func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, gates []Opened) (*Pass, error) {
 	p := &Pass{Set: set, Gates: gates, Covering: map[string][]string{}}
 	for commit, members := range coveringOf(covered) {
@@ -244,8 +236,7 @@ func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, ga
 	return p, err
 }
 
-// askRound asks a gate for round n of a set. It gives the pass that it opens, nil where
-// it waits.
+// askRound decides the gate of round n. It returns the pass, or nil if the gate is closed.
 func (ex *execution) askRound(ctx context.Context, set *planning.PlanSet, at Opened, n int) (*Pass, error) {
 	a := ex.apply
 	p := &Pass{Set: set, Round: n}
@@ -257,13 +248,13 @@ func (ex *execution) askRound(ctx context.Context, set *planning.PlanSet, at Ope
 	a.Report.Rounds = append(a.Report.Rounds, a.roundRow(p, moved))
 	if p.waits() {
 		a.Later = append(a.Later, p)
-		return nil, nil //nolint:nilnil // as said above
+		return nil, nil
 	}
 	a.Round = p.Round
 	return p, nil
 }
 
-// title names an apply, for who approves one of its gates.
+// title names the apply in a gate's description.
 func (a *Apply) title() string {
 	if a.Release != nil {
 		return "the release of " + project.Short(a.Report.Head)
@@ -271,8 +262,8 @@ func (a *Apply) title() string {
 	return "green commit " + project.Short(a.Report.Head)
 }
 
-// askGate asks the gate of a round or a wave for a pass, and records there that it
-// waits. A pass that waits is held whole: moved are the reads that made it so.
+// askGate decides the gate of a round or wave. If it is closed, all members of the pass are held. moved
+// has the changed inputs that caused the round.
 func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what string, moved map[string][]run.InputRead) error {
 	a := ex.apply
 	var err error
@@ -309,7 +300,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 	return nil
 }
 
-// roundRow is a round as the report says it, with what its members read.
+// roundRow returns the report's row for a round.
 func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round {
 	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, Code: p.Code, ApprovedBy: p.ApprovedBy}
 	if p.waits() {
@@ -325,8 +316,8 @@ func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round
 	return row
 }
 
-// endRounds says in the rows of the rounds that opened how they ended. Each gate counts
-// its rounds by itself.
+// endRounds sets the final status of the opened rounds. Rows are matched by gate, because each gate
+// numbers its own rounds.
 func (a *Apply) endRounds() {
 	for _, p := range a.Later {
 		for i := range a.Report.Rounds {
@@ -346,8 +337,7 @@ func (a *Apply) endRounds() {
 	}
 }
 
-// approvers are the principals under whose approvals the apply ran, those of its
-// rounds and waves too.
+// approvers returns everyone whose approval the apply used, including at rounds and waves.
 func (a *Apply) approvers() []string {
 	out := slices.Clone(a.Report.Approval.ApprovedBy)
 	for _, r := range a.Report.Rounds {

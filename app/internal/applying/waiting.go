@@ -52,9 +52,8 @@ func (a *Apply) decideOrWait(ctx context.Context, q gating.Question, set *planni
 	return out, err
 }
 
-// approvedAt decides a gate of the apply's op, and reads from the ledger what was
-// approved there: a side without a Doc where no approval stands, or the ledger does not
-// have what it is of.
+// approvedAt calls Ask and loads the approved plan. Its Doc is nil if the gate is closed or the plan is
+// not stored.
 func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (v gate.Verdict, approved cover.Side, err error) {
 	if v, err = Ask(ctx, st, site, snap, a, g, set); err != nil || !v.Open {
 		return v, approved, err
@@ -63,7 +62,7 @@ func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 	return v, approved, err
 }
 
-// questionAt is what a gate of the apply's op is asked, and who judges its approvers.
+// questionAt returns the query and the approvers for one of the apply's gates.
 func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, g Opened, set *planning.PlanSet) (gating.Question, error) {
 	if a.Release != nil {
 		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, ""), nil
@@ -79,10 +78,9 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
 }
 
-// RuleAt is the review rule of one of the apply's gates. At a round the approver
-// also needs a standing approving review on a pull request of the range that
-// changed one of the round's members, as its document names them; nil where they are
-// not known, and then any pull request of the range will do.
+// RuleAt returns the review rule of one of the apply's gates. After the main gate, an approver also
+// needs an approving review on a merged pull request that changed a member of doc, or on any of them if
+// doc is nil.
 func RuleAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	rule := a.greenRule()
 	if rule == nil || gateName == a.Policy.Env.Gate {

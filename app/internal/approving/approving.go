@@ -20,15 +20,14 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// HandApproval is an approval a person gives by hand, outside a forge's comment.
+// HandApproval is an approval given on the command line.
 type HandApproval struct {
 	Site *repository.Site
-	// Declaration is the one that binds: read at base, never from the change.
+	// Declaration is read from the base branch, never from the change.
 	Declaration *project.Declaration
 	Member      string // workspace member the op belongs to
-	// Approval says what is approved, and by whom. Without a digest it is the
-	// standing fact's; without an env the standing fact's, else that of the only
-	// env that declares the gate.
+	// Approval's digest and environment default to those of the pending record. Without one, the environment
+	// is the only one that declares the gate.
 	Approval gate.Approval
 	// Document and Shown are what the approver was shown. Without them the approval is
 	// for the plan that the waiting gate stored, if there is one.
@@ -42,15 +41,14 @@ type HandApproval struct {
 type HandApproved struct {
 	Line    gate.Record
 	Written ledger.Written
-	// WithDocument: what was approved stands on the ledger beside the line.
+	// WithDocument reports that the ledger stores the approved plan.
 	WithDocument bool
-	// Holes are those of the document's Members that read what has no value yet.
+	// Holes are the members that read an output without a value. Members counts all members.
 	Holes   []string
 	Members int
 }
 
-// Approve appends one approval. A *Refusal means that nothing was written
-// and why.
+// Approve appends one approval. A *failure.Refusal explains why nothing was written.
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
 	prefix, seen := project.LedgerPrefix(in.Member), -1
@@ -71,10 +69,10 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if err != nil {
 			return nil, err
 		}
-		// No forge says when a person acted on a command line: they did before
-		// whatever came onto the ledger while this was being written.
+		// The command line has no forge timestamp, so treat every line that arrived during this write as newer
+		// than the approval.
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
-			return nil, failure.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is right after all", approval.Op, approval.Gate, r.RevokedBy)
+			return nil, failure.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
 		}
 		plan, err := in.plan(snap, approval)
 		if err != nil {
@@ -99,29 +97,29 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 	return out, err
 }
 
-// complete fills in what the person left to the ledger.
+// complete fills in the default digest and environment.
 func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	a := in.Approval
-	var standing *gate.Record
+	var pending *gate.Record
 	for i, l := range lines {
 		if !l.IsResolution() && l.Gate == a.Gate && (a.Env == "" || l.Environment == "" || l.Environment == a.Env) {
-			standing = &lines[i]
+			pending = &lines[i]
 		}
 	}
 	if a.Digest.IsZero() {
-		if standing == nil || standing.PlanDigest.IsZero() {
-			return a, failure.Refusef("no plan waits at %s %s and none was named; add --plan <digest> as the plan's note gives it", a.Op, a.Gate)
+		if pending == nil || pending.PlanDigest.IsZero() {
+			return a, failure.Refusef("no plan waits at %s %s; add --plan <digest> with the digest from the plan's note", a.Op, a.Gate)
 		}
-		a.Digest = standing.PlanDigest
+		a.Digest = pending.PlanDigest
 	}
-	if a.Env == "" && standing != nil {
-		a.Env = standing.Environment
+	if a.Env == "" && pending != nil {
+		a.Env = pending.Environment
 	}
 	if a.Env == "" {
 		a.Env = in.onlyEnv()
 	}
 	if a.Env == "" {
-		return a, failure.Refusef("which environment %s %s is of cannot be told; add --env, or correct the gate's name", a.Op, a.Gate)
+		return a, failure.Refusef("cannot determine the environment of %s %s; add --env, or correct the gate's name", a.Op, a.Gate)
 	}
 	return a, nil
 }
@@ -141,8 +139,7 @@ func (in HandApproval) onlyEnv() string {
 	return only
 }
 
-// allowed refuses an approval that could not count, by what a comment is refused by. The
-// gate decides again, with the forge as it stands then.
+// allowed refuses an approval that could not count. The gate checks again when it is decided.
 func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval) error {
 	for _, e := range in.Declaration.Envs(a.Env) {
 		if e.Name != a.Env {
@@ -167,9 +164,8 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 	return nil
 }
 
-// PullApproval reads how the gate of a planned pull request stands, for a host
-// that keeps no plans. pull gives the pull request as the forge shows it, or why that is
-// not known; it is asked under the review rule only.
+// PullApproval returns the state of a planned pull request's gate, for a host that stores no plans. pull
+// is called only under the review rule.
 func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, plan planning.PullPlan, pull func() (engine.Change, error)) (report.Approval, error) {
 	pending := report.Approval{Status: report.Pending}
 	snap, err := site.Ledger.Snapshot(ctx)

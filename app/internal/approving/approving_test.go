@@ -15,9 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// An approval by hand has no time of the forge's: what came onto the ledger while
-// it was being written came after it, whatever the clocks say.
-func TestAnApprovalByHandNeverPassesARevocationThatWasFaster(t *testing.T) {
+// A revocation that arrives during the write is newer, whatever the clocks say.
+func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	here, elsewhere := stagetest.NewSite(t, remote), stagetest.NewSite(t, remote)
@@ -48,7 +47,7 @@ func TestAnApprovalByHandNeverPassesARevocationThatWasFaster(t *testing.T) {
 	if _, refused := errors.AsType[*failure.Refusal](err); !refused || !strings.Contains(err.Error(), "github:bob") {
 		t.Fatalf("ended with %v, want a refusal that names who revoked", err)
 	}
-	// What stood before the approval was begun keeps nobody from approving again.
+	// An earlier revocation does not block a new approval.
 	done, err := Approve(t.Context(), stage, in)
 	if err != nil || !done.Written.Pushed {
 		t.Errorf("approving again: %+v, %v", done.Written, err)

@@ -29,7 +29,7 @@ import (
 // manualPlan is the plan that an approval on the command line is for.
 type manualPlan struct {
 	approval gate.Approval
-	document *changeset.Document // nil if it is not at hand
+	document *changeset.Document // nil if unavailable
 	files    []ledger.File
 }
 
@@ -175,7 +175,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	}
 	switch {
 	case len(ops) == 0:
-		return a, failure.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. What applies is decided at %s or a later green commit; chant gates lists what waits", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
+		return a, failure.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
 	case len(ops) > 1 && len(sources) > 1:
 		return a, failure.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// OpsToRevoke lists the ops that a revocation on the command line is for. As for an approval, a
-// merged pull request also stands for the green commits that include it. A gate or environment
-// that looks mistyped is refused, because the approval would silently stay valid.
+// OpsToRevoke lists the ops that a revocation on the command line applies to. For a merged pull request,
+// they include its green commits. A gate or environment that looks mistyped is refused, because the
+// approval would silently stay valid.
 func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration, member string, act gate.Act) ([]string, error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {

@@ -18,9 +18,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// reviewRule is the review rule of the gate that an approval by hand is of, nil where there
-// is none; with it come the refusals that need no look at the approver. Without a forge
-// only the gate can tell.
+// reviewRule returns the review rule of an approval's gate, or nil if it has none or there is no forge.
+// It refuses a gate that no approver could open.
 func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env project.Env, a gate.Approval) (*gate.ReviewRule, error) {
 	number, _, ofPull := project.PullOf(a.Op)
 	ofGreen := strings.HasPrefix(a.Op, "green-")
@@ -37,8 +36,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	return nil, nil
 }
 
-// pullRule is the rule of a pull request's own gate, which an approval opens until the
-// merge.
+// pullRule returns the review rule of a pull request, which must be open.
 func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int) (*gate.ReviewRule, error) {
 	site := in.Site
 	change, err := site.Forge.Change(ctx, site.Repo, number)
@@ -48,7 +46,7 @@ func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int
 	case err != nil:
 		return nil, err
 	case change.State == engine.Merged:
-		return nil, failure.Refusef("pull request #%d is merged, and what is approved there now does not count. What applies is decided at %s; chant gates shows whether it waits there", number, project.OpGreen(change.MergeCommit, in.Member))
+		return nil, failure.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Member))
 	case change.State != engine.Open:
 		return nil, failure.Refusef("pull request #%d is closed; reopen it before you approve its plan", number)
 	case !env.RequireReview:
@@ -68,8 +66,7 @@ func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int
 	return site.ReviewRule(ctx, change, base)
 }
 
-// greenRuleOf is the rule of a gate of a green commit, of one of its rounds or waves: as
-// the apply that waits there has it.
+// greenRuleOf returns the review rule that the apply uses at a gate of a green commit.
 func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env project.Env, a gate.Approval) (*gate.ReviewRule, error) {
 	branch := env.Branch
 	if branch == "" {
@@ -88,7 +85,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	}
 	at := slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })
 	if at < 0 {
-		return nil, failure.Refusef("%s names no commit of %s, so who wrote what it carries cannot be told; correct the op", a.Op, branch)
+		return nil, failure.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
 	}
 	own := *st
 	own.DefaultEnv = env.Name

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// pulls is a forge where everybody may write, with one pull request in each state.
+// pulls is a forge where everyone may write, with one pull request in each state.
 type pulls struct{ forges.Forge }
 
 func (pulls) Change(_ context.Context, _ engine.Repo, number int) (engine.Change, error) {
@@ -28,9 +28,8 @@ func (pulls) Change(_ context.Context, _ engine.Repo, number int) (engine.Change
 	return engine.Change{Number: number, State: state, MergeCommit: strings.Repeat("ab", 20)}, nil
 }
 
-// An approval by hand that its gate would not count, whoever gives it, is refused when it
-// is given, as one in a comment is.
-func TestAnApprovalByHandIsRefusedWhereItsGateIsOver(t *testing.T) {
+// As with a comment, an approval that no approver could give is refused at once.
+func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 	t.Parallel()
 	open := &project.Declaration{}
 	reviewed := &project.Declaration{ReviewRules: true}
@@ -65,16 +64,16 @@ func (pulls) Permission(context.Context, engine.Repo, string) (forges.Permission
 	return forges.Write, nil
 }
 
-// An approval by hand that could not count is refused when it is given.
-func TestIdentityRefusesAnApprovalByHandOfARoundOrWave(t *testing.T) {
+// An approval that could not count is refused at once.
+func TestIdentityRefusesAManualApprovalOfARoundOrWave(t *testing.T) {
 	t.Parallel()
-	for name, shut := range map[string]bool{
+	for name, closed := range map[string]bool{
 		"pr-apply": true, "pr-apply-round-2": true, "release-wave-2": true, "go-live-round-3": true, "seen": false,
 	} {
 		in := HandApproval{Site: &repository.Site{}, Declaration: stagetest.Identified("pr-apply", "go-live")}
 		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: "web", Gate: name, Env: "prod"}})
-		if _, refused := errors.AsType[*failure.Refusal](err); refused != shut || err != nil && !refused {
-			t.Errorf("%s: %v; want refused %v", name, err, shut)
+		if _, refused := errors.AsType[*failure.Refusal](err); refused != closed || err != nil && !refused {
+			t.Errorf("%s: %v; want refused %v", name, err, closed)
 		}
 	}
 }

@@ -15,9 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Shown is what an approver saw beside the document: each member's source and
-// what its plan executes. It stands on the ledger by the sources' hash, which
-// the approval's line carries, so that losing the database loses no approval.
+// Shown is what an approver saw besides the document: each member's source and the code that its plan
+// runs. The ledger stores it under the sources' hash, so approvals survive the loss of the database.
 type Shown struct {
 	Sources map[string]string             `json:"sources"`
 	Code    map[string]terraform.RunsCode `json:"code"`
@@ -44,12 +43,12 @@ func evidencePath(prefix, hash string) (string, error) {
 	return prefix + "_sources/" + d.Hex()[:2] + "/" + d.Hex() + ".json", nil
 }
 
-// readEvidence loads what stands under hash. What does not hash to its own name is
-// not there: the source then counts as another one, which only costs approvals.
+// readEvidence loads the Shown stored under a hash. Invalid content is treated as missing, which can
+// only make an approval cover less.
 func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, error) {
 	path, err := evidencePath(prefix, hash)
 	if err != nil {
-		return Shown{}, false, nil //nolint:nilerr // as said above
+		return Shown{}, false, nil //nolint:nilerr // invalid content counts as missing
 	}
 	data, found, err := snap.Read(path)
 	if err != nil || !found {
@@ -57,7 +56,7 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, erro
 	}
 	var s Shown
 	if err := json.Unmarshal(data, &s); err != nil {
-		return Shown{}, false, nil //nolint:nilerr // as said above
+		return Shown{}, false, nil //nolint:nilerr // invalid content counts as missing
 	}
 	if cover.SourcesHash(s.Sources) != hash {
 		return Shown{}, false, nil
@@ -65,9 +64,8 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, erro
 	return s, true, nil
 }
 
-// ApprovalFiles are the files written with an approval of doc: the document and
-// what was shown with it. A document on which the redaction net fires is not
-// written, and no merge then counts as approved by it (soundness).
+// ApprovalFiles returns the files to store with an approval of doc, and the sources' hash. A document
+// that seems to contain a secret is omitted, so its approval covers no merge.
 func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.File, string, error) {
 	hash := cover.SourcesHash(s.Sources)
 	path, err := evidencePath(prefix, hash)
@@ -77,7 +75,7 @@ func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.Fi
 	s.SourcesV1, s.Origin = nil, nil
 	body, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
-		return nil, "", fmt.Errorf("writing what was shown: %w", err)
+		return nil, "", fmt.Errorf("encoding the approved sources: %w", err)
 	}
 	files := []ledger.File{{Path: path, Content: append(body, '\n')}}
 	if text := doc.JSON(); redact.Text(string(text)) == string(text) {
@@ -91,9 +89,9 @@ type Origin struct {
 	// Head was merged into Base, the tip of the base branch.
 	Head string `json:"head"`
 	Base string `json:"base"`
-	// Started tells which applies the plan may not have seen.
+	// Started determines which applies the plan may have missed.
 	Started time.Time `json:"started"`
-	// Engines are the planners' versions, and Nothing their word that nothing is to apply, by member.
+	// Engines has each member's planner version. Nothing marks the members with nothing to apply.
 	Engines map[string]string `json:"engines"`
 	Nothing map[string]bool   `json:"nothing"`
 }

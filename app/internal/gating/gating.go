@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Policy is what binds one env's gates, from the trusted declarations.
+// Policy is the rules for one environment's gates, from the trusted declarations.
 type Policy struct {
 	Env project.Env `json:"env"`
 	// ReviewRules: only people who reviewed and did not write the change count.
@@ -55,7 +55,7 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 	}
 }
 
-// Query asks one of the env's gates about one plan.
+// Query returns the query for a digest at an environment's gate.
 func Query(st *stage.Stage, p Policy, op string, d digest.Digest) gate.Query {
 	return gate.Query{
 		Op: op, Gate: p.Env.Gate, Env: p.Env.Name, Digest: d,
@@ -94,10 +94,8 @@ func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Qu
 	return gate.Decide(q, f), nil
 }
 
-// ApprovedSide loads from the ledger what an approval of d was shown: the
-// document, and by the hash the approval carries, the sources. Without sources
-// coverage treats the source as another one. Its Doc is nil when the document is
-// not there or does not verify.
+// ApprovedSide loads an approved document and its sources. Doc is nil if the document is missing or
+// invalid. Missing sources match no plan's.
 func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash string) (side cover.Side, err error) {
 	data, found, err := snap.Read(record.DocumentPath(prefix, d))
 	if err != nil || !found {
@@ -105,7 +103,7 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	}
 	doc, err := changeset.Parse(data)
 	if err != nil || !doc.Verify() || !digest.Same(doc.Digest, d) {
-		return side, nil //nolint:nilerr // what does not read as d is not there
+		return side, nil //nolint:nilerr // an invalid document counts as missing
 	}
 	side.Doc = doc
 	if sourcesHash == "" {
@@ -119,8 +117,8 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	return side, nil
 }
 
-// CurrentRule is the review rule of a merged pull request, with its reviews as
-// they stand now and its authors as they were recorded.
+// CurrentRule returns a merged pull request's review rule, with its current reviews and its recorded
+// authors.
 func CurrentRule(ctx context.Context, s *repository.Site, p Policy, m record.Merge) (*gate.ReviewRule, error) {
 	if !p.ReviewRules {
 		return nil, nil

@@ -42,8 +42,7 @@ func (m ManualGates) Composition(ctx context.Context, c *project.Component, g *p
 	return m.Question(c.Name, g.Name, composed, "").AtStep(g).Ask(ctx)
 }
 
-// ManualPolicy is what binds the gates of a deployment. It has no pull request, so
-// where only reviewers may approve nobody can.
+// ManualPolicy returns the policy for the gates of a run that has no pull request.
 func ManualPolicy(d *project.Declaration, env string) (Policy, error) {
 	for _, e := range d.Envs(env) {
 		if e.Name != env {
@@ -53,5 +52,5 @@ func ManualPolicy(d *project.Declaration, env string) (Policy, error) {
 		p.OnlyEnv = false // every env has these ops and gates
 		return p, nil
 	}
-	return Policy{}, failure.Refusef("env %s is not declared on the branch whose declaration binds; merge its declaration first", env)
+	return Policy{}, failure.Refusef("env %s is not declared on the trusted branch; merge its declaration first", env)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// GateAnswer is how a gate of a deployment stands.
+// GateAnswer is the state of a deployment's gate.
 type GateAnswer struct {
 	Op         string        `json:"op"`
 	Gate       string        `json:"gate"`
@@ -30,7 +30,7 @@ type GateAnswer struct {
 	Code      gate.Code `json:"reasonCode,omitempty"` // why the gate is closed
 	ExpiresAt string    `json:"expiresAt,omitempty"`
 	Warning   string    `json:"warning,omitempty"` // of the ledger
-	// Shut: no approval opens it, for the reason given.
+	// Shut reports that no approval can open the gate.
 	Shut bool `json:"-"`
 
 	earlier digest.Digest // the document approved, where it is another one

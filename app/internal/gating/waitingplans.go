@@ -34,6 +34,7 @@ func WaitingPlans(snap *ledger.Snapshot, prefix string, q gate.Query) ([]Waiting
 	return slices.DeleteFunc(plans, func(p WaitingPlan) bool { return p.Op != q.Op || p.Gate != q.Gate || p.Env != q.Env }), err
 }
 
+// AllWaitingPlans returns the plans with a digest that have waited at any gate.
 func AllWaitingPlans(snap *ledger.Snapshot, prefix string, d digest.Digest) ([]WaitingPlan, error) {
 	data, _, err := snap.Read(waitingPath(prefix, d))
 	var plans []WaitingPlan
@@ -46,8 +47,7 @@ func AllWaitingPlans(snap *ledger.Snapshot, prefix string, d digest.Digest) ([]W
 	return plans, err
 }
 
-// waitingFiles returns what the ledger lacks of a plan that v does not let apply. plan is nil
-// at a gate that binds none.
+// waitingFiles returns the files that store a waiting plan, unless the ledger has them. plan may be nil.
 func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Verdict, plan *gate.Plan) ([]ledger.File, error) {
 	if plan == nil || len(plan.Sources) == 0 {
 		return nil, nil
@@ -87,8 +87,7 @@ func WaitingFor(snap *ledger.Snapshot, prefix string, a gate.Approval) (doc *cha
 	return doc, plans[0].Sources, err
 }
 
-// BindsDocument tells that a digest is the document's, or, as a wave's gate has it,
-// that of the set of its members.
+// BindsDocument reports whether d is the document's digest or, as at a wave's gate, its set digest.
 func BindsDocument(doc *changeset.Document, d digest.Digest) bool {
 	set, err := changeset.SetDigest(doc.Members)
 	return digest.Same(doc.Digest, d) || err == nil && digest.Same(set, d)

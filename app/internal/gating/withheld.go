@@ -8,9 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 )
 
-// Withheld names what in a document the redaction net fires on, "" when nothing
-// does. Such a document is not written (approvalFiles), so an approval of it
-// covers no merge, and whoever approved is told.
+// Withheld names the part of a document that seems to contain a secret, or returns "". ApprovalFiles
+// does not store such a document.
 func Withheld(doc *changeset.Document) string {
 	if doc == nil {
 		return ""
@@ -20,20 +19,19 @@ func Withheld(doc *changeset.Document) string {
 	}
 	for _, e := range doc.Entries {
 		for _, a := range e.Attributes {
-			if fires(a) {
+			if isRedacted(a) {
 				return e.Address + ", " + a.Path
 			}
 		}
-		if fires(e) {
+		if isRedacted(e) {
 			return e.Address
 		}
 	}
 	return "the plan"
 }
 
-// fires tells whether the net hides something in a part of a document as the
-// document shows it.
-func fires(part any) bool {
+// isRedacted reports whether redaction changes the JSON of a part of a document.
+func isRedacted(part any) bool {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-func TestWhatKeepsADocumentFromTheLedgerIsNamed(t *testing.T) {
+func TestWithheldNamesTheSecretsLocation(t *testing.T) {
 	t.Parallel()
 	of := func(path, value string) *changeset.Document {
 		return &changeset.Document{Entries: []changeset.Entry{

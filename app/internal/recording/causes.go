@@ -30,6 +30,7 @@ func ChangedFiles(files []string, where, from, to string) record.Uncovered {
 	return record.Uncovered{Reason: names + " changed " + where, From: from, To: to}
 }
 
+// WithCause puts a reason before its cause and redacts the result.
 func WithCause(reason string, cause record.Uncovered) record.Uncovered {
 	if cause.Reason != "" {
 		reason += "; " + cause.Reason
@@ -38,6 +39,7 @@ func WithCause(reason string, cause record.Uncovered) record.Uncovered {
 	return cause
 }
 
+// To returns the link to the diff that left a member uncovered, or "".
 func (l *DiffLinks) To(ctx context.Context, u record.Uncovered) string {
 	if u.From == "" || l.Site.Forge == nil {
 		return ""

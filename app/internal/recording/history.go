@@ -211,8 +211,7 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	return v.Open, err
 }
 
-// MergeApprovalValid asks the pull request's own gate whether the approval the merge
-// was recorded with still stands (step 4).
+// MergeApprovalValid reports whether the approval in a merge record is still valid.
 func MergeApprovalValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (bool, error) {
 	rule, err := gating.CurrentRule(ctx, site, p, m)
 	if err != nil {

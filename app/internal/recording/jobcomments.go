@@ -242,6 +242,7 @@ func (r CommentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate
 	return gate.NewResolution(a, lines, r.Now())
 }
 
+// ShownAmong returns the plans that chant's note has shown, if exactly one trusted comment is that note.
 func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) ([]note.ShownPlan, error) {
 	var notes []string
 	for _, c := range comments {

@@ -14,12 +14,10 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// FirstContact is how many first-parent commits are looked back over where none
-// was recorded yet, for merges approved before the newest one was seen.
+// FirstContact is how many commits the first recording searches for approved merges.
 const FirstContact = 50
 
-// Unrecorded lists the commits to record, oldest first: those above the newest
-// one that is recorded, however many they are.
+// Unrecorded lists all commits after the newest recorded one, oldest first.
 func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env project.Env) ([]git.Commit, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -38,17 +36,15 @@ func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env pr
 		if err != nil {
 			return nil, err
 		}
-		// On first contact nothing older is recorded; nor is it where the branch
-		// was pushed over everything that is.
+		// No older record exists on the first run, or after a force push replaced all recorded commits.
 		if !begun || len(line) < most {
 			return in.beginning(ctx, snap, b, line[:min(len(line), FirstContact)])
 		}
 	}
 }
 
-// aboveRecorded lists the commits of a line, newest first, that stand above the
-// first recorded one, oldest first; met tells whether there is one. Every
-// project of the tip is recorded with every commit, so any of them tells.
+// aboveRecorded lists the commits after the newest recorded one, oldest first. met reports whether line
+// has a recorded commit. All projects are recorded together, so any project's record will do.
 func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) (due []git.Commit, met bool, err error) {
 	for _, c := range line {
 		for _, member := range repository.MembersOf(b) {
@@ -68,7 +64,7 @@ func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, l
 	return nil, false, nil
 }
 
-// anyRecorded tells whether the ledger holds a merge record of an env at all.
+// anyRecorded reports whether an environment has any merge record.
 func anyRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, error) {
 	for _, member := range repository.MembersOf(b) {
 		held, err := snap.List(path.Dir(path.Dir(record.MergePath(project.LedgerPrefix(member), env.Name, strings.Repeat("0", 40)))))
@@ -79,10 +75,8 @@ func anyRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bo
 	return false, nil
 }
 
-// beginning lists where recording begins: the newest commit, or those above
-// Since, and what older ones merged a pull request that speaks at a gate of ours
-// already. Anything else was merged before chant came, and no approval could
-// have covered it.
+// beginning lists the commits of the first recording: the newest, or those after Since, plus older
+// merges of pull requests that have a gate. No approval can cover any other.
 func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
 	newest := 1
 	if at := slices.IndexFunc(line, func(c git.Commit) bool { return c.SHA == in.Since }); at >= 0 {

@@ -27,7 +27,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// StoredPlan is a pull request's plan kept from planning it.
+// StoredPlan is a saved plan of a pull request.
 type StoredPlan struct {
 	Tree     string // git tree that was planned
 	Status   string // of its report
@@ -35,12 +35,12 @@ type StoredPlan struct {
 	Shown    gating.Shown
 }
 
-// PullPlans looks kept plans up; a host without a store has none.
+// PullPlans looks up stored plans.
 type PullPlans interface {
 	PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (StoredPlan, bool, error)
 }
 
-// NoPlans is the host without a store: the merge is planned again.
+// NoPlans is the PullPlans of a host without a store. Every merge is planned again.
 type NoPlans struct{}
 
 // PullPlan finds nothing.
@@ -54,26 +54,22 @@ type RecordInput struct {
 	Branch string
 	Tip    string // the branch's tip now
 	Plans  PullPlans
-	// Env keeps to one env, whose credentials the host has; "" is all of them.
+	// Env limits recording to one environment; "" means all.
 	Env string
 	// Gate overrides the environment's gate.
 	Gate string
 	// ReadComments records approve and revoke comments first, where no server does.
 	ReadComments bool
-	// Since is the commit before the first to record where none was recorded
-	// yet; "" begins with the newest commit.
+	// Since is the commit after which the first recording starts; "" records only the newest commit.
 	Since string
-	// LastTry records a commit that the planner failed on as one that does not
-	// plan, though nothing tells whose fault it is (see Unplanned).
+	// LastTry records a planner failure even if it may be temporary. See Unplanned.
 	LastTry  bool
 	Progress func(line string) // nil for none
 }
 
-// Record writes the merge record of every first-parent commit of the branch
-// that has none yet, oldest first, for every env and project of the branch. It
-// deploys nothing, and recording a commit twice writes nothing. It returns the
-// records it wrote, also with an error. One that is an *Unplanned says that what
-// is missing can be recorded later.
+// Record writes the missing merge records of a branch's first-parent commits, oldest first, for every
+// environment and project. It returns the records written, even with an error. After an *Unplanned
+// error, the rest can be recorded later.
 func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merge, error) {
 	if err := in.Site.FetchTip(ctx, in.Branch, in.Tip); err != nil {
 		return nil, err
@@ -104,17 +100,16 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	return written, unplanned
 }
 
-// recordAll records the commits of one env, each when it is known whether it
-// plans, none before an older one.
+// recordAll records one environment's commits in order, each once its plan result is certain.
 func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, due []landing) ([]record.Merge, error) {
 	var written []record.Merge
-	var doubts doubts
+	var pending backlog
 	for _, l := range due {
 		next, err := planCommit(ctx, st, in, b, p, l)
 		if err != nil {
 			return written, fmt.Errorf("recording %s in %s: %w", l.commit.SHA, p.Env.Name, err)
 		}
-		for _, r := range doubts.add(next, in.LastTry) {
+		for _, r := range pending.add(next, in.LastTry) {
 			records, err := r.write(ctx)
 			if err != nil {
 				return written, fmt.Errorf("recording %s in %s: %w", r.commit.SHA, p.Env.Name, err)
@@ -122,7 +117,7 @@ func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repositor
 			written = append(written, records...)
 		}
 	}
-	return written, doubts.unplanned()
+	return written, pending.unplanned()
 }
 
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
@@ -163,7 +158,7 @@ func (r *recording) readPeople(ctx context.Context) (err error) {
 	return err
 }
 
-// recording is one commit of one env on its way to its records.
+// recording is the state of recording one commit in one environment.
 type recording struct {
 	*stage.Stage
 	landing
@@ -181,15 +176,12 @@ type draftRecord struct {
 	message string // why there is no plan
 	// reproduced is the approved plan, where it had to be made again.
 	reproduced StoredPlan
-	// planned are the members planned just now, doubted those that the planner
-	// failed on: whether for what the commit holds, nobody knows.
-	planned, doubted []string
+	// planned are the members that planned. uncertain are those whose failure may be temporary.
+	planned, uncertain []string
 }
 
-// plan plans the commit in every project it has, and in every one the branch's
-// tip has, so that a commit is recorded for all of them. A commit its author has
-// to mend is recorded as one that did not plan: it covers nothing, and nothing
-// newer waits for it.
+// plan plans the commit in its own projects and in those of the branch's tip. An invalid commit is
+// recorded as failed, so it covers nothing and blocks no later record.
 func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord, error) {
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
@@ -235,15 +227,15 @@ func notPlannedDraft(member, why string) draftRecord {
 // tree merged, and plans the merge commit otherwise.
 func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, dir string) (draftRecord, error) {
 	if r.merged {
-		kept, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
+		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
 		if err != nil {
 			return draftRecord{}, err
 		}
-		if found && kept.Tree == r.commit.Tree && kept.Status != string(report.PlanFailed) {
-			origin := planning.OriginOf(kept.Shown)
+		if found && stored.Tree == r.commit.Tree && stored.Status != string(report.PlanFailed) {
+			origin := planning.OriginOf(stored.Shown)
 			origin.Base, origin.Head = r.base(), r.commit.SHA
-			kept.Shown.Origin = &origin
-			return draftRecord{member: proj.Member, plan: kept}, nil
+			stored.Shown.Origin = &origin
+			return draftRecord{member: proj.Member, plan: stored}, nil
 		}
 	}
 	started := r.Now()
@@ -264,12 +256,11 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 	return d, err
 }
 
-// outcomes tells the members that planned from those that did not, and says of
-// the first of these why. A failure of ours is an error: the next try may well
-// plan it. Where the author has something to mend there is no doubt.
+// outcomes sorts members into planned and uncertain, and stores the first failure's message. A failure
+// of this host is an error. A user error makes the failure certain.
 func (d *draftRecord) outcomes(set *planning.PlanSet) error {
-	var doubted []string
-	mend := false
+	var uncertain []string
+	userError := false
 	for _, name := range slices.Sorted(maps.Keys(set.Members)) {
 		m := set.Members[name]
 		switch {
@@ -278,26 +269,25 @@ func (d *draftRecord) outcomes(set *planning.PlanSet) error {
 			continue
 		case m.Error == "":
 			continue // a hole was not given to the planner
-		case passes(m.Cause):
+		case isHostFailure(m.Cause):
 			return fmt.Errorf("planning %s: %w", name, m.Cause)
 		case failure.ForUser(m.Cause) == nil:
-			doubted = append(doubted, name)
+			uncertain = append(uncertain, name)
 		default:
-			mend = true
+			userError = true
 		}
 		if d.message == "" {
 			d.message = notPlannedDraft("", name+": "+m.Error).message
 		}
 	}
-	if !mend {
-		d.doubted = doubted
+	if !userError {
+		d.uncertain = uncertain
 	}
 	return nil
 }
 
-// passes tells a failure of ours, or of this machine, from the planner's word on
-// what it was given.
-func passes(err error) bool {
+// isHostFailure reports whether an error comes from this host rather than from the planner.
+func isHostFailure(err error) bool {
 	var file *fs.PathError
 	var call *os.SyscallError
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &file) || errors.As(err, &call)

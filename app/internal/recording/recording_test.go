@@ -14,14 +14,14 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// carriers is a forge that knows which pull requests carry a commit.
+// carriers is a forge that lists the pull requests that contain a commit.
 type carriers struct {
 	forges.Forge
 
 	changes []engine.Change
 }
 
-// A record without a forge names neither pull request nor author, and stays.
+// A record made without a forge would permanently lack its authors.
 func TestUnderTheReviewRuleNothingIsRecordedWithoutAForge(t *testing.T) {
 	t.Parallel()
 	st := &stage.Stage{Dir: t.TempDir(), NewID: func() string { return "1" }}
@@ -35,9 +35,8 @@ func (c carriers) ChangesOfCommit(context.Context, engine.Repo, string) ([]engin
 	return c.changes, nil
 }
 
-// A commit is the merge of the one pull request that it merged, and of no other
-// that carries it too, merged before or later.
-func TestACommitIsTheMergeOfThePullRequestThatItMergedOnly(t *testing.T) {
+// Other pull requests may contain the commit too.
+func TestMergedByFindsOnlyThePullRequestThatMadeTheCommit(t *testing.T) {
 	t.Parallel()
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 42}
 	sha, other := strings.Repeat("ab", 20), strings.Repeat("cd", 20)
@@ -49,7 +48,7 @@ func TestACommitIsTheMergeOfThePullRequestThatItMergedOnly(t *testing.T) {
 		return c
 	}
 	near := []engine.Change{
-		with(1, func(c *engine.Change) { c.MergeCommit = other }), // carries it, merged as another
+		with(1, func(c *engine.Change) { c.MergeCommit = other }), // contains it, merged as another
 		with(2, func(c *engine.Change) { c.State = engine.Open }),
 		with(3, func(c *engine.Change) { c.State = engine.Closed }),
 		with(4, func(c *engine.Change) { c.BaseBranch = "next" }), // stacked below

@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/release"
 )
 
-// Releases reads the releases of an environment, and how many of its lines are not
-// understood.
+// Releases returns an environment's releases and the number of unreadable lines.
 func Releases(ctx context.Context, site *repository.Site, member, env string) ([]release.Record, int, error) {
 	path, err := release.Path(project.LedgerPrefix(member), env)
 	if err != nil {
@@ -31,8 +30,7 @@ func Releases(ctx context.Context, site *repository.Site, member, env string) ([
 	return records, skipped, nil
 }
 
-// AddRelease appends one release, stamped now. One that did not reach the remote is
-// an error: what reads it next may run elsewhere.
+// AddRelease timestamps and appends a release. It fails unless the write reaches the remote.
 func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, member string, r *release.Record) error {
 	path, err := release.Path(project.LedgerPrefix(member), r.Env)
 	if err != nil {

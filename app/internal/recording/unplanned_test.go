@@ -17,13 +17,12 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// A failure of the planner is recorded as the merge's own only when that is known:
-// the record must not say what was not found.
-func TestAMergeThatDidNotPlanIsRecordedOnceItIsKnownWhy(t *testing.T) {
+// A failure that may be temporary must not be recorded.
+func TestAPlanFailureIsRecordedOnlyWhenCertain(t *testing.T) {
 	t.Parallel()
 	planned := func(members ...string) draftRecord { return draftRecord{planned: members} }
-	doubted := func(member string, planned ...string) draftRecord {
-		return draftRecord{doubted: []string{member}, planned: planned, message: member + ": no answer"}
+	uncertain := func(member string, planned ...string) draftRecord {
+		return draftRecord{uncertain: []string{member}, planned: planned, message: member + ": no answer"}
 	}
 	in := func(project string, d draftRecord) draftRecord { d.member = project; return d }
 	for name, tt := range map[string]struct {
@@ -33,25 +32,25 @@ func TestAMergeThatDidNotPlanIsRecordedOnceItIsKnownWhy(t *testing.T) {
 		waits    string // the oldest that waits
 	}{
 		"one that plans": {commits: [][]draftRecord{{planned("app")}}, recorded: "0"},
-		"the newest that does not is tried again": {commits: [][]draftRecord{{planned("app")}, {doubted("app")}}, recorded: "0 -", waits: "1"},
+		"the newest that does not is tried again": {commits: [][]draftRecord{{planned("app")}, {uncertain("app")}}, recorded: "0 -", waits: "1"},
 		"a newer one plans: the older is to blame": {
-			commits: [][]draftRecord{{doubted("app")}, {planned("app")}}, recorded: "- 01",
+			commits: [][]draftRecord{{uncertain("app")}, {planned("app")}}, recorded: "- 01",
 		},
-		"a newer one that plans something else tells nothing, and waits": {
-			commits: [][]draftRecord{{doubted("app")}, {planned("net")}}, recorded: "- -", waits: "0",
+		"a newer one that plans something else proves nothing, and waits": {
+			commits: [][]draftRecord{{uncertain("app")}, {planned("net")}}, recorded: "- -", waits: "0",
 		},
-		"nor does one that fails as well": {commits: [][]draftRecord{{doubted("app")}, {doubted("app")}}, recorded: "- -", waits: "0"},
+		"nor does one that fails as well": {commits: [][]draftRecord{{uncertain("app")}, {uncertain("app")}}, recorded: "- -", waits: "0"},
 		"nor a plan of the same name in another project": {
-			commits: [][]draftRecord{{doubted("app")}, {in("other", planned("app"))}}, recorded: "- -", waits: "0",
+			commits: [][]draftRecord{{uncertain("app")}, {in("other", planned("app"))}}, recorded: "- -", waits: "0",
 		},
-		"two fail and the third tells of both": {commits: [][]draftRecord{{doubted("app")}, {doubted("net", "app")}, {planned("net")}}, recorded: "- 0 12"},
-		"one whose author has to mend it":      {commits: [][]draftRecord{{{message: "net.component.json:1: ..."}}}, recorded: "0"},
-		"nothing to plan":                      {commits: [][]draftRecord{{{}}}, recorded: "0"},
-		"the last try doubts nothing":          {commits: [][]draftRecord{{doubted("app")}, {doubted("app")}}, lastTry: true, recorded: "0 1"},
+		"later commits resolve two failures": {commits: [][]draftRecord{{uncertain("app")}, {uncertain("net", "app")}, {planned("net")}}, recorded: "- 0 12"},
+		"a user error":                       {commits: [][]draftRecord{{{message: "net.component.json:1: ..."}}}, recorded: "0"},
+		"nothing to plan":                    {commits: [][]draftRecord{{{}}}, recorded: "0"},
+		"the last try records everything":    {commits: [][]draftRecord{{uncertain("app")}, {uncertain("app")}}, lastTry: true, recorded: "0 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var d doubts
+			var d backlog
 			var recorded []string
 			for i, drafts := range tt.commits {
 				sha := string(rune('0' + i))
@@ -75,40 +74,40 @@ func TestAMergeThatDidNotPlanIsRecordedOnceItIsKnownWhy(t *testing.T) {
 	}
 }
 
-// Whose failure it is, is told by its cause.
-func TestOutcomesTellTheAuthorsFaultsFromThePlanners(t *testing.T) {
+// The cause decides whether a failure is certain.
+func TestOutcomesSeparateUserErrorsFromPlannerErrors(t *testing.T) {
 	t.Parallel()
 	failed := func(cause error) *planning.PlannedMember {
 		return &planning.PlannedMember{Error: cause.Error(), Cause: cause}
 	}
-	word, mend, ours := errors.New("no answer"), failure.Refusef("main.tf:1: ..."), &os.PathError{Op: "open", Path: "x", Err: os.ErrPermission}
+	plannerErr, userError, hostErr := errors.New("no answer"), failure.Refusef("main.tf:1: ..."), &os.PathError{Op: "open", Path: "x", Err: os.ErrPermission}
 	d := draftRecord{}
-	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": {}, "b": failed(word)}}); err != nil {
+	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": {}, "b": failed(plannerErr)}}); err != nil {
 		t.Fatal(err)
 	}
-	want := draftRecord{planned: []string{"a"}, doubted: []string{"b"}, message: "b: no answer"}
+	want := draftRecord{planned: []string{"a"}, uncertain: []string{"b"}, message: "b: no answer"}
 	if diff := cmp.Diff(want, d, cmp.AllowUnexported(draftRecord{}), cmp.Comparer(func(a, b StoredPlan) bool { return a.Status == b.Status })); diff != "" {
 		t.Errorf("outcomes (-want +got):\n%s", diff)
 	}
 	d = draftRecord{plan: StoredPlan{Status: string(report.PlanFailed)}}
-	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(mend), "b": failed(word)}}); err != nil || len(d.doubted) > 0 {
-		t.Errorf("what the author has to mend was doubted: %+v, %v", d, err)
+	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(userError), "b": failed(plannerErr)}}); err != nil || len(d.uncertain) > 0 {
+		t.Errorf("a user error was treated as uncertain: %+v, %v", d, err)
 	}
-	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(ours)}}); err == nil {
-		t.Error("a failure of this machine was taken for the planner's word")
+	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(hostErr)}}); err == nil {
+		t.Error("a host failure was treated as a planner error")
 	}
 }
 
-func TestWhatPassesIsNoWordOnThePlan(t *testing.T) {
+func TestIsHostFailure(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{
 		context.DeadlineExceeded, context.Canceled, fmt.Errorf("saving: %w", &fs.PathError{Op: "write", Path: "x", Err: errors.New("no space left")}),
 	} {
-		if !passes(err) {
+		if !isHostFailure(err) {
 			t.Errorf("%v would be recorded as the author's", err)
 		}
 	}
-	if passes(errors.New("terraform plan exited with 1")) {
-		t.Error("the planner's own word is taken for a failure of ours")
+	if isHostFailure(errors.New("terraform plan exited with 1")) {
+		t.Error("a planner error was treated as a host failure")
 	}
 }

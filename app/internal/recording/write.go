@@ -119,7 +119,7 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 		return StoredPlan{}, err
 	}
 	q := r.question(d)
-	q.Who = nil // judged when the record is written
+	q.Who = nil // checked when the record is written
 	v, err := newestApproval(ctx, r.Stage, snap, q)
 	// Any other head has code that was never merged, and must not run in this job.
 	if a := v.Basis; err != nil || a == nil || v.ByDigest.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {

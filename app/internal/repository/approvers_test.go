@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// people is a forge where everybody may write and one team has one member.
+// people is a forge where everyone can write and one team has one member.
 type people struct{ forges.Forge }
 
 func (people) Permission(context.Context, engine.Repo, string) (forges.Permission, error) {

@@ -17,8 +17,7 @@ import (
 // not known. No principal starts like it.
 const unresolvedAuthor = "unresolved:"
 
-// ReviewRule reads who wrote a pull request and who reviewed it. Authors come from
-// git, whole, and are joined with the forge's logins.
+// ReviewRule reads a pull request's authors and reviewers.
 func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
 	authors, err := s.Authors(ctx, change, base)
 	if err != nil {
@@ -33,8 +32,8 @@ func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string
 	return rule, nil
 }
 
-// CurrentReviewers are the principals whose approving review stands now: nobody's
-// where the forge has no such thing.
+// CurrentReviewers returns the principals with a valid approving review; none if the forge has no
+// reviews.
 func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, error) {
 	reviews, err := s.Forge.Reviews(ctx, s.Repo, number)
 	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
@@ -60,8 +59,8 @@ func AuthorsRule(authors []string) *gate.ReviewRule {
 	return rule
 }
 
-// Authors lists everybody who wrote the change, as principals; who has no known
-// account is marked with unresolvedAuthor.
+// Authors returns the principals who wrote a change. An address without a known account has the prefix
+// "unresolved:".
 func (s *Site) Authors(ctx context.Context, change engine.Change, base string) ([]string, error) {
 	known, err := s.Forge.Authors(ctx, s.Repo, change.Number)
 	if err != nil {

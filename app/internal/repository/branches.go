@@ -12,10 +12,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// ErrGone says that a branch is not there any more: nothing happens on it.
-var ErrGone = errors.New("the branch is gone")
+// ErrGone means that a branch does not exist.
+var ErrGone = errors.New("the branch does not exist")
 
-// Older tells whether a stands below b on the line, newest first.
+// Older reports whether a is older than b. line is newest first.
 func Older(line []git.Commit, a, b string) bool {
 	seen := false
 	for _, c := range line {
@@ -27,7 +27,7 @@ func Older(line []git.Commit, a, b string) bool {
 	return false
 }
 
-// GreenSince tells whether a commit of a branch, or one after it, is green.
+// GreenSince reports whether a commit, or a later one on the branch, is green.
 func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, error) {
 	_, line, err := s.History(ctx, branch)
 	if err != nil {
@@ -90,6 +90,7 @@ func Between(line []git.Commit, commit, base string) []git.Commit {
 	return out
 }
 
+// SHAs returns the IDs of commits.
 func SHAs(line []git.Commit) []string {
 	out := make([]string, len(line))
 	for i, c := range line {
@@ -98,7 +99,7 @@ func SHAs(line []git.Commit) []string {
 	return out
 }
 
-// CheckRuns reads the checks that a commit is judged by.
+// CheckRuns reads the checks that decide whether a commit is green.
 func (s *Site) CheckRuns(ctx context.Context, g project.Green, sha string) ([]green.CheckRun, error) {
 	if g.OnMerge {
 		return nil, nil
@@ -141,7 +142,7 @@ func (s *Site) FetchBranch(ctx context.Context, branch string) error {
 	if err := s.Clone.Fetch(ctx, s.branchSpecs(branch)...); err != nil {
 		return err
 	}
-	s.isFetched(branch)
+	s.markFetched(branch)
 	return nil
 }
 
@@ -152,40 +153,37 @@ func (s *Site) branchSpecs(branch string) []string {
 	}
 }
 
-func (s *Site) isFetched(branch string) {
+func (s *Site) markFetched(branch string) {
 	if s.fetched == nil {
 		s.fetched = map[string]bool{}
 	}
 	s.fetched[branch] = true
 }
 
-// Look fetches a branch and the ledger, asking the remote for both at once. Where
-// that fails it is no error yet: whoever needs one of them fetches it, and is told
-// why that fails.
+// Look prefetches a branch and the ledger in one request, and reports whether it got both. After a
+// failure, later reads fetch again and return the error.
 func (s *Site) Look(ctx context.Context, branch string) (both bool) {
 	if s.Clone.Remote() == "" || s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...) != nil {
 		return false
 	}
 	snap, err := s.Ledger.Fetched(ctx)
 	if err != nil {
-		s.isFetched(branch)
+		s.markFetched(branch)
 		return false
 	}
 	s.GoOn(branch, snap)
 	return true
 }
 
-// GoOn has what follows begin with a branch that was fetched just now, and with the
-// ledger as it was read then, nil where it was not.
+// GoOn marks a branch as fetched and, unless snap is nil, caches the ledger.
 func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
-	s.isFetched(branch)
+	s.markFetched(branch)
 	if snap != nil {
 		s.snap = snap
 	}
 }
 
-// TipOf fetches a branch and returns its tip. A branch that was deleted is
-// errGone.
+// TipOf fetches a branch and returns its tip, or ErrGone.
 func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
 	err := s.FetchBranch(ctx, branch)
 	tip := ""
@@ -198,8 +196,7 @@ func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
 	return tip, err
 }
 
-// FetchTip brings a tip of a branch here unless it is: what looked at the branch
-// may have done so in another clone.
+// FetchTip fetches a branch if the clone lacks its tip, which another clone may have seen.
 func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
 	if _, err := s.Clone.Resolve(ctx, tip+"^{commit}"); err == nil {
 		return nil
@@ -207,8 +204,7 @@ func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
 	return s.FetchBranch(ctx, branch)
 }
 
-// FetchHead brings the head of a pull request here unless it is: a clone made
-// anew has branches only.
+// FetchHead fetches a pull request's head if the clone lacks it.
 func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
 	if _, err := s.Clone.Resolve(ctx, head+"^{commit}"); err == nil {
 		return nil
@@ -216,8 +212,8 @@ func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
 	return s.Clone.FetchCommit(ctx, head, s.Repo.Instance.HeadRef(number), fmt.Sprintf("refs/chant/pull/%d", number))
 }
 
-// Carriers lists the commits of a fetched branch that contain a merge, newest first and
-// ending with the merge, and tells which are green. It is empty if the merge is not there.
+// Carriers lists the commits of a fetched branch from its tip down to a merge, and their green tags. The
+// list is empty if the branch lacks the merge.
 func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit, green.Counting, error) {
 	_, line, err := s.History(ctx, branch)
 	if err != nil {

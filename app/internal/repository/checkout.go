@@ -12,9 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Checkout is one commit's files on disk and what they declare. The directory
-// has no .git, and no child ever writes to it: what was read from it stays true,
-// and it and copies of it are the commit (see trees).
+// Checkout is one commit's files on disk and its workspace. The directory has no .git, and child
+// processes never write to it.
 type Checkout struct {
 	Dir, Commit string
 	Workspace   *project.Workspace
@@ -70,6 +69,5 @@ func (s *Site) Declaration(ctx context.Context, commit string) (*project.Declara
 	return d, nil
 }
 
-// MakeDir makes a directory that others may pass through, for isolation by
-// user, but not look in.
+// MakeDir creates a directory that the sandbox user can traverse but not list.
 func MakeDir(dir string) error { return os.MkdirAll(dir, 0o711) } //nolint:gosec // a directory

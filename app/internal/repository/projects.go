@@ -28,7 +28,7 @@ func (s *Site) Projects(ctx context.Context, commit string, d *project.Declarati
 	return names, err
 }
 
-// Bound is a declaration that binds, with the projects of the commit it is from.
+// Bound is a trusted declaration and the projects of its commit.
 type Bound struct {
 	*project.Declaration
 
@@ -43,13 +43,12 @@ func NewBound(d *project.Declaration, members []string) Bound {
 // MembersOf returns the workspace members that are projects. The root project is "".
 func MembersOf(b Bound) []string { return b.members }
 
-// Undeclared binds where nothing is declared: the root project alone.
+// Undeclared returns the default without a declaration: only the root project.
 func Undeclared() Bound {
 	return Bound{Declaration: &project.Declaration{}, members: []string{""}}
 }
 
-// BoundAt reads the declaration of one commit. What people have to mend is an
-// error.
+// BoundAt reads a commit's declaration. An invalid one is an error.
 func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
 	d, err := s.Declaration(ctx, commit)
 	if err != nil {
@@ -59,18 +58,16 @@ func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
 	return Bound{Declaration: d, members: projects}, err
 }
 
-// Bound is the declaration of a branch's tip; one that does not read declares
-// nothing.
+// Bound is like BoundAt, but returns Undeclared for an invalid declaration.
 func (s *Site) Bound(ctx context.Context, tip string) (Bound, error) {
 	b, err := s.BoundAt(ctx, tip)
 	if err != nil && failure.ForUser(err) != nil {
-		return Undeclared(), nil //nolint:nilerr // as said above
+		return Undeclared(), nil //nolint:nilerr // invalid content counts as missing
 	}
 	return b, err
 }
 
-// BoundNow is the declaration of a branch as it stands, and its tip. A branch that
-// was deleted is errGone.
+// BoundNow returns a branch's current declaration and tip, or ErrGone.
 func (s *Site) BoundNow(ctx context.Context, branch string) (b Bound, tip string, err error) {
 	if tip, err = s.TipOf(ctx, branch); err == nil {
 		b, err = s.Bound(ctx, tip)
@@ -78,8 +75,7 @@ func (s *Site) BoundNow(ctx context.Context, branch string) (b Bound, tip string
 	return b, tip, err
 }
 
-// BoundFor is the base branch's declaration, or the head's where the base has
-// none that reads.
+// BoundFor returns the base branch's declaration, or the head's if the base has no valid one.
 func (s *Site) BoundFor(ctx context.Context, baseTip string, change engine.Change) (Bound, error) {
 	b, err := s.BoundAt(ctx, baseTip)
 	if err == nil || failure.ForUser(err) == nil {
@@ -91,15 +87,15 @@ func (s *Site) BoundFor(ctx context.Context, baseTip string, change engine.Chang
 	return s.Bound(ctx, change.Head)
 }
 
-// StatusPlace is one env and project that statuses of a commit are said for.
+// StatusPlace is an environment and project that commit statuses are posted for.
 type StatusPlace struct {
 	Env    project.Env
 	Member string
-	// withEnv: two envs share the branch.
+	// WithEnv reports that several environments share the branch.
 	WithEnv bool
 }
 
-// Places are every env and project of a branch.
+// Places returns every combination of a branch's environments and projects.
 func (b Bound) Places(branch, defaultEnv string) []StatusPlace {
 	envs := b.EnvsOf(branch, defaultEnv)
 	var out []StatusPlace
@@ -111,7 +107,7 @@ func (b Bound) Places(branch, defaultEnv string) []StatusPlace {
 	return out
 }
 
-// Context is the name of the status of a stage there.
+// Context returns the name of a stage's commit status.
 func (p StatusPlace) Context(stage string) string {
 	return project.Context(stage, p.Member, p.Env.Name, p.WithEnv)
 }

@@ -9,14 +9,13 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// ReadBase reads from where an env was first measured, nil when it never was.
+// ReadBase returns the record of an environment's first base commit, or nil.
 func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 	return read(snap, record.BasePath(prefix, env), record.ParseBase)
 }
 
-// AppliedWith finds the record of the apply that carried a merge, whoever made it;
-// nil when there is none. Applies follow one another along the branch, so it is
-// the first at or above the merge.
+// AppliedWith returns the record of the apply that included a merge, or nil. That is the first apply at
+// or after the merge.
 func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, member, env, merge string) (*record.Apply, error) {
 	prefix := project.LedgerPrefix(member)
 	_, newest, err := ReadProgress(snap, prefix, env)
@@ -28,23 +27,23 @@ func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, m
 		return nil, err
 	}
 	if newest.Commit != merge && !Older(line, merge, newest.Commit) {
-		return nil, nil //nolint:nilnil // none is an answer
+		return nil, nil
 	}
-	carrying := newest
-	for _, c := range line { // newest first: the last one found stands lowest
+	including := newest
+	for _, c := range line { // newest first: the last one found is the oldest
 		a, err := ReadApply(snap, prefix, env, c.SHA)
 		if err != nil {
 			return nil, err
 		}
-		carrying = cmp.Or(a, carrying)
+		including = cmp.Or(a, including)
 		if c.SHA == merge {
 			break
 		}
 	}
-	if !Older(line, carrying.Base, merge) {
-		return nil, nil //nolint:nilnil // it was measured from above the merge
+	if !Older(line, including.Base, merge) {
+		return nil, nil
 	}
-	return carrying, nil
+	return including, nil
 }
 
 // ReadApply returns the record of the apply of a commit, or nil if it has none.

@@ -13,30 +13,26 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// Site is one repository as one stage sees it: make a new one for each. What it
-// fetched or read of the ledger once is not fetched again, so a stage decides
-// from one state; a step that must look again asks the ledger itself.
+// Site gives one stage access to a repository. It caches fetches and the ledger, so create one per
+// stage. For current data, read Ledger directly.
 type Site struct {
 	Repo   engine.Repo
 	Clone  *git.Clone
 	Ledger *ledger.Ledger
 	Leases *lease.Leases
-	// DefaultBranch is what envs that name no branch are on; empty where nobody
-	// told, and then they are on any.
+	// DefaultBranch is the branch of environments that name none. If it is empty, they match any branch.
 	DefaultBranch string
-	// Forge is nil on a command line that was given none; stages that need to
-	// read it then refuse, stages that only post leave it out.
+	// Forge is nil for a command without one. Stages then skip posting, and fail if they must read it.
 	Forge forges.Forge
-	// SharedAccount: we write as a person's own account, a token in place of an
-	// app, so who wrote a comment does not tell ours from theirs.
+	// SharedAccount reports that chant uses a person's token, so the author does not identify its comments.
 	SharedAccount bool
 	// Pipeline is the GitLab head pipeline of the open pull request being settled, or 0.
 	Pipeline int64
 
 	fetched   map[string]bool
-	Bare      map[string]bool // markers of notes that nobody has written, when last looked
+	Bare      map[string]bool // markers of notes that did not exist at the last check
 	snap      *ledger.Snapshot
-	reviewers *[]string // of the pull request that is settled, once they were read
+	reviewers *[]string // cache for the pull request being reconciled
 }
 
 // Snapshot is the ledger as this stage first read it.
@@ -54,8 +50,8 @@ func (s *Site) Snapshot(ctx context.Context) (*ledger.Snapshot, error) {
 // SetSnapshot replaces the snapshot that Site.Snapshot returns. After nil, it reads the ledger again.
 func SetSnapshot(s *Site, snap *ledger.Snapshot) { s.snap = snap }
 
-// Pushed makes a write that stayed in a person's checkout an error, where what
-// comes next may run elsewhere and rests on it.
+// Pushed returns an error for a write that did not reach the remote. Use it when another machine may
+// need the write.
 func Pushed(w ledger.Written, err error) error {
 	if err == nil && !w.Pushed && w.Warning != "" {
 		return errors.New(w.Warning)

@@ -27,5 +27,5 @@ func ApprovingReviews(ctx context.Context, forge forges.Forge, repo engine.Repo,
 	return reviews, nil
 }
 
-// ErrNoReviews: reviews are to be read and no forge was named.
+// ErrNoReviews means that the review rule is on and no forge is configured.
 var ErrNoReviews = errors.New("the review rule is on and no forge was given to read reviews from; add --forge, and a token in CHANT_FORGE_TOKEN")
