@@ -65,7 +65,7 @@ func (v Verdict) ApprovedBy() []string {
 func Decide(q Query, f Facts) Verdict {
 	var v Verdict
 	var eligible []*Record
-	var refused, revoked Reason // of the newest such approval of the digest
+	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)
 	for r, void := range q.approvals(f.Lines) {
 		reason := void
@@ -79,7 +79,8 @@ func Decide(q Query, f Facts) Verdict {
 			continue
 		case q.matches(*r) && void.Code == "":
 			refused = firstReason(refused, reason)
-		case q.matches(*r) && void.Code == CodeRevoked:
+		case void.Code == CodeRevoked && (q.matches(*r) || len(v.Rejected) == 0):
+			// The newest approval could have covered this plan even with another digest.
 			revoked = firstReason(revoked, reason)
 		}
 		v.reject(*r, reason)

@@ -98,6 +98,7 @@ func TestCountedApprovalsAreByDistinctPeopleForOnePlan(t *testing.T) {
 		"newer, for other sources":  {lines: []Record{first, stale}, code: CodeOtherSources, rejected: []Code{CodeOtherSources, CodeSuperseded}},
 		"newer, for another digest": {lines: []Record{first, with(second, func(r *Record) { r.PlanDigest = plan(t, "b") })}, counted: []string{ann}, rejected: []Code{CodeOtherDigest}},
 		"before the run waited":     {lines: []Record{first, pendingAt(10, q.Digest)}, code: CodeNotApproved, rejected: []Code{CodeSuperseded}},
+		"another digest, revoked":   {lines: []Record{approvalAt(5, plan(t, "b"), ann), revokeAt(10)}, code: CodeRevoked, rejected: []Code{CodeRevoked}},
 		"again after a revocation":  {lines: []Record{first, revokeAt(10), second}, counted: []string{ben}, rejected: []Code{CodeRevoked}},
 	} {
 		f.Lines = tt.lines
