@@ -89,11 +89,16 @@ func NotAReviewerMessage(refusals []gate.Refusal) string {
 			reasons = append(reasons, r.Reason)
 		}
 	}
-	return "The plan is approved, but no approval counts, so nothing was applied: " + strings.Join(reasons, "; ") + ". " + SomebodyElse
+	return "The plan is approved, but no approval counts, so nothing was applied: " + strings.Join(reasons, "; ") + ". " + NeedsEligibleApprover
 }
 
-// SomebodyElse is the next step where an approval does not count.
-const SomebodyElse = "An eligible approver must approve the same plan."
+// NeedsEligibleApprover is the next step where an approval does not count.
+const NeedsEligibleApprover = "An eligible approver must approve the same plan."
+
+// SomebodyElse is the earlier wording of NeedsEligibleApprover.
+//
+// Deprecated: Use NeedsEligibleApprover.
+const SomebodyElse = "Somebody whose approval counts has to approve the same plan."
 
 // NotGreenMessage: the commit has no counting ci/green tag; why says more, such as
 // that it was revoked.

@@ -158,7 +158,7 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 			return err
 		}
 		if reason.Code != "" {
-			return failure.Refusef("not recorded, as it would not count: %s. %s", reason.Message, report.SomebodyElse)
+			return failure.Refusef("not recorded, as it would not count: %s. %s", reason.Message, report.NeedsEligibleApprover)
 		}
 	}
 	return nil
