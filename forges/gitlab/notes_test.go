@@ -55,7 +55,7 @@ func TestADeletedNoteIsNotFound(t *testing.T) {
 	}
 }
 
-func TestANoteOfNeedsEligibleApproverIsNotOursToEdit(t *testing.T) {
+func TestANoteOfSomebodyElseIsNotOursToEdit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.pull(t, "topic")
