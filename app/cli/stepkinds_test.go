@@ -209,13 +209,15 @@ func TestANewKindRunsThroughEveryCommand(t *testing.T) {
 	eachCommand(t, map[string]string{
 		"a.txt": "a", "b.txt": "b",
 		"net/main.tf":        "terraform {\n backend \"local\" {}\n}\noutput \"id\" { value = \"-net\" }\n",
-		"chant.config.json":  `{"lexicons": ["terraform"], "terraform": {"roots": {"net": {"dir": "net", "backendConfig": {"path": "TARGETS/net.tfstate", "workspace_dir": "TARGETS/net"}}}}}`,
+		"chant.config.json":  `{"lexicons": ["terraform"], "terraform": {"roots": {"net": {"dir": "net", "backendConfig": {"path": "TARGETS/state/net.tfstate", "workspace_dir": "TARGETS/pr-7/state/net"}}}}}`,
 		"net.component.yaml": component("net", "", "{kind: terraform-apply, root: net}"),
 		"app.component.yaml": component("app", "",
 			"{kind: file-put, stack: a, source: a.txt, value: {stackOutput: {stack: net, name: id}}}",
 			`{kind: file-put, stack: b, source: b.txt, value: "@P1.outputs.content"}`),
 	}, func(w *workspace, command, instance string) {
-		flags := "--progress-json --writable " + w.targets
+		state := filepath.Join(w.targets, instance, "state")
+		w.write(filepath.Join(state, "README"), "")
+		flags := "--progress-json --writable " + state
 		w.runApproving(Done, command, flags)
 		w.has(instance+"b", "ba-net")
 		if got := w.phaseEvents("app"); !slices.Equal(got, []string{"P1 ok", "P2 ok"}) {
