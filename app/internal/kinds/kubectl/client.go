@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
@@ -81,6 +82,17 @@ func (c *client) mask(diagnostics string) string {
 // noise is kubectl's own log lines, and its advice on flags that a step cannot set.
 var noise = regexp.MustCompile(`(?m)^[EWI]\d{4} \d\d:.*\n|(?s:Please review the fields above.*?#conflicts\n?)`)
 
+// withoutNoise keeps the log line in which some builds of kubectl report their error.
+func withoutNoise(stderr string) string {
+	return noise.ReplaceAllStringFunc(stderr, func(line string) string {
+		_, cause, _ := strings.Cut(line, `"command failed" err=`)
+		if text, err := strconv.Unquote(strings.TrimSpace(cause)); err == nil {
+			return text + "\n"
+		}
+		return cause
+	})
+}
+
 // run passes objects to kubectl on standard input. The result is not masked, but the error is.
 func (c *client) run(ctx context.Context, objects []object, args ...string) (exec.Result, error) {
 	if err := context.Cause(ctx); err != nil {
@@ -101,7 +113,7 @@ func (c *client) run(ctx context.Context, objects []object, args ...string) (exe
 	if err != nil || res.ExitCode == 0 && len(res.Stderr) == 0 {
 		return res, err
 	}
-	diagnostics := c.mask(noise.ReplaceAllString(string(res.Stderr), ""))
+	diagnostics := c.mask(withoutNoise(string(res.Stderr)))
 	if res.ExitCode != 0 {
 		return res, engine.Tell(exec.Result{ExitCode: res.ExitCode, Stderr: []byte(diagnostics)}.Err("kubectl " + args[0]))
 	}

@@ -237,6 +237,7 @@ func (c cluster) errors(t *testing.T) {
 		`namespaces "absent" not found`: {"a.yaml": configMap("a, namespace: absent", "b")},
 		".data.a":                       {"a.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {a: [hunter2]}}"},
 		"literal":                       {"kustomization.yaml": "secretGenerator: [{name: a, literals: [a=hunter1, hunter2]}]"},
+		"unknown field":                 {"kustomization.yaml": "resourcez: []"},
 	} {
 		_, err := c.Plan(t.Context(), c.target(t, "errors", files), nil)
 		wantError(t, err, want)

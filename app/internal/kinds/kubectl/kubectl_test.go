@@ -179,3 +179,13 @@ func TestNestedDifferences(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestAnErrorInALogLineIsReported(t *testing.T) {
+	t.Parallel()
+	got := withoutNoise(`E0102 09:54:32.1 12 memcache.go:265] retrying
+E0102 09:54:32.2 12 run.go:72] "command failed" err="unknown field \"resourcez\""
+`)
+	if got != "unknown field \"resourcez\"\n" {
+		t.Errorf("got %q", got)
+	}
+}
