@@ -84,7 +84,7 @@ func (w *workdir) apply(ctx context.Context, supervised string, sink engine.Sink
 	if err := errors.Join(w.noteWhere(), w.noteBegun()); err != nil {
 		return engine.Outcome{}, err
 	}
-	if len(w.t.Secrets) > 0 {
+	if len(w.t.Secrets) > 0 || w.handover.NewSecrets {
 		sink = withoutDerivedValues(sink, func(string) bool { return true })
 	}
 	started, res, err := w.supervise(ctx, supervised, hold, sink)

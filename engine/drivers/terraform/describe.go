@@ -20,10 +20,7 @@ func (d *Driver) describe(p engine.Planned, plan digest.Value) (engine.Planned, 
 	}
 	plan = plans.Volatile(plan, t.Root.Volatile)
 	planDigest, err := plans.PlanDigest(plan)
-	shown := plan
-	if len(t.Secrets) > 0 {
-		shown = plans.Hide(plan)
-	}
+	shown := shownPlan(plan, len(t.Secrets) > 0)
 	if err == nil {
 		p.Part, err = plans.Part(t.Member, shown, plans.Options{Planner: d.planner, Scope: scope})
 	}

@@ -110,7 +110,8 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		return engine.GroupOutcome{}, errors.Join(err, grp.drop(journal, j))
 	}
 	grp.g.passed(stepBegun)
-	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", withoutDerivedValues(grp.sink, grp.readsSecrets))
+	hide := func(line string) bool { return grp.root.handover.NewSecrets || grp.readsSecrets(line) }
+	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", withoutDerivedValues(grp.sink, hide))
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
 	case !started:

@@ -244,7 +244,8 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 		return whole(report.FallbackPlan, err)
 	}
 	p.NoChanges, p.Hash = made.noChanges, made.hash
-	if err := w.afterPlan(before, handover{}); err != nil {
+	_, newSecrets := unmarkedSecrets(made.json)
+	if err := w.afterPlan(before, handover{NewSecrets: newSecrets}); err != nil {
 		return nil, err
 	}
 	if err = grp.describe(p, made.json, all); err == nil {
@@ -309,10 +310,7 @@ func (grp *group) hidden(all []*surveyed) map[string]bool {
 
 func (m *member) describe(d *Driver, plan digest.Value, p *engine.PlannedGroup, hide bool) (engine.PlannedMember, error) {
 	planned := engine.PlannedMember{Member: m.Target.Member, NoChanges: p.NoChanges || plans.Unchanged(plan)}
-	shown := plan
-	if hide {
-		shown = plans.Hide(plan)
-	}
+	shown := shownPlan(plan, hide)
 	var err error
 	if planned.Part, err = plans.Part(m.Target.Member, shown, plans.Options{Planner: d.planner, Scope: m.Target.Root.Workspace}); err != nil {
 		return planned, err

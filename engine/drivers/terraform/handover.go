@@ -33,6 +33,8 @@ type handover struct {
 	StepVars string   `json:"stepVars"`
 	Secrets  []string `json:"secrets"`
 	Removed  []string `json:"removed"` // from the checkout
+	// NewSecrets says that the apply generates a secret which Terraform does not mask.
+	NewSecrets bool `json:"newSecrets,omitempty"`
 	// NoOutputs spares the process that reads outputs.
 	NoOutputs bool `json:"noOutputs"`
 	// NewWorkspace is the plan's digest if its workspace did not exist.

@@ -59,6 +59,7 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	}
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
+	_, h.NewSecrets = unmarkedSecrets(made.json)
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
 	}

@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
@@ -47,5 +48,32 @@ output "out" { value = upper(var.in) }
 	s.apply(d, p)
 	if log := s.lines.text(); strings.Contains(log, "SWORDFISH") || strings.Contains(log, "[id=") || !strings.Contains(log, "Creation complete") {
 		t.Error(log)
+	}
+}
+
+func TestASecretStaysHiddenAfterTerraformData(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `
+variable "in" { sensitive = true }
+resource "terraform_data" "new" {}
+resource "terraform_data" "a" { input = { v = upper("${var.in}${terraform_data.new.id}") } }
+resource "terraform_data" "b" {
+  triggers_replace = [terraform_data.a.output.v]
+  provisioner "local-exec" { command = "echo ${terraform_data.a.output.v}" }
+}
+resource "terraform_data" "c" { input = "public-${nonsensitive(length(var.in))}" }
+`})
+	d := s.driver()
+	for _, secret := range []string{"swordfish", "swordfish2"} {
+		s.target.Vars, s.target.RunDir = map[string]digest.Value{"in": digest.StringOf(secret)}, t.TempDir()
+		p, err := d.Plan(t.Context(), s.target, s.lines.add)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.apply(d, p)
+		entries, err := json.Marshal(p.Part.Entries)
+		if shown := string(entries) + s.lines.text(); err != nil || strings.Contains(shown, "SWORDFISH") || !strings.Contains(shown, "public-") {
+			t.Fatalf("%v: %s", err, shown)
+		}
 	}
 }
