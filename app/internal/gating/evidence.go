@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -78,8 +77,8 @@ func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.Fi
 		return nil, "", fmt.Errorf("encoding the approved sources: %w", err)
 	}
 	files := []ledger.File{{Path: path, Content: append(body, '\n')}}
-	if text := doc.JSON(); redact.Text(string(text)) == string(text) {
-		files = append(files, ledger.File{Path: record.DocumentPath(prefix, doc.Digest), Content: text})
+	if Withheld(doc) == "" {
+		files = append(files, ledger.File{Path: record.DocumentPath(prefix, doc.Digest), Content: doc.JSON()})
 	}
 	return files, hash, nil
 }

@@ -14,7 +14,10 @@ func Withheld(doc *changeset.Document) string {
 	if doc == nil {
 		return ""
 	}
-	if text := string(doc.JSON()); redact.Text(text) == text {
+	// The summary counts by names such as random_password, which read as assignments.
+	values := *doc
+	values.Summary = changeset.Summary{}
+	if text := string(values.JSON()); redact.Text(text) == text {
 		return ""
 	}
 	for _, e := range doc.Entries {

@@ -17,10 +17,13 @@ func TestWithheldNamesTheSecretsLocation(t *testing.T) {
 	}
 	id := of("name", "main")
 	id.Entries[1].ID = "ghp_0123456789abcdefghijABCDEFGHIJ012345"
+	counted, one := of("name", "main"), changeset.Counts{changeset.Create: 1}
+	counted.Summary = changeset.Summary{Types: map[string]changeset.Counts{"random_password": one, "Secret": one}, ByMember: map[string]changeset.Counts{"secrets": one}}
 	for name, tt := range map[string]struct {
 		doc  *changeset.Document
 		want string
 	}{
+		"secret-like type names": {counted, ""},
 		"no document":            {nil, ""},
 		"nothing secret":         {of("name", "main"), ""},
 		"credentials in a URL":   {of("url", "postgres://chant:hunter2@db/main?a=1&b=2"), "aws_db.main, url"},
