@@ -209,13 +209,13 @@ func TestANewKindRunsThroughEveryCommand(t *testing.T) {
 	eachCommand(t, map[string]string{
 		"a.txt": "a", "b.txt": "b",
 		"net/main.tf":        "terraform {\n backend \"local\" {}\n}\noutput \"id\" { value = \"-net\" }\n",
-		"chant.config.json":  `{"lexicons": ["terraform"], "terraform": {"roots": {"net": {"dir": "net", "backendConfig": {"path": "TARGETS/state/net.tfstate", "workspace_dir": "TARGETS/pr-7/state/net"}}}}}`,
+		"chant.config.json":  `{"lexicons": ["terraform"], "terraform": {"roots": {"net": {"dir": "net", "backendConfig": {"path": "TARGETS/state/net.tfstate", "workspace_dir": "TARGETS/pulls/net"}}}}}`,
 		"net.component.yaml": component("net", "", "{kind: terraform-apply, root: net}"),
 		"app.component.yaml": component("app", "",
 			"{kind: file-put, stack: a, source: a.txt, value: {stackOutput: {stack: net, name: id}}}",
 			`{kind: file-put, stack: b, source: b.txt, value: "@P1.outputs.content"}`),
 	}, func(w *workspace, command, instance string) {
-		state := filepath.Join(w.targets, instance, "state")
+		state := filepath.Join(w.targets, map[string]string{"": "state", "pr-7/": "pulls"}[instance])
 		w.write(filepath.Join(state, "README"), "")
 		flags := "--progress-json --writable " + state
 		w.runApproving(Done, command, flags)
@@ -352,4 +352,27 @@ func TestEveryCommandRunsAParallelPhaseAtOnce(t *testing.T) {
 			w.t.Errorf("phases: %q", got)
 		}
 	})
+}
+
+func TestARoundIsNotAppliedWhileItWaitsAtAGate(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, map[string]string{"a.txt": "a", "a.component.yaml": component("a", "",
+		"{kind: file-put, source: a.txt}", "{kind: gate, gate: go}", `{kind: file-put, stack: b, source: a.txt, value: "@P1.outputs.content"}`),
+	})
+	for _, want := range []string{"", "round 2 waiting,", "round 2 not-started,component a waiting,", "round 2 applied,component a applied,"} {
+		code, got := w.run("apply", "--json --resume-key env:KEY --resume .chant/record"), ""
+		var r report.Report
+		err := json.Unmarshal([]byte(w.stdout), &r)
+		gateName, plan := r.Gate, r.Digest
+		for _, round := range r.Rounds {
+			got, gateName, plan = got+round.Name()+" "+string(round.Status)+",", round.Gate, round.Digest
+		}
+		if err != nil || got != want || r.Resumed != nil {
+			t.Fatalf("rounds %q, want %q; resumed %v, error %v", got, want, r.Resumed, err)
+		}
+		if code == Refused {
+			w.expect(Done, call(w, Approve, fmt.Sprintf("%s %s --plan %s --approver github:alice", r.Op, gateName, plan)))
+		}
+	}
+	w.has("b", "aa")
 }

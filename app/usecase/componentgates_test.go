@@ -20,6 +20,9 @@ func TestAComponentGateNeedsItsOwnApprovalAfterTheMerge(t *testing.T) {
 			e := newEstate(t)
 			e.edit(1, "app.component.json", tt.from, tt.to)
 			e.approved(1, "x = 1", "x = 2")
+			if warnings := e.plan(1).Report.Warnings; len(warnings) != 1 {
+				t.Errorf("want one warning about the gate, got %q", warnings)
+			}
 			e.merge(1)
 			e.applyAt(e.tip)
 			a := e.applyAt(e.tip)

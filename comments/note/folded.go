@@ -206,6 +206,9 @@ func sinceLines(e Earlier, now *changeset.Document) string {
 	if e.Document == nil {
 		return "- its change set is no longer stored\n"
 	}
+	if now == nil || len(now.Summary.Failed) > 0 {
+		return "- it cannot be compared, because the new plan is incomplete\n"
+	}
 	diffs := changes.Since(e.Document, now)
 	if len(diffs) == 0 {
 		return "- " + sameChanges + "\n"

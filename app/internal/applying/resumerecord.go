@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -141,13 +142,18 @@ func (a *Apply) appliedBefore(r *resume.Record) []string {
 	return names
 }
 
-// doneBefore returns the components with an already applied member that now has no changes.
+// doneBefore returns the components that earlier applies of the commit completed, or nil.
 func (a *Apply) doneBefore() *report.Resumed {
 	var names []string
 	nothing := a.Set.Nothing()
 	for name, m := range a.Set.Members {
 		if m.Done && nothing[name] && !slices.Contains(names, m.Component) {
 			names = append(names, m.Component)
+		}
+	}
+	for name, m := range a.Set.Members {
+		if !nothing[name] {
+			names = lists.Without(names, []string{m.Component})
 		}
 	}
 	if len(names) == 0 {

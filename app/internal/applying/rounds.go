@@ -245,6 +245,10 @@ func (ex *execution) askRound(ctx context.Context, set *planning.PlanSet, at Ope
 	if err := ex.askGate(ctx, p, at, fmt.Sprintf("round %d of %s", n, a.title()), moved); err != nil {
 		return nil, err
 	}
+	// An earlier apply may have opened this round and then stopped at a component gate.
+	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool {
+		return r.Status == report.WaveNotStarted && r.Op == a.opOf(at) && r.Gate == at.Gate
+	})
 	a.Report.Rounds = append(a.Report.Rounds, a.roundRow(p, moved))
 	if p.waits() {
 		a.Later = append(a.Later, p)
@@ -330,7 +334,7 @@ func (a *Apply) endRounds() {
 				row.Status = report.WaveFailed
 			case p.State.Halted != "":
 				row.Status = report.WaveBlocked
-			case done:
+			case done && len(lists.Without(p.State.Order, a.AtGate)) == len(p.State.Order):
 				row.Status = report.WaveApplied
 			}
 		}

@@ -158,6 +158,13 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 		return plan, err
 	}
 	set.SetOrigin(in.BaseTip, in.Head, started)
+	for _, c := range proj.Components {
+		for _, step := range c.Steps() {
+			if step.Gate != nil && set.Has(c.Name) {
+				set.Warnings = append(set.Warnings, fmt.Sprintf("component %s has the gate %s, which needs its own approval after the merge", c.Name, step.Gate.Name))
+			}
+		}
+	}
 	plan.Set = set
 	if plan.Report, err = set.Report(report.Plan); err != nil {
 		return PullPlan{}, err
