@@ -376,3 +376,15 @@ func TestARoundIsNotAppliedWhileItWaitsAtAGate(t *testing.T) {
 	}
 	w.has("b", "aa")
 }
+
+func TestAPromoteGateOpensWhileAnotherMemberIsAHole(t *testing.T) {
+	t.Parallel()
+	files := twoComponents()
+	files["a.component.yaml"] = component("a", "", "{kind: gate, gate: go}", "{kind: file-put, source: a.txt}")
+	files["b.component.yaml"] = component("b", "", "{kind: file-put, source: b.txt, value: {stackOutput: {stack: a, name: content}}}")
+	w := newWorkspace(t, files)
+	if gates := w.runApproving(Done, "promote", ""); !slices.Equal(gates, []string{"go", "go-round-2"}) {
+		t.Errorf("approved %q", gates)
+	}
+	w.has("b", "ba")
+}

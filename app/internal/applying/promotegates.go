@@ -56,7 +56,9 @@ func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (
 	if onlyGates {
 		answer, err = r.gates.Composition(ctx, g.Component, declared, r.Sources[name])
 	} else if members := guarded(g, set); len(members) > 0 {
-		answer, err = r.gates.Question(name, declared.Name, set.Document.Digest, "").AtStep(declared).About(set.Side(), set.Nothing()).AskFor(ctx, members)
+		q := r.gates.Question(name, declared.Name, set.Document.Digest, "").AtStep(declared)
+		q.Plan = gatePlan(set)
+		answer, err = q.AskFor(ctx, members)
 	}
 	switch {
 	case err != nil:
