@@ -148,7 +148,7 @@ func (st *Stage) Revoke(ctx context.Context, site *Site, prefix string, act gate
 
 // RuleAt calls [applying.RuleAt].
 func (st *Stage) RuleAt(ctx context.Context, site *Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	return applying.RuleAt(ctx, st.inner(), site, a, gateName, doc)
+	return applying.RuleAt(ctx, site, a, gateName, doc)
 }
 
 // SourcesMoved calls [recording.SourcesMoved].

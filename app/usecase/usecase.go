@@ -59,7 +59,7 @@ type (
 
 // Types of package failure.
 type (
-	Refusal = failure.Refusal
+	Refusal = failure.Refusal //nolint:errname // a released name
 )
 
 // Types of package gating.
@@ -91,7 +91,7 @@ type (
 	PullPlans   = recording.PullPlans
 	RecordInput = recording.RecordInput
 	StoredPlan  = recording.StoredPlan
-	Unplanned   = recording.Unplanned
+	Unplanned   = recording.Unplanned //nolint:errname // a released name
 )
 
 // Types of package recovery.

@@ -67,7 +67,7 @@ func Help(app string) string {
 		"chant plan                                         plan again",
 		"chant plan <full head sha>                         plan a fork at this commit",
 		"chant apply                                        resume a waiting or failed apply",
-		"chant cancel                                       cancel the queued or running plan or apply",
+		"chant cancel                                       stop the queued or running plan or apply",
 		"chant explain [<member>]                           explain the current status",
 		"chant unlock                                       release a stale lease (administrators)",
 		"chant unlock <name>                                unlock roots after an interrupted apply (administrators)",

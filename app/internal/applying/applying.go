@@ -151,7 +151,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := in.waveRecord(); err != nil {
 		return nil, nil, err
 	}
-	if err := storeBase(ctx, st, in, t); err != nil {
+	if err := storeBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
 	session, err := planTarget(ctx, st, in, t, a)

@@ -5,7 +5,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/green"
@@ -68,7 +67,7 @@ func recordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) 
 
 // storeBase records the base of an environment's first apply, once. Otherwise the next green commit
 // would be compared with this one even if it never applied.
-func storeBase(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
+func storeBase(ctx context.Context, in ApplyInput, t Target) error {
 	if !t.first || t.Done {
 		return nil
 	}

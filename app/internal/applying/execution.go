@@ -168,5 +168,5 @@ func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 		}
 		return "", err
 	}
-	return recheckGreen(ctx, ex.Stage, site, a.State.Commit, declaration)
+	return recheckGreen(ctx, site, a.State.Commit, declaration)
 }

@@ -59,7 +59,7 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 		return nil, nil, err
 	}
 	if !in.DryRun {
-		if err := storeBase(ctx, st, in.ApplyInput, t); err != nil {
+		if err := storeBase(ctx, in.ApplyInput, t); err != nil {
 			return nil, nil, err
 		}
 	}

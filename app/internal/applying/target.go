@@ -106,14 +106,14 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return err
 	}
 	if !t.Done {
-		t.Refusal, err = recheckGreen(ctx, st, in.Site, t.Commit, declaration)
+		t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
 	}
 	return err
 }
 
 // recheckGreen rereads the checks if this server creates the tags, and returns why the commit is
 // not green.
-func recheckGreen(ctx context.Context, st *stage.Stage, site *repository.Site, commit string, d *project.Declaration) (string, error) {
+func recheckGreen(ctx context.Context, site *repository.Site, commit string, d *project.Declaration) (string, error) {
 	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
 		return "", nil
 	}

@@ -74,14 +74,14 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
 		}
 	}
-	rule, err := RuleAt(ctx, st, site, a, g.Gate, set.Document)
+	rule, err := RuleAt(ctx, site, a, g.Gate, set.Document)
 	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
 }
 
 // RuleAt returns the review rule of one of the apply's gates. After the main gate, an approver also
 // needs an approving review on a merged pull request that changed a member of doc, or on any of them if
 // doc is nil.
-func RuleAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	rule := a.greenRule()
 	if rule == nil || gateName == a.Policy.Env.Gate {
 		return rule, nil

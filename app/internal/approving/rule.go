@@ -108,5 +108,5 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if doc != nil && (!doc.Verify() || !gating.BindsDocument(doc, a.Digest)) {
 		doc = nil // of another plan
 	}
-	return applying.RuleAt(ctx, st, in.Site, apply, a.Gate, doc)
+	return applying.RuleAt(ctx, in.Site, apply, a.Gate, doc)
 }

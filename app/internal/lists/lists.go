@@ -5,6 +5,7 @@ import (
 	"slices"
 )
 
+// Without returns the names that are not among these.
 func Without(names, these []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return slices.Contains(these, n) })
 }

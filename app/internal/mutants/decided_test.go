@@ -22,11 +22,11 @@ var decided = []mutant{
 	},
 	{
 		name: "apply: a green tag is believed where it begins", function: "measure",
-		old: "t.Refusal, err = recheckGreen(ctx, st, in.Site, t.Commit, declaration)", new: "", killers: "./app/internal/applying", run: "TestFailedCheckOverridesGreenTag",
+		old: "t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)", new: "", killers: "./app/internal/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: a green tag is believed before a step", function: "stillGreen",
-		old: "return recheckGreen(ctx, ex.Stage, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/internal/applying", run: "TestFailedCheckOverridesGreenTag",
+		old: "return recheckGreen(ctx, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/internal/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: what an unfinished one changed is forgotten", function: "changes",

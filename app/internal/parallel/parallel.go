@@ -38,6 +38,7 @@ type Errors struct {
 	errs []error
 }
 
+// Add records err unless it is nil.
 func (l *Errors) Add(err error) {
 	if err == nil {
 		return
@@ -47,6 +48,7 @@ func (l *Errors) Add(err error) {
 	l.errs = append(l.errs, err)
 }
 
+// First returns the earliest error, or nil. Call it after the last Add.
 func (l *Errors) First() error {
 	if len(l.errs) == 0 {
 		return nil

@@ -24,6 +24,7 @@ func (m *PlannedMember) details() report.Details {
 	return report.NewDetails(m.Planned.Details, m.Planned.Warnings)
 }
 
+// Problems returns the warnings of the set and of its plans.
 func (p *PlanSet) Problems() []string {
 	return slices.Concat(p.Warnings, report.Problems(p.Details()))
 }

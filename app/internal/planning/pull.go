@@ -257,6 +257,7 @@ func codeRow(code terraform.RunsCode) *report.RunsCode {
 	return row
 }
 
+// PlanStatus returns the report status of a set that has not been applied.
 func PlanStatus(p *PlanSet) report.Status {
 	if len(p.Members) == 0 {
 		return report.Nothing

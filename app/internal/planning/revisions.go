@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// SetOrigin records the commits and the time of a pull request's plan.
 func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
 	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing()}
 	for name, m := range p.Members {
@@ -43,6 +44,7 @@ type Revisions struct {
 	byTree map[string]Revision
 }
 
+// NewRevisions returns the revisions of the plan that shown describes.
 func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown gating.Shown) *Revisions {
 	in := PlanInput{Site: site, Env: env, kinds: st.Registry(), Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
 	return &Revisions{in: in, shown: shown, byTree: map[string]Revision{}}

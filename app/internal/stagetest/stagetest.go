@@ -19,8 +19,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// NoCredentials gives every environment an empty set.
 type NoCredentials struct{}
 
+// Must ends the test on an error.
 func Must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -85,6 +87,7 @@ func Readers(t *testing.T, compose string, written ...string) map[string][]byte 
 	return files
 }
 
+// For implements stage.Credentials.
 func (NoCredentials) For(context.Context, engine.Repo, string, stage.CredentialKind) ([]string, error) {
 	return nil, nil
 }

@@ -24,6 +24,7 @@ type Locks struct {
 	prefix, env string
 }
 
+// For returns the locks of one project in one environment.
 func For(st *stage.Stage, site *repository.Site, member, env string) Locks {
 	return Locks{st, site, project.LedgerPrefix(member), env}
 }

@@ -168,7 +168,7 @@ func (d *Driver) keepErrored(ctx context.Context, t engine.Target, printed bool,
 
 // errPrinted is a state that was written nowhere: what is printed has no secret any more,
 // and is no state that could be pushed.
-var errPrinted = engine.Tell(errors.New("Terraform could not save the state and printed it instead"))
+var errPrinted = engine.Tell(errors.New("terraform could not save the state and printed it instead"))
 
 // isPrinted tells that there is a state in what the tool printed.
 func isPrinted(text []byte) bool { return bytes.Contains(withoutState(text), []byte(stateLeftOut)) }

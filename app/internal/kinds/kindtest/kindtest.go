@@ -113,9 +113,9 @@ func (s *suite) plan(target engine.Target) engine.Planned {
 // stored passes a plan through JSON and removes its checkout.
 func (s *suite) stored(p engine.Planned) (stored engine.Planned) {
 	s.Helper()
-	data, err := json.Marshal(p) //nolint:musttag // as the executor stores it
+	data, err := json.Marshal(p)
 	s.check(err)
-	s.check(json.Unmarshal(data, &stored)) //nolint:musttag // as the executor reads it
+	s.check(json.Unmarshal(data, &stored))
 	s.check(os.RemoveAll(p.Target.ProjectDir))
 	return stored
 }
