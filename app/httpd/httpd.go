@@ -98,7 +98,6 @@ func (s *Server) Handler() http.Handler {
 
 func plain(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(status)
 	_, _ = w.Write([]byte(text + "\n")) //nolint:gosec // never rendered as HTML
 }

@@ -19,7 +19,7 @@ func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 		now   []run.InputRead
 		moved int
 	}{
-		"the group's value stands now": {[]run.InputRead{read("data", "a"), read("net", "x")}, 0},
+		"the group's value exists now": {[]run.InputRead{read("data", "a"), read("net", "x")}, 0},
 		"another one moved":            {[]run.InputRead{read("data", "b"), read("net", "x")}, 1},
 		"one that was not read":        {[]run.InputRead{read("dns", "a")}, 1},
 	} {

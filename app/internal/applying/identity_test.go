@@ -17,15 +17,15 @@ func TestIdentityRuleClosesRoundAndWaveGates(t *testing.T) {
 	for _, c := range []struct {
 		rule, gate string
 		release    bool // of a component of a promote, or of a fan-out
-		shut       bool
+		closed     bool
 	}{
-		{rule: "pr-apply", gate: "pr-apply", shut: true},
-		{rule: "pr-apply", gate: "pr-apply-round-2", shut: true},
-		{rule: "release", gate: "release-wave-2", shut: true},
-		{rule: "release-wave-3", gate: "release-wave-2", shut: true},
+		{rule: "pr-apply", gate: "pr-apply", closed: true},
+		{rule: "pr-apply", gate: "pr-apply-round-2", closed: true},
+		{rule: "release", gate: "release-wave-2", closed: true},
+		{rule: "release-wave-3", gate: "release-wave-2", closed: true},
 		{rule: "go-live", gate: "pr-apply-round-2"},
-		{rule: "go-live", gate: "go-live-round-2", release: true, shut: true},
-		{rule: "ship", gate: "ship-wave-1", release: true, shut: true},
+		{rule: "go-live", gate: "go-live-round-2", release: true, closed: true},
+		{rule: "ship", gate: "ship-wave-1", release: true, closed: true},
 		{rule: "ship", gate: "go-live-round-2", release: true},
 	} {
 		d := stagetest.Identified(c.rule)
@@ -39,8 +39,8 @@ func TestIdentityRuleClosesRoundAndWaveGates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if q.Query.Gate != c.gate || (len(q.Query.Refuse) > 0) != c.shut {
-			t.Errorf("%s under a rule for %s: asked %s, refused for %v; want shut %v", c.gate, c.rule, q.Query.Gate, q.Query.Refuse, c.shut)
+		if q.Query.Gate != c.gate || (len(q.Query.Refuse) > 0) != c.closed {
+			t.Errorf("%s under a rule for %s: asked %s, refused for %v; want closed %v", c.gate, c.rule, q.Query.Gate, q.Query.Refuse, c.closed)
 		}
 	}
 }

@@ -133,11 +133,11 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if !counts(m.Commit) {
 			continue
 		}
-		stands, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
+		valid, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
 		if err != nil {
 			return "", err
 		}
-		if !stands {
+		if !valid {
 			return fmt.Sprintf("the approval of #%d is no longer valid", *m.PR), nil
 		}
 		if lost, err := invalidDependency(ctx, st, site, snap, a, m); err != nil || lost != "" {

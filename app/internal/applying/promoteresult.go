@@ -41,11 +41,11 @@ func (a *Apply) ShutGates() []Shut {
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Release.Waiting)) {
 		answer := a.Release.Waiting[name]
-		shut := Shut{GateAnswer: answer, OfComponent: true}
+		closed := Shut{GateAnswer: answer, OfComponent: true}
 		if set := a.Release.Plans[name]; set != nil && digest.Same(set.Document.Digest, answer.Digest) {
-			shut.Set = set
+			closed.Set = set
 		}
-		out = append(out, shut)
+		out = append(out, closed)
 	}
 	for _, p := range a.Later {
 		switch why := a.Waits; {
@@ -84,8 +84,8 @@ func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
 // componentResult returns a component's result; settled is false if it was not reached.
 func (a *Apply) componentResult(name string) (result executor.ComponentResult, settled bool) {
 	result = executor.ComponentResult{Component: name, Status: fanout.OK, Records: []executor.StepRecord{}}
-	if shut, waits := a.Release.Waiting[name]; waits {
-		result.Gate, result.Status = &shut, fanout.Gated
+	if closed, waits := a.Release.Waiting[name]; waits {
+		result.Gate, result.Status = &closed, fanout.Gated
 	}
 	passes := a.Passes()
 	if passes == nil {

@@ -13,9 +13,9 @@ func TestTheStricterOfBaseAndTipBindsAnApply(t *testing.T) {
 		return &project.Declaration{Bot: &project.Bot{Envs: []project.Env{{Name: "prod", Branch: "main", Gate: "pr-apply", ApplyOnMerge: true, Approvers: approvers}}}}
 	}
 	for name, tt := range map[string]struct{ base, tip *project.Declaration }{
-		"the rule stands at the base and was taken out": {base: declaring("github:alice"), tip: declaring()},
-		"the rule was put in":                           {base: declaring(), tip: declaring("github:alice")},
-		"it stands at both":                             {base: declaring("github:alice"), tip: declaring("github:alice")},
+		"the rule is at the base and was taken out": {base: declaring("github:alice"), tip: declaring()},
+		"the rule was put in":                       {base: declaring(), tip: declaring("github:alice")},
+		"it is at both":                             {base: declaring("github:alice"), tip: declaring("github:alice")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
