@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// A repository may move between the server and a pipeline, or run both: what the
-// ledger says was applied is shown, whoever applied it.
+// The server shows every apply that the ledger records, including those run by a CI pipeline.
 func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -192,8 +192,7 @@ func (h *Host) sayEnd(e ended, waiting []waitingAt) {
 	h.progress(fmt.Sprintf("%s %s: %d applied, %d failed, %d blocked", e.what, word, len(applied), len(failed), len(blocked)))
 }
 
-// sayWaiting says which gate is shut and what opens it, on the page of a CI job
-// too.
+// sayWaiting prints a closed gate and its approve command, and adds both to the CI job summary.
 func (h *Host) sayWaiting(out usecase.Rollout, w waitingAt) {
 	what := fmt.Sprintf("gated: %s %s in %s: %s", w.Op, w.Gate, w.Env, w.Reason)
 	if len(out.Results) == 0 {

@@ -1,6 +1,5 @@
-// Package reports is how a run that goes on elsewhere is told to a server, by
-// whoever runs it with --report-url: the body of POST /api/v1/reports. What is
-// told is shown and decides nothing.
+// Package reports defines the body of POST /api/v1/reports, which commands send with
+// --report-url. The server only displays these reports.
 package reports
 
 import (

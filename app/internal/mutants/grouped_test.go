@@ -2,8 +2,7 @@
 
 package mutants
 
-// grouped break how a group is started, ended and carried on, and what keeps it from
-// forming.
+// grouped lists the mutants for forming, applying and recovering a group.
 var grouped = []mutant{
 	{
 		name: "group: it starts though one of it is held", function: "broken",

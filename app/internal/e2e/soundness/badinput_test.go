@@ -58,8 +58,8 @@ case "$1-$2 $PWD" in "state-push "*roots/net) test -e '%[1]s' && { echo "Error: 
 exec '%[2]s' "$@"
 `
 
-// A backend takes no state of a member of a group any more: what was made is kept, and
-// nothing of it is made again, whoever asks, until the state is where it belongs.
+// If the backend rejects a group member's state, chant stores it locally and does not
+// create those resources again before the state is pushed.
 func TestWhatNoBackendTookIsNotMadeAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})

@@ -41,8 +41,7 @@ func TestWithTheReviewRuleAnAuthorOpensNoRound(t *testing.T) {
 	w.awaitNote(pr, "| round 2, `") // who let it apply, in its row
 }
 
-// Nothing of a later wave applies once an approval that the first one applied under
-// no longer stands, whoever approved the wave itself.
+// Revoking the first wave's approval stops later waves, even those with their own approval.
 func TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes(t *testing.T) {
 	t.Parallel()
 	roots := []root{
