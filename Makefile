@@ -12,7 +12,7 @@ export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
 INSTALL = @GO=$(GO) .tools/install
 TEST_PROGRAMS := planner bwrap postgresql git-lfs
-E2E_PROGRAMS := $(TEST_PROGRAMS) tofu gitea moto providers etcd kube-apiserver kubectl
+E2E_PROGRAMS := $(TEST_PROGRAMS) tofu gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local
 
 PKG ?= ./...
 # Compilers and test processes are short-lived, so garbage collection mostly wastes time.

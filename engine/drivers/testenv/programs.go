@@ -48,6 +48,11 @@ var installHints = map[string]string{
 	"helm":           condaHint,
 	"moto_server":    condaHint,
 	"tofu":           "make tools",
+
+	"act":             condaHint,
+	"actionlint":      condaHint,
+	"gitlab-ci-local": "install npm, then run make tools",
+	"rsync":           "apt-get install rsync",
 }
 
 const condaHint = "install micromamba or conda, then run make tools"
