@@ -25,6 +25,7 @@ type ApplyOptions struct {
 	Head          string `env:"GREEN_SHA" placeholder:"REF" help:"Commit to apply. Default: HEAD, or the newest green commit for ci run apply."`
 	WaveGate      string `placeholder:"GATE" help:"Plan each wave after the first again before it applies. Wave N waits at GATE-wave-N if no approval covers that plan."`
 	Wave          int    `placeholder:"N" help:"Apply only this wave, counting from 1. Needs --resume with the record of the earlier waves."`
+	LastWave      bool   `help:"Fail if waves remain after --wave. For the last wave job of a pipeline."`
 	RequireReview bool   `help:"Ignore approvals by authors of the commit's pull requests. Needs --forge."`
 }
 
@@ -41,6 +42,8 @@ func (o ApplyOptions) check() error {
 	switch {
 	case o.RequireReview && o.Forge == "":
 		return Misuse("--require-review reads reviews: add --forge")
+	case o.LastWave && o.Wave == 0:
+		return Misuse("--last-wave needs --wave")
 	case o.Wave < 0:
 		return Misuse("--wave %d: waves are numbered from 1", o.Wave)
 	case o.Wave > 0 && o.Resume == "":
@@ -248,6 +251,8 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 	switch {
 	case failure != nil:
 		return failure
+	case a.WaveEnded() && o.LastWave:
+		return fmt.Errorf("the pipeline has no job for wave %d, so the remaining waves are not applied; regenerate it with chant build and merge the result", o.Wave+1)
 	case a.WaveEnded():
 		return nil
 	}

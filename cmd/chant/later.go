@@ -25,17 +25,3 @@ func (*later) IsBool() bool { return true }
 type anything struct {
 	Args []string `arg:"" optional:""`
 }
-
-type buildCmd struct{ anything }
-
-// Run refuses.
-func (buildCmd) Run() error {
-	return cli.NotBuilt("build, which generates pipelines", "write the jobs yourself: they run chant ci run plan, ci run record, ci tick and ci run apply")
-}
-
-type workspaceCmd struct{ anything }
-
-// Run refuses.
-func (workspaceCmd) Run() error {
-	return cli.NotBuilt("workspace", "chant components pr-plan reports errors in the declaration")
-}

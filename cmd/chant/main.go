@@ -37,8 +37,8 @@ type commands struct {
 	Migrate    migrateCmd    `cmd:"" help:"Migrate the server's database, or move it to PostgreSQL."`
 	Replay     replayCmd     `cmd:"" help:"Reprocess a stored webhook."`
 	Version    versionCmd    `cmd:"" help:"Print the version."`
-	Build      buildCmd      `cmd:"" hidden:"" passthrough:"" help:"Not built yet."`
-	Workspace  workspaceCmd  `cmd:"" hidden:"" passthrough:"" help:"Not built yet."`
+	Build      buildCmd      `cmd:"" help:"Generate a CI pipeline that plans, records and applies."`
+	Workspace  workspaceCmd  `cmd:"" help:"Check the workspace and its generated files, or list its members."`
 }
 
 const description = "A self-hosted forge bot: what was approved is what applies.\n\n" +

@@ -1,0 +1,168 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/pipeline"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// WorkspaceOptions are those of `chant workspace`.
+type WorkspaceOptions struct {
+	Action    string `arg:"" enum:"check,ls" help:"check validates the workspace and compares generated files with their commands' output; ls lists the members."`
+	Generated bool   `help:"With check, also run the declared generators other than chant build. They run without a sandbox."`
+	JSON      bool   `name:"json" help:"Print a JSON document."`
+}
+
+// Workspace checks or lists the workspace around the working directory. parseBuild parses the
+// arguments that follow `chant build`.
+func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func(args []string) (BuildOptions, error)) error {
+	if o.Generated && o.Action == "ls" {
+		return Misuse("--generated is only for chant workspace check")
+	}
+	w := &generatedFiles{host: h, parseBuild: parseBuild}
+	err := w.load()
+	if problems, invalid := errors.AsType[project.Problems](err); invalid && o.Action != "ls" {
+		return h.printFindings(problemFindings(problems), 0, o.JSON)
+	}
+	switch {
+	case err != nil:
+		return err
+	case o.Action == "ls":
+		return w.list(o.JSON)
+	}
+	c := &workspaceCheck{generatedFiles: w, runOthers: o.Generated, ticks: map[string]*tickCheck{}}
+	c.run(ctx)
+	return h.printFindings(c.findings, c.current, o.JSON)
+}
+
+// generatedFiles are a workspace's declared generated files, and the pipelines whose header names their command.
+type generatedFiles struct {
+	workingTree
+	project.Checks
+
+	host       *Host
+	parseBuild func(args []string) (BuildOptions, error)
+}
+
+func (w *generatedFiles) load() (err error) {
+	if w.workingTree, err = loadWorkspace(w.host.Dir); err != nil {
+		return err
+	}
+	data, err := os.ReadFile(below(w.dir, w.Declaration.File))
+	if err != nil {
+		return err
+	}
+	node, err := declare.Parse(data, w.Declaration.File)
+	if err != nil {
+		return err
+	}
+	if w.Checks, err = project.ParseChecks(node); err != nil {
+		return err
+	}
+	files, err := pipeline.ForgeFiles(os.DirFS(w.dir))
+	for _, f := range files {
+		header, _ := pipeline.HeaderOf(f.Text)
+		if header.Command != "" && !w.declares(f.Path) {
+			w.Generated = append(w.Generated, project.GeneratedFile{Member: w.memberAt(header.Dir), Path: f.Path, Generator: header.Command})
+		}
+	}
+	slices.SortStableFunc(w.Generated, func(a, b project.GeneratedFile) int { return strings.Compare(a.Path, b.Path) })
+	return err
+}
+
+func (w *generatedFiles) declares(file string) bool {
+	return slices.ContainsFunc(w.Generated, func(g project.GeneratedFile) bool { return g.Path == file })
+}
+
+func (w *generatedFiles) memberAt(dir string) project.WorkspaceMember {
+	for _, m := range w.Declaration.Members {
+		if m.Dir == dir {
+			return m
+		}
+	}
+	return project.WorkspaceMember{Dir: dir, Kind: "chant"}
+}
+
+func (w *generatedFiles) read(file string) (string, error) {
+	data, err := os.ReadFile(below(w.dir, file))
+	return pipeline.Text(data), err
+}
+
+// rebuild returns what a file's command writes, or nil if the command is not `chant build`.
+func (w *generatedFiles) rebuild(g project.GeneratedFile) (*pipeline.Result, error) {
+	args, err := pipeline.Split(g.Generator)
+	if err != nil || len(args) < 2 || filepath.Base(args[0]) != "chant" || args[1] != "build" {
+		return nil, err
+	}
+	o, err := w.parseBuild(args[2:])
+	if err != nil {
+		return nil, err
+	}
+	return w.generate(below(w.dir, g.Member.Dir), o)
+}
+
+type listedWorkspace struct {
+	Name    string         `json:"name"`
+	Members []listedMember `json:"members"`
+}
+
+type listedMember struct {
+	Name      string       `json:"name"` // empty for an undeclared root project
+	Dir       string       `json:"dir"`
+	Kind      string       `json:"kind"`
+	Generated []listedFile `json:"generated"`
+}
+
+type listedFile struct {
+	Path    string   `json:"path"`
+	Command string   `json:"command"`
+	Env     *string  `json:"env"`
+	Jobs    []string `json:"jobs"`
+}
+
+func (w *generatedFiles) list(asJSON bool) error {
+	members := w.Declaration.Members
+	if root := w.memberAt("."); root.Name == "" && w.Projects[0].Dir == "." {
+		members = append([]project.WorkspaceMember{root}, members...)
+	}
+	out := listedWorkspace{Name: w.Declaration.Name}
+	for _, m := range members {
+		out.Members = append(out.Members, listedMember{m.Name, m.Dir, m.Kind, w.listFiles(m)})
+	}
+	if asJSON {
+		return w.host.json(out)
+	}
+	for _, m := range out.Members {
+		w.host.sayf("%s  %s  %s", cmp.Or(m.Name, "(root)"), m.Kind, m.Dir)
+		for _, f := range m.Generated {
+			w.host.sayf("  %s", f.Path)
+		}
+	}
+	return nil
+}
+
+func (w *generatedFiles) listFiles(m project.WorkspaceMember) []listedFile {
+	files := []listedFile{}
+	for _, g := range w.Generated {
+		if g.Member != m || g.HandWritten != "" {
+			continue
+		}
+		f := listedFile{Path: g.Path, Command: g.Generator}
+		if result, err := w.rebuild(g); err == nil && result != nil {
+			f.Env = &result.Env
+		}
+		if text, err := w.read(g.Path); err == nil && (f.Env != nil || pipeline.IsForgePath(g.Path)) {
+			f.Jobs = pipeline.File{Path: g.Path, Text: text}.Jobs()
+		}
+		files = append(files, f)
+	}
+	return files
+}

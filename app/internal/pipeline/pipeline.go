@@ -1,0 +1,172 @@
+// Package pipeline generates the CI pipelines that plan, record and apply. It writes no files.
+package pipeline
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+const (
+	github  = "github"
+	gitlab  = "gitlab"
+	forgejo = "forgejo"
+
+	gitlabRoot = ".gitlab-ci.yml"
+)
+
+// Input is what a pipeline is generated from. Options.Output is relative to the project.
+type Input struct {
+	Options    Options
+	Repository fs.FS
+	Workspace  *project.Workspace
+	Project    project.Project
+	CountWaves func(project.Env) (int, error)
+}
+
+// File is a file's text and its path in the repository.
+type File struct{ Path, Text string }
+
+// Result is a generated pipeline.
+type Result struct {
+	Files    []File // the pipeline, then the tick's workflow if there is one
+	Env      string
+	Summary  string
+	Setup    string // what the user has to configure
+	Warnings []string
+}
+
+// pipeline is the data of the templates.
+type pipeline struct {
+	Input
+
+	Env  project.Env
+	Path string
+	Jobs []job
+	// Watched are the workflows that start the tick on GitHub.
+	Watched []string
+
+	others   []workflow
+	settings map[string]settings
+	warnings []string
+}
+
+// Generate returns the files of one project's pipeline for one environment.
+func Generate(in Input) (*Result, error) {
+	if err := in.Options.Check(); err != nil {
+		return nil, err
+	}
+	p := &pipeline{Input: in}
+	for _, step := range []func() error{p.resolve, p.locate, p.readOthers, p.readSettings, p.addJobs, p.checkNames} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	text, err := p.render(cmp.Or(when(p.GitLab(), gitlab), "actions"))
+	if err != nil {
+		return nil, err
+	}
+	tick, err := p.tickWorkflow()
+	if err != nil {
+		return nil, err
+	}
+	setup, err := p.render("setup")
+	return &Result{
+		Files: append([]File{{p.Path, text}}, tick...), Env: p.Env.Name, Setup: setup, Warnings: p.warnings,
+		Summary: fmt.Sprintf("%s plans and records changes to %s, and applies %s.", p.Name(),
+			cmp.Or(p.Env.Branch, "the default branch"), cmp.Or(when(p.Env.ApplyOnMerge, "every green commit"), "nothing")),
+	}, err
+}
+
+func (p *pipeline) locate() error {
+	forge := p.Options.Generate
+	p.Path = path.Join(p.defaultDir(), p.Name()+".yml")
+	if p.Options.Output != "" {
+		p.Path = p.InProject(p.Options.Output)
+	}
+	switch ext := path.Ext(p.Path); {
+	case ext != ".yml" && ext != ".yaml":
+		return usage("--output must name a .yml or .yaml file")
+	case path.Base(p.Path) == tickFile:
+		return usage("--output: %s is the tick's workflow; choose another name", tickFile)
+	case forge != gitlab && !isReadBy(forge, p.Path):
+		p.warn("%s does not run where it is: workflows belong in %s at the top of the repository", p.Path, forgeDirs[forge][0])
+	}
+	return nil
+}
+
+// defaultDir prefers a directory in use, because Forgejo reads only the first one that exists.
+func (p *pipeline) defaultDir() string {
+	dirs := forgeDirs[p.Options.Generate]
+	for _, dir := range dirs {
+		if _, err := fs.Stat(p.Repository, dir); err == nil {
+			return dir
+		}
+	}
+	return dirs[0]
+}
+
+func (p *pipeline) warn(format string, args ...any) {
+	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
+}
+
+// GitHub reports whether the forge is GitHub.
+func (p *pipeline) GitHub() bool { return p.Options.Generate == github }
+
+// GitLab reports whether the forge is GitLab.
+func (p *pipeline) GitLab() bool { return p.Options.Generate == gitlab }
+
+// Server reports whether a server reads the comments and starts the applies.
+func (p *pipeline) Server() bool { return p.Env.Execution == "ci" }
+
+// Name is the workflow's name.
+func (p *pipeline) Name() string {
+	return "chant-pr-" + when(p.Project.Member != "", p.Project.Member+"-") + p.Env.Name
+}
+
+// Group names the apply's concurrency group and cache.
+func (p *pipeline) Group() string {
+	if p.Project.Member == "" {
+		return "chant-apply-" + p.Env.Name
+	}
+	return "chant-apply." + p.Project.Member + "." + p.Env.Name
+}
+
+// InProject converts a path in the project to one in the repository.
+func (p *pipeline) InProject(name string) string { return path.Join(p.Project.Dir, name) }
+
+// Image is the jobs' container image, if any.
+func (p *pipeline) Image() string {
+	return cmp.Or(p.Options.Image, when(!p.GitHub() && p.Options.Install == "", "node:22"))
+}
+
+// Runner returns the labels that select the jobs' runner.
+func (p *pipeline) Runner() []string {
+	if len(p.Options.Runner) > 0 || p.GitLab() {
+		return p.Options.Runner
+	}
+	return []string{cmp.Or(when(p.GitHub(), "ubuntu-latest"), "docker")}
+}
+
+// Binary is the project's default Terraform program.
+func (p *pipeline) Binary() string {
+	if c := p.Project.Config; c != nil && c.Terraform != nil && c.Terraform.Binary == "tofu" {
+		return "tofu"
+	}
+	return "terraform"
+}
+
+// UploadAction stores an artifact. Version 4 of GitHub's action refuses other servers.
+func (p *pipeline) UploadAction() string {
+	switch {
+	case p.GitHub():
+		return "actions/upload-artifact@v4"
+	case strings.HasPrefix(p.Path, ".gitea/"):
+		return "actions/upload-artifact@v3.2.1"
+	}
+	return "forgejo/upload-artifact@v4"
+}
