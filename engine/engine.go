@@ -122,7 +122,7 @@ type Change struct {
 	MergeCommit string // the merge, squash or last rebased commit; empty unless merged
 	MergedBy    Actor
 	Pipeline    int64     // GitLab's head pipeline, where Change read one
-	Updated     time.Time // last activity, by the forge's clock; set only in lists, on GitHub and GitLab
+	Updated     time.Time // last activity, by the forge's clock; set only in lists
 	MergedAt    time.Time
 	// ForkPoint is a commit of the base branch that has none of a merged pull request's commits.
 	// Lists may leave it out.

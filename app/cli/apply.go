@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/commenting"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
@@ -27,6 +29,10 @@ type ApplyOptions struct {
 	Wave          int    `placeholder:"N" help:"Apply only this wave, counting from 1. Needs --resume with the record of the earlier waves."`
 	LastWave      bool   `help:"Fail if waves remain after --wave. For the last wave job of a pipeline."`
 	RequireReview bool   `help:"Ignore approvals by authors of the commit's pull requests. Needs --forge."`
+	IfDue         bool   `env:"CHANT_IF_DUE" help:"Do nothing if an apply job already ran for this commit and there is no new approval. For scheduled jobs."`
+	OnlyProject   bool   `help:"Record merges only for the project in the working directory, not for all workspace members."`
+
+	served bool // by ci serve
 }
 
 // ApplyGreen applies a green commit and writes pr-apply.json, change-set.json
@@ -35,7 +41,7 @@ func ApplyGreen(ctx context.Context, h *Host, o ApplyOptions) error {
 	if !o.Green {
 		return NotBuilt("pr-apply of a pull request's own merge commit", "apply green commits: add --green")
 	}
-	return h.apply(ctx, o, false, nil)
+	return h.skipIfNotDue(h.apply(ctx, o, false, nil))
 }
 
 func (o ApplyOptions) check() error {
@@ -77,6 +83,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	in := usecase.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: commit,
 		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, ReadComments: true,
+		Job: newest, OnlyMember: o.OnlyProject, IfDue: o.IfDue,
 	}
 	switch {
 	case newest && o.Head == "":
@@ -100,7 +107,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	}
 	a, err := h.applyUntilSettled(ctx, c, stage, in)
 	f.close()
-	if o.Wave > 0 {
+	if o.Wave > 0 && !errors.Is(err, applying.ErrNotDue) {
 		err = refusedIsFailed(err) // a wave that its record does not let go on
 	}
 	if a == nil {
@@ -219,14 +226,21 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 	for _, w := range a.AllWarnings() {
 		h.warnf("%s", w)
 	}
+	again := "run its job again, or `chant ci run apply` at this commit."
+	then := "Once approved, " + again
+	if o.served {
+		again, then = "comment `chant apply`, or run `chant ci serve --once --rerun-failed`.", "The apply then continues."
+	} else if a.Policy.Env.Execution == "ci" {
+		again, then = "comment `chant apply`.", "The apply then continues."
+	}
 	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: note.Input{
 		Report: a.Report, Marker: project.NoteMarker(where.env, where.member), At: h.Now(), RunURL: c.job.url,
-		BaseBranch: where.branch, ApplyOnMerge: true, NotIsolated: notIsolated, Ask: ask(a.Policy), Asked: a.Asked(), Forge: c.job.repo.Instance,
-		Then: "Once approved, run its job again, or `chant ci run apply` at this commit.",
+		BaseBranch: where.branch, ApplyOnMerge: true, NotIsolated: notIsolated, Ask: commenting.Ask(a.Policy), Asked: a.Asked(), Forge: c.job.repo.Instance,
+		Then: then,
 	}}
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
 		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse)))
-		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not retried automatically: run its job again, or `chant ci run apply` at this commit.")
+		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not retried automatically: " + again)
 	}
 	out.note.Warnings = h.variableWarnings(o.Run.PassEnv)
 	if a.Set != nil {

@@ -29,12 +29,13 @@ const (
 
 // outcome is a finished stage on its way to files, forge and person.
 type outcome struct {
-	report   report.Report
-	document []byte
-	shown    usecase.Shown
-	note     note.Input
-	forge    engine.ForgeKind // whose notes hold how much
-	envFlag  string           // of the approve line, where the gate does not imply the environment
+	report     report.Report
+	document   []byte
+	shown      usecase.Shown
+	note       note.Input
+	forge      engine.ForgeKind // whose notes hold how much
+	envFlag    string           // of the approve line, where the gate does not imply the environment
+	blockMerge bool
 }
 
 // write leaves the files of an outcome in a directory.
@@ -93,6 +94,13 @@ type plannedPull struct {
 func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p plannedPull) error {
 	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), note: h.planNote(c.job, p), forge: c.job.repo.Instance.Kind}
 	out.note.Warnings = h.variableWarnings(o.Run.PassEnv)
+	out.blockMerge = p.plan.Policy.Env.BlockMerge
+	if p.plan.Policy.Env.ApproveOnReview {
+		out.note.Warnings = append(out.note.Warnings, "approveOnReview has no effect on plans that a job makes. Use the approve command.")
+	}
+	if o.served {
+		out.note.Again = "Push a fix, or comment `chant plan`."
+	}
 	if p.plan.Set != nil {
 		out.shown = p.plan.Set.Shown()
 	}

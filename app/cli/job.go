@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/chant-bot/chant/app/internal/applying"
 )
 
 // JobPlan is PlanPull in a CI job: the forge comes from the job's environment.
@@ -32,7 +34,7 @@ func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
 	if o.Wave > 0 {
 		found = h.handOn
 	}
-	return h.apply(ctx, o, true, found)
+	return h.skipIfNotDue(h.apply(ctx, o, true, found))
 }
 
 // greenEnv is the dotenv report of a wave's job on GitLab.
@@ -41,23 +43,38 @@ const greenEnv = "chant-green.env"
 // handOn tells the job of the next wave which commit is applied, in the way of the forge
 // whose job this is: as the output green-sha, or in a dotenv report.
 func (h *Host) handOn(commit string) error {
-	// More outputs stand in that file, and of two of one name the last counts.
-	name, line, how := h.env("GITHUB_OUTPUT"), "green-sha="+commit, os.O_APPEND
-	if name == "" {
-		if h.env("GITLAB_CI") == "" {
-			return nil // whoever runs this by hand names the commit by hand
-		}
-		name, line, how = greenEnv, "GREEN_SHA="+commit, os.O_TRUNC
+	if h.env("GITHUB_OUTPUT") != "" || h.env("GITLAB_CI") == "" {
+		return h.setOutput("green-sha", commit)
 	}
-	f, err := os.OpenFile(h.path(name), how|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err == nil {
-		_, err = fmt.Fprintln(f, line)
-		err = errors.Join(err, f.Close())
-	}
-	if err != nil {
+	if err := os.WriteFile(h.path(greenEnv), []byte("GREEN_SHA="+commit+"\n"), 0o600); err != nil {
 		return fmt.Errorf("passing the commit to the next wave: %w", err)
 	}
 	return nil
+}
+
+// setOutput sets a step output on GitHub and Forgejo, and does nothing elsewhere.
+func (h *Host) setOutput(name, value string) error {
+	path := h.env("GITHUB_OUTPUT")
+	if path == "" {
+		return nil
+	}
+	f, err := os.OpenFile(h.path(path), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err == nil {
+		_, err = fmt.Fprintf(f, "%s=%s\n", name, value)
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("setting the job output %s: %w", name, err)
+	}
+	return nil
+}
+
+func (h *Host) skipIfNotDue(err error) error {
+	if !errors.Is(err, applying.ErrNotDue) {
+		return err
+	}
+	h.progress(err.Error())
+	return h.setOutput("due", "false")
 }
 
 // jobForge is the forge whose job this is, unless one was named.

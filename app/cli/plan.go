@@ -17,6 +17,12 @@ type PlanOptions struct {
 	Base string `env:"BASE_SHA" placeholder:"REF" required:"" help:"Commit of the target branch to merge the pull request into."`
 	PR   int    `name:"pr" env:"PR_NUMBER" placeholder:"N" required:"" help:"Number of the pull request."`
 	Head string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or its second parent if the job checked out the forge's merge commit."`
+
+	ApplyOnMerge  bool `help:"Say in the note that a merge applies once it is green."`
+	RequireReview bool `help:"Count only approvers who reviewed the pull request and did not write it."`
+
+	served      bool   // by ci serve
+	credentials string // file that replaces the process's variables
 }
 
 // PlanPull plans the merge of a pull request into its base branch and writes
@@ -45,6 +51,11 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	if err != nil {
 		return err
 	}
+	if o.credentials != "" {
+		if stage.Credentials, err = h.ownCredentials("--plan-credentials", o.credentials); err != nil {
+			return err
+		}
+	}
 	dir, remove, err := c.runDir()
 	if err != nil {
 		return err
@@ -62,6 +73,8 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 		return Misuse("nothing to plan: env %s is not declared for branch %s", where.env, where.branch)
 	}
 	p := plans[0]
+	p.Policy.ReviewRules = p.Policy.ReviewRules || o.RequireReview
+	p.Policy.Env.ApplyOnMerge = p.Policy.Env.ApplyOnMerge || o.ApplyOnMerge
 	if p.Report.Status == report.Planned {
 		if p.Report.Approval, err = stage.PullApproval(ctx, c.site, p, pull); err != nil {
 			h.warnf("the approval cannot be read and is shown as pending: %v", err)

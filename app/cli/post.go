@@ -3,8 +3,8 @@ package cli
 import (
 	"context"
 
+	"github.com/chant-bot/chant/app/internal/commenting"
 	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -33,7 +33,7 @@ func (noMemory) ClaimPost(context.Context, engine.Repo, string, settle.Post) (bo
 func (h *Host) planNote(j job, p plannedPull) note.Input {
 	in := note.Input{
 		Report: p.plan.Report, Marker: project.NoteMarker(p.plan.Policy.Env.Name, p.plan.Member), At: h.Now(),
-		RunURL: j.url, BaseBranch: p.target.branch, BaseTip: p.baseTip, Ask: ask(p.plan.Policy),
+		RunURL: j.url, BaseBranch: p.target.branch, BaseTip: p.baseTip, Ask: commenting.Ask(p.plan.Policy),
 		Again: "Push a fix, or run this job again.", Forge: j.repo.Instance,
 		ApplyOnMerge: p.plan.Policy.Env.ApplyOnMerge, NotIsolated: p.notIsolated,
 		NothingDue: p.plan.Set != nil && len(p.plan.Set.Members) > 0 && p.plan.Set.NothingDue(),
@@ -42,10 +42,6 @@ func (h *Host) planNote(j job, p plannedPull) note.Input {
 		in.TrustChanged = []string{"identity, security or x-bot of the declaration"}
 	}
 	return in
-}
-
-func ask(p usecase.Policy) note.Ask {
-	return note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse}
 }
 
 // post shows an outcome on the forge: the status on the report's head, and on
@@ -57,6 +53,9 @@ func (h *Host) post(ctx context.Context, c *checkout, t target, pulls []int, out
 	}
 	poster := &settle.Poster{Posts: noMemory{}, Warn: func(_ context.Context, what string, err error) { h.warnf("%s: %v", what, err) }}
 	state, description := note.Status(out.report)
+	if out.blockMerge {
+		state, description = note.BlockingStatus(out.report, out.note.NothingDue)
+	}
 	status := forges.Status{
 		Context: project.Context(stageOf(out.report), out.report.Member, out.report.Env, t.sharedBranch()),
 		State:   forges.StatusState(state), Description: description, TargetURL: out.note.RunURL,

@@ -80,7 +80,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if in.Member, err = c.memberAt(ctx, rev, o.Member); err != nil {
 		return err
 	}
-	credentials, err := h.ownCredentials(o.Credentials)
+	credentials, err := h.ownCredentials("--credentials", o.Credentials)
 	if err != nil {
 		return err
 	}
@@ -141,22 +141,22 @@ func (c *checkout) memberAt(ctx context.Context, rev, flag string) (string, erro
 
 // ownCredentials reads the credentials of an environment from a file; without one
 // there are none.
-func (h *Host) ownCredentials(file string) (jobCredentials, error) {
+func (h *Host) ownCredentials(flag, file string) (jobCredentials, error) {
 	if file == "" {
 		return nil, nil
 	}
 	text, err := os.ReadFile(h.path(file))
 	if err != nil {
-		return nil, fmt.Errorf("--credentials: %w", err)
+		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
 	vars, err := dotenv.Parse(text)
 	if bad, ok := errors.AsType[*dotenv.Error](err); ok {
-		return nil, fmt.Errorf("--credentials: %s:%d: %s", file, bad.Line, bad.Reason)
+		return nil, fmt.Errorf("%s: %s:%d: %s", flag, file, bad.Line, bad.Reason)
 	}
 	var pairs jobCredentials
 	for _, v := range vars {
 		if v.Value == "" || !handedOn(v.Name) {
-			return nil, fmt.Errorf("--credentials: %s:%d: want NAME=VALUE, with a name that is not reserved by chant, the forge or the runner", file, v.Line)
+			return nil, fmt.Errorf("%s: %s:%d: want NAME=VALUE, with a name that is not reserved by chant, the forge or the runner", flag, file, v.Line)
 		}
 		pairs = append(pairs, v.Name+"="+v.Value)
 	}

@@ -15,6 +15,11 @@ type RecordOptions struct {
 	CommonOptions
 
 	Base string `env:"BASE_SHA" placeholder:"REF" help:"Tip of the branch before the push. The first recording starts after it."`
+
+	RequireReview bool `help:"Count only approvers who reviewed the pull request and did not write it. Needs --forge."`
+	OnlyProject   bool `help:"Record merges only for the project in the working directory, not for all workspace members."`
+
+	lastTry bool
 }
 
 // Record writes the merge records of the branch's commits that have none yet. It
@@ -49,6 +54,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	written, err := stage.Record(ctx, usecase.RecordInput{
 		Site: c.site, Branch: where.branch, Tip: tip, Plans: usecase.NoPlans{},
 		Env: where.env, Gate: o.Gate, Since: since, ReadComments: true, Progress: h.progress,
+		RequireReview: o.RequireReview, Member: where.member, OnlyMember: o.OnlyProject, LastTry: o.lastTry,
 	})
 	if c.site.Forge == nil && len(written) > 0 {
 		h.warnf("no forge was given, so merges cannot be matched to pull requests and no approval counts for them; for later merges, add --forge and set CHANT_FORGE_TOKEN")

@@ -34,12 +34,14 @@ type workspace struct {
 	dir, targets   string
 	kind           kinds.Kind
 	stdout, stderr string
+	environ        []string
+	now            func() time.Time
 }
 
 // newWorkspace commits a declaration, and then the files.
 func newWorkspace(t *testing.T, files map[string]string) *workspace {
 	t.Helper()
-	w := &workspace{t: t, dir: t.TempDir(), targets: t.TempDir()}
+	w := &workspace{t: t, dir: t.TempDir(), targets: t.TempDir(), now: time.Now}
 	w.kind = kindtest.FileKind(w.targets)
 	gittest.Run(t, w.dir, "init", "-qb", "main")
 	gittest.Run(t, w.dir, "remote", "add", "origin", gittest.Bare(t))
@@ -76,7 +78,8 @@ func call[Options any](w *workspace, command func(context.Context, *Host, Option
 		w.t.Fatal(err)
 	}
 	var stdout, stderr lockedText
-	h := &Host{Stdout: &stdout, Stderr: &stderr, Dir: w.dir, Environ: append(gittest.Env(w.dir), "KEY="+strings.Repeat("0123456789abcdef", 4)), Now: time.Now, kinds: kinds.Registry{w.kind}}
+	h := &Host{Stdout: &stdout, Stderr: &stderr, Dir: w.dir, Environ: append(gittest.Env(w.dir), "KEY="+strings.Repeat("0123456789abcdef", 4)), Now: w.now, kinds: kinds.Registry{w.kind}}
+	h.Environ = append(h.Environ, w.environ...)
 	err := command(w.t.Context(), h, o)
 	h.Report(err)
 	w.stdout, w.stderr = stdout.text, stderr.text

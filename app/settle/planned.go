@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -15,52 +16,13 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// asking is how the code of a pull request comes to be run.
-type asking int
-
-const (
-	unasked asking = iota
-	onRequest
-	never
-)
-
-// whoIsPlanned tells how a head comes to be planned and the words for who waits
-// at all. It goes by the base branch's declaration alone: a change
-// must not decide about itself.
-func whoIsPlanned(change engine.Change, base *project.Declaration) (asking, string) {
-	policy := project.PlanPolicy{Forks: "never"}
-	if base.Bot != nil {
-		policy = base.Bot.Plan
-	}
-	switch {
-	case change.Fork && policy.Forks != "on-command":
-		return never, "not planned: planning is disabled for forks"
-	case change.Fork:
-		return onRequest, "waits: a fork is planned on `chant plan <full head sha>`"
-	case change.Draft && !policy.Drafts:
-		return onRequest, "waits: a draft is planned when it is ready, or on `chant plan`"
-	case change.Author.Bot:
-		return onRequest, "waits: a bot's pull request is planned on `chant plan`"
-	case change.FirstTimer:
-		return onRequest, "waits: a first-time author's pull request is planned on `chant plan`"
-	}
-	return unasked, ""
-}
-
 // notPlanned says why the code of a head is not run, "" when it may be: nobody
 // has to ask for it, or somebody did, for exactly this head. Settle and the plan
 // stage both ask here.
 func (s *Settler) notPlanned(ctx context.Context, site *usecase.Site, change engine.Change, base *project.Declaration) (string, error) {
-	how, why := whoIsPlanned(change, base)
-	if (how == unasked || change.FirstTimer && !change.Fork) && site.Forge != nil {
-		var err error
-		if change.FirstTimer, err = site.Forge.FirstTimer(ctx, change); err != nil {
-			return "", fmt.Errorf("reading whether the author of #%d is new here: %w", change.Number, err)
-		}
-		how, why = whoIsPlanned(change, base)
-	}
-	if how != onRequest {
-		return why, nil
+	how, why, err := repository.ReadPlanTrigger(ctx, site, change, base)
+	if how != repository.PlanOnRequest {
+		return why, err
 	}
 	asked, err := s.Facts.PlanRequested(ctx, site.Repo, change.Number, change.Head)
 	if err != nil || asked {
@@ -76,8 +38,8 @@ func (s *Settler) neverPlanned(ctx context.Context, site *usecase.Site, change e
 	if err != nil {
 		return false, unlessGone(err)
 	}
-	how, _ := whoIsPlanned(change, base.Declaration)
-	return how == never, nil
+	how, _ := repository.PlanTrigger(change, base.Declaration)
+	return how == repository.PlanNever, nil
 }
 
 // awaitPlan queues the plan of a head that has none, unless a person has to ask

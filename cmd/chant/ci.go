@@ -10,20 +10,28 @@ type ciCmd struct {
 	Run       ciRunCmd     `cmd:"" help:"Run one stage, as a CI job does."`
 	Tick      tickCmd      `cmd:"" help:"Read the checks of recent commits and push their ci/green and ci/revoked tags."`
 	LastGreen lastGreenCmd `cmd:"" help:"Print the newest green commit; nothing is fetched."`
-	Serve     ciServeCmd   `cmd:"" hidden:"" passthrough:"" help:"Not built yet."`
+	Serve     ciServeCmd   `cmd:"" help:"Poll the repository and run the stages, without CI jobs or webhooks."`
 }
 
-type ciServeCmd struct{ anything }
+type ciServeCmd struct{ cli.CIServeOptions }
 
-// Run refuses.
-func (ciServeCmd) Run() error {
-	return cli.NotBuilt("ci serve", "chant serve does the same from webhooks")
+// Run implements the command.
+func (c *ciServeCmd) Run(ctx context.Context, h *cli.Host) error {
+	return cli.CIServe(ctx, h, c.CIServeOptions)
 }
 
 type ciRunCmd struct {
-	Plan   runPlanCmd   `cmd:"" help:"Plan the pull request of this job."`
-	Record runRecordCmd `cmd:"" help:"Record the branch's new merges. Applies nothing."`
-	Apply  runApplyCmd  `cmd:"" help:"Apply the newest green commit, or the one GREEN_SHA names."`
+	Plan    runPlanCmd    `cmd:"" help:"Plan the pull request of this job."`
+	Record  runRecordCmd  `cmd:"" help:"Record the branch's new merges. Applies nothing."`
+	Apply   runApplyCmd   `cmd:"" help:"Apply the newest green commit, or the one GREEN_SHA names."`
+	Comment runCommentCmd `cmd:"" help:"Record and answer approve and revoke comments. Runs no code of the repository."`
+}
+
+type runCommentCmd struct{ cli.CommentOptions }
+
+// Run implements the command.
+func (c *runCommentCmd) Run(ctx context.Context, h *cli.Host) error {
+	return cli.JobComment(ctx, h, c.CommentOptions)
 }
 
 type runPlanCmd struct {

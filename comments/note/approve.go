@@ -61,11 +61,7 @@ func approveBlock(in Input) string {
 		}
 		b.WriteString(whyNotApproved(r))
 	} else if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned {
-		revoke := "chant revoke" // a running apply may rest on a pull request's gate, not its own
-		if r.Stage != report.Apply {
-			revoke += " " + r.Op + " " + r.Gate
-		}
-		fmt.Fprintf(&b, "Approved by %s. To revoke, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
+		b.WriteString(approvedLine(r))
 		b.WriteString(approvalLimits(r))
 	}
 	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
@@ -75,6 +71,18 @@ func approveBlock(in Input) string {
 		b.WriteString("\n")
 	}
 	return b.String()
+}
+
+func approvedLine(r report.Report) string {
+	revoke := "chant revoke" // a running apply may rest on a pull request's gate, not its own
+	if r.Stage != report.Apply {
+		revoke += " " + r.Op + " " + r.Gate
+	}
+	return fmt.Sprintf("Approved by %s. To revoke, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
+}
+
+func askToApprove(what, line string) string {
+	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line) + "\n"
 }
 
 // exactly is what the line of the whole plan approves.
@@ -92,7 +100,7 @@ func (in Input) toApprove(what, line string) string {
 	if in.ByReview {
 		then += " A new approving review also approves this plan."
 	}
-	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line) + "\n" + needs(in.Ask) + then + "\n"
+	return askToApprove(what, line) + needs(in.Ask) + then + "\n"
 }
 
 // shut says why no approval can open the gate as things are, and what makes it one

@@ -89,7 +89,11 @@ func (c *Conn) changes(pulls []*gitea.PullRequest) []engine.Change {
 	for _, p := range pulls {
 		if !seen[p.ID] {
 			seen[p.ID] = true
-			changes = append(changes, c.change(p))
+			change := c.change(p)
+			if change.State == engine.Open {
+				change.Updated = *cmp.Or(p.Updated, &time.Time{})
+			}
+			changes = append(changes, change)
 		}
 	}
 	return changes

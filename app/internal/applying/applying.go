@@ -36,6 +36,9 @@ type ApplyInput struct {
 	RequireReview bool
 	// ReadComments records approve and revoke comments first, where no server does.
 	ReadComments bool
+	// Job records missing merges first, and leaves the mark that Due reads. OnlyMember limits that
+	// recording to Member. IfDue implies Job, and returns ErrNotDue if Due is false.
+	Job, OnlyMember, IfDue bool
 	// WaveGate gates each wave after the first. Wave is the only wave to apply, from 1; 0 means all.
 	WaveGate string
 	Wave     int
@@ -110,9 +113,16 @@ type Journal interface {
 // The result is in the apply's report. After an error, the caller should retry.
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
-	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) (err error) {
+	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+		mark, err := prepareJob(ctx, st, in)
+		if err != nil {
+			return err
+		}
 		var session *planning.Session
-		if a, session, err = decideApply(ctx, st, in); err != nil || a.finished() {
+		if a, session, err = decideApply(ctx, st, in); err != nil {
+			return err
+		}
+		if err := storeMark(ctx, in, mark); err != nil || a.finished() {
 			return err
 		}
 		return execute(ctx, in, a, session, held)

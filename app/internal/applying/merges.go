@@ -2,7 +2,6 @@ package applying
 
 import (
 	"context"
-	"errors"
 
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
@@ -10,10 +9,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/forges"
 )
 
 // invalidDependency names the op of an approval that a merge relies on and that is no longer valid.
@@ -24,37 +21,6 @@ func invalidDependency(ctx context.Context, st *stage.Stage, site *repository.Si
 		}
 	}
 	return "", nil
-}
-
-// readApplyComments reads the comments on a green commit and on the pull requests it includes.
-func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
-	if !in.ReadComments || in.Site.Forge == nil {
-		return nil
-	}
-	snap, err := in.Site.Snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	_, merges, err := MergesOf(snap, t)
-	if err != nil {
-		return err
-	}
-	r := recording.CommentReader{Stage: st, Site: in.Site, Env: t.Policy.Env, Member: in.Member, Progress: in.Progress, Green: project.OpGreen(t.Commit, in.Member)}
-	r.Envs = t.Policy.Envs
-	for _, m := range merges {
-		if m.PR == nil {
-			continue
-		}
-		change, err := in.Site.Forge.Change(ctx, in.Site.Repo, *m.PR)
-		if err == nil {
-			err = r.ReadPull(ctx, change)
-		}
-		if err != nil && !errors.Is(err, forges.ErrNotFound) {
-			return err
-		}
-	}
-	comments, err := in.Site.Forge.CommitComments(ctx, in.Site.Repo, t.Commit)
-	return r.Read(ctx, comments, err)
 }
 
 // Relinked reports whether a commit that the apply took for a direct push has since been

@@ -23,6 +23,8 @@ type Target struct {
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
 	first        bool   // nothing was applied to the env yet
+	// absent is set with the error that no commit is green yet, or only the first.
+	absent bool
 	// follows is the token of the previous attempt.
 	follows string
 	// tried are the commits whose apply started since the last that finished.
@@ -54,6 +56,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	counting := green.Count(tags, repository.SHAs(t.line))
 	if t.Commit = in.Commit; t.Commit == "" {
 		if t.Commit, _ = green.Last(repository.SHAs(t.line), tags); t.Commit == "" {
+			t.absent = declaration.Green != nil
 			return t, failure.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
 		}
 	}
@@ -94,7 +97,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	}
 	t.first, t.tried = applied == nil, record.Unfinished(t.Commit, repository.SHAs(t.line), attempt, applied)
 	t.base = baseOf(t.Commit, in.Base, t.line, attempt, applied, first, counting)
-	if t.base == "" {
+	if t.absent = t.base == ""; t.absent {
 		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}
 	t.Done = applied != nil && applied.Commit == t.Commit

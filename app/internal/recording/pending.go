@@ -44,7 +44,7 @@ func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env pr
 }
 
 // aboveRecorded lists the commits after the newest recorded one, oldest first. met reports whether line
-// has a recorded commit. All projects are recorded together, so any project's record will do.
+// has a recorded commit. The projects of b are recorded together, so the record of any will do.
 func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) (due []git.Commit, met bool, err error) {
 	for _, c := range line {
 		for _, member := range repository.MembersOf(b) {

@@ -58,6 +58,11 @@ type RecordInput struct {
 	Env string
 	// Gate overrides the environment's gate.
 	Gate string
+	// RequireReview adds the review rule.
+	RequireReview bool
+	// OnlyMember limits recording to the project Member, for a job with only its credentials.
+	OnlyMember bool
+	Member     string
 	// ReadComments records approve and revoke comments first, where no server does.
 	ReadComments bool
 	// Since is the commit after which the first recording starts; "" records only the newest commit.
@@ -78,13 +83,16 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	if err != nil {
 		return nil, err
 	}
+	if in.OnlyMember {
+		b = repository.NewBound(b.Declaration, []string{in.Member})
+	}
 	var written []record.Merge
 	var unplanned error
 	for _, env := range b.EnvsOf(in.Branch, st.DefaultEnv) {
 		if in.Env != "" && env.Name != in.Env {
 			continue
 		}
-		env.Gate = cmp.Or(in.Gate, env.Gate)
+		env.Gate, env.RequireReview = cmp.Or(in.Gate, env.Gate), env.RequireReview || in.RequireReview
 		due, err := in.landings(ctx, b, env)
 		if err != nil {
 			return written, err
@@ -193,6 +201,9 @@ func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord
 	var drafts []draftRecord
 	if problem == nil {
 		for _, proj := range checkout.Workspace.Projects {
+			if r.in.OnlyMember && proj.Member != r.in.Member {
+				continue
+			}
 			d, err := r.planProject(ctx, checkout, proj, dir)
 			if err != nil {
 				return nil, err

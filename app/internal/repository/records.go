@@ -56,6 +56,11 @@ func ReadMerge(snap *ledger.Snapshot, prefix, env, sha string) (*record.Merge, e
 	return read(snap, record.MergePath(prefix, env, sha), record.ParseMerge)
 }
 
+// ReadMark returns the mark of an environment's last apply job, or nil.
+func ReadMark(snap *ledger.Snapshot, prefix, env string) (*record.Mark, error) {
+	return read(snap, record.MarkPath(prefix, env), record.ParseMark)
+}
+
 // ReadProgress reads the attempt and the last apply of an env.
 func ReadProgress(snap *ledger.Snapshot, prefix, env string) (*record.Attempt, *record.Apply, error) {
 	attempt, err := read(snap, record.AttemptPath(prefix, env), record.ParseAttempt)

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/commenting"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// CommentOptions are those of `chant ci run comment`.
+type CommentOptions struct {
+	PR            int    `name:"pr" env:"PR_NUMBER" placeholder:"N" help:"Pull request to read. Default: all open ones, and those of an unapplied green commit."`
+	Env           string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
+	Branch        string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
+	Gate          string `placeholder:"GATE" help:"Use this gate instead of the declared one."`
+	Member        string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Forge         string `placeholder:"FORGE" help:"Forge to read from: github, gitlab or forgejo. Default: that of the job."`
+	RequireReview bool   `help:"Count only approvers who reviewed the pull request and did not write it."`
+}
+
+// JobComment records and answers comment commands. It sets the job output apply if the apply
+// should run again.
+func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
+	if o.Forge = h.jobForge(o.Forge); o.Forge == "" {
+		return Misuse("comments are read from the forge: add --forge, and set CHANT_FORGE_TOKEN")
+	}
+	c, err := h.openWith(ctx, o.Forge)
+	if err != nil {
+		return err
+	}
+	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Branch: o.Branch, Member: o.Member}, "HEAD")
+	if err != nil {
+		return err
+	}
+	changes, err := c.pullOrAllOpen(ctx, o.PR)
+	if err != nil {
+		return err
+	}
+	in := h.commentInput(c, where, o.Gate, o.RequireReview)
+	for _, change := range changes {
+		err = errors.Join(err, in.Pull(ctx, change))
+	}
+	if err != nil || o.PR > 0 && changes[0].State != engine.Merged {
+		return err
+	}
+	asked := false
+	if h.env("GITHUB_OUTPUT") != "" {
+		in.Other = commenting.Retrying(func() { asked = true })
+	}
+	mark, due, err := in.Green(ctx)
+	if err != nil || !due && !asked {
+		return err
+	}
+	h.sayf("due: the apply of %s", project.Short(mark.Commit))
+	return h.setOutput("apply", "true")
+}
+
+func (h *Host) commentInput(c *checkout, where target, gateName string, requireReview bool) commenting.Input {
+	return commenting.Input{
+		Stage: &stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now}, Site: c.site,
+		Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview,
+		Other: commenting.Unsupported, Progress: h.progress,
+	}
+}
+
+func (c *checkout) pullOrAllOpen(ctx context.Context, number int) ([]engine.Change, error) {
+	if number == 0 {
+		return c.site.Forge.OpenChanges(ctx, c.site.Repo)
+	}
+	change, err := c.site.Forge.Change(ctx, c.site.Repo, number)
+	return []engine.Change{change}, err
+}

@@ -1,0 +1,120 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// ErrNotDue means that an apply with IfDue had no reason to run.
+var ErrNotDue = errors.New("no apply is due")
+
+// Due reports whether an apply job should start without being asked: the commit is green and
+// unapplied, and no job has run for it since its last approval. The mark identifies that job.
+func Due(snap *ledger.Snapshot, t Target, member string) (record.Mark, bool, error) {
+	mark := record.Mark{Version: record.Version, Commit: t.Commit}
+	if t.Done || t.Refusal != "" {
+		return mark, false, nil
+	}
+	env := t.Policy.Env.Name
+	_, merges, mergesErr := MergesOf(snap, t)
+	lines, linesErr := gating.GateLines(snap, t.Prefix, project.OpGreen(t.Commit, member))
+	attempt, _, attemptErr := repository.ReadProgress(snap, t.Prefix, env)
+	last, markErr := repository.ReadMark(snap, t.Prefix, env)
+	if err := errors.Join(mergesErr, linesErr, attemptErr, markErr); err != nil {
+		return mark, false, err
+	}
+	for _, m := range merges {
+		if m.Approved != nil {
+			mark.Approvals++
+		}
+	}
+	newest := ""
+	for _, l := range lines {
+		if l.IsResolution() && cmp.Or(l.Environment, env) == env {
+			mark.Approvals++
+			newest = max(newest, l.Timestamp)
+		}
+	}
+	if last != nil && last.Commit == t.Commit {
+		return mark, *last != mark, nil
+	}
+	// A server leaves no mark, but its failed or cancelled apply must not be restarted either.
+	return mark, attempt == nil || attempt.Commit != t.Commit || newest > attempt.StartedAt, nil
+}
+
+// prepareJob brings the ledger up to date for a job, which may run before the record job and
+// the comment job. It returns the mark to store, or nil.
+func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Mark, error) {
+	if !in.Job && !in.IfDue || in.Wave > 1 {
+		return nil, nil
+	}
+	t, err := GreenTarget(ctx, st, in)
+	if err == nil && !t.Done && t.Refusal == "" && in.Site.Forge != nil {
+		if err := recordMissing(ctx, st, in, t); err != nil {
+			return nil, err
+		}
+		if t, err = GreenTarget(ctx, st, in); err == nil { // the first record decides the base
+			quiet := in
+			quiet.Progress = nil // the comments are read again after the plan
+			err = readApplyComments(ctx, st, quiet, t)
+		}
+	}
+	if _, refused := errors.AsType[*failure.Refusal](err); refused && t.absent && in.IfDue {
+		return nil, fmt.Errorf("%w: %w", ErrNotDue, err)
+	} else if err != nil {
+		return nil, err
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switch mark, due, err := Due(snap, t, in.Member); {
+	case err != nil || due:
+		return &mark, err
+	case !in.IfDue:
+		return nil, nil
+	case t.Done:
+		return nil, fmt.Errorf("%w: %s is already applied", ErrNotDue, project.Short(t.Commit))
+	}
+	return nil, fmt.Errorf("%w: %s", ErrNotDue, cmp.Or(t.Refusal, "the apply of "+project.Short(t.Commit)+" failed or is waiting, and there is no new approval"))
+}
+
+// recordMissing records the branch if the commit has no merge record, since no approval would cover it.
+func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if m, err := repository.ReadMerge(snap, t.Prefix, in.Env, t.Commit); err != nil || m != nil {
+		return err
+	}
+	defer repository.SetSnapshot(in.Site, nil)
+	_, err = recording.Record(ctx, st, recording.RecordInput{
+		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
+		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, ReadComments: true, Progress: in.Progress,
+	})
+	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
+		return nil // the apply plans too, and reports the failure on the forge
+	}
+	return err
+}
+
+func storeMark(ctx context.Context, in ApplyInput, mark *record.Mark) error {
+	if mark == nil {
+		return nil
+	}
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
+		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Member), in.Env), Content: mark.JSON()}}, nil
+	}))
+}

@@ -1,0 +1,162 @@
+// Package polling decides which CI stages are due by polling a repository, for `chant ci serve`.
+package polling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/commenting"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// ErrReported marks the error of a stage that ended with a report, such as a failed or waiting
+// apply. Running it again would give the same result.
+var ErrReported = errors.New("see the report")
+
+// Stages runs what a pipeline's jobs would.
+type Stages interface {
+	Plan(ctx context.Context, change engine.Change, baseTip string) error
+	// Record records the commits after since. The last try records a failed plan too.
+	Record(ctx context.Context, since string, lastTry bool) error
+	Apply(ctx context.Context, commit string, o ApplyOptions, ifDue bool) error
+}
+
+// ApplyOptions are the flags that an apply must be resumed with.
+type ApplyOptions struct {
+	Gate          string `json:"gate,omitempty"`
+	WaveGate      string `json:"waveGate,omitempty"`
+	RequireReview bool   `json:"requireReview,omitempty"`
+}
+
+// Poller serves one environment of one project.
+type Poller struct {
+	commenting.Input
+
+	Stages Stages
+	Dir    string // state directory
+	// Apply is nil if merges are only recorded.
+	Apply *ApplyOptions
+	// NoPlan leaves the plans of pull requests to a pipeline.
+	NoPlan bool
+
+	state state
+	told  string
+}
+
+// Open locks the state directory and reads the state.
+func (p *Poller) Open(ctx context.Context) (unlock func(), err error) {
+	if err := os.MkdirAll(p.Dir, 0o700); err != nil {
+		return nil, fmt.Errorf("creating the state directory: %w", err)
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, time.Second, errors.New("another chant ci serve is using it; stop that one first"))
+	defer cancel()
+	lock, err := exec.LockFile(ctx, filepath.Join(p.Dir, "lock"))
+	if err != nil {
+		return nil, err
+	}
+	// The directory is often inside the checkout, and may hold a key.
+	if err := errors.Join(p.load(), os.WriteFile(filepath.Join(p.Dir, ".gitignore"), []byte("*\n"), 0o600)); err != nil {
+		lock.Unlock()
+		return nil, err
+	}
+	return lock.Unlock, nil
+}
+
+// Poll runs every stage that is due, and with rerun those that failed too. It returns their
+// errors, since one failure does not stop the others.
+func (p *Poller) Poll(ctx context.Context, rerun bool) []error {
+	s := p.Site // a site caches what it fetched
+	p.Site = &repository.Site{Repo: s.Repo, Clone: s.Clone, Ledger: s.Ledger, Leases: s.Leases, Forge: s.Forge}
+	p.Site.Look(ctx, p.Branch)
+	tip, err := p.Site.TipOf(ctx, p.Branch)
+	if err != nil {
+		return []error{err}
+	}
+	d, err := p.Site.Declaration(ctx, tip)
+	errs := []error{err}
+	if err == nil {
+		errs = []error{p.record(ctx, tip, rerun), p.tick(ctx, tip, d), p.apply(ctx, rerun)}
+	}
+	// Pull requests come last: their plans must see what was just applied.
+	errs = append(append(errs, p.pulls(ctx, tip, rerun)...), p.save())
+	return slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+}
+
+func (p *Poller) record(ctx context.Context, tip string, rerun bool) error {
+	j := &p.state.Record
+	if !j.due(tip, p.Now()) && (!rerun || !j.Failed) {
+		return nil
+	}
+	defer repository.SetSnapshot(p.Site, nil)
+	return p.run(ctx, j, tip, func() error {
+		err := p.Stages.Record(ctx, p.state.Tip, j.Tries >= maxTries)
+		if err == nil {
+			p.state.Tip = tip
+		}
+		return err
+	})
+}
+
+// tick reads checks only while the tip has no tag, so that an idle poll reads none.
+func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) error {
+	if d.Green == nil || d.Bot != nil && !d.Bot.Tick || p.Site.Forge == nil && !d.Green.OnMerge {
+		return nil
+	}
+	tags, err := p.Site.GreenTags(ctx)
+	if err != nil || slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Commit == tip }) {
+		return err
+	}
+	made, err := greentag.TickBranch(ctx, p.Stage, p.Site, p.Branch)
+	for _, tag := range made {
+		p.Progress("tagged " + tag.Name)
+	}
+	return err
+}
+
+func (p *Poller) apply(ctx context.Context, rerun bool) error {
+	options, j := p.Apply, &p.state.Apply
+	if options == nil && rerun {
+		options = p.state.Unfinished
+	}
+	if options == nil {
+		return nil
+	}
+	in := p.Input
+	in.Gate, in.RequireReview, in.Other = options.Gate, options.RequireReview, commenting.Retrying(func() { rerun = true })
+	mark, due, err := in.Green(ctx)
+	if err != nil || mark.Commit == "" {
+		return err
+	}
+	key := fmt.Sprint(mark.Commit, " ", mark.Approvals)
+	if p.Apply == nil && !strings.HasPrefix(j.Key, mark.Commit) {
+		return failure.Refusef("the unfinished apply is not run, because %s is now the newest green commit; add --apply-on-merge to apply that one", project.Short(mark.Commit))
+	}
+	if !rerun && (!due || !j.due(key, p.Now())) {
+		if p.told != key {
+			p.Progress(project.Short(mark.Commit) + " is not applied: its apply failed or is waiting. Approve it, comment `chant apply`, or use --rerun-failed")
+		}
+		p.told = key
+		return nil
+	}
+	defer repository.SetSnapshot(p.Site, nil)
+	p.state.Unfinished = options
+	return p.run(ctx, j, key, func() error {
+		err := p.Stages.Apply(ctx, mark.Commit, *options, !rerun)
+		if err == nil {
+			p.state.Unfinished = nil
+		}
+		return err
+	})
+}

@@ -1,0 +1,70 @@
+package recording
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// PlansShown returns the plans that a pull request's note has shown, and then the one it is about to.
+func PlansShown(ctx context.Context, s *repository.Site, number int, plan planning.PullPlan) ([]note.ShownPlan, error) {
+	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := ShownAmong(ctx, s, comments, plan.Policy.Env.Name, plan.Member)
+	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
+		return shown, err
+	}
+	origin := planning.OriginOf(plan.Set.Shown())
+	next := note.ShownPlan{Digest: plan.Report.Digest, Head: origin.Head, Base: origin.Base}
+	for _, c := range comments {
+		if len(gateCommands(c)) > 0 {
+			next.After = max(next.After, c.CreatedAt.Unix())
+		}
+	}
+	// No command was written while these were shown.
+	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
+}
+
+// ShownAmong returns the plans that chant's note has shown.
+func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) ([]note.ShownPlan, error) {
+	posted, err := NoteAmong(ctx, s, comments, env, member)
+	return note.ParseShown(posted.Body), err
+}
+
+// NoteAmong returns chant's note, or the zero Comment unless exactly one trusted comment is that note.
+func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) (forges.Comment, error) {
+	notes, err := trustedWith(ctx, s, comments, project.NoteMarker(env, member))
+	if len(notes) != 1 {
+		return forges.Comment{}, err
+	}
+	return notes[0], nil
+}
+
+// trustedWith returns the comments that start with marker, from bots and people with write permission.
+func trustedWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) ([]forges.Comment, error) {
+	var found []forges.Comment
+	for _, c := range comments {
+		if !strings.HasPrefix(c.Body, marker) {
+			continue
+		}
+		trusted, err := c.Author.Bot, error(nil)
+		if !trusted {
+			trusted, err = repository.CanWrite(ctx, s, c.Author.Login)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if trusted {
+			found = append(found, c)
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,36 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Mark says what the last apply job of an environment had to go on. Another job with the same
+// mark would only repeat it. A mark authorises nothing.
+type Mark struct {
+	Version int    `json:"version"`
+	Commit  string `json:"commit"`
+	// Approvals counts those of the commit's merges and those at its own gates.
+	Approvals int `json:"approvals"`
+}
+
+// MarkPath returns the ledger path of an environment's mark.
+func MarkPath(prefix, env string) string {
+	return prefix + "_apply-jobs/" + envSegment(env) + ".json"
+}
+
+// JSON returns the mark as stored.
+func (m Mark) JSON() []byte { return encode(m) }
+
+// ParseMark reads a mark.
+func ParseMark(data []byte) (Mark, error) {
+	var m Mark
+	err := decode(data, &m)
+	if err == nil {
+		err = errors.Join(version(m.Version), sha("commit", m.Commit))
+	}
+	if err != nil {
+		return Mark{}, fmt.Errorf("reading the mark of the last apply job: %w", err)
+	}
+	return m, nil
+}
