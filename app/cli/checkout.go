@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
 )
 
 // checkout is the repository a command runs in.
@@ -63,7 +65,12 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil {
 		return nil, fmt.Errorf("finding %s in the checkout: %w", h.Dir, err)
 	}
-	clone, err := git.Existing(ctx, top)
+	job, err := h.job(kind)
+	if err != nil {
+		return nil, err
+	}
+	site := &usecase.Site{Repo: engine.Repo{Instance: job.repo.Instance}}
+	clone, err := git.ExistingWith(ctx, top, h.gitAccess(job, top, site))
 	if err != nil {
 		return nil, err
 	}
@@ -71,18 +78,29 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil {
 		return nil, err
 	}
-	job, err := h.job(kind)
-	if err != nil {
-		return nil, err
-	}
+	site.Clone, site.Ledger, site.Leases = clone, ledger.Open(clone, h.Now), lease.Open(clone, holder, lease.SystemClock())
 	return &checkout{
 		shallow: h.deepen(ctx, clone),
 		job:     job, top: top, state: filepath.Join(gitDir, "chant"), rel: filepath.ToSlash(rel),
-		site: &usecase.Site{
-			Repo: engine.Repo{Instance: job.repo.Instance}, Clone: clone,
-			Ledger: ledger.Open(clone, h.Now), Leases: lease.Open(clone, holder, lease.SystemClock()),
-		},
+		site: site,
 	}, nil
+}
+
+// gitAccess lets git act as the forge token's account. The site's forge is connected later.
+func (h *Host) gitAccess(j job, top string, site *usecase.Site) git.Access {
+	_, token := h.token(j.repo.Instance.Kind)
+	inside, err := filepath.Rel(cmp.Or(h.env("GITHUB_WORKSPACE"), h.env("CI_PROJECT_DIR")), top)
+	return git.Access{
+		Server: j.server, Token: token, Trusted: err == nil && filepath.IsLocal(inside),
+		Account: func(ctx context.Context) (git.Person, error) {
+			forge, ok := site.Forge.(forges.Committers)
+			if !ok {
+				return git.Person{}, errors.ErrUnsupported
+			}
+			name, email, err := forge.Committer(ctx)
+			return git.Person{Name: name, Email: email}, err
+		},
+	}
 }
 
 // deepen completes a shallow clone, since merge bases and commit ranges need the history.

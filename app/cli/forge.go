@@ -29,6 +29,7 @@ func checkForge(kind string) error {
 // of it is empty.
 type job struct {
 	repo   engine.Repo // by owner and name, on GitLab by its number too
+	server string      // web address of the forge
 	api    string      // address of the REST API, "" for the usual one
 	actor  string      // login of who caused it
 	url    string      // page of the job's run
@@ -70,7 +71,7 @@ func (h *Host) actionsJob(kind engine.ForgeKind) (job, error) {
 	if err != nil {
 		return job{}, err
 	}
-	j := job{api: h.env("GITHUB_API_URL"), actor: h.env("GITHUB_ACTOR"), base: h.env("GITHUB_BASE_REF")}
+	j := job{server: server.String(), api: h.env("GITHUB_API_URL"), actor: h.env("GITHUB_ACTOR"), base: h.env("GITHUB_BASE_REF")}
 	j.repo = engine.Repo{Instance: engine.Instance{Kind: kind, Host: strings.ToLower(server.Host)}}
 	path := h.env("GITHUB_REPOSITORY")
 	j.repo.Owner, j.repo.Name, _ = strings.Cut(path, "/")
@@ -104,7 +105,7 @@ func (h *Host) gitlabJob() (job, error) {
 		return job{}, err
 	}
 	j := job{
-		api: h.env("CI_API_V4_URL"), actor: h.env("GITLAB_USER_LOGIN"), url: h.env("CI_PIPELINE_URL"),
+		server: server.String(), api: h.env("CI_API_V4_URL"), actor: h.env("GITLAB_USER_LOGIN"), url: h.env("CI_PIPELINE_URL"),
 		base: h.env("CI_MERGE_REQUEST_TARGET_BRANCH_NAME"), merged: h.env("CI_MERGE_REQUEST_EVENT_TYPE") == "merged_result",
 	}
 	path := h.env("CI_PROJECT_PATH")
@@ -199,6 +200,9 @@ func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forg
 	case engine.GitLab:
 		return gitlab.New(gitlab.Config{Instance: j.repo.Instance, APIURL: j.api, Token: token, Now: h.Now})
 	case engine.Forgejo:
+		if from == "GITHUB_TOKEN" && h.env("GITHUB_ACTIONS") == "true" {
+			h.warnf("CHANT_FORGE_TOKEN is not set, and a Forgejo job's own token cannot check approvers or start the apply; set it to a token of a repository administrator")
+		}
 		return forgejo.New(forgejo.Config{Instance: j.repo.Instance, APIURL: j.api, Token: token, Now: h.Now})
 	}
 	all, err := github.New(github.Config{
@@ -212,7 +216,8 @@ func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forg
 
 // login names the account of a job's own token, which may not ask who it is.
 func (h *Host) login(from, token string) string {
-	if h.env("GITHUB_ACTIONS") == "true" && from != "CHANT_FORGE_TOKEN" && strings.HasPrefix(token, "ghs_") {
+	ofJob := from != "CHANT_FORGE_TOKEN" || token == h.env("GITHUB_TOKEN")
+	if h.env("GITHUB_ACTIONS") == "true" && ofJob && strings.HasPrefix(token, "ghs_") {
 		return "github-actions[bot]"
 	}
 	return ""

@@ -72,7 +72,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 func withTokenHint(err error) error {
 	var rejected *git.Rejected
 	if errors.As(err, &rejected) && strings.Contains(err.Error(), "workflows") {
-		return fmt.Errorf("%w; check out with a personal or an app token that may write workflows", err)
+		return fmt.Errorf("%w; set CHANT_FORGE_TOKEN to a personal or an app token that may write workflows, and check out with that token or with persist-credentials: false", err)
 	}
 	return err
 }

@@ -18,6 +18,7 @@ type Clone struct {
 	remote  string                 // "" without a remote
 	url     atomic.Pointer[string] // of the remote; only known for a clone of ours
 	auth    Auth
+	token   *tokenAuth // of a user's checkout; may be nil
 	env     []string
 	process map[string]string // variables of this process that name the committer
 	owned   bool              // made by Open: nothing of the user's configuration applies
@@ -113,17 +114,28 @@ func (c *Clone) remoteURL() string {
 // `git remote`. Hooks do not run: what chant writes are facts of its own, not the
 // user's work.
 func Existing(ctx context.Context, dir string) (*Clone, error) {
+	return ExistingWith(ctx, dir, Access{})
+}
+
+// ExistingWith is Existing with defaults for what the user's configuration lacks.
+func ExistingWith(ctx context.Context, dir string, access Access) (*Clone, error) {
 	program, err := find()
 	if err != nil {
 		return nil, fmt.Errorf("opening the repository in %s: %w", dir, err)
 	}
 	vars := environ()
-	c := &Clone{program: program, dir: dir, env: userEnv(vars), process: committerVars(vars)}
+	c := &Clone{program: program, dir: dir, env: userEnv(vars), process: committerVars(vars), auth: Auth{Account: access.Account}}
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil && access.Trusted {
+		c.env = withSettings(c.env, []setting{{"safe.directory", resolved}})
+	}
 	out, err := c.git(ctx, "remote")
 	if err != nil {
 		return nil, fmt.Errorf("opening the repository in %s: %w", dir, err)
 	}
 	c.remote, _, _ = strings.Cut(string(out), "\n")
+	if origin := originOf(access.Server); origin != "" && access.Token != "" && c.remote != "" {
+		c.token = &tokenAuth{checkout: c, origin: origin, value: access.Token}
+	}
 	return c, c.prepare(ctx)
 }
 

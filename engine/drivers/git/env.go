@@ -108,7 +108,10 @@ const minTokenLength = 16
 
 // remoteEnv is the environment of one command that talks to the remote, and the
 // values its output must not show.
-func (c *Clone) remoteEnv(ctx context.Context) (env, secrets []string, err error) {
+func (c *Clone) remoteEnv(ctx context.Context, push bool) (env, secrets []string, err error) {
+	if c.token != nil {
+		return c.token.addTo(ctx, c.env, push)
+	}
 	if c.auth.Header == nil {
 		return c.env, nil, nil
 	}

@@ -10,6 +10,8 @@ import (
 const (
 	nameVar  = "CHANT_LIFECYCLE_COMMITTER_NAME"
 	emailVar = "CHANT_LIFECYCLE_COMMITTER_EMAIL"
+
+	defaultEmail = "chant@localhost"
 )
 
 // committerVars picks the variables that name a committer.
@@ -34,6 +36,9 @@ func (c *Clone) Committer() (Person, error) { return c.ident() }
 // Identity is Committer with the pushing account as the default, which is what push
 // rules expect. An API outage must not stop a ledger write, so it falls back to Committer.
 func (c *Clone) Identity(ctx context.Context) (Person, error) {
+	if own, err := c.Committer(); !c.owned && own.Email != defaultEmail {
+		return own, err
+	}
 	if c.account.Load() == nil && c.auth.Account != nil {
 		if account, err := c.auth.Account(ctx); err == nil {
 			c.account.Store(&account)
@@ -62,7 +67,7 @@ func (c *Clone) identity(configured map[string]string) Person {
 		Name: cmp.Or(named[nameVar], named["GIT_COMMITTER_NAME"],
 			configured["committer.name"], configured["user.name"], "chant"),
 		Email: cmp.Or(named[emailVar], named["GIT_COMMITTER_EMAIL"],
-			configured["committer.email"], configured["user.email"], "chant@localhost"),
+			configured["committer.email"], configured["user.email"], defaultEmail),
 	}
 }
 

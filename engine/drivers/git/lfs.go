@@ -103,7 +103,7 @@ func (x *export) fetchLFS(ctx context.Context, configured bool) error {
 		return errors.New("git-lfs is not on PATH; install it where chant runs")
 	}
 	c := x.clone
-	lfs := &Clone{program: program, dir: c.dir, env: c.env}
+	lfs := &Clone{program: program, dir: c.dir, env: c.env, token: c.token}
 	committed, err := x.committedSettings(ctx, ".lfsconfig")
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
 			fmt.Errorf("%w: timed out after %s", ErrUnreachable, remoteTimeout))
 		defer cancel()
 		ctx = bounded
-		env, secrets, err := c.remoteEnv(ctx)
+		env, secrets, err := c.remoteEnv(ctx, k.args[0] == "push")
 		if err != nil {
 			return exec.Result{}, err
 		}

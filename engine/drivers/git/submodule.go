@@ -132,6 +132,7 @@ func (c *Clone) initializedSubmodule(ctx context.Context, s submodule) *Clone {
 		clone.Close()
 		return nil
 	}
+	clone.token = c.token
 	return clone
 }
 
@@ -148,7 +149,7 @@ func (c *Clone) cachedSubmodule(ctx context.Context, source Source, commit strin
 	dir := filepath.Join(c.gitDir(), "chant-submodules", fmt.Sprintf("%x", key[:16]))
 	env := withSettings(c.env, append(slices.Clip(extra), setting{"remote.origin.url", source.URL}))
 	clone := &Clone{
-		program: c.program, dir: dir, remote: "origin", owned: c.owned,
+		program: c.program, dir: dir, remote: "origin", owned: c.owned, token: c.token,
 		auth: Auth{Header: source.Auth.Header, Allowed: c.auth.Allowed},
 		env:  append(env, "GIT_DIR="+dir, "GIT_PROTOCOL_FROM_USER=0"), // as `git submodule` sets it
 	}

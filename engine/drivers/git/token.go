@@ -1,0 +1,116 @@
+package git
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"net/url"
+	"strings"
+	"sync"
+)
+
+// Access is what a checkout made by a CI job usually lacks. The zero value adds nothing.
+type Access struct {
+	// Token authenticates to Server, the forge's web address, if the checkout has no credentials
+	// for it. It is sent to no other host and is never stored.
+	Server, Token string
+	// Trusted allows a checkout that another user owns, as one mounted into a container.
+	Trusted bool
+	// Account returns the committer to use if none is configured. It may be nil.
+	Account func(ctx context.Context) (Person, error)
+}
+
+const (
+	tokenVar  = "CHANT_GIT_PASSWORD" //nolint:gosec // the name of a variable
+	tokenUser = "x-access-token"
+	// tokenHelper is a git credential helper.
+	tokenHelper = `!f() { cat >/dev/null; [ "$1" != get ] || printf 'username=` + tokenUser + `\npassword=%s\n' "$` + tokenVar + `"; }; f`
+	// gitlabJobUser has a job token, which usually cannot push and whose pushes start no pipeline.
+	gitlabJobUser = "gitlab-ci-token"
+)
+
+// tokenUse says which commands get the forge token.
+type tokenUse int
+
+const (
+	useUndecided tokenUse = iota
+	useNever
+	useAlways
+	// useToPush leaves fetches to GitLab's job token, which can also read other projects' submodules.
+	useToPush
+)
+
+// tokenAuth authenticates a checkout, its submodules and its LFS downloads.
+type tokenAuth struct {
+	checkout      *Clone
+	origin, value string
+
+	mu  sync.Mutex
+	use tokenUse
+}
+
+// originOf returns the scheme, host and port of a web address, and "" for any other.
+func originOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	port, ok := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
+	if !ok || u.Host == "" {
+		return ""
+	}
+	return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), port)
+}
+
+// addTo returns the environment of a command that talks to a remote, and the secrets in it.
+func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, secrets []string, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.use == useUndecided {
+		if t.use, err = t.decide(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	basic := base64.StdEncoding.EncodeToString([]byte(tokenUser + ":" + t.value))
+	if len(t.value) >= minTokenLength {
+		secrets = []string{t.value, basic}
+	}
+	switch {
+	case t.use == useAlways:
+		// The empty value removes other helpers, which git would ask to store the token.
+		key := "credential." + t.origin + ".helper"
+		return append(withSettings(base, []setting{{key, ""}, {key, tokenHelper}}), tokenVar+"="+t.value), secrets, nil
+	case t.use == useToPush && push:
+		// Only a header overrides credentials in the URL, and git would send it on after a redirect.
+		section := "http." + t.origin
+		return withSettings(base, []setting{{section + ".extraHeader", "Authorization: Basic " + basic}, {section + ".followRedirects", "false"}}), secrets, nil
+	}
+	return base, secrets, nil
+}
+
+// decide looks for the checkout's own credentials. Those in .netrc take precedence without a check.
+func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
+	c := t.checkout
+	out, err := c.git(ctx, "remote", "get-url", "--push", "--", c.remote)
+	if err != nil {
+		return useUndecided, err
+	}
+	address := strings.TrimSpace(string(out))
+	if originOf(address) != t.origin {
+		return useNever, nil
+	}
+	header, headerErr := c.run(ctx, call{args: []string{"config", "--get-urlmatch", "http.extraHeader", withoutUserInfo(address)}})
+	if strings.HasPrefix(strings.ToLower(string(header.Stdout)), "authorization:") {
+		return useNever, nil
+	}
+	own, err := c.run(ctx, call{args: []string{"credential", "fill"}, stdin: strings.NewReader("url=" + address + "\n\n")})
+	switch err = cmp.Or(headerErr, err); {
+	case err != nil:
+		return useUndecided, err
+	case strings.Contains(string(own.Stdout), "\nusername="+gitlabJobUser+"\n"):
+		return useToPush, nil
+	case own.ExitCode == 0:
+		return useNever, nil
+	}
+	return useAlways, nil
+}
