@@ -28,7 +28,7 @@ const cancelPoll = 250 * time.Millisecond
 func (j *Jobs) startLogs(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	j.recorder = steplog.NewRecorder(j.DB, j.config.LogBytes)
-	j.textPlans = steplog.NewTextPlans(ctx, func() bool { return j.planning.Load() > 0 }, j.Stage.Fault)
+	j.textPlans = steplog.NewTextPlans(ctx, func() bool { return j.running.Load() > 0 }, j.Stage.Fault)
 	stopRecorder := j.recorder.Start(ctx, j.Log)
 	return sync.OnceFunc(func() {
 		cancel()
@@ -58,11 +58,12 @@ func (j *Jobs) control(ctx context.Context, job *rivertype.JobRow) (context.Cont
 	c := &control{signal: runctl.NewSignal(ctx)}
 	// An apply outlives the job's context, and can still be cancelled then.
 	polling, stop := context.WithCancel(context.WithoutCancel(ctx))
-	c.stop = stop
 	if err := c.poll(ctx, j.DB, job); err != nil {
 		stop()
 		return nil, nil, err
 	}
+	j.running.Add(1)
+	c.stop = func() { stop(); j.running.Add(-1) }
 	go func() {
 		for time.Sleep(cancelPoll); polling.Err() == nil; time.Sleep(cancelPoll) {
 			_ = c.poll(polling, j.DB, job) // the next poll retries

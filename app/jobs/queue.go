@@ -84,7 +84,7 @@ type Jobs struct {
 
 	recorder  *steplog.Recorder
 	textPlans *steplog.TextPlans
-	planning  atomic.Int64 // running plan jobs
+	running   atomic.Int64 // plan and apply jobs
 	stopLogs  func()
 }
 

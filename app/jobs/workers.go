@@ -125,8 +125,6 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	}
 	defer control.stop()
 	control.subject = steplog.OfPlan(site.Repo, a.Number, a.Head)
-	w.planning.Add(1)
-	defer w.planning.Add(-1)
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()

@@ -83,7 +83,7 @@ func (w *world) timeCheck(ctx context.Context, pr *forgetest.Pull, merge string)
 	if err != nil {
 		return 0, err
 	}
-	return took, w.quiet(ctx)
+	return took, w.rendered(ctx)
 }
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64}$`)
@@ -123,5 +123,5 @@ func (w *world) approved(ctx context.Context, value string, roots int) (*forgete
 	if err != nil {
 		return nil, err
 	}
-	return pr, w.quiet(ctx)
+	return pr, w.rendered(ctx)
 }

@@ -123,7 +123,7 @@ func (w *world) timeNote(ctx context.Context, branch string, n int) (took time.D
 	if err != nil {
 		return 0, 0, err
 	}
-	if err := w.quiet(ctx); err != nil {
+	if err := w.rendered(ctx); err != nil {
 		return 0, 0, err
 	}
 	ownAfter, childrenAfter, err := processorTime(w.server.pid())

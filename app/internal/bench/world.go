@@ -262,3 +262,16 @@ func (w *world) noted(pr *forgetest.Pull) bool {
 	}
 	return false
 }
+
+// rendered is quiet, and also waits for the text plans, which would slow the next sample down.
+func (w *world) rendered(ctx context.Context) error {
+	if err := w.quiet(ctx); err != nil {
+		return err
+	}
+	time.Sleep(1200 * time.Millisecond) // logs are stored once a second
+	return w.await(ctx, "the text plans", func() (bool, error) {
+		open := 0
+		err := w.server.ask(ctx, "SELECT count(*) FROM step_logs WHERE NOT done", &open)
+		return open == 0, err
+	})
+}

@@ -16,7 +16,7 @@ import (
 
 const (
 	maxWaitingBytes = 256 << 20   // of saved plans in memory
-	maxDelay        = time.Minute // that a text plan yields to running plans
+	maxDelay        = time.Minute // that a text plan yields to running jobs
 	renderTimeout   = 5 * time.Minute
 )
 
@@ -31,7 +31,7 @@ type TextPlans struct {
 }
 
 // NewTextPlans returns a renderer that works until ctx is done. It yields while busy, which
-// may be nil, reports that plans are running. fault logs an internal error.
+// may be nil, reports that plans or applies are running. fault logs an internal error.
 func NewTextPlans(ctx context.Context, busy func() bool, fault func(context.Context, error) string) *TextPlans {
 	return &TextPlans{ctx: ctx, busy: busy, fault: fault, turn: exec.NewPool(1)}
 }
@@ -75,7 +75,7 @@ func (t *TextPlans) render(plan *terraform.TextPlan, hidden map[attribute]bool, 
 	})
 }
 
-// yield waits until no plan has run for a second, which leaves time to post the note.
+// yield waits until no job has run for a second, which leaves time to post the note.
 func (t *TextPlans) yield(since time.Time) {
 	for lastBusy := since; t.busy != nil && t.ctx.Err() == nil && time.Since(since) < maxDelay; time.Sleep(50 * time.Millisecond) {
 		if t.busy() {
