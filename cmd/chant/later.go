@@ -19,9 +19,3 @@ func (*later) Decode(ctx *kong.DecodeContext) error {
 // IsBool lets the flag stand without a value, which it is refused with or
 // without.
 func (*later) IsBool() bool { return true }
-
-// anything takes every argument of a command that a later version brings, so that the
-// refusal is about the command.
-type anything struct {
-	Args []string `arg:"" optional:""`
-}

@@ -7,12 +7,22 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
+
+// Refresh shows the current approval of an open pull request, without reading commands.
+func (in Input) Refresh(ctx context.Context, change engine.Change) error {
+	p, err := in.pull(ctx, change)
+	if err != nil {
+		return err
+	}
+	return p.showApproval(ctx)
+}
 
 // showApproval updates the note and the blocking status of the planned head.
 func (p pull) showApproval(ctx context.Context) error {
