@@ -81,6 +81,7 @@ func TestARealGiteaIsReadAndToldAsTheFakeOneIs(t *testing.T) {
 	t.Run("people", w.people)
 	t.Run("the merge", w.merge)
 	t.Run("a rename", w.rename)
+	t.Run("apply jobs", w.applyJobs)
 }
 
 // journey is one pull request on a real server.

@@ -14,6 +14,8 @@ func (d github) checkRoutes() []route {
 		{method: "GET", path: "/commits/{ref}/check-runs", repo: true, needs: "checks:read", handle: d.listChecks},
 		{method: "GET", path: "/commits/{ref}/check-suites", repo: true, needs: "checks:read", handle: d.listSuites},
 		{method: "GET", path: "/actions/runs", repo: true, needs: "actions:read", handle: d.listWorkflowRuns},
+		{method: "GET", path: "/actions/workflows/{workflow}/runs", repo: true, needs: "actions:read", handle: listDispatched},
+		{method: "POST", path: "/actions/workflows/{workflow}/dispatches", repo: true, needs: "actions:write", handle: dispatchWorkflow},
 	}
 }
 

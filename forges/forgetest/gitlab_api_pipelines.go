@@ -14,6 +14,7 @@ func (d gitlab) pipelineRoutes() []route {
 		{method: "POST", path: "/statuses/{sha}", repo: true, needs: "write", handle: d.postStatus},
 		{method: "GET", path: "/repository/commits/{sha}/refs", repo: true, needs: "read", handle: d.listBranchesWith},
 		{method: "GET", path: "/pipelines", repo: true, needs: "read", handle: d.listPipelines},
+		{method: "POST", path: "/pipeline", repo: true, needs: "write", handle: d.createPipeline},
 		{method: "GET", path: "/pipelines/{pipeline}/jobs", repo: true, needs: "read", handle: d.listJobs(false)},
 		{method: "GET", path: "/pipelines/{pipeline}/bridges", repo: true, needs: "read", handle: d.listJobs(true)},
 	}

@@ -36,6 +36,7 @@ type Repo struct {
 	reviews       map[int64]*review
 	statuses      []*status // oldest first
 	checks        []*checkRun
+	runs          []*Run
 	suites        map[string]int64 // by app slug and sha
 	known         sync.Map         // sha to commitInfo
 	spans         sync.Map         // "sha..sha" to the shas between
