@@ -39,6 +39,17 @@ func newDrivers(c *config.Config, wall exec.Wall) *drivers {
 	return d
 }
 
+// noTerraform is the setting of a server whose environments all run in CI.
+const noTerraform = "none"
+
+// For returns a Terraform driver, unless the server has no Terraform.
+func (d *drivers) For(repo engine.Repo, env, binary string, kind usecase.CredentialKind) (usecase.Driver, error) {
+	if d.config.Terraform == noTerraform {
+		return nil, engine.Tell(fmt.Errorf(`the server has the setting terraform: none; change it, or set "execution": "ci" for %s`, env))
+	}
+	return d.Pool.For(repo, env, binary, kind)
+}
+
 // running is how many planners' processes run, by what they do.
 func (d *drivers) running() map[string]int {
 	out := map[string]int{}

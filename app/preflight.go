@@ -31,8 +31,8 @@ func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, c
 // to find out.
 func prerequisites(c *config.Config) error {
 	var errs []error
-	if _, _, err := terraform.Find(c.Terraform); err != nil {
-		errs = append(errs, fmt.Errorf("terraform: %w; install it, or set this to the name or path of a terraform or tofu", err))
+	if _, _, err := terraform.Find(c.Terraform); err != nil && c.Terraform != noTerraform {
+		errs = append(errs, fmt.Errorf("terraform: %w; install it, or set this to the name or path of a terraform or tofu, or to none if every environment has execution: ci", err))
 	}
 	for i, path := range c.WritablePaths {
 		errs = append(errs, under(fmt.Sprintf("writablePaths[%d]", i), isDirectory(path)))

@@ -119,7 +119,7 @@ writablePaths:
 # Maximum number of concurrent plans, and separately of concurrent applies.
 workers: 2
 
-# terraform or tofu: a name on PATH, or an absolute path.
+# terraform or tofu: a name on PATH, or an absolute path. none if every environment runs in CI.
 terraform: terraform
 
 # Directories with further terraform and tofu versions, for roots that need one.

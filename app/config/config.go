@@ -38,7 +38,7 @@ type Config struct {
 	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
 	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`
 	Workers        int             `yaml:"workers" help:"Maximum number of concurrent plans, and separately of concurrent applies."`
-	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path."`
+	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path. none if every environment runs in CI."`
 	Deliveries     Deliveries      `yaml:"deliveries" help:"Storage of webhook deliveries."`
 	Pages          Pages           `yaml:"pages" help:"The web interface."`
 	Reports        Reports         `yaml:"reports" help:"Progress reports from external runs, such as CI jobs."`

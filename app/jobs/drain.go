@@ -234,6 +234,9 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 // cause another one. A person whose token we use does things too: then only
 // statuses are ours, and comments are told apart when they are read.
 func ownAct(site *usecase.Site, d store.Delivery) bool {
+	if d.Event == "workflow_run" { // its sender only started the run
+		return false
+	}
 	return !site.SharedAccount || d.Event == "status"
 }
 

@@ -26,8 +26,13 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 		return false
 	}
 	for _, at := range b.Places(branch, s.Stage.DefaultEnv) {
-		due, err := usecase.RecordInput{Site: s.site, Branch: branch, Tip: tip}.Unrecorded(ctx, b, at.Env)
-		if err != nil || len(due) > 0 || judged && at.Env.ApplyOnMerge && !s.applied(ctx, at, tip) {
+		if judged && at.Env.ApplyOnMerge && !s.applied(ctx, at, tip) {
+			return false
+		}
+		if at.Env.InCI() { // a job records it
+			continue
+		}
+		if due, err := (usecase.RecordInput{Site: s.site, Branch: branch, Tip: tip}).Unrecorded(ctx, b, at.Env); err != nil || len(due) > 0 {
 			return false
 		}
 	}

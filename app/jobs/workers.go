@@ -224,7 +224,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return w.later(err)
 	}
 	in := usecase.RecordInput{
-		Site: site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
+		Site: site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := usecase.Survive(func() ([]record.Merge, error) { return w.Stage.Record(runctl.With(ctx, w.timeouts()), in) })
 	for _, m := range records {

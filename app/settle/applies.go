@@ -103,6 +103,9 @@ func (s *Settler) Ready(ctx context.Context, in usecase.ApplyInput, asked bool) 
 	if err != nil {
 		return err
 	}
+	if t.Policy.Env.InCI() {
+		return usecase.Refusef("%s has moved to CI", in.Env)
+	}
 	tip, err := in.Site.TipOf(ctx, in.Branch)
 	if err != nil {
 		return err

@@ -143,7 +143,7 @@ func (c *Commander) runsOf(ctx context.Context, site *usecase.Site, ref engine.C
 	if err != nil {
 		return nil, branch, err
 	}
-	for _, at := range d.Places(branch, c.DefaultEnv) {
+	for _, at := range onServer(d.Places(branch, c.DefaultEnv)) {
 		run, found, err := c.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
 		if err != nil {
 			return nil, branch, err
@@ -161,6 +161,11 @@ func (c *Commander) approve(ctx context.Context, site *usecase.Site, comment for
 	if err != nil {
 		return answer{}, err
 	}
+	ofJobs, err := c.jobGates(ctx, site, at.change, comment)
+	if err != nil {
+		return answer{}, err
+	}
+	at.gates = append(at.gates, ofJobs...)
 	g, refused := at.pick(cmd)
 	if refused != nil {
 		if refused.Kind == note.UnknownPlan {
@@ -190,6 +195,9 @@ func (c *Commander) approveAt(ctx context.Context, site *usecase.Site, at place,
 		return refusal(replyTo(reason), bare), nil
 	}
 	kind, revoked, err := c.writeApproval(ctx, site, *g, comment, principal, cmd.Digest)
+	if several, ok := errors.AsType[*usecase.Refusal](err); ok {
+		return refusal(note.NeedsReport, note.Refused{Given: cmd.Digest, Detail: several.Message}), nil
+	}
 	if revoked != nil && revoked.ActedAt == "" {
 		kind = note.RevokedByHand
 		bare.Since, _ = revoked.RevokedBefore()
@@ -323,7 +331,7 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 			kind = note.Revoked
 			return nil, nil
 		}
-		files, sources, err := usecase.ApprovalFiles(g.prefix, g.document, g.shown)
+		files, sources, err := g.evidence(snap)
 		if err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ func (s *Settler) Broken(ctx context.Context, site *usecase.Site, sha, branch, s
 			return err
 		}
 	}
-	return s.sayEverywhere(ctx, site, sha, context, b.Places(branch, s.DefaultEnv), forges.StatusFailure,
+	return s.sayEverywhere(ctx, site, sha, context, onServer(b.Places(branch, s.DefaultEnv)), forges.StatusFailure,
 		fmt.Sprintf("%s cannot run: internal error, ref %s; retrying", stage, ref))
 }
 

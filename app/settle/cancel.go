@@ -40,17 +40,22 @@ const clockSkew = time.Minute
 
 // cancel cancels the plan of an unmerged pull request, or else the applies that `chant apply` would retry.
 func (c *Commander) cancel(ctx context.Context, site *usecase.Site, comment forges.Comment) (answer, error) {
-	which := CancelFilter{Branch: site.DefaultBranch}
+	branch := site.DefaultBranch
+	which := CancelFilter{Branch: branch}
 	if number := comment.Ref.Number; number != 0 {
 		change, err := site.Forge.Change(ctx, site.Repo, number)
 		if err != nil {
 			return answer{}, err
 		}
-		if which.Branch = change.BaseBranch; change.State != engine.Merged {
+		if branch, which.Branch = change.BaseBranch, change.BaseBranch; change.State != engine.Merged {
 			which = CancelFilter{Number: number}
 		}
 	}
 	which.Before = comment.CreatedAt.Add(clockSkew) // a comment that is read late must not cancel later work
+	return c.onlyOnServer(ctx, site, branch, note.CancelInCI, func() (answer, error) { return c.cancelJobs(ctx, site, comment, which) })
+}
+
+func (c *Commander) cancelJobs(ctx context.Context, site *usecase.Site, comment forges.Comment, which CancelFilter) (answer, error) {
 	nothing := answer{rule: "nothing to cancel", reply: "Nothing to cancel: no plan or apply was queued or running.\n"}
 	jobs, can := c.Next.(Canceller)
 	if !can {

@@ -269,6 +269,10 @@ func (c *Commander) plan(ctx context.Context, site *usecase.Site, comment forges
 	if change.State != engine.Open {
 		return refusal(note.NotOpen, note.Refused{}), nil
 	}
+	return c.onlyOnServer(ctx, site, change.BaseBranch, note.PlannedInCI, func() (answer, error) { return c.requestPlan(ctx, site, change, cmd) })
+}
+
+func (c *Commander) requestPlan(ctx context.Context, site *usecase.Site, change engine.Change, cmd command.Command) (answer, error) {
 	if never, err := c.neverPlanned(ctx, site, change); err != nil {
 		return answer{}, err
 	} else if never {
@@ -286,8 +290,12 @@ func (c *Commander) applyAgain(ctx context.Context, site *usecase.Site, comment 
 	if err != nil {
 		return answer{}, err
 	}
-	if len(runs) == 0 {
-		return refusal(note.NotGreenYet, note.Refused{}), nil
+	requested, err := c.requestJobs(ctx, site, branch, comment)
+	if err != nil {
+		return answer{}, err
+	}
+	if len(runs) == 0 && !requested {
+		return c.onlyOnServer(ctx, site, branch, note.NothingInCI, func() (answer, error) { return refusal(note.NotGreenYet, note.Refused{}), nil })
 	}
 	for _, run := range runs {
 		if err := c.Requests.RequestApply(ctx, site.Repo, branch, run.Apply.Report.Env, run.Apply.Member); err != nil {
@@ -302,12 +310,16 @@ func (c *Commander) unlock(ctx context.Context, site *usecase.Site, comment forg
 	if p != forges.Admin {
 		return refusal(note.NotAdministrator, note.Refused{Names: []string{comment.Author.Login}}), nil
 	}
-	runs, _, err := c.runsOf(ctx, site, comment.Ref)
+	_, branch, err := c.runsOf(ctx, site, comment.Ref)
 	if err != nil {
 		return answer{}, err
 	}
-	for _, run := range runs {
-		err := site.Leases.Unlock(ctx, project.LeaseKey(run.Apply.Report.Env, run.Apply.Member))
+	places, err := c.placesOf(ctx, site, branch)
+	if err != nil {
+		return answer{}, err
+	}
+	for _, at := range places {
+		err := site.Leases.Unlock(ctx, project.LeaseKey(at.Env.Name, at.Member))
 		if held, ok := errors.AsType[*lease.Held](err); ok {
 			return refusal(note.HolderAlive, note.Refused{Holder: held.Holder, Since: parseStamp(held.Since)}), nil
 		}

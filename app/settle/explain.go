@@ -3,6 +3,7 @@ package settle
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -31,7 +33,14 @@ func (c *Commander) explain(ctx context.Context, site *usecase.Site, comment for
 }
 
 func (c *Commander) explainCommit(ctx context.Context, site *usecase.Site, ref engine.CommentRef) (views []view, more string, err error) {
-	runs, _, err := c.runsOf(ctx, site, ref)
+	runs, branch, err := c.runsOf(ctx, site, ref)
+	if err != nil {
+		return nil, "", err
+	}
+	places, err := c.placesOf(ctx, site, branch)
+	for _, at := range inCI(places) {
+		views = append(views, progressView(at, project.StageApply, "", "a CI job applies this environment; see the commit's status"))
+	}
 	for _, run := range runs {
 		a := run.Apply
 		views = append(views, c.runView(site, usecase.StatusPlace{Env: a.Policy.Env, Member: a.Member}, a.Policy, run))
@@ -88,5 +97,7 @@ func (s *Settler) viewsOf(ctx context.Context, site *usecase.Site, change engine
 	if err != nil {
 		return nil, err
 	}
-	return s.unplannedViews(ctx, site.Repo, change, base.Places(change.BaseBranch, s.DefaultEnv), why)
+	views, err := s.unplannedViews(ctx, site.Repo, change, onServer(base.Places(change.BaseBranch, s.DefaultEnv)), why)
+	ofJobs, jobsErr := s.jobViews(ctx, site, change, tip)
+	return append(views, ofJobs...), errors.Join(err, jobsErr)
 }

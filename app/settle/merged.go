@@ -62,7 +62,7 @@ func (s *Settler) mergedViews(ctx context.Context, site *usecase.Site, change en
 	for _, at := range places {
 		m := merged{Settler: s, site: site, change: change, policy: usecase.PolicyOf(b.Declaration, at.Env), at: at, bound: b, tip: tip, snap: snap}
 		v, err := m.view(ctx)
-		v.unlinked = recording.RecordedAsDirect(snap, at, change.MergeCommit)
+		v.unlinked = !at.Env.InCI() && recording.RecordedAsDirect(snap, at, change.MergeCommit)
 		if failed = append(failed, err); err == nil {
 			views = append(views, v)
 		}
@@ -121,7 +121,11 @@ type merged struct {
 // view is the merge's state with its plan, and with what blocks it. A failed check or a
 // rejected push replaces any pending state.
 func (m merged) view(ctx context.Context) (view, error) {
-	v, err := m.derive(ctx)
+	derive := m.derive
+	if m.at.Env.InCI() {
+		derive = m.deriveInCI
+	}
+	v, err := derive(ctx)
 	if err == nil && v.runID == 0 {
 		v, err = m.addPlan(ctx, v)
 	}
@@ -224,7 +228,7 @@ func (m merged) progress(done bool, state, description string) view {
 func (m merged) addPlan(ctx context.Context, v view) (view, error) {
 	plans, err := m.Facts.Planned(ctx, m.site.Repo, m.change.Number, m.change.Head, m.change.BaseBranch)
 	plan, found := planAt(plans, m.at)
-	if err != nil || !found {
+	if err != nil || !found || m.at.Env.InCI() {
 		return v, err
 	}
 	in, err := m.planNote(ctx, m.site, m.change, m.policy, m.snap, plan)
@@ -368,13 +372,13 @@ func (s *Settler) SettleBranch(ctx context.Context, site *usecase.Site, branch s
 		if ledgerTrouble(err) != "" {
 			err = errors.Join(err, s.noteTrouble(ctx, site, branch, tip))
 		}
-		return true, s.ledgerUnusable(ctx, site, tip, places, err)
+		return true, s.ledgerUnusable(ctx, site, tip, onServer(places), err)
 	}
 	held, err := s.settleRecords(ctx, site, branch, tip, b, places)
 	if err != nil {
 		return true, err
 	}
-	if err := s.showFailedRecords(ctx, site, tip, places); err != nil {
+	if err := s.showFailedRecords(ctx, site, tip, onServer(places)); err != nil {
 		return true, err
 	}
 	if g := b.Green; g != nil && g.Branch == branch {
@@ -383,7 +387,7 @@ func (s *Settler) SettleBranch(ctx context.Context, site *usecase.Site, branch s
 				return true, err
 			}
 		}
-		return true, s.settleApplies(ctx, site, branch, places, held)
+		return true, errors.Join(s.settleApplies(ctx, site, branch, onServer(places), held), s.settleJobs(ctx, site, tip, places))
 	}
 	return true, nil
 }
@@ -394,7 +398,7 @@ func (s *Settler) SettleBranch(ctx context.Context, site *usecase.Site, branch s
 func (s *Settler) settleRecords(ctx context.Context, site *usecase.Site, branch, tip string, b usecase.Bound, places []usecase.StatusPlace) (held map[string][]git.Commit, err error) {
 	in := usecase.RecordInput{Site: site, Branch: branch, Tip: tip, Plans: s.Facts}
 	held = map[string][]git.Commit{}
-	for _, env := range b.EnvsOf(branch, s.DefaultEnv) {
+	for _, env := range slices.DeleteFunc(b.EnvsOf(branch, s.DefaultEnv), project.Env.InCI) {
 		due, err := in.Unrecorded(ctx, b, env)
 		if err != nil {
 			return nil, err
@@ -423,7 +427,7 @@ func (s *Settler) Unplanned(ctx context.Context, site *usecase.Site, branch stri
 	if err := s.noteTrouble(ctx, site, branch, u.Commit); err != nil {
 		return err
 	}
-	return s.sayEverywhere(ctx, site, u.Commit, project.StageApply, places, forges.StatusFailure,
+	return s.sayEverywhere(ctx, site, u.Commit, project.StageApply, onServer(places), forges.StatusFailure,
 		note.WithHint("plan failed: "+u.Message, "retrying until "+until.UTC().Format("15:04")+" UTC"))
 }
 
@@ -482,7 +486,7 @@ func (s *Settler) troubleOver(ctx context.Context, site *usecase.Site, branch st
 	if err != nil || !found || last.Hash == "" || last.Hash == now {
 		return err
 	}
-	if err := s.sayEverywhere(ctx, site, last.Hash, project.StageApply, places, forges.StatusSuccess, "recording has resumed"); err != nil {
+	if err := s.sayEverywhere(ctx, site, last.Hash, project.StageApply, onServer(places), forges.StatusSuccess, "recording has resumed"); err != nil {
 		return err
 	}
 	return s.noteTrouble(ctx, site, branch, "")

@@ -50,7 +50,7 @@ func (s *Settler) awaitPlan(ctx context.Context, site *usecase.Site, read readin
 	if err != nil {
 		return err
 	}
-	places := base.Places(change.BaseBranch, s.DefaultEnv)
+	places := onServer(base.Places(change.BaseBranch, s.DefaultEnv))
 	fetched := make(chan struct{})
 	return together(
 		func() error {
@@ -76,14 +76,14 @@ func (s *Settler) awaitPlan(ctx context.Context, site *usecase.Site, read readin
 			case <-time.After(handedFor):
 			}
 			views, err := s.unplannedViews(ctx, site.Repo, change, places, why)
-			return s.show(ctx, site, change, views, err)
+			ofJobs, jobsErr := s.jobViews(ctx, site, change, baseTip)
+			return s.show(ctx, site, change, append(views, ofJobs...), errors.Join(err, jobsErr))
 		},
 	)
 }
 
-// plansOf are the plans of a head that stand. A base branch that moved alone
-// takes none away; one that binds other envs since does, where no plan is of any
-// of them.
+// plansOf returns the stored plans of a head, or none if the base branch has since given the
+// server an environment that they lack.
 func (s *Settler) plansOf(ctx context.Context, site *usecase.Site, change engine.Change, baseTip string) ([]KeptPlan, error) {
 	plans, err := s.Facts.Planned(ctx, site.Repo, change.Number, change.Head, change.BaseBranch)
 	if err != nil || len(plans) == 0 {
@@ -96,14 +96,12 @@ func (s *Settler) plansOf(ctx context.Context, site *usecase.Site, change engine
 		}
 		return nil, err
 	}
-	envs := base.EnvsOf(change.BaseBranch, s.DefaultEnv)
-	stands := func(p KeptPlan) bool {
-		return p.BaseTip == baseTip || slices.ContainsFunc(envs, func(e project.Env) bool { return e.Name == p.Env })
+	for _, env := range base.EnvsOf(change.BaseBranch, s.DefaultEnv) {
+		if !env.InCI() && !slices.ContainsFunc(plans, func(p KeptPlan) bool { return p.BaseTip == baseTip || p.Env == env.Name }) {
+			return nil, nil
+		}
 	}
-	if len(envs) == 0 || slices.ContainsFunc(plans, stands) {
-		return plans, nil
-	}
-	return nil, nil
+	return plans, nil
 }
 
 // PlannedChange is what planning a pull request came to.
@@ -146,15 +144,15 @@ func (s *Settler) PlanChange(ctx context.Context, site *usecase.Site, wish PlanW
 	defer s.announcePlan(ctx, site.Repo, change)()
 	done := &PlannedChange{BaseTip: tip, seen: &seen{reading: read}}
 	in := usecase.PullInput{
-		Site: site, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir,
-		Ending: func() { s.see(ctx, site, change, base.Places(change.BaseBranch, s.DefaultEnv), done.seen) },
+		Site: site, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir, ServerOnly: true,
+		Ending: func() { s.see(ctx, site, change, onServer(base.Places(change.BaseBranch, s.DefaultEnv)), done.seen) },
 	}
 	if done.Plans, done.Trust, err = s.PlanPull(ctx, in); err != nil {
 		done.Wait()
 		return nil, err
 	}
 	if len(done.Plans) == 0 {
-		nothing, err := s.nothingPlanned(ctx, in)
+		nothing, err := s.nothingPlanned(ctx, in, done.Trust.Declaration)
 		if err != nil {
 			return nil, err
 		}
@@ -192,13 +190,16 @@ func (s *Settler) wished(ctx context.Context, site *usecase.Site, wish PlanWish)
 
 // nothingPlanned is the plan of a pull request no env takes, so that it is known
 // to be planned and why it came to nothing.
-func (s *Settler) nothingPlanned(ctx context.Context, in usecase.PullInput) (usecase.PullPlan, error) {
+func (s *Settler) nothingPlanned(ctx context.Context, in usecase.PullInput, d *project.Declaration) (usecase.PullPlan, error) {
 	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return usecase.PullPlan{}, err
 	}
 	p := usecase.Policy{Env: project.Env{Name: s.DefaultEnv, Gate: project.DefaultGate}}
 	r, err := in.FailedReport(p, "", mergeBase, fmt.Errorf("no environment in chant.workspace.json uses the branch %s", in.BaseBranch))
+	if d != nil && slices.ContainsFunc(d.EnvsOf(in.BaseBranch, s.DefaultEnv), project.Env.InCI) {
+		r.Message = "CI jobs plan the environments of " + in.BaseBranch
+	}
 	r.Status = report.Nothing
 	return usecase.PullPlan{Policy: p, Report: r}, err
 }
@@ -217,7 +218,7 @@ func (s *Settler) restViews(ctx context.Context, site *usecase.Site, change engi
 		}
 	}
 	rest := slices.DeleteFunc(base.Places(change.BaseBranch, s.DefaultEnv), func(p usecase.StatusPlace) bool {
-		return shown[p.Context(project.StagePlan)]
+		return p.Env.InCI() || shown[p.Context(project.StagePlan)]
 	})
 	views := progressViews(rest, project.StagePlan, note.Success, note.Description(description))
 	for i := range views {

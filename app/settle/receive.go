@@ -52,7 +52,7 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 		return r.posted(ctx, e)
 	case engine.BranchPushed:
 		if e.Branch == ledger.Branch {
-			return "ledger updates need no action", nil
+			return "reconciles the branches that may wait for an approval", r.branches(ctx, forge, e.Repo)
 		}
 		return "reconciles the branch", r.Subjects.Raise(ctx, e.Repo, BranchOf(e.Branch))
 	case engine.ChecksChanged:

@@ -82,7 +82,7 @@ func (c *Commander) revocations(ctx context.Context, site *usecase.Site, change 
 	}
 	var ofRuns, ofPull []revocation
 	if change.State != engine.Open {
-		if ofRuns, err = c.runGates(ctx, site.Repo, snap, branch, places); err != nil {
+		if ofRuns, err = c.runGates(ctx, site, snap, branch, places); err != nil {
 			return nil, err
 		}
 	}
@@ -131,14 +131,19 @@ func (c *Commander) ownGates(ctx context.Context, repo engine.Repo, snap *ledger
 }
 
 // runGates are the gates that the newest runs of a branch wait at or were opened by.
-func (c *Commander) runGates(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, branch string, declared []usecase.StatusPlace) ([]revocation, error) {
+func (c *Commander) runGates(ctx context.Context, site *usecase.Site, snap *ledger.Snapshot, branch string, declared []usecase.StatusPlace) ([]revocation, error) {
 	recorded, err := recordedPlaces(snap)
 	if err != nil {
 		return nil, err
 	}
 	var out []revocation
 	for _, p := range slices.Concat(declared, recorded) {
-		run, found, err := c.Facts.NewestRun(ctx, repo, p.Env.Name, p.Member)
+		ofJobs, err := c.jobRevocations(ctx, site, snap, branch, p)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, ofJobs...)
+		run, found, err := c.Facts.NewestRun(ctx, site.Repo, p.Env.Name, p.Member)
 		if err != nil {
 			return nil, err
 		}

@@ -213,7 +213,7 @@ func (s *Settler) openViews(ctx context.Context, site *usecase.Site, change engi
 	for _, plan := range plans {
 		p, ok := s.policyFor(binding.Declaration, change.BaseBranch, plan.Env)
 		if !ok {
-			continue // the env is gone from the base branch's declaration
+			continue // the server no longer plans this env
 		}
 		at := usecase.StatusPlace{Env: p.Env, Member: plan.Member, WithEnv: withEnv}
 		shown[at.Context(project.StagePlan)] = true
@@ -223,7 +223,8 @@ func (s *Settler) openViews(ctx context.Context, site *usecase.Site, change engi
 		}
 	}
 	rest, err := s.restViews(ctx, site, change, baseTip, plans, shown)
-	return append(views, rest...), errors.Join(append(failed, err)...)
+	ofJobs, jobsErr := s.jobViews(ctx, site, change, baseTip)
+	return slices.Concat(views, rest, ofJobs), errors.Join(append(failed, err, jobsErr)...)
 }
 
 // unlessGone is no error where the branch is gone.
@@ -288,7 +289,7 @@ func (s *Settler) say(ctx context.Context, site *usecase.Site, sha, stage string
 
 func (s *Settler) policyFor(d *project.Declaration, branch, env string) (usecase.Policy, bool) {
 	for _, e := range d.EnvsOf(branch, s.DefaultEnv) {
-		if e.Name == env {
+		if e.Name == env && !e.InCI() {
 			return usecase.PolicyOf(d, e), true
 		}
 	}

@@ -26,10 +26,11 @@ type PullState struct {
 	RunID      int64  `json:"runId,omitempty"`
 	Done       bool   `json:"done,omitempty"`
 	Former     bool   `json:"former,omitempty"`
+	Execution  string `json:"execution,omitempty"`
 }
 
 func (p PullState) place() usecase.StatusPlace {
-	return usecase.StatusPlace{Env: project.Env{Name: p.Env}, Member: p.Member, WithEnv: p.WithEnv}
+	return usecase.StatusPlace{Env: project.Env{Name: p.Env, Execution: p.Execution}, Member: p.Member, WithEnv: p.WithEnv}
 }
 
 func statesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
@@ -54,7 +55,7 @@ func (s *Settler) saveStates(ctx context.Context, repo engine.Repo, change engin
 	for _, v := range views {
 		state := PullState{
 			Env: v.at.Env.Name, Member: v.at.Member, WithEnv: v.at.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
-			Verdict: note.Verdict(v.note), PlanID: v.plan.ID, RunID: v.runID, Done: v.done, Former: v.former,
+			Verdict: note.Verdict(v.note), PlanID: v.plan.ID, RunID: v.runID, Done: v.done, Former: v.former, Execution: v.at.Env.Execution,
 		}
 		if len(v.statuses) > 0 {
 			state.Status = v.statuses[0].description

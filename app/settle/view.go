@@ -75,6 +75,14 @@ func (s *Settler) showView(ctx context.Context, site *usecase.Site, change engin
 		}
 		return errors.Join(failed...)
 	}
+	if v.at.Env.InCI() {
+		return errors.Join(s.updateJobNote(ctx, site, change, v), statuses())
+	}
+	if last, _ := StateAt(before, v.at.Env.Name, v.at.Member); last.place().Env.InCI() {
+		if err := retireJobNote(ctx, site, change.Number, v.note.Marker); err != nil {
+			return err
+		}
+	}
 	if wanted, err := s.wantsNote(ctx, site.Repo, change.Number, v, before); err != nil || !wanted {
 		return errors.Join(err, statuses())
 	}

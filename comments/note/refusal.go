@@ -48,6 +48,10 @@ const (
 	ForkNeedsHead    Kind = "fork-needs-head"   // planning a fork takes the full head sha
 	ForksNever       Kind = "forks-never"       // forks are not planned here
 	ClockAhead       Kind = "clock-ahead"       // the ledger is ahead of our clock
+	PlannedInCI      Kind = "planned-in-ci"     // the server cannot plan the environments in Names
+	CancelInCI       Kind = "cancel-in-ci"      // nor cancel their jobs
+	NothingInCI      Kind = "nothing-in-ci"     // they have no commit to apply
+	NeedsReport      Kind = "needs-report"      // the digest alone does not identify the plan
 	Internal         Kind = "internal"          // an error of ours; Ref finds it in the log
 )
 
@@ -172,6 +176,14 @@ func (r Refused) explain() (what, next string) {
 		return "Not counted: more than one gate waits for this digest.", "Name the op and the gate. For the first of them, comment:"
 	case NotOpen:
 		return "Not done: this pull request is not open.", "A merged pull request is planned again automatically once it is green. Reopen a closed one first."
+	case PlannedInCI:
+		return "Not planned: a CI job plans " + nameList(r.Names, 10) + ".", "Push, or re-run the plan job."
+	case CancelInCI:
+		return "Not done: the jobs of " + nameList(r.Names, 10) + " run in CI.", "Cancel the job there."
+	case NothingInCI:
+		return "Not started: no green commit is waiting to be applied to " + nameList(r.Names, 10) + ".", ""
+	case NeedsReport:
+		return "Not counted: the ledger has several plans with this digest.", "Download the job's report and approve on the command line."
 	case NoSuchGate:
 		return "Not done: there is no such gate here, so nothing was revoked.", "Write " + Inline("chant revoke") + " alone to revoke at every gate here."
 	case NothingWaits:

@@ -63,12 +63,15 @@ func (e Env) Unenforced(d *Declaration, gate string) []string {
 	if e.MinApprovals > 1 {
 		names = append(names, fmt.Sprintf("minApprovals: %d", e.MinApprovals))
 	}
-	if e.Execution != "server" && e.Execution != "" {
-		names = append(names, "execution: "+e.Execution)
+	if e.InCI() && e.ApproveOnReview { // the server cannot tell which plan a reviewer saw
+		names = append(names, "approveOnReview with execution: ci")
 	}
 	slices.Sort(names)
 	return names
 }
+
+// InCI reports whether a generated pipeline plans, records and applies instead of the server.
+func (e Env) InCI() bool { return e.Execution == "ci" }
 
 // owns tells whether a gate of this name can be asked for a change in the env: its own,
 // its wave gate, or a round or wave of one of them.

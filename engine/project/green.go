@@ -49,13 +49,10 @@ func (r *reader) impliedGreen(bot *Node) *Green {
 }
 
 // TagPipelines reports whether ci tags should start pipelines on GitLab. Unless declared,
-// they do where CI may apply: on the command line, or with an environment executed in CI.
+// a server's tags do not: it applies, or starts the apply job, itself.
 func (d *Declaration) TagPipelines(server bool) bool {
-	switch {
-	case d.Bot == nil:
-		return !server
-	case d.Bot.GitLabTagPipelines != nil:
+	if d.Bot != nil && d.Bot.GitLabTagPipelines != nil {
 		return *d.Bot.GitLabTagPipelines
 	}
-	return !server || slices.ContainsFunc(d.Bot.Envs, func(e Env) bool { return e.Execution == "ci" })
+	return !server
 }

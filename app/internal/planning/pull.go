@@ -25,6 +25,8 @@ type PullInput struct {
 	Number                    int
 	// Env selects one environment; "" means all of the branch.
 	Env, Member string
+	// ServerOnly skips the environments that run in CI.
+	ServerOnly bool
 	// RootOnly selects only the root project if Member is "".
 	RootOnly bool
 	Gate     string // overrides the environment's gate if set
@@ -105,11 +107,15 @@ type envProject struct {
 	project project.Project
 }
 
+func (in PullInput) skips(env project.Env) bool {
+	return in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI()
+}
+
 // wanted returns the requested environments and projects.
 func (in PullInput) wanted(envs []project.Env, projects []project.Project) []envProject {
 	var all []envProject
 	for _, env := range envs {
-		if in.Env != "" && env.Name != in.Env {
+		if in.skips(env) {
 			continue
 		}
 		if in.Gate != "" {
@@ -207,7 +213,7 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 	}
 	var plans []PullPlan
 	for _, at := range b.Places(in.BaseBranch, defaultEnv) {
-		if in.Env != "" && at.Env.Name != in.Env || (in.Member != "" || in.RootOnly) && at.Member != in.Member {
+		if in.skips(at.Env) || (in.Member != "" || in.RootOnly) && at.Member != in.Member {
 			continue
 		}
 		p := gating.PolicyOf(b.Declaration, at.Env)

@@ -93,6 +93,9 @@ func (r CommentReader) Read(ctx context.Context, comments []forges.Comment, list
 }
 
 func (r CommentReader) commands(c forges.Comment) []command.Command {
+	if r.Env.InCI() { // the server answers, and an approval that it refused must not count here
+		return slices.DeleteFunc(gateCommands(c), func(cmd command.Command) bool { return cmd.Verb != command.Revoke })
+	}
 	if r.Answer == nil {
 		return gateCommands(c)
 	}

@@ -67,6 +67,8 @@ type RecordInput struct {
 	ReadComments bool
 	// Since is the commit after which the first recording starts; "" records only the newest commit.
 	Since string
+	// ServerOnly skips the environments that run in CI.
+	ServerOnly bool
 	// LastTry records a planner failure even if it may be temporary. See Unplanned.
 	LastTry  bool
 	Progress func(line string) // nil for none
@@ -89,7 +91,7 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	var written []record.Merge
 	var unplanned error
 	for _, env := range b.EnvsOf(in.Branch, st.DefaultEnv) {
-		if in.Env != "" && env.Name != in.Env {
+		if in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI() {
 			continue
 		}
 		env.Gate, env.RequireReview = cmp.Or(in.Gate, env.Gate), env.RequireReview || in.RequireReview

@@ -40,6 +40,8 @@ type host struct {
 	bot    *forgetest.User
 	token  string // "" where the app is who we are
 	secret string // of the webhook
+
+installations []*forgetest.Installation // on acme and other
 }
 
 func newHost(t testing.TB, d dialect) *host {
@@ -54,7 +56,7 @@ func newHost(t testing.TB, d dialect) *host {
 		h.app = must(h.forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"}))(t)
 		h.bot = h.app.BotUser()
 		for _, org := range []string{"acme", "other"} {
-			must(h.app.Install(org))(t)
+			h.installations = append(h.installations, must(h.app.Install(org))(t))
 		}
 		return h
 	}

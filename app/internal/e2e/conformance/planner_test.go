@@ -48,6 +48,7 @@ plan)
 apply)
 	paused "$(state).apply"
 	{ read -r from; read -r to; } <"$last"
+	echo "$to" >>"$(state).applies"
 	if [ "$(cat "$(state)")" != "$from" ]; then echo 'Error: Saved plan is stale' >&2; exit 1; fi
 	printf '%s' "$to" >"$(state)"
 	;;

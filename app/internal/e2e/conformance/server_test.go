@@ -1,6 +1,7 @@
 package conformance_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -30,6 +31,7 @@ type setup struct {
 	repositories []string // without their host, on every forge
 	sweep        time.Duration
 	others       []*host // more forges of the same kind
+	terraform    string  // "" for the stand-in
 }
 
 // newServer starts a server and lets the forges deliver to it.
@@ -87,7 +89,7 @@ func (s *server) configure(t testing.TB, h *host, more setup) string {
 	}
 	c := map[string]any{
 		"listen": "127.0.0.1:0", "externalUrl": "http://chant.test", "stateDir": filepath.Join(s.dir, "server"),
-		"terraform": newPlanner(t, s.dir, testenv.Planner(t)), "writablePaths": []string{state}, "isolation": "none",
+		"terraform": cmp.Or(more.terraform, newPlanner(t, s.dir, testenv.Planner(t))), "writablePaths": []string{state}, "isolation": "none",
 		"sweepInterval": "24h", "logLevel": "debug", "workers": 4,
 	}
 	for _, d := range dialects() {
