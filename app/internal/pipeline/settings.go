@@ -58,7 +58,7 @@ func (p *pipeline) readSettings() error {
 		p.settings[section.Name] = settings{section.Value}
 		problems = append(problems, checkKeys(section.Value, section.Name, settingKeys[p.Options.Generate])...)
 		for _, f := range section.Value.Fields {
-			problems = append(problems, checkMerged(f, section.Name+"."+f.Name)...)
+			problems = append(problems, checkValue(f, section.Name+"."+f.Name)...)
 		}
 	}
 	return problems.Err()
@@ -77,7 +77,10 @@ func checkKeys(n *project.Node, field string, known []string) (problems project.
 	return problems
 }
 
-func checkMerged(f project.Field, field string) (problems project.Problems) {
+func checkValue(f project.Field, field string) (problems project.Problems) {
+	if f.Value.Kind == project.Null {
+		return project.Problems{{File: f.Value.File, Line: f.Line, Field: field, Message: "has no value", Next: "set one, or remove the key"}}
+	}
 	kind, ok := merged[f.Name]
 	if !ok {
 		return nil
