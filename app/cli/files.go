@@ -224,7 +224,7 @@ func (h *Host) printDetails(r report.Report, member string) {
 
 func memberLine(m report.Member) string {
 	line := string(m.Status)
-	if len(m.UnknownInputs) > 0 {
+	if m.IsHole() {
 		var from []string
 		for _, u := range m.UnknownInputs {
 			from = append(from, u.From+"."+u.Output)
@@ -233,6 +233,9 @@ func memberLine(m report.Member) string {
 			line = "waits" // "planned" would say that there is something to read
 		}
 		return line + ", planned once " + strings.Join(from, ", ") + " is known"
+	}
+	if m.Previewed && m.Status == report.MemberPlanned {
+		line = "planned as a preview"
 	}
 	for _, part := range []struct {
 		n    int

@@ -36,7 +36,7 @@ func TestANewKindRunsThroughEveryCommand(t *testing.T) {
 func TestAChangedInputSelectsItsStep(t *testing.T) {
 	t.Parallel()
 	files := twoComponents()
-	files["c.component.yaml"] = component("c", "", "{kind: cfn-deploy, template: c.json}")
+	files["c.component.yaml"] = component("c", "", "{kind: unheard-of, template: c.json}")
 	w := newWorkspace(t, files)
 	w.push(map[string]string{"b.txt": "new"})
 	w.expect(Done, w.run("fan-out", ""))

@@ -28,7 +28,7 @@ func MembersOf(r report.Report) []Member {
 	}
 	rows := make([]Member, 0, len(r.Members))
 	for _, m := range r.Members {
-		row := Member{Wave: wave[m.Component], Name: m.Member, Component: m.Component, Status: string(m.Status), Unknown: len(m.UnknownInputs) > 0,
+		row := Member{Wave: wave[m.Component], Name: m.Member, Component: m.Component, Status: string(m.Status), Unknown: m.IsHole(),
 			Create: m.Counts.Create, Update: m.Counts.Update, Replace: m.Counts.Replace, Delete: m.Counts.Delete, Error: m.Error}
 		row.Remark = remark(r, m)
 		rows = append(rows, row)

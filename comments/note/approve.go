@@ -141,7 +141,7 @@ func needs(a Ask) string {
 // holesOf are the members that read what has no value yet, of so many.
 func holesOf(r report.Report) (holes []string, members int) {
 	for _, m := range r.Members {
-		if len(m.UnknownInputs) > 0 {
+		if m.IsHole() {
 			holes = append(holes, m.Member)
 		}
 	}

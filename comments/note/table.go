@@ -141,7 +141,7 @@ func countCells(in Input, m report.Member) string {
 			return fmt.Sprintf("%d | %d | %d | %d", t.Create, t.Update, t.Replace, t.Delete)
 		}
 	}
-	if len(m.UnknownInputs) > 0 {
+	if m.IsHole() {
 		return "? | ? | ? | ?"
 	}
 	if m.PlanDigest == nil {
@@ -249,6 +249,9 @@ func inputRemark(m report.Member) string {
 			from = append(from, u.From)
 		}
 		outputs = append(outputs, u.From+"."+u.Output)
+	}
+	if m.Previewed {
+		return fmt.Sprintf("preview with stand-ins for %s; needs another approval only if the real plan differs", nameList(outputs, 5))
 	}
 	return fmt.Sprintf("inputs from %s; re-checked on apply (%s), needs its own approval then", nameList(from, 5), nameList(outputs, 5))
 }

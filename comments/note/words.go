@@ -83,7 +83,7 @@ func waitingMembers(r report.Report) int {
 	n := 0
 	for _, m := range r.Members {
 		_, asked := r.LaterOf(m)
-		n += one(len(m.UnknownInputs) > 0 && !asked && r.Status != report.Applied)
+		n += one(m.IsHole() && !asked && r.Status != report.Applied)
 	}
 	return n
 }

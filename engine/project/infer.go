@@ -19,7 +19,9 @@ func Infer(components map[string]*Component, reader, upstream string, reads []Re
 	c := *components[reader]
 	c.DependsOn = append(slices.Clip(c.DependsOn), upstream)
 	for _, r := range reads {
-		if !slices.ContainsFunc(c.Reads(), func(o Read) bool { return o.Step == r.Step && o.Component == r.Component && o.Output == r.Output }) {
+		if !slices.ContainsFunc(c.Reads(), func(o Read) bool {
+			return o.Step == r.Step && o.Component == r.Component && o.Output == r.Output && (r.Path == nil || slices.Equal(o.Path, r.Path))
+		}) {
 			c.refs = append(slices.Clip(c.refs), r)
 		}
 	}

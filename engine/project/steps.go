@@ -15,6 +15,9 @@ func (c *Component) MemberOf(s Step) string {
 	if n := s.Input.Get("stack"); s.Gate == nil && n != nil && n.Kind == String && n.Text != "" && badRootName(n.Text) == "" {
 		return n.Text
 	}
+	if s.Kind == PublishArtifact { // its component often deploys a stack too
+		return c.Name + "-artifact"
+	}
 	return c.Name
 }
 

@@ -136,8 +136,10 @@ type Member struct {
 	PlanDigest    *digest.Digest `json:"planDigest"` // null when it did not plan
 	Status        MemberStatus   `json:"status"`
 	Counts        Counts         `json:"counts"`
-	UnknownInputs []UnknownInput `json:"unknownInputs,omitempty"` // counts print as "?" when any
-	Error         string         `json:"error,omitempty"`
+	UnknownInputs []UnknownInput `json:"unknownInputs,omitempty"` // counts print as "?" when any, unless Previewed
+	// Previewed says that the plan was made with stand-ins for UnknownInputs.
+	Previewed bool   `json:"previewed,omitempty"`
+	Error     string `json:"error,omitempty"`
 	// BlockedBy is the component whose failure or wait holds this one back. Ours.
 	BlockedBy string `json:"blockedBy,omitempty"`
 	// Moved: the step found that its target changed since the plan and applied
@@ -343,3 +345,6 @@ type Provisioner struct {
 	Address string `json:"address"` // of the resource
 	Type    string `json:"type"`    // local-exec, remote-exec, file
 }
+
+// IsHole reports whether the member waits for an input and has no preview.
+func (m Member) IsHole() bool { return len(m.UnknownInputs) > 0 && !m.Previewed }

@@ -72,6 +72,9 @@ func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []ru
 		if readsWithin(earlier, now) {
 			continue // any value passed within the group is approved
 		}
+		if earlier.AllowsAny(now) {
+			continue
+		}
 		then := run.PlannedRead(now.From, now.Output, digest.Value{}, now.Sensitive)
 		for _, r := range earlier.Reads {
 			if r.From == now.From && r.Output == now.Output {

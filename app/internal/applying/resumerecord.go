@@ -230,8 +230,12 @@ func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
 		for _, read := range m.Reads {
 			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: read.Hash})
 		}
+		hash := ""
+		if m.Previewed { // as in a group, any value is approved
+			hash = resume.Within
+		}
 		for _, read := range m.Unknown {
-			out[name] = append(out[name], resume.Read{From: read.Component, Output: read.Output})
+			out[name] = append(out[name], resume.Read{From: read.Component, Output: read.Output, Hash: hash})
 		}
 		for _, read := range m.Within {
 			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: resume.Within})

@@ -133,6 +133,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	}
 	if !a.byComponents() || len(a.roundGate(ready[0])) > 0 {
 		covered = uncoverMoved(covered, a.moved(set))
+		covered = a.uncoverReshaped(covered, set)
 	}
 	var names []string
 	for _, v := range covered.Uncovered() {

@@ -147,6 +147,9 @@ func (ex *Executor) hold(ctx context.Context, unit []string) (held bool, err err
 		case len(moved) > 0:
 			ex.Session.Progress(name + " is held: an input moved")
 			return true, ex.update(ctx, func() error { return ex.State.Hold(name, moved) })
+		case ex.Tasks[name].previewed():
+			ex.Session.Progress(name + " is held: its preview is checked with the real inputs")
+			return true, ex.update(ctx, func() error { return ex.State.Hold(name, nil) })
 		}
 	}
 	for _, name := range unit {
@@ -232,4 +235,8 @@ func (t *Task) group() *planning.GroupPlan {
 		return nil
 	}
 	return t.Set.GroupOf(t.Member())
+}
+
+func (t *Task) previewed() bool {
+	return t.Set != nil && !t.IsGate() && t.Set.Members[t.Member()].Previewed
 }

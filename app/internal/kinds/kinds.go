@@ -20,6 +20,8 @@ type Kind struct {
 	// A change to one selects the step and changes its source hash. A step with no inputs
 	// is not planned. Fields of input that wait for an upstream output are absent.
 	Inputs func(repo fs.FS, projectDir string, input map[string]digest.Value) ([]string, error)
+	// Links returns what a step exports and imports by name. It may be nil, and leaves errors to Inputs.
+	Links func(repo fs.FS, projectDir, member string, input map[string]digest.Value) Links
 	// Instances reports that the driver honours Target.Instance and Target.Destroy, which
 	// pull request environments need.
 	Instances bool
@@ -54,6 +56,6 @@ type Driver interface {
 	// it never started.
 	Recover(ctx context.Context, p engine.Planned) (out engine.Outcome, found bool, err error)
 	// Outputs returns the current outputs, or none if the step was never applied. Fields of
-	// t.Input that read an upstream output are absent.
+	// t.Input whose upstream output has no value are absent.
 	Outputs(ctx context.Context, t engine.Target) (map[string]engine.Output, error)
 }

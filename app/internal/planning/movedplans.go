@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -48,7 +49,9 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 			continue
 		}
 		p.makeHoles(ctx, members, moved)
-		return groups, members, nil
+		p.previewHoles(ctx, members)
+		p.refuseSharedStates(ctx, members)
+		return groups, members, ctx.Err()
 	}
 }
 
@@ -110,8 +113,13 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 
 // valid reports whether a member's failure to plan can be due to its inputs.
 func (p *planner) valid(ctx context.Context, m *member) bool {
+	if m.Step().RootOf() == "" { // the preview reports an invalid step
+		driver, _, _ := p.bind(m.StepRef, nil)
+		_, can := driver.(kinds.Previewer)
+		return can
+	}
 	validator, can := p.driver.(engine.Validator)
-	if !can || m.Step().RootOf() == "" {
+	if !can {
 		return false
 	}
 	p.in.trees.remove(m.name) // the failed plan may have changed its files

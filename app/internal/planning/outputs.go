@@ -50,7 +50,7 @@ func (o *Outputs) merged(ctx context.Context, refs []StepRef) (outputs, error) {
 	for _, ref := range refs {
 		o.mu.Lock()
 		if o.steps[ref.id()] == nil {
-			o.steps[ref.id()] = sync.OnceValues(func() (outputs, error) { return o.session.readOutputs(ctx, ref) })
+			o.steps[ref.id()] = sync.OnceValues(func() (outputs, error) { return o.read(ctx, ref) })
 		}
 		read := o.steps[ref.id()]
 		o.mu.Unlock()
@@ -63,14 +63,24 @@ func (o *Outputs) merged(ctx context.Context, refs []StepRef) (outputs, error) {
 	return all, nil
 }
 
-func (s *Session) readOutputs(ctx context.Context, ref StepRef) (outputs, error) {
+func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
+	s := o.session
 	if _, err := s.in.kinds.Of(ref.Step()); err != nil {
 		return nil, nil //nolint:nilerr // gates and unsupported steps have no outputs
 	}
 	if err := s.in.Open.Of(ref.Member()); err != nil {
 		return nil, err
 	}
-	values, _, err := project.Resolve(ref.Step(), project.Inputs{Env: s.in.Env.Name, Vars: s.in.Env.Vars})
+	var u upstream
+	if ref.Step().RootOf() == "" && !ref.IsRollback() { // an upstream output may name its target
+		u = o.forStep(ctx, ref)
+	}
+	for _, read := range ref.outputReads() {
+		if err := u.errs[read.Component]; err != nil {
+			return nil, err
+		}
+	}
+	values, _, err := u.resolve(ref.Step(), s.in.Env)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +213,7 @@ func (o *Outputs) Compare(ctx context.Context, ref StepRef, m *PlannedMember) (m
 	for _, read := range m.Unknown {
 		reads = append(reads, run.PlannedRead(read.Component, read.Output, digest.Value{}, false))
 	}
-	reads = append(reads, m.Reads...)
+	reads = append(slices.DeleteFunc(reads, m.AllowsAny), m.Reads...)
 	var sources []string
 	for _, read := range reads {
 		sources = lists.Union(sources, []string{read.From})

@@ -63,7 +63,9 @@ type PlannedMember struct {
 	// group.
 	Reads   []run.InputRead `json:"reads"`
 	Within  []run.InputRead `json:"within,omitempty"`
-	Unknown []project.Read  `json:"unknown"` // reads without a value: the member is a hole
+	Unknown []project.Read  `json:"unknown"` // reads without a value: the member is a hole or a preview
+	// Previewed says that the document shows a plan made with stand-ins for Unknown.
+	Previewed bool `json:"previewed,omitempty"`
 	// Done marks a member already applied at this commit with the same reads. It is not applied again.
 	Done  bool   `json:"done,omitempty"`
 	Error string `json:"error"`
@@ -131,7 +133,7 @@ func (p *PlanSet) LockMessage() string {
 	return strings.Join(messages, "\n")
 }
 
-// Holes returns the members with unknown inputs.
+// Holes returns the members with unknown inputs, previewed or not.
 func (p *PlanSet) Holes() []string {
 	var out []string
 	for name, m := range p.Members {

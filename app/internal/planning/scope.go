@@ -145,6 +145,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		return err
 	}
 	s.linkRemoteStates()
+	s.linkImports()
 	s.markSecretReaders(s.secretReaders)
 	in.scope, in.Project.Components = s, slices.Clone(in.Project.Components)
 	for i, c := range in.Project.Components {

@@ -18,6 +18,7 @@ import (
 type stepInputs struct {
 	files *tfscan.Inputs
 	err   error // why the step cannot be planned
+	links kinds.Links
 }
 
 func (in PlanInput) kindOf(step project.Step) (kinds.Kind, error) {
@@ -45,7 +46,7 @@ func (in PlanInput) scanSteps(s *scanned) error {
 			if err != nil {
 				return fmt.Errorf("reading the inputs of %s: %w", ref.Member(), err)
 			}
-			s.steps[ref.id()] = &stepInputs{files, problem}
+			s.steps[ref.id()] = &stepInputs{files, problem, in.linksOf(s, ref)}
 			if ref.IsRollback() || c.Disabled || !in.Env.Has(c.Name) {
 				continue
 			}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -39,8 +40,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		m.planned.Planned.NoChanges = true
 		return p.planComposition(m, "")
 	}
-	kind, err := p.in.kindOf(m.Step())
-	if err := cmp.Or(err, p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
+	if err := cmp.Or(p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
 		return err
 	}
 	u := p.outputs.forStep(ctx, m.StepRef)
@@ -59,30 +59,41 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
 		return p.missingVar(m, unresolved[i])
 	}
-	if m.planned.Unknown = unresolved; len(unresolved) > 0 {
+	if m.planned.Unknown = slices.Concat(unresolved, u.missingImports(m.StepRef)); len(m.planned.Unknown) > 0 {
 		return nil
-	}
-	if err := p.in.scope.checkInputs(kind, m.StepRef, values); err != nil {
-		return err
 	}
 	m.planned.Reads = u.reads(m.StepRef)
 	driver, target, err := p.bind(m.StepRef, values)
 	if err != nil {
 		return err
 	}
-	target.Secrets, target.Made = p.in.scope.secrets(m.StepRef, u), m.made
+	target.Made = m.made
+	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
+	if err == nil {
+		m.planned.Planned, m.part = planned, planned.Part
+	}
+	return err
+}
+
+// callDriver makes a plan or a preview, with a log and a timeout.
+func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target engine.Target, plan func(context.Context, engine.Target, engine.Sink) (engine.Planned, error)) (engine.Planned, error) {
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.in.scope.checkInputs(kind, m.StepRef, target.Input)); err != nil {
+		return engine.Planned{}, err
+	}
+	target.Secrets = p.in.scope.secrets(m.StepRef, u)
 	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
-	planned, err := driver.Plan(stepCtx, target, step.Line)
+	planned, err := plan(stepCtx, target, step.Line)
 	if interrupted := step.End(); err != nil {
 		userErr, forUser := errors.AsType[*engine.Told](err)
-		if m.rejected = forUser && interrupted == nil; m.rejected && m.Step().RootOf() == "" {
+		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
+		if m.rejected && m.Step().RootOf() == "" {
 			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform names its own files
 		}
-		return cmp.Or(interrupted, err)
+		return engine.Planned{}, cmp.Or(interrupted, err)
 	}
 	planned.Target = engine.Target{} // credentials and values are not stored with the plan
-	m.planned.Planned, m.part = planned, planned.Part
-	return nil
+	return planned, nil
 }
 
 func (p *planner) missingVar(m *member, read project.Read) error {

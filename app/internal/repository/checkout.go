@@ -54,6 +54,13 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 	if err != nil {
 		return nil, err
 	}
+	for _, p := range workspace.Projects {
+		for i, c := range p.Components {
+			if p.Components[i], err = c.WithArtifacts(); err != nil {
+				return nil, err
+			}
+		}
+	}
 	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, tree: tfscan.NewTree(os.DirFS(dir))}, nil
 }
 

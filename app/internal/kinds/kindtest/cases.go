@@ -103,7 +103,11 @@ func (s *suite) wantOutputs(want map[string]engine.Output) {
 }
 
 func (s *suite) lifecycle() {
-	s.wantOutputs(nil)
+	change := changeset.Create
+	if !s.ContentAddressed {
+		change = changeset.Update
+		s.wantOutputs(nil)
+	}
 	create := s.plan(s.target("one"))
 	s.wantAction(create, changeset.Create)
 	planLines := len(s.log)
@@ -121,7 +125,7 @@ func (s *suite) lifecycle() {
 		s.Errorf("changes remain after the apply: %+v", p.Part.Entries)
 	}
 	update := s.plan(s.target("two"))
-	s.wantAction(update, changeset.Update)
+	s.wantAction(update, change)
 	s.apply(update)
 	s.wantDeployed(update.Target, "two")
 	// After a revert the used plan matches the target again, and must still be refused.

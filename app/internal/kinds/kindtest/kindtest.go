@@ -19,6 +19,8 @@ type Fixture struct {
 	Kind        kinds.Kind
 	Runtime     kinds.Runtime
 	Credentials []string
+	// ContentAddressed says that each value is a new object, whose outputs are known before it exists.
+	ContentAddressed bool
 	// Step returns the fields of a step that deploys value, and the files that it reads,
 	// relative to the project.
 	Step func(member, value string) (input, files map[string]string)
