@@ -95,8 +95,8 @@ func (d *drivers) unendedGroups() ([]engine.UnendedGroup, error) {
 func (d *drivers) locksDir() string { return filepath.Join(d.config.StateDir, "locks") }
 
 func (d *drivers) settings(repo engine.Repo, env, binary string, kind usecase.CredentialKind) terraform.Config {
-	// A project that names tofu gets it from PATH; any other gets the configured binary.
-	if binary != "tofu" || strings.HasPrefix(filepath.Base(d.config.Terraform), "tofu") {
+	// A project that names a fork gets it from PATH; any other gets the configured binary.
+	if binary == "" || binary == "terraform" || strings.HasPrefix(filepath.Base(d.config.Terraform), binary) {
 		binary = d.config.Terraform
 	}
 	downloads := ""

@@ -84,6 +84,9 @@ type GroupFallback struct {
 
 // PlannedGroup is one plan for several members, saved.
 type PlannedGroup struct {
+	// Root is the text of the generated root, without secrets.
+	Root string `json:"-"`
+
 	Target GroupTarget `json:"target"`
 	// Fallbacks are sorted by member. When there is any, nothing else is set.
 	Fallbacks []GroupFallback `json:"fallbacks"`

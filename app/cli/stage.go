@@ -117,6 +117,7 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	return &usecase.Stage{
 		Drivers: d, Kinds: h.kinds, Credentials: credentials, Dir: filepath.Join(c.state, "runs"),
 		Version: h.Version, DefaultEnv: defaultEnv, Now: h.Now, NewID: uuid.NewString, Fault: h.fault,
+		ShowGroup: func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) },
 	}, d, nil
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/chant-bot/chant/app/cli"
@@ -13,10 +14,15 @@ type ciCmd struct {
 	Serve     ciServeCmd   `cmd:"" help:"Poll the repository and run the stages, without CI jobs or webhooks."`
 }
 
-type ciServeCmd struct{ cli.CIServeOptions }
+type ciServeCmd struct {
+	cli.CIServeOptions
+
+	Environment string `arg:"" optional:"" help:"Same as --env."`
+}
 
 // Run implements the command.
 func (c *ciServeCmd) Run(ctx context.Context, h *cli.Host) error {
+	c.Env = cmp.Or(c.Environment, c.Env)
 	return cli.CIServe(ctx, h, c.CIServeOptions)
 }
 

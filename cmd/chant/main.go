@@ -25,6 +25,7 @@ type commands struct {
 	Demo       Demo          `cmd:"" help:"Run a local demo, from pull request to apply."`
 	Components componentsCmd `cmd:"" help:"Plan and apply the components of this checkout."`
 	Run        runCmd        `cmd:"" help:"Run one component of this checkout, or all of them, without a pull request."`
+	Lifecycle  lifecycleCmd  `cmd:"" help:"Compare declared stacks and manifests with what is deployed."`
 	CI         ciCmd         `cmd:"" name:"ci" help:"Run CI stages and tag green commits."`
 	Approve    approveCmd    `cmd:"" help:"Approve exactly one plan at a gate."`
 	Revoke     revokeCmd     `cmd:"" help:"Revoke all existing approvals at a gate."`

@@ -92,7 +92,7 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 	})
 	root.BackendConfig = r.backendConfig(o)
 	if o.has("binary") {
-		root.Binary = o.oneOf("binary", "terraform", "tofu")
+		root.Binary = o.oneOf("binary", "terraform", "tofu", "choudoufu")
 	}
 	root.Version = o.name("version", exactVersion, "an exact version, such as 1.9.8")
 	root.Watch = o.words("watch", badWatch)
@@ -102,7 +102,7 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 		o.oneOf("delete", "never", "owned-only", "gated")
 	}
 	for _, name := range []string{"delete", "estate"} {
-		if o.has(name) && binary != "choudoufu" {
+		if o.has(name) && binary != "choudoufu" && root.Binary != "choudoufu" {
 			o.fail(name, fmt.Sprintf("remove it or set terraform.binary to %q", "choudoufu"), "%s does not support it, so it would have no effect", binary)
 		}
 	}

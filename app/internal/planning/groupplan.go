@@ -65,6 +65,9 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 	if len(one.refused) > 0 {
 		return &plannedGroup{refused: one.refused}
 	}
+	if p.ShowGroup != nil {
+		p.ShowGroup(p.in.Project.Dir, g.ID, planned.Root)
+	}
 	one.take(planned, outside, g)
 	return one
 }

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -118,12 +119,14 @@ func (in PlanInput) composeOff() string {
 
 // live returns the components that may have no state. With choudoufu, any root may be live.
 func (in PlanInput) live() map[string]bool {
-	live := map[string]bool{}
-	if c := in.Project.Config; c == nil || c.Terraform == nil || c.Terraform.Binary != "choudoufu" {
-		return live
+	live, binary := map[string]bool{}, ""
+	if c := in.Project.Config; c != nil && c.Terraform != nil {
+		binary = c.Terraform.Binary
 	}
-	for _, c := range in.Project.Components {
-		live[c.Name] = true
+	for root, component := range in.Project.Claims() {
+		if cmp.Or(in.Project.Roots[root].Binary, binary) == "choudoufu" {
+			live[component] = true
+		}
 	}
 	return live
 }

@@ -73,11 +73,17 @@ func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, 
 	if err != nil {
 		return nil, err
 	}
-	if s, err = s.Open(ctx, stage.ForPlan); err != nil {
+	return s.plan(ctx, selection, warnings)
+}
+
+func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings []string) (*PlanSet, error) {
+	s, err := s.Open(ctx, stage.ForPlan)
+	if err != nil {
 		return nil, err
 	}
 	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepID]*member{}}
-	in, selection.Waves = s.in, filterWaves(selection.Waves, p.planned)
+	in := s.in
+	selection.Waves = filterWaves(selection.Waves, p.planned)
 	if err := p.prepare(ctx, selection.Order()); err != nil {
 		return nil, err
 	}

@@ -58,6 +58,8 @@ type Stage struct {
 	NewID      func() string // for runs and tokens, unique
 	// Fault logs an internal error and returns a reference to it.
 	Fault func(context.Context, error) (ref string)
+	// ShowGroup receives the generated root of each planned group. It may be nil.
+	ShowGroup func(projectDir, group, text string)
 }
 
 // TerraformDriver returns the Terraform driver of a project. It is nil if Terraform is not installed

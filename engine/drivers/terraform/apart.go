@@ -77,6 +77,9 @@ func (w *workdir) place() (string, error) {
 	if len(w.t.Apart) > 0 {
 		return w.apart()
 	}
+	if w.live() {
+		return "estate:" + w.config.Estate, nil
+	}
 	kind, config, err := w.backend()
 	if err != nil {
 		return "", err

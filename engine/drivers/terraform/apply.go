@@ -21,8 +21,8 @@ import (
 // Apply applies exactly the saved plan, under a supervisor that outlives this
 // process. The target's worktree may be the one that was planned in or a fresh
 // checkout of the same commit. A plan that went stale, and any other end but
-// success, is a failed Outcome and Moved stays false: the tool refuses and says
-// why. A run directory is applied from once.
+// success, is a failed Outcome in which the tool says why. Only choudoufu reports
+// Moved. A run directory is applied from once.
 func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
 	name := p.Target.Root.Name
 	supervised := filepath.Join(p.Target.RunDir, applyDir)
@@ -172,7 +172,7 @@ func (w *workdir) settle(ctx context.Context, res exec.Result, interrupted error
 		if interrupted != nil {
 			text = fmt.Sprintf("interrupted (%v): %s", interrupted, text)
 		}
-		out := engine.Outcome{Error: text}
+		out := engine.Outcome{Error: text, Moved: w.targetMoved(res)}
 		if w.d.keepErrored(ctx, w.t, isPrinted(res.Stderr), &out); out.Fault == nil {
 			w.d.seenToEnd(w.t)
 		}

@@ -44,5 +44,5 @@ func (w *workdir) rereadsVariables() bool {
 	rest, v1 := strings.CutPrefix(w.engine, "tofu 1.")
 	minor, _, _ := strings.Cut(rest, ".")
 	n, _ := strconv.Atoi(minor)
-	return w.d.planner == "tofu" && (!v1 || n >= 8)
+	return (w.d.planner == "tofu" || w.d.planner == "choudoufu") && (!v1 || n >= 8)
 }

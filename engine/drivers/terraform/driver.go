@@ -134,9 +134,6 @@ func Find(name string) (binary, planner string, err error) {
 		return "", "", engine.Tell(fmt.Errorf("%s cannot be run: %w", name, err))
 	}
 	planner = plans.PlannerOf(binary)
-	if planner != "terraform" && planner != "tofu" {
-		return "", "", engine.Tell(fmt.Errorf("%s is a %s, which this version does not run", name, planner))
-	}
 	// Behind the wall only the file itself is visible, not the links to it.
 	if binary, err = filepath.EvalSymlinks(binary); err != nil {
 		return "", "", fmt.Errorf("finding %s: %w", name, err)

@@ -60,6 +60,7 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 	if fallback != nil {
 		return engine.PlannedGroup{Target: t, Fallbacks: grp.dissolve(*fallback)}, nil
 	}
+	p.Root = grp.shownRoot(all)
 	return p, nil
 }
 
@@ -101,10 +102,11 @@ func whole(kind report.FallbackKind, err error) (*engine.GroupFallback, error) {
 
 // prepare writes the generated root and the joined state, and initialises.
 func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFallback, error) {
-	text, fallback, err := grp.rootText(all)
+	calls, fallback, err := grp.calls(all)
 	if err != nil || fallback != nil {
 		return fallback, err
 	}
+	text := composed.Root(calls)
 	if err := grp.root.runDir.WriteFile(rootFile, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("saving the root of the group %s: %w", grp.t.Group, err)
 	}
@@ -131,8 +133,8 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 	return whole(report.FallbackProvider, grp.root.initialise(ctx, grp.sink))
 }
 
-// rootText is the generated root.
-func (grp *group) rootText(all []*surveyed) (string, *engine.GroupFallback, error) {
+// calls returns the module calls of the generated root.
+func (grp *group) calls(all []*surveyed) ([]composed.Call, *engine.GroupFallback, error) {
 	ids := map[string]string{}
 	for _, m := range grp.members {
 		ids[m.Target.Member] = m.id
@@ -142,16 +144,16 @@ func (grp *group) rootText(all []*surveyed) (string, *engine.GroupFallback, erro
 		for _, r := range m.Reads {
 			output, _, _ := strings.Cut(r.Output, ".")
 			if _, declared := grp.outputs(all, r.Member)[output]; !declared {
-				return "", &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackReads, Reason: fmt.Sprintf("%s declares no output %s", r.Member, output)}, nil
+				return nil, &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackReads, Reason: fmt.Sprintf("%s declares no output %s", r.Member, output)}, nil
 			}
 		}
 		arguments, fallback := m.arguments(ids, all[i].config)
 		if fallback != nil {
-			return "", fallback, nil
+			return nil, fallback, nil
 		}
 		source, err := filepath.Rel(grp.root.dir, m.w.dir)
 		if err != nil {
-			return "", nil, fmt.Errorf("finding root %s from its group: %w", m.w.t.Root.Name, err)
+			return nil, nil, fmt.Errorf("finding root %s from its group: %w", m.w.t.Root.Name, err)
 		}
 		call := composed.Call{ID: m.id, Source: filepath.ToSlash(source), Arguments: arguments, Outputs: all[i].config.Outputs}
 		for _, name := range m.After {
@@ -159,7 +161,7 @@ func (grp *group) rootText(all []*surveyed) (string, *engine.GroupFallback, erro
 		}
 		calls = append(calls, call)
 	}
-	return composed.Root(calls), nil, nil
+	return calls, nil, nil
 }
 
 // arguments are the expressions of the member's module call.

@@ -105,6 +105,9 @@ func (w *workdir) forget() error {
 // writable directory: it would vanish with the checkout or the wall's mounts,
 // and what was applied would be forgotten.
 func (w *workdir) checkState() error {
+	if w.live() && len(w.t.Apart) == 0 {
+		return nil
+	}
 	kind, config, err := w.backend()
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
@@ -53,10 +54,13 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 		return engine.Planned{}, err
 	}
 	p.File, p.Hash, p.NoChanges = made.file, made.hash, made.noChanges
-	p.Warnings = w.render(append(w.variableWarnings(), w.warnings...))
 	if p, err = w.d.describe(p, made.json); err != nil {
 		return engine.Planned{}, err
 	}
+	if err := w.checkLive(p.Part); err != nil {
+		return engine.Planned{}, err
+	}
+	p.Warnings = append(w.render(append(w.variableWarnings(), w.warnings...)), p.Warnings...)
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	_, h.NewSecrets = unmarkedSecrets(made.json)
@@ -81,6 +85,9 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 		return madePlan{}, err
 	}
 	args := []string{"plan", "-input=false", "-no-color", "-json", "-lock=false", "-detailed-exitcode"}
+	if w.live() {
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // which it refuses
+	}
 	if w.t.Destroy {
 		args = append(args, "-destroy")
 	}
@@ -89,6 +96,9 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 	res, err := w.run(ctx, c)
 	if err != nil {
 		return madePlan{}, err
+	}
+	if w.live() {
+		res.Stdout = nil // the text plan, which is redacted elsewhere
 	}
 	log, errs := w.readMessages(res.Stdout)
 	defer w.log(sink, log+string(res.Stderr))

@@ -104,13 +104,13 @@ func configFiles(tree fs.FS, dir, planner string) ([]string, error) {
 	all := slices.Concat(names, overrides)
 	return slices.DeleteFunc(all, func(name string) bool {
 		tofu := strings.Replace(name, ".tf", ".tofu", 1)
-		return planner == "tofu" && tofu != name && slices.Contains(all, tofu)
+		return (planner == "tofu" || planner == "choudoufu") && tofu != name && slices.Contains(all, tofu)
 	}), nil
 }
 
 func cutConfig(name, planner string) (base string, ok bool) {
 	endings := []string{".tf.json", ".tf"}
-	if planner == "tofu" {
+	if planner == "tofu" || planner == "choudoufu" {
 		endings = append(endings, ".tofu.json", ".tofu")
 	}
 	for _, ending := range endings {
@@ -316,7 +316,7 @@ func (r *reader) address(name string) string {
 	}
 	if len(parts) == 2 {
 		host := "registry.terraform.io"
-		if r.planner == "tofu" {
+		if r.planner == "tofu" || r.planner == "choudoufu" {
 			host = "registry.opentofu.org"
 		}
 		parts = append([]string{host}, parts...)

@@ -20,6 +20,7 @@ import (
 type Root struct {
 	Files     int    // number of configuration files
 	Backend   string // empty for none
+	Estate    string // of a live choudoufu root
 	Variables map[string]Variable
 	// Undeclared are the assignments in variable files that match no variable.
 	Undeclared []Assignment
@@ -53,7 +54,7 @@ var (
 	autoVars   = regexp.MustCompile(`(^terraform|\.auto)\.tfvars(\.json)?$`)
 )
 
-// Read reads the root in dir. planner is terraform or tofu; env holds KEY=VALUE pairs.
+// Read reads the root in dir. planner is terraform or a fork of it; env holds KEY=VALUE pairs.
 func Read(tree fs.FS, dir, planner string, varFiles, env []string) Root {
 	r := reader{Root{Variables: map[string]Variable{}}, map[string][]string{}}
 	var files, overrides, auto []string
@@ -62,7 +63,7 @@ func Read(tree fs.FS, dir, planner string, varFiles, env []string) Root {
 		switch m := configFile.FindStringSubmatch(e.Name()); {
 		case autoVars.MatchString(e.Name()):
 			auto = append(auto, e.Name())
-		case m == nil || e.IsDir() || m[1] == "tofu" && planner != "tofu":
+		case m == nil || e.IsDir() || m[1] == "tofu" && planner == "terraform":
 		case override.MatchString(e.Name()):
 			overrides = append(overrides, e.Name())
 		default:
@@ -70,8 +71,15 @@ func Read(tree fs.FS, dir, planner string, varFiles, env []string) Root {
 		}
 	}
 	for _, name := range slices.Concat(files, overrides) {
-		r.config(parse(tree, path.Join(dir, name)))
+		body := parse(tree, path.Join(dir, name))
+		r.config(body)
+		for _, settings := range blocks(body, "terraform") {
+			for _, live := range blocks(settings.Body, "live") {
+				r.estate(live.Body)
+			}
+		}
 	}
+	r.estate(parse(tree, path.Join(dir, "estate.chdf.hcl")))
 	for _, file := range slices.Concat(auto, varFiles) {
 		attributes, _ := parse(tree, path.Join(dir, file)).JustAttributes()
 		for name, a := range attributes {
@@ -164,4 +172,11 @@ func leaves(e hcl.Expression) []string {
 		}
 	}
 	return found
+}
+
+func (r *reader) estate(body hcl.Body) {
+	content, _, _ := body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "estate"}}})
+	if a := content.Attributes["estate"]; a != nil {
+		r.Estate = strings.Join(leaves(a.Expr), "")
+	}
 }

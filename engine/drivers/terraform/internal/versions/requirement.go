@@ -69,6 +69,9 @@ func readRequirement(req Request, defaultPlanner string) (requirement, error) {
 		planners = append(planners, tofu)
 	}
 	p := pin{planners[0], req.Root.Version, fmt.Sprintf("version in %s:%d", req.Root.File, req.Root.Line)}
+	if p.planner == choudoufu && p.text == "" { // it checks required_version itself
+		return requirement{planner: choudoufu}, nil
+	}
 	if p.text == "" {
 		if p, err = nearestPin(top.FS(), dir, planners); err != nil {
 			return requirement{}, err

@@ -19,6 +19,7 @@ import (
 const (
 	terraform = "terraform"
 	tofu      = "tofu"
+	choudoufu = "choudoufu"
 )
 
 // Config holds the operator's settings.
@@ -86,7 +87,7 @@ func (c *Chooser) Choose(ctx context.Context, req Request) (Binary, error) {
 func (c *Chooser) Exact(ctx context.Context, name string) (Binary, error) {
 	planner, number, _ := strings.Cut(name, " ")
 	v, err := version.NewSemver(number)
-	if err != nil || planner != terraform && planner != tofu {
+	if err != nil || planner != terraform && planner != tofu && planner != choudoufu {
 		return Binary{}, fmt.Errorf("%q is not a version of terraform or tofu", name)
 	}
 	b, err := c.satisfy(ctx, requirement{planner: planner, exact: v, origins: []string{number}})
@@ -112,6 +113,9 @@ func (c *Chooser) satisfy(ctx context.Context, want requirement) (Binary, error)
 	available = append(available, c.downloaded(want.planner)...)
 	if i := slices.IndexFunc(available, want.accepts); i >= 0 {
 		return c.confirm(ctx, want.planner, available[i])
+	}
+	if want.planner == choudoufu {
+		return Binary{}, fmt.Errorf("%s is required; put it on PATH, since chant cannot download it", want)
 	}
 	if c.cfg.DownloadDir == "" {
 		return Binary{}, errors.Join(defaultErr, unavailable(want, available))
