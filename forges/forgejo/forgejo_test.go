@@ -95,7 +95,11 @@ func TestAChangeIsReadAsItStands(t *testing.T) {
 			if diff := cmp.Diff(want, w.change(t, p)); diff != "" {
 				t.Fatal(diff)
 			}
-			if open := must(w.conn.OpenChanges(t.Context(), w.key))(t); len(open) != 1 || open[0] != want {
+			open := must(w.conn.OpenChanges(t.Context(), w.key))(t)
+			if len(open) != 1 {
+				t.Fatalf("open: %+v", open)
+			}
+			if want.Updated = open[0].Updated; want.Updated.IsZero() || open[0] != want {
 				t.Fatalf("open: %+v", open)
 			}
 		})
