@@ -37,6 +37,9 @@ func (w *world) mainPass(next *row, n *note, handed *resume.Record) *pass {
 // allowed is the main pass under what was approved, nil for none.
 func (w *world) allowed(next *row, n *note) *pass {
 	c := w.uncoverHeld(next, cover.ByMerges(w.carried(next.commit), n.side, n.nothing()))
+	if everything(c, cover.NothingToDo) { // an empty plan is recorded without any approval
+		next.gate = nil
+	}
 	due := n.withoutHoles(c).Uncovered()
 	p := w.pass(n, n.digest, nil, w.covering(next, c))
 	if len(due) == 0 || w.planted == "coverage is not asked" {
