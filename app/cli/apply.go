@@ -53,7 +53,7 @@ func (o ApplyOptions) check() error {
 	case o.Wave < 0:
 		return Misuse("--wave %d: waves are numbered from 1", o.Wave)
 	case o.Wave > 0 && o.Resume == "":
-		return Misuse("--wave needs the resume record of the earlier waves: add --resume")
+		return Misuse("--wave needs the resume record of the earlier waves: add --resume, or set CHANT_RESUME_KEY for ci run apply")
 	}
 	return nil
 }
@@ -87,6 +87,9 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	}
 	switch {
 	case newest && o.Head == "":
+		if d := where.declaration; d != nil && d.Green == nil {
+			return undeclared(d.File)
+		}
 		in.Commit = ""
 	case found != nil: // it is known before anything can fail
 		if err := found(commit); err != nil {
@@ -260,7 +263,9 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 			}
 		}
 	}
-	h.post(ctx, c, where, pulls, out)
+	if o.Wave < 2 || a.Report.Status != report.Nothing { // otherwise an earlier wave posted the result
+		h.post(ctx, c, where, pulls, out)
+	}
 	err := h.conclude(o.CommonOptions, out)
 	switch {
 	case failure != nil:

@@ -126,8 +126,10 @@ func (a *Apply) atGateBefore(r resume.Record, member string) bool {
 	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
 }
 
-// PastLastWave reports whether OnlyWave is beyond the last wave.
-func (a *Apply) PastLastWave() bool { return a.Set != nil && a.OnlyWave > len(a.Set.Selection.Waves) }
+// PastLastWave reports whether OnlyWave is beyond the last wave. Wave 1 never is, because it reports an empty plan.
+func (a *Apply) PastLastWave() bool {
+	return a.Set != nil && a.OnlyWave > max(1, len(a.Set.Selection.Waves))
+}
 
 // WaveEnded reports whether OnlyWave has finished and later waves remain.
 func (a *Apply) WaveEnded() bool {
