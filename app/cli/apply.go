@@ -263,7 +263,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 			}
 		}
 	}
-	if o.Wave < 2 || a.Report.Status != report.Nothing { // otherwise an earlier wave posted the result
+	if !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
 		h.post(ctx, c, where, pulls, out)
 	}
 	err := h.conclude(o.CommonOptions, out)

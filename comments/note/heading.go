@@ -125,6 +125,14 @@ func waitsAt(in Input) string {
 	if a, ok := waitingAt(in.Report); ok {
 		return a.name + " " + wanted(in) + " at " + Inline(a.gate)
 	}
+	for _, w := range in.Report.Waves {
+		if w.Wave > 1 && w.Status == report.WaveNotStarted {
+			return fmt.Sprintf("wave %d has not started", w.Wave)
+		}
+		if w.Status != report.WaveApplied {
+			break
+		}
+	}
 	return wanted(in)
 }
 

@@ -138,3 +138,8 @@ func (a *Apply) WaveEnded() bool {
 	return a.OnlyWave > 0 && a.Report.Status == report.Waiting && a.Passes().Halted() == "" &&
 		slices.ContainsFunc(a.Report.Waves, left) && !slices.ContainsFunc(a.Report.Waves, waits)
 }
+
+// WaveSkipped reports whether OnlyWave did not start because an earlier wave waits or finished the commit.
+func WaveSkipped(a *Apply) bool {
+	return a.OnlyWave > 1 && len(a.State.Members) == 0 && (a.Report.Status == report.Waiting || a.Report.Status == report.Nothing)
+}
