@@ -25,10 +25,13 @@ var ErrNoPreview = errors.New("not previewed")
 const ImportPath = "<import>"
 
 // Links are the names through which steps of one kind share values, apart from their fields.
+// In the input that Kind.Links receives, a value that waits for an upstream output is null.
 type Links struct {
-	// Scope is where the names are visible, such as a region.
+	// Scope is where the names are visible, such as a region. Empty is the default, which may be any.
 	Scope string
 	// Exports maps a name to the output that has its value.
 	Exports map[string]string
 	Imports []string
+	// Sensitive lists the outputs that will be sensitive, so that a preview hides what its real plan will.
+	Sensitive []string
 }

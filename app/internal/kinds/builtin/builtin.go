@@ -4,6 +4,7 @@ package builtin
 import (
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/artifact"
+	"github.com/chant-bot/chant/app/internal/kinds/cfn"
 	"github.com/chant-bot/chant/app/internal/kinds/kubectl"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -12,6 +13,7 @@ import (
 func Kinds() kinds.Registry {
 	return kinds.Registry{
 		terraform(),
+		cfn.Kind(),
 		kubectl.Kind(),
 		artifact.Zip(),
 		artifact.Publish(),

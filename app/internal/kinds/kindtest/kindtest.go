@@ -28,16 +28,24 @@ type Fixture struct {
 	Deployed func(t *testing.T, target engine.Target) string
 	// Drift changes a deployed value without using the driver.
 	Drift func(t *testing.T, target engine.Target, value string)
+	// Wire makes a target take the value to deploy from inside a field, and returns the path to it.
+	// It is for a kinds.Previewer, and adds the preview cases.
+	Wire func(t *testing.T, target engine.Target, value string) (path []string)
 }
 
 // Run checks that a kind follows the contract of package kinds.
 func Run(t *testing.T, f Fixture) {
 	t.Helper()
-	for name, check := range map[string]func(*suite){
+	cases := map[string]func(*suite){
 		"inputs": (*suite).inputs, "unknown-field": (*suite).unknownField, "digest": (*suite).digest,
 		"lifecycle": (*suite).lifecycle, "moved": (*suite).moved, "not-started": (*suite).notStarted,
 		"cancel": (*suite).cancel, "crash": (*suite).crash, "secrets": (*suite).secrets, "instances": (*suite).instances,
-	} {
+	}
+	if f.Wire != nil {
+		cases["preview"] = func(s *suite) { s.preview(false) }
+		cases["preview-sensitive"] = func(s *suite) { s.preview(true) }
+	}
+	for name, check := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			check(&suite{T: t, Fixture: f, member: name})

@@ -1,0 +1,143 @@
+//go:build e2e
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/kinds/cfn/cfntest"
+)
+
+// stackOf is a template that deploys a value and exports it as STACK-value.
+func stackOf(value string) string {
+	return "Resources: {Item: {Type: 'AWS::SSM::Parameter', Properties: {Value: " + value + "}}}\n" +
+		"Outputs: {Out: {Value: " + value + ", Export: {Name: !Sub '${AWS::StackName}-value'}}}\n"
+}
+
+func stackComponent(name, fields string) string {
+	return component(name, "", "{kind: cfn-deploy, template: "+name+".yaml, "+fields+"}")
+}
+
+func stackWorkspace(t *testing.T, files map[string]string) (*workspace, *cfntest.Server) {
+	t.Helper()
+	w, aws := newWorkspace(t, files), cfntest.Start(t)
+	w.environ = aws.Env()
+	return w, aws
+}
+
+func (w *workspace) deploysOnOneApproval(aws *cfntest.Server, command, flags, want string) {
+	w.t.Helper()
+	gates := w.runApproving(Done, command, flags)
+	if got := aws.Property("app", "Item", "Value"); len(gates) != 1 || got != want || len(aws.Leftovers()) > 0 {
+		w.t.Fatalf("deployed %q after approvals at %q, and left %q:\n%s%s", got, gates, aws.Leftovers(), w.stdout, w.stderr)
+	}
+}
+
+// reported returns the last command's output and reports.
+func (w *workspace) reported() string {
+	all := []string{w.stdout, w.stderr}
+	names, _ := filepath.Glob(filepath.Join(w.dir, ".chant", "*", "*.json"))
+	for _, name := range names {
+		data, _ := os.ReadFile(name)
+		all = append(all, string(data))
+	}
+	return strings.Join(all, "\n")
+}
+
+func (w *workspace) reports(texts ...string) {
+	w.t.Helper()
+	for _, want := range texts {
+		if !strings.Contains(w.reported(), want) {
+			w.t.Fatalf("no %q in:\n%s", want, w.reported())
+		}
+	}
+}
+
+func TestStacksThatImportAreOrderedPreviewedAndGuarded(t *testing.T) {
+	t.Parallel()
+	for command, flags := range map[string]string{"apply": "", "promote": "--gate go", "fan-out": "--gate go"} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			w, aws := stackWorkspace(t, map[string]string{
+				"net.yaml": stackOf("one"), "db.yaml": stackOf("!ImportValue net-value"),
+				"app.yaml":           "Parameters: {From: {Type: String}}\n" + stackOf("{Fn::ImportValue: !Sub '${From}-value'}"),
+				"net.component.yaml": stackComponent("net", "region: us-east-1"), "db.component.yaml": stackComponent("db", ""),
+				"app.component.yaml": stackComponent("app", "inputs: {From: db}"),
+			})
+			w.deploysOnOneApproval(aws, command, flags, "one")
+			w.push(map[string]string{"net.yaml": stackOf("two")})
+			w.runApproving(Failed, command, flags)
+			w.reports("net.yaml:2: this changes or removes the export net-value, which is imported by db")
+		})
+	}
+}
+
+func TestStacksFormACycleOnlyThroughRealImports(t *testing.T) {
+	t.Parallel()
+	for fields, cycle := range map[string]bool{"": true, "region: eu-west-1": false, "inputs: {From: {stackOutput: {stack: c, name: Out}}}": false} {
+		w, _ := stackWorkspace(t, map[string]string{
+			"a.yaml": "Parameters: {From: {Type: String, Default: b}}\n" + stackOf("{Fn::ImportValue: !Sub '${From}-value'}"),
+			"b.yaml": stackOf("!ImportValue a-value"), "c.yaml": stackOf("c"),
+			"a.component.yaml": stackComponent("a", fields), "b.component.yaml": stackComponent("b", "region: us-east-1"), "c.component.yaml": stackComponent("c", ""),
+		})
+		if w.run("apply", ""); strings.Contains(w.reported(), "forms a cycle") != cycle {
+			t.Errorf("with %q:\n%s", fields, w.reported())
+		}
+	}
+}
+
+const (
+	stackRoots = `{"lexicons": ["terraform"], "terraform": {"compose": "auto", "roots": {
+		"net": {"dir": "net", "backendConfig": {"path": "TARGETS/net"}}, "edge": {"dir": "edge", "backendConfig": {"path": "TARGETS/edge"}}}}}`
+	stackBackend = "terraform {\n backend \"local\" {}\n}\n"
+)
+
+// stackReadingNet has the root net, whose output is Out, and the stack app, which reads it.
+func stackReadingNet(output string) map[string]string {
+	return map[string]string{
+		"chant.config.json": stackRoots, "net/main.tf": stackBackend + "output \"Out\" {\n" + output + "\n}\n",
+		"edge/main.tf":       stackBackend + "variable \"a\" {}\nvariable \"b\" {}\noutput \"both\" { value = \"${var.a}+${var.b}\" }\n",
+		"net.component.yaml": component("net", "", "{kind: terraform-apply, root: net}"),
+		"app.yaml":           "Parameters: {P: {Type: String}}\n" + stackOf("!Ref P"),
+		"app.component.yaml": stackComponent("app", "inputs: {P: {stackOutput: {stack: net, name: Out}}}"),
+	}
+}
+
+func TestStacksThatReadASecretNeedNoRound(t *testing.T) {
+	t.Parallel()
+	for _, source := range []string{"root", "stack", "phase"} {
+		t.Run(source, func(t *testing.T) {
+			t.Parallel()
+			files := stackReadingNet("value = \"correct-horse\"\nsensitive = true")
+			switch source {
+			case "stack":
+				files["net.yaml"] = "Parameters: {P: {Type: String, NoEcho: true, Default: correct-horse}}\n" + stackOf("!Ref P")
+				files["net.component.yaml"] = stackComponent("net", "stack: vault")
+			case "phase":
+				delete(files, "net.component.yaml")
+				files["app.component.yaml"] = component("app", "", "{kind: terraform-apply, root: net}", `{kind: cfn-deploy, template: app.yaml, inputs: {P: "@P1.outputs.Out"}}`)
+			}
+			w, aws := stackWorkspace(t, files)
+			if w.deploysOnOneApproval(aws, "apply", "--writable "+w.targets, "correct-horse"); strings.Contains(w.reported(), "horse") {
+				t.Errorf("the secret is shown:\n%s", w.reported())
+			}
+		})
+	}
+}
+
+func TestStacksSplitATerraformGroup(t *testing.T) {
+	t.Parallel()
+	files := stackReadingNet(`value = "one"`)
+	files["edge.component.yaml"] = component("edge", "", "{kind: terraform-apply, root: edge, vars: {a: {stackOutput: {stack: net, name: Out}}, b: {stackOutput: {stack: app, name: Out}}}}")
+	w, _ := stackWorkspace(t, files)
+	w.expect(Refused, w.run("apply", "--writable "+w.targets))
+	w.reports(`"capability"`, "app (cfn-deploy) must run between it and the rest of the group")
+	w.approve()
+	rounds := w.runApproving(Done, "apply", "--writable "+w.targets)
+	if state, _ := os.ReadFile(filepath.Join(w.targets, "edge")); len(rounds) != 1 || !strings.Contains(string(state), "one+one") {
+		t.Errorf("after the rounds %q, edge has the state %s", rounds, state)
+	}
+}

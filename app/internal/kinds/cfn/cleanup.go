@@ -1,0 +1,116 @@
+package cfn
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	cf "github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+)
+
+// release removes what creating a change set added to the account.
+func (c *client) release(ctx context.Context, set *changeSet) {
+	ctx, cancel := detached(ctx)
+	defer cancel()
+	if err := errors.Join(c.deleteChangeSet(ctx, set), c.deleteUpload(ctx, set)); err != nil {
+		c.warn("Could not remove " + set.name + ": " + c.explain(ctx, err).Error())
+	}
+}
+
+func (c *client) deleteUpload(ctx context.Context, set *changeSet) error {
+	if !set.uploaded {
+		return nil
+	}
+	store, err := c.vars.S3(c.Region)
+	if err == nil {
+		_, err = store.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &c.Bucket, Key: &set.name})
+	}
+	return err
+}
+
+func (c *client) deleteChangeSet(ctx context.Context, set *changeSet) error {
+	if set.stack == "" || set.executed {
+		return nil
+	}
+	err := poll(ctx, func() (bool, error) {
+		_, err := c.api.DeleteChangeSet(ctx, &cf.DeleteChangeSetInput{ChangeSetName: &set.name, StackName: &set.stack})
+		switch {
+		case says(err, "InvalidChangeSetStatus"): // it is still being created
+			return false, nil
+		case says(err, "ChangeSetNotFound", "does not exist"):
+			return true, nil
+		}
+		return true, err
+	})
+	if err != nil || !set.ownsStack {
+		return err
+	}
+	return c.deleteIfEmpty(ctx, set.stack)
+}
+
+// deleteIfEmpty deletes a stack that was never deployed and that nobody else is using.
+func (c *client) deleteIfEmpty(ctx context.Context, name string) error {
+	if name == c.Stack {
+		if others, err := c.changeSets(ctx); err != nil || len(others) > 0 {
+			return err
+		}
+	}
+	s, err := c.describe(ctx, name)
+	if err == nil && s.StackStatus == types.StackStatusReviewInProgress {
+		_, err = c.api.DeleteStack(ctx, &cf.DeleteStackInput{StackName: s.StackId})
+	}
+	return err
+}
+
+func (c *client) changeSets(ctx context.Context) (all []types.ChangeSetSummary, err error) {
+	for pages := cf.NewListChangeSetsPaginator(c.api, &cf.ListChangeSetsInput{StackName: &c.Stack}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if says(err, "does not exist") {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, page.Summaries...)
+	}
+	return all, nil
+}
+
+var generatedName = regexp.MustCompile(`^(` + planPrefix + `|` + applyPrefix + `)[a-z2-7]{12}$`)
+
+// abandoned goes by age, because the plan that owns a newer one may be running on another machine.
+func abandoned(name *string, created *time.Time) bool {
+	return generatedName.MatchString(aws.ToString(name)) && created != nil && time.Since(*created) > 30*time.Minute
+}
+
+// sweep removes what crashed plans left: change sets of this stack, and any temporary stack.
+func (c *client) sweep(ctx context.Context) error {
+	sets, err := c.changeSets(ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range sets {
+		if abandoned(s.ChangeSetName, s.CreationTime) && !wasExecuted(s) {
+			c.release(ctx, &changeSet{name: *s.ChangeSetName, stack: c.Stack})
+		}
+	}
+	in := &cf.ListStacksInput{StackStatusFilter: []types.StackStatus{types.StackStatusReviewInProgress}}
+	var stacks []types.StackSummary
+	for pages := cf.NewListStacksPaginator(c.api, in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return err
+		}
+		stacks = append(stacks, page.StackSummaries...)
+	}
+	for _, s := range stacks {
+		if abandoned(s.StackName, s.CreationTime) {
+			c.release(ctx, &changeSet{name: *s.StackName, stack: *s.StackName, ownsStack: true})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,7 @@
+name: net
+dependsOn: []
+deploy:
+  - phase: Apply
+    steps:
+      - kind: terraform-apply
+        root: net
