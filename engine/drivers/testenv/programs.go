@@ -47,6 +47,7 @@ var installHints = map[string]string{
 	"gitea":          condaHint,
 	"helm":           condaHint,
 	"moto_server":    condaHint,
+	"terragrunt":     condaHint,
 	"tofu":           "make tools",
 
 	"act":             condaHint,
