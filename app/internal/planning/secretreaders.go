@@ -12,6 +12,7 @@ import (
 // markSecretReaders adds the roots that read an output which its root declares sensitive.
 // Terraform treats such a value as plain, both in the reader's plan and in its state.
 func (s *scanned) markSecretReaders(readers map[string]bool) {
+	s.markStepSecrets(s.project.Components, readers)
 	claims := s.project.Claims()
 	for upstream, scan := range s.roots {
 		if len(scan.Sensitive) == 0 {
