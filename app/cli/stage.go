@@ -182,7 +182,7 @@ func (d *drivers) cacheDir(env string, kind usecase.CredentialKind) string {
 // the repository, where its source is seen.
 func providerVariables() []string {
 	return []string{
-		"AWS_*", "ARM_*", "AZURE_*", "GOOGLE_*", "GCLOUD_*", "CLOUDSDK_*", "OCI_*", "ALICLOUD_*",
+		"AWS_*", "ARM_*", "AZURE_*", "GOOGLE_*", "GCLOUD_*", "GCP_ENDPOINT_URL", "CLOUDSDK_*", "OCI_*", "ALICLOUD_*",
 		"TF_TOKEN_*", "TF_HTTP_*", "PG_CONN_STR", "CONSUL_HTTP_*", "VAULT_*", "KUBE_*", "KUBECONFIG",
 		"CLOUDFLARE_*", "DIGITALOCEAN_*", "HCLOUD_*", "FASTLY_*", "DATADOG_*", "DD_*",
 	}

@@ -37,6 +37,7 @@ func bars() []bar {
 		{"apply", "merge to applied", applies},
 		{"aws1", "1 root with the AWS provider: note, apply and downloads", aws(1)},
 		{"aws4", "4 roots with the AWS provider: note, apply and downloads", aws(4)},
+		{"clouds", "planning 200 ARM or GCP resources", clouds},
 		{"crash", "kill -9 with deliveries acknowledged", crash},
 		{"pushes", "a storm of pushes", pushes},
 		{"github", "API use of 100 idle repositories on GitHub, and lost webhooks", apiUse(engine.GitHub)},

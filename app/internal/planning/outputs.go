@@ -80,8 +80,9 @@ func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 			return nil, err
 		}
 	}
-	values, _, err := u.resolve(ref.Step(), s.in.Env)
-	if err != nil {
+	values, missing, err := u.resolve(ref.Step(), s.in.Env)
+	// Without one of its fields, the driver could read another target.
+	if err != nil || ref.Step().RootOf() == "" && slices.ContainsFunc(missing, func(r project.Read) bool { return len(r.Path) == 1 }) {
 		return nil, err
 	}
 	driver, target, err := s.bind(ref, nil)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
 )
@@ -20,8 +19,7 @@ func (grp *group) shownRoot(all []*surveyed) string {
 		fmt.Fprintf(&header, "# module.%s is root %q.\n", call.ID, m.Target.Member)
 		for name, value := range call.Arguments {
 			fromEnv := slices.ContainsFunc(m.w.env, func(pair string) bool { return strings.HasPrefix(pair, "TF_VAR_"+name+"=") })
-			line := name + " = " + value
-			if fromEnv || len(m.Target.Secrets) > 0 || m.w.config.Variables[name].Secret() || redact.Text(exec.Mask(line, grp.root.secrets)) != line {
+			if fromEnv || len(m.Target.Secrets) > 0 || m.w.config.Variables[name].Secret() || exec.Mask(value, grp.root.secrets) != value {
 				call.Arguments[name] = "null # not shown"
 			}
 		}

@@ -3,8 +3,10 @@ package builtin
 
 import (
 	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/kinds/arm"
 	"github.com/chant-bot/chant/app/internal/kinds/artifact"
 	"github.com/chant-bot/chant/app/internal/kinds/cfn"
+	"github.com/chant-bot/chant/app/internal/kinds/gcp"
 	"github.com/chant-bot/chant/app/internal/kinds/kubectl"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -15,6 +17,8 @@ func Kinds() kinds.Registry {
 		terraform(),
 		cfn.Kind(),
 		kubectl.Kind(),
+		arm.Kind(),
+		gcp.Kind(),
 		artifact.Zip(),
 		artifact.Publish(),
 	}

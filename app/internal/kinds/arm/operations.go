@@ -1,0 +1,68 @@
+package arm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds/rest"
+)
+
+func provisioning(body value) string {
+	return rest.Text(body.Get("properties").Get("provisioningState"))
+}
+
+func failed(state string) bool {
+	return slices.Contains([]string{"failed", "canceled", "cancelled"}, strings.ToLower(state))
+}
+
+// busy lists states by name, because some providers call a finished resource Running or Ready.
+var busy = regexp.MustCompile(`(?i)^(accepted|creating|updating|deleting|provisioning|inprogress|(resolving|registering)dns)$`)
+
+// put writes a resource, and returns it once its operation has succeeded.
+func (d *deployment) put(ctx context.Context, r rest.Request) (rest.Response, error) {
+	r.Method = http.MethodPut
+	resp, err := d.client.Do(ctx, r)
+	operation, location := resp.Header.Get("Azure-AsyncOperation"), resp.Header.Get("Location")
+	provisioned := func(resp rest.Response) bool {
+		return resp.Status != http.StatusAccepted && !busy.MatchString(provisioning(resp.Body))
+	}
+	immediate := operation == "" && provisioned(resp) && !resp.Body.Get("id").IsAbsent()
+	switch {
+	case err != nil:
+	case operation != "":
+		resp, err = d.poll(ctx, resp, operation, func(resp rest.Response) bool {
+			return failed(rest.Text(resp.Body.Get("status"))) || strings.EqualFold(rest.Text(resp.Body.Get("status")), "succeeded")
+		})
+		if status := rest.Text(resp.Body.Get("status")); err == nil && failed(status) {
+			err = fmt.Errorf("the operation ended as %s: %s", status, rest.Message(resp.Body))
+		}
+	case location != "" && !provisioned(resp):
+		resp, err = d.poll(ctx, resp, location, func(resp rest.Response) bool { return resp.Status != http.StatusAccepted })
+	}
+	if err == nil && !immediate {
+		resp, err = d.poll(ctx, rest.Response{Header: http.Header{"Retry-After": {"0"}}}, r.URL, provisioned)
+	}
+	if state := provisioning(resp.Body); err == nil && failed(state) {
+		err = fmt.Errorf("its provisioning ended as %s; see its activity log", state)
+	}
+	return resp, err
+}
+
+func (d *deployment) poll(ctx context.Context, last rest.Response, address string, done func(rest.Response) bool) (_ rest.Response, err error) {
+	if !strings.HasPrefix(strings.Replace(address, ":443/", "/", 1), d.endpoint+"/") {
+		return last, errors.New("the operation is reported by another host, which gets no token; plan again to see its result")
+	}
+	for try := 0; ; try++ {
+		if err := last.Wait(ctx, try); err != nil {
+			return last, err
+		}
+		if last, err = d.client.Do(ctx, rest.Request{Method: http.MethodGet, URL: address}); err != nil || done(last) {
+			return last, err
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package arm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds/rest"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// Azure leaves out empty values, and respells locations and resource IDs. An empty tag or
+// identity has a meaning.
+var dialect = rest.Dialect{Fold: true, Same: func(at string, want, live value) bool {
+	text := rest.Text(want)
+	respelt := at == "location" && text != "" || strings.HasPrefix(text, "/subscriptions/")
+	empty := slices.Contains([]string{`""`, "[]", "{}"}, want.String()) && (at == "tags" || strings.HasPrefix(at, "properties") || at == "zones")
+	return live.IsNull() && empty || respelt && region(text) == region(rest.Text(live))
+}}
+
+func (r *resource) refresh(ctx context.Context) (err error) {
+	if r.skipped {
+		return nil
+	}
+	if r.live, err = r.client.Get(ctx, r.url(r.id, r.version)); err != nil {
+		return at(r.node, fmt.Errorf("reading %s: %w", r.address(), err))
+	}
+	return nil
+}
+
+// plan adds the resource's change, after those of its dependencies.
+func (r *resource) plan(ctx context.Context) error {
+	switch {
+	case r.skipped || r.change != nil:
+		return nil
+	case r.visited:
+		return at(r.node, fmt.Errorf("%s depends on itself; remove the cycle", r.address()))
+	}
+	r.visited = true
+	defer func(reads int) { r.secretReads = reads }(r.secretReads) // its secrets are not its reader's
+	dependencies, err := r.dependencies(ctx)
+	for i := 0; err == nil && i < len(dependencies); i++ {
+		err = dependencies[i].plan(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	_, attributes, err := r.compare(ctx)
+	if err == nil {
+		r.change = &rest.Change{Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Write: r.write}
+		r.changes = append(r.changes, *r.change)
+	}
+	return at(r.node, err)
+}
+
+// settled reports whether a resource can be read as it will be when its reader is written.
+func (d *deployment) settled(ctx context.Context, r *resource) (bool, error) {
+	if !d.planning {
+		return !r.live.Body.IsAbsent(), nil
+	}
+	err := r.plan(ctx)
+	return err == nil && r.change.Action() == changeset.NoOp, err
+}
+
+// compare returns the body to write, and how it differs from the live resource.
+func (r *resource) compare(ctx context.Context) (value, []changeset.Attribute, error) {
+	want, err := r.body(ctx)
+	if err != nil {
+		return value{}, nil, err
+	}
+	live := rest.Fields(r.live.Body)
+	for _, readOnly := range []string{"id", "name", "type", "etag", "systemData", "resources"} {
+		delete(live, readOnly)
+	}
+	merged, attributes := dialect.Merge(want, digest.ObjectOf(live))
+	if !r.live.Body.IsAbsent() && live["location"].IsNull() { // a child resource has none
+		attributes = slices.DeleteFunc(attributes, func(a changeset.Attribute) bool { return a.Path == "location" })
+	}
+	for i, a := range attributes {
+		if a.Path == "location" && !a.Before.IsNull() {
+			err = fmt.Errorf("%s is in %s and cannot move; restore its location, or use a new name", r.address(), a.Before)
+		}
+		attributes[i].Sensitive = a.Path == "properties.value" && strings.HasSuffix(strings.ToLower(r.typ), "/secrets")
+	}
+	// After a failed or interrupted write, the fields can match although nothing works.
+	if state := provisioning(r.live.Body); failed(state) {
+		attributes = append(attributes, changeset.Attribute{Path: "properties.provisioningState", Before: str(state), After: str("Succeeded")})
+	} else if busy.MatchString(state) && r.planning {
+		err = fmt.Errorf("%s is in state %s; plan again when that has finished", r.address(), state)
+	}
+	return merged, attributes, err
+}
+
+func (r *resource) write(ctx context.Context) error {
+	if r.written { // writing one resource changes the ETags of its relatives, and creates default children
+		if err := r.refresh(ctx); err != nil {
+			return err
+		}
+	}
+	body, attributes, err := r.compare(ctx)
+	for _, now := range attributes {
+		if rest.Contains(now.After, rest.Unknown) || r.change.Exists && !slices.ContainsFunc(r.change.Attributes, func(planned changeset.Attribute) bool {
+			return planned.Path == now.Path && planned.Before.Equal(now.Before) || rest.Contains(planned.After, rest.Unknown) && strings.HasPrefix(now.Path, planned.Path)
+		}) {
+			err = fmt.Errorf("%s changed during the apply; plan again", now.Path)
+		}
+	}
+	address := r.url(r.id, r.version)
+	if r.written = true; err == nil {
+		r.live, err = r.put(ctx, rest.Request{URL: address, Body: body, IfMatch: cmp.Or(r.live.Header.Get("ETag"), rest.Text(r.live.Body.Get("etag")))})
+	}
+	if r.answers[address] = r.live.Body; err != nil {
+		return at(r.node, fmt.Errorf("writing %s: %w", r.address(), err))
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package cloudtest
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/kinds/kindtest"
+	"github.com/chant-bot/chant/engine"
+)
+
+// Step is a step with one file, on a server of its own.
+type Step struct {
+	*Server
+
+	Input  map[string]string
+	t      *testing.T
+	driver kinds.Driver
+	file   string
+}
+
+// NewStep takes the step's fields, and the name of its file.
+func NewStep(t *testing.T, kind kinds.Kind, input map[string]string, file string) *Step {
+	t.Helper()
+	driver, err := kind.Open(kinds.Runtime{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &Step{Start(), input, t, driver, file}
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (s *Step) plan(text string) (engine.Planned, error) {
+	target := kindtest.Target(s.t, "member", s.Input, map[string]string{s.file: text})
+	target.Credentials = s.Credentials()
+	return s.driver.Plan(s.t.Context(), target, nil)
+}
+
+// Deploy plans and applies a file. It returns the planned changes, one attribute a line.
+func (s *Step) Deploy(text string) (string, engine.Outcome) {
+	s.t.Helper()
+	var out engine.Outcome
+	p, err := s.plan(text)
+	if err == nil {
+		out, err = s.driver.Apply(s.t.Context(), p, nil)
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var changes strings.Builder
+	for _, e := range p.Part.Entries {
+		for _, a := range e.Attributes {
+			flags := map[bool]string{true: "unknown"}[a.Unknown] + map[bool]string{true: " sensitive"}[a.Sensitive]
+			fmt.Fprintf(&changes, "%s %s %s=%s%s\n", e.Action, path.Base(e.Address), a.Path, a.After, flags)
+		}
+	}
+	return changes.String(), out
+}
+
+// Refuses checks that a file fails to plan, with a message for users.
+func (s *Step) Refuses(text, message string) {
+	s.t.Helper()
+	_, err := s.plan(text)
+	if _, told := errors.AsType[*engine.Told](err); !told || !strings.Contains(err.Error(), message) {
+		s.t.Errorf("got %v, want %q for:\n%s", err, message, text)
+	}
+}

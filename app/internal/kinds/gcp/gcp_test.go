@@ -1,0 +1,116 @@
+package gcp
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/kinds/cloudtest"
+	"github.com/chant-bot/chant/app/internal/kinds/kindtest"
+	"github.com/chant-bot/chant/app/internal/kinds/rest"
+	"github.com/chant-bot/chant/engine"
+)
+
+func document(kind, name, spec string) string {
+	return fmt.Sprintf("---\napiVersion: %s.%sv1beta1\nkind: %s\nmetadata: {name: %s, labels: {v: one}}\nspec: {%s}\n", apis[kind].host, domain, kind, name, spec)
+}
+
+func newStep(t *testing.T) *cloudtest.Step {
+	t.Helper()
+	return cloudtest.NewStep(t, Kind(), map[string]string{"manifest": "gcp"}, "gcp/m.yaml")
+}
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	s, topics := newStep(t), "/v1/projects/proj/topics/"
+	kindtest.Run(t, kindtest.Fixture{
+		Kind: Kind(), Credentials: s.Credentials(),
+		Step: func(member, value string) (map[string]string, map[string]string) {
+			return s.Input, map[string]string{"gcp/m.yaml": strings.Replace(document("PubSubTopic", member, ""), "v: one", "v: "+value, 1)}
+		},
+		Deployed: func(_ *testing.T, at engine.Target) string {
+			return rest.Text(s.Get(topics + at.Member).Get("labels").Get("v"))
+		},
+		Drift: func(_ *testing.T, at engine.Target, value string) {
+			s.Set(topics+at.Member, `{"labels": {"v": "`+value+`"}}`)
+		},
+	})
+}
+
+func TestEveryKindConverges(t *testing.T) {
+	t.Parallel()
+	s := newStep(t)
+	manifest := "\ufeff# a header\n" + document("PubSubSubscription", "mail", "topicRef: {name: events}, retainAckedMessages: false") +
+		document("RunService", "web", "location: l, template: {serviceAccountRef: {name: app}, containers: [{image: one}]}") +
+		document("StorageBucket", "files", "location: eu, lifecycleRule: [{action: {type: Delete}, condition: {age: 7, withState: ARCHIVED}}]") +
+		document("SecretManagerSecret", "pin", "replication: {automatic: true}") + document("PubSubTopic", "events", "") + document("IAMServiceAccount", "app", "displayName: one")
+	deploy := func(manifest string, writes int, want ...string) {
+		t.Helper()
+		got, out := s.Deploy(manifest)
+		again, _ := s.Deploy(strings.ReplaceAll(manifest, "\n", "\r\n"))
+		if out.Error != "" || again != "" || len(s.Writes()) != writes || slices.ContainsFunc(want, func(line string) bool { return !strings.Contains(got, line) }) {
+			t.Fatalf("planned:\n%s\nthen:\n%s\nwrote %q: %s", got, again, s.Writes(), out.Error)
+		}
+	}
+	deploy(manifest, 6, `mail topic="projects/proj/topics/events"`, `template.serviceAccount="app@proj.iam.gserviceaccount.com"`, `"isLive":false`, "replication.automatic={}")
+	s.Set("/v1/projects/proj/topics/events", `{"labels": {"by": "policy"}}`)
+	manifest = strings.ReplaceAll(manifest, "one", "two")
+	deploy(manifest, 12, `update app displayName="two"`, `update web template.containers=[{"image":"two"}]`)
+	deploy(strings.Replace(manifest, "ARCHIVED", "ANY", 1), 13, `"condition":{"age":7}`)
+	if labels := s.Get("/v1/projects/proj/topics/events").Get("labels"); labels.Len() != 2 {
+		t.Errorf("the write changed more than the plan showed: %s", labels)
+	}
+	s.Refuses(strings.Replace(manifest, "location: eu", "location: us", 1), "m.yaml:13: location of StorageBucket/proj/files cannot be changed")
+}
+
+func TestAFailedServiceIsWrittenAgain(t *testing.T) {
+	t.Parallel()
+	s := newStep(t)
+	for range 2 {
+		if _, out := s.Deploy(document("RunService", "broken", "location: l")); !strings.Contains(out.Error, "No quota") {
+			t.Fatalf("%+v", out)
+		}
+	}
+}
+
+func TestBadInput(t *testing.T) {
+	t.Parallel()
+	s := newStep(t)
+	s.Input["project"] = "proj"
+	for want, manifest := range map[string]string{
+		`m.yaml:2: kind "SQLInstance"`:     document("SQLInstance", "a", ""),
+		"m.yaml:5: spec.versioning.enable": document("StorageBucket", "a", "versioning: {enable: true}"),
+		"names no single object":           document("PubSubSubscription", "a", "topicRef: {name: typo}"),
+		"names project other":              document("PubSubTopic", "a", "projectRef: {external: other}"),
+		"invalid project, location or":     document("PubSubTopic", "a/b", ""),
+		"grant them this permission":       document("PubSubTopic", "denied", ""),
+		"declared twice":                   strings.Repeat(document("PubSubTopic", "a", ""), 2),
+		"has no objects":                   "# nothing\n",
+	} {
+		s.Refuses(manifest, want)
+	}
+	s.Input["endpoint"] = s.URL + "/other"
+	s.Refuses(document("PubSubTopic", "a", ""), "GCP_ENDPOINT_URL")
+}
+
+func TestTokens(t *testing.T) {
+	t.Parallel()
+	login := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token": "for-%s", "expires_in": 3600}`, r.FormValue("refresh_token"))
+	}))
+	defer login.Close()
+	if _, err := tokens(t.Context(), nil); err == nil {
+		t.Error("an empty set has an identity")
+	}
+	get, err := tokens(t.Context(), rest.Vars{"GOOGLE_CREDENTIALS": `{"type": "authorized_user", "refresh_token": "user", "token_uri": "` + login.URL + `"}`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := get(t.Context()); got != "for-user" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

@@ -1,0 +1,104 @@
+package gcp
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds/rest"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// object is one document of a manifest.
+type object struct {
+	api
+
+	node                    *project.Node
+	kind, key               string // key is metadata.name
+	project, location, name string
+	body, live              digest.Value
+}
+
+func (o *object) address() string { return path.Join(o.kind, o.project, o.location, o.name) }
+
+func (o *object) fill(pattern string) string {
+	return strings.NewReplacer("{project}", o.project, "{location}", o.location, "{name}", o.name).Replace(pattern)
+}
+
+func problem(n *project.Node, text string) error {
+	return fmt.Errorf("%s:%d: %s", n.File, n.Line, text)
+}
+
+func text(n *project.Node) string            { return cmp.Or(n, &project.Node{}).Text }
+func fields(n *project.Node) []project.Field { return cmp.Or(n, &project.Node{}).Fields }
+
+var (
+	separator = regexp.MustCompile(`(?m)^---[ \t]*(#.*)?\r?$`)
+	content   = regexp.MustCompile(`(?m)^\s*[^#\s]`)
+	// identifier keeps a name from changing the path of a request.
+	identifier = regexp.MustCompile(`^\w[\w.~-]*$`)
+)
+
+// documents parses a file with several YAML documents, or a JSON object or list.
+func documents(f rest.File) (nodes []*project.Node, err error) {
+	lines := 0
+	for _, part := range separator.Split(string(f.Data), -1) {
+		if content.MatchString(part) {
+			n, err := declare.Parse([]byte(strings.Repeat("\n", lines)+part), f.Name)
+			if err != nil {
+				return nil, err
+			}
+			if n.Kind != project.Array {
+				n = &project.Node{Items: []*project.Node{n}}
+			}
+			nodes = append(nodes, n.Items...)
+		}
+		lines += strings.Count(part, "\n")
+	}
+	return nodes, nil
+}
+
+const domain = "cnrm.cloud.google.com/"
+
+// add reads an object's identity. step is the step's project, and fallback that of the credentials.
+func (d *deployment) add(n *project.Node, step, fallback string) error {
+	meta, spec := n.Get("metadata"), n.Get("spec")
+	o := &object{node: n, kind: text(n.Get("kind")), key: text(meta.Get("name"))}
+	o.api, o.name = apis[o.kind], cmp.Or(text(spec.Get("resourceID")), o.key)
+	own := cmp.Or(strings.TrimPrefix(text(spec.Get("projectRef").Get("external")), "projects/"), text(meta.Get("annotations").Get(domain+"project-id")))
+	o.project = cmp.Or(step, own, fallback)
+	if o.kind == "RunService" {
+		o.location = cmp.Or(text(spec.Get("location")), "?")
+	}
+	switch {
+	case o.path == "" || !strings.HasPrefix(text(n.Get("apiVersion")), o.host+"."+domain):
+		return problem(n, fmt.Sprintf("kind %q of %q is not supported; use one of Config Connector's %s", o.kind, text(n.Get("apiVersion")), strings.Join(order, ", ")))
+	case spec != nil && spec.Kind != project.Object && spec.Kind != project.Null:
+		return problem(spec, "spec must be an object; check its indentation")
+	case own != "" && own != o.project:
+		return problem(n, fmt.Sprintf("the object names project %s, and the step names %s; remove one", own, o.project))
+	case o.project == "" || spec.Get("projectRef").Get("name") != nil:
+		return problem(n, `the project is not known; set the step's "project", GOOGLE_CLOUD_PROJECT or spec.projectRef.external`)
+	case !identifier.MatchString(o.name) || !identifier.MatchString(o.project) || o.location != "" && !identifier.MatchString(o.location):
+		return problem(n, fmt.Sprintf("%q has an invalid project, location or name; use letters, digits and . _ -", o.address()))
+	case slices.ContainsFunc(d.objects, func(other *object) bool { return other.address() == o.address() }):
+		return problem(n, o.address()+" is declared twice; remove one")
+	}
+	for _, f := range n.Fields {
+		if !slices.Contains([]string{"apiVersion", "kind", "metadata", "spec", "status"}, f.Name) {
+			return problem(f.Value, fmt.Sprintf("%q is not a field of an object; move it into spec or metadata", f.Name))
+		}
+	}
+	for _, f := range fields(meta.Get("annotations")) {
+		if strings.HasPrefix(f.Name, domain) && f.Name != domain+"project-id" {
+			d.warnings = append(d.warnings, problem(f.Value, f.Name+" has no effect").Error())
+		}
+	}
+	d.objects = append(d.objects, o)
+	return nil
+}

@@ -1,0 +1,71 @@
+package gcp
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds/rest"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+func (d *deployment) create(o *object) rest.Request {
+	r := rest.Request{Method: http.MethodPost, URL: d.url(o, o.create), Body: o.body}
+	switch o.host {
+	case "pubsub":
+		r.Method, r.URL = http.MethodPut, d.url(o, o.path)
+	case "storage":
+		r.Body = set(o.body, []string{"name"}, nil, digest.StringOf(o.name))
+	case "iam":
+		r.Body = digest.ObjectOf(map[string]digest.Value{"accountId": digest.StringOf(o.name), o.wrapper: o.body})
+	}
+	return r
+}
+
+// update replaces the top-level fields in patch.
+func (d *deployment) update(o *object, patch map[string]digest.Value) rest.Request {
+	r := rest.Request{Method: http.MethodPatch, URL: d.url(o, o.path), Body: digest.ObjectOf(patch)}
+	mask := strings.Join(slices.Sorted(maps.Keys(patch)), ",")
+	switch o.host {
+	case "storage":
+		r.URL += "?ifMetagenerationMatch=" + url.QueryEscape(rest.Text(o.live.Get("metageneration")))
+		if !patch["iamConfiguration"].IsAbsent() { // the old name of the setting would contradict the new one
+			r.Body = set(r.Body, []string{"iamConfiguration", "bucketPolicyOnly"}, nil, digest.Value{})
+		}
+	case "secretmanager":
+		r.URL, r.Body = r.URL+"?updateMask="+mask, set(r.Body, []string{"etag"}, nil, o.live.Get("etag"))
+	case "run": // takes the whole service, with its etag
+		service := rest.Fields(o.live)
+		maps.Copy(service, patch)
+		if r.Body = digest.ObjectOf(service); !patch["template"].IsAbsent() { // a new revision cannot have the old one's name
+			r.Body = set(r.Body, []string{"template", "revision"}, nil, o.body.Get("template").Get("revision"))
+		}
+	default:
+		r.Body = digest.ObjectOf(map[string]digest.Value{o.wrapper: r.Body, "updateMask": digest.StringOf(mask)})
+	}
+	return r
+}
+
+func (d *deployment) write(ctx context.Context, o *object, patch map[string]digest.Value) error {
+	r := d.create(o)
+	if !o.live.IsAbsent() {
+		r = d.update(o, patch)
+	}
+	resp, err := d.client.Do(ctx, r)
+	for try := 0; err == nil && o.host == "run"; try++ {
+		if message := rest.Message(resp.Body); message != "" {
+			return errors.New("the operation failed with code " + message)
+		}
+		if done, _ := resp.Body.Get("done").Bool(); done {
+			break
+		}
+		if err = resp.Wait(ctx, try); err == nil {
+			resp, err = d.client.Do(ctx, rest.Request{Method: http.MethodGet, URL: d.url(o, "v2/"+rest.Text(resp.Body.Get("name")))})
+		}
+	}
+	return err
+}

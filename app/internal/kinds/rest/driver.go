@@ -1,0 +1,178 @@
+package rest
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds/planfile"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+)
+
+type driver struct{ Spec }
+
+type savedPlan struct {
+	Source Source        `json:"source"`
+	Digest digest.Digest `json:"digest"`
+}
+
+// session is an open deployment of a target.
+type session struct {
+	Deployment
+
+	target engine.Target
+	sink   engine.Sink
+}
+
+func (d driver) open(ctx context.Context, t engine.Target, src Source, sink engine.Sink) (session, error) {
+	vars := Vars{}
+	for _, pair := range t.Credentials {
+		name, value, _ := strings.Cut(pair, "=")
+		vars[name] = value
+	}
+	deployment, err := d.Open(ctx, src, vars)
+	return session{deployment, t, sink}, err
+}
+
+func (s session) secrets() (texts []string) {
+	if s.Deployment != nil {
+		texts = slices.Clone(s.Secrets())
+	}
+	for _, v := range s.target.Secrets {
+		texts = append(texts, Text(v))
+	}
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}
+
+func (s session) mask(text string) string { return exec.Mask(text, s.secrets()) }
+
+func (s session) log(line string) {
+	if s.sink != nil {
+		s.sink(s.mask(line))
+	}
+}
+
+func (s session) tell(ctx context.Context, err error) error {
+	return cmp.Or(ctx.Err(), engine.Tell(errors.New(s.mask(err.Error()))))
+}
+
+func (d driver) plan(ctx context.Context, t engine.Target, src Source, sink engine.Sink) (s session, p Plan, sum digest.Digest, err error) {
+	if s, err = d.open(ctx, t, src, sink); err == nil {
+		p, err = s.Plan(ctx)
+	}
+	if err != nil {
+		return s, p, sum, s.tell(ctx, err)
+	}
+	subject := []digest.Value{digest.StringOf(p.Target)}
+	for _, c := range p.Changes {
+		subject = append(subject, digest.StringOf(c.Address+" "+string(c.Action())))
+		for _, a := range c.Attributes { // as text, which keeps large numbers exact
+			subject = append(subject, digest.ArrayOf(digest.StringOf(a.Path), digest.StringOf(a.Before.String()), digest.StringOf(a.After.String())))
+		}
+	}
+	sum, err = digest.Of(d.Name, digest.ArrayOf(subject...))
+	return s, p, sum, err
+}
+
+// Plan implements kinds.Driver.
+func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
+	src, err := d.source(t)
+	if t.Instance != "" {
+		err = fmt.Errorf("%s cannot deploy a copy for a pull request", d.Name)
+	}
+	if err != nil {
+		return engine.Planned{}, session{target: t}.tell(ctx, err)
+	}
+	s, p, sum, err := d.plan(ctx, t, src, sink)
+	if err != nil {
+		return engine.Planned{}, err
+	}
+	out := engine.Planned{Target: t, Engine: s.mask(p.Target), State: d.Name + " " + t.Member, NoChanges: true, Moves: p.Moves, Warnings: p.Warnings}
+	out.Part.Member = changeset.Member{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Scope: out.Engine, Status: changeset.Planned, PlanDigest: &sum}
+	if out.Engine != p.Target {
+		out.Engine += fmt.Sprintf(" %x", sha256.Sum256([]byte(p.Target)))
+	}
+	for _, c := range p.Changes {
+		e := changeset.Entry{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Address: s.mask(c.Address), Type: c.Type, Action: c.Action(), Attributes: s.shown(c)}
+		out.Part.Entries, out.NoChanges = append(out.Part.Entries, e), out.NoChanges && e.Action == changeset.NoOp
+		s.log(string(e.Action) + " " + c.Address)
+	}
+	err = planfile.Save(&out, savedPlan{src, sum})
+	return out, err
+}
+
+var secretPath = regexp.MustCompile(`(?i)(password|connectionstring|(client|shared)secret|(access|account|api|shared|private)_?key)("\]\.value)?$|protectedsettings`)
+
+func (s session) shown(c Change) []changeset.Attribute {
+	shown, secrets := slices.Clone(c.Attributes), s.secrets()
+	for i, a := range shown {
+		named := secretPath.MatchString(a.Path) && a.After.Kind() != digest.Bool
+		switch unknown := Contains(a.After, Unknown); {
+		case a.Sensitive || named || len(s.target.Secrets) > 0 || Contains(a.After, secrets...) || Contains(a.Before, secrets...):
+			shown[i] = changeset.Attribute{Path: s.mask(a.Path), Sensitive: true, Unknown: unknown}
+		case unknown:
+			shown[i].After, shown[i].Unknown = digest.Value{}, true
+		}
+	}
+	return shown
+}
+
+// Apply implements kinds.Driver.
+func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sink) (engine.Outcome, error) {
+	saved, err := planfile.Load[savedPlan](planned)
+	if err != nil {
+		return engine.Outcome{}, err
+	}
+	s, p, sum, err := d.plan(ctx, planned.Target, saved.Source, sink)
+	if err != nil {
+		return engine.Outcome{Error: err.Error()}, nil //nolint:nilerr // a failed apply is an outcome
+	}
+	if !digest.Same(sum, saved.Digest) {
+		return engine.Outcome{Moved: true, Error: "the resources changed after the plan, or the apply credentials name another target; nothing was applied"}, nil
+	}
+	return planfile.Apply(planned, func() engine.Outcome {
+		for _, c := range p.Changes {
+			if c.Action() == changeset.NoOp {
+				continue
+			}
+			s.log(string(c.Action()) + " " + c.Address)
+			if err := c.Write(ctx); err != nil {
+				return engine.Outcome{Error: s.mask(err.Error())}
+			}
+		}
+		outputs, err := s.Outputs(ctx)
+		if err != nil {
+			return engine.Outcome{Error: s.mask("applied, but its outputs cannot be read: " + err.Error())}
+		}
+		return engine.Outcome{Outputs: outputs}
+	})
+}
+
+// Recover implements kinds.Driver. After an unknown outcome, a new plan reads what happened.
+func (driver) Recover(_ context.Context, p engine.Planned) (engine.Outcome, bool, error) {
+	return planfile.Recover(p)
+}
+
+// Outputs implements kinds.Driver.
+func (d driver) Outputs(ctx context.Context, t engine.Target) (outputs map[string]engine.Output, err error) {
+	var s session
+	src, err := d.source(t)
+	if err == nil {
+		s, err = d.open(ctx, t, src, nil)
+	}
+	if err == nil {
+		outputs, err = s.Outputs(ctx)
+	}
+	if err != nil {
+		return nil, s.tell(ctx, err)
+	}
+	return outputs, nil
+}

@@ -1,0 +1,167 @@
+// Package rest is the driver of the step kinds that read and write one resource at a time through a REST API.
+package rest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+)
+
+// Spec describes a kind.
+type Spec struct {
+	Name, Lexicon string
+	// Required and Optional are the step's fields, all strings. Those in Files name a file or a directory.
+	Required, Optional, Files []string
+	// Open parses a source. It calls no API.
+	Open func(ctx context.Context, s Source, credentials Vars) (Deployment, error)
+}
+
+// Deployment is a step's resources. All its errors are for users.
+type Deployment interface {
+	// Plan reads each resource, and returns the changes in the order to make them.
+	Plan(ctx context.Context) (Plan, error)
+	// Outputs returns those that have a value now.
+	Outputs(ctx context.Context) (map[string]engine.Output, error)
+	// Secrets returns the secret texts found so far.
+	Secrets() []string
+}
+
+// Plan is the state of every resource.
+type Plan struct {
+	Target          string // such as the endpoint and project
+	Changes         []Change
+	Moves, Warnings []string
+}
+
+// Change is the plan of one resource. Its attributes have their secret values.
+type Change struct {
+	Address, Type string
+	Exists        bool
+	Attributes    []changeset.Attribute
+	// Write returns when the service has finished.
+	Write func(ctx context.Context) error
+}
+
+// Action returns what the change does.
+func (c Change) Action() changeset.Action {
+	switch {
+	case !c.Exists:
+		return changeset.Create
+	case len(c.Attributes) > 0:
+		return changeset.Update
+	}
+	return changeset.NoOp
+}
+
+// Source is a step's fields, and the files that each names.
+type Source struct {
+	Fields map[string]string `json:"fields"`
+	Files  map[string][]File `json:"files"`
+}
+
+// File is a file of the repository, as UTF-8.
+type File struct {
+	Name string `json:"name"`
+	Data []byte `json:"data"`
+}
+
+// Vars are the variables of a credential set.
+type Vars map[string]string
+
+// Endpoint returns the operator's endpoint. A step may only repeat it, so that a pull request
+// cannot send a token elsewhere.
+func (s Source) Endpoint(credentials Vars, variable, standard string) (string, error) {
+	allowed := strings.TrimRight(cmp.Or(credentials[variable], standard), "/")
+	if named := s.Fields["endpoint"]; named != "" && strings.TrimRight(named, "/") != allowed {
+		return "", fmt.Errorf(`"endpoint" is not allowed; remove it, or have the operator set %s to it in the credentials`, variable)
+	}
+	return allowed, nil
+}
+
+// Kind returns the step kind.
+func (s Spec) Kind() kinds.Kind {
+	return kinds.Kind{
+		Name: s.Name, Planner: "chant", Lexicon: s.Lexicon,
+		Open: func(kinds.Runtime) (kinds.Driver, error) { return driver{s}, nil },
+		Inputs: func(_ fs.FS, projectDir string, input map[string]digest.Value) (paths []string, err error) {
+			fields, err := s.fields(projectDir, input)
+			for _, field := range s.Files {
+				if fields[field] != "" {
+					paths = append(paths, fields[field])
+				}
+			}
+			return paths, err
+		},
+	}
+}
+
+// fields checks the fields that are present, and makes paths relative to the repository.
+func (s Spec) fields(projectDir string, input map[string]digest.Value) (map[string]string, error) {
+	known, fields := slices.Concat(s.Required, s.Optional, []string{"endpoint", "stack"}), map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(input)) {
+		text := Text(input[name])
+		switch fields[name] = text; {
+		case !slices.Contains(known, name):
+			return nil, fmt.Errorf("%s has no field %q; use %s", s.Name, name, strings.Join(known, ", "))
+		case text == "":
+			return nil, fmt.Errorf("%q must be a string that is not empty", name)
+		case slices.Contains(s.Files, name):
+			if fields[name] = path.Join(projectDir, text); path.IsAbs(text) || !fs.ValidPath(fields[name]) {
+				return nil, fmt.Errorf("%q is outside the repository; use a path relative to the project", name)
+			}
+		}
+	}
+	return fields, nil
+}
+
+func (s Spec) source(t engine.Target) (src Source, err error) {
+	projectDir, _ := filepath.Rel(t.Worktree, t.ProjectDir) // both are absolute
+	if src.Fields, err = s.fields(filepath.ToSlash(projectDir), t.Input); err != nil {
+		return src, err
+	}
+	for _, name := range s.Required {
+		if src.Fields[name] == "" {
+			return src, fmt.Errorf("%q is required; add it to the step", name)
+		}
+	}
+	root, err := os.OpenRoot(t.Worktree)
+	if err != nil {
+		return src, errors.New("the checkout cannot be read; plan again")
+	}
+	defer root.Close()
+	src.Files = map[string][]File{}
+	for _, field := range s.Files {
+		if name := src.Fields[field]; name != "" {
+			if src.Files[field], err = readFiles(root.FS(), name); err != nil {
+				return src, fmt.Errorf("%q: %w; commit the file, or correct the path", field, err)
+			}
+		}
+	}
+	return src, nil
+}
+
+func readFiles(repo fs.FS, top string) (files []File, err error) {
+	err = fs.WalkDir(repo, top, func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || name != top && !slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(path.Ext(name))) {
+			return err
+		}
+		data, err := fs.ReadFile(repo, name)
+		files = append(files, File{name, declare.UTF8(data)})
+		return err
+	})
+	return files, err
+}
