@@ -13,6 +13,7 @@ import (
 // CommentOptions are those of `chant ci run comment`.
 type CommentOptions struct {
 	PR            int    `name:"pr" env:"PR_NUMBER" placeholder:"N" help:"Pull request to read. Default: all open ones, and those of an unapplied green commit."`
+	Green         bool   `help:"Read only the comments about an unapplied green commit, and report whether its apply is due."`
 	Env           string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
 	Branch        string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
 	Gate          string `placeholder:"GATE" help:"Use this gate instead of the declared one."`
@@ -35,7 +36,7 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 	if err != nil {
 		return err
 	}
-	changes, err := c.pullOrAllOpen(ctx, o.PR)
+	changes, err := c.commented(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -66,10 +67,15 @@ func (h *Host) commentInput(c *checkout, where target, gateName string, requireR
 	}
 }
 
-func (c *checkout) pullOrAllOpen(ctx context.Context, number int) ([]engine.Change, error) {
-	if number == 0 {
+func (c *checkout) commented(ctx context.Context, o CommentOptions) ([]engine.Change, error) {
+	switch {
+	case o.Green && o.PR != 0:
+		return nil, Misuse("--green cannot be combined with --pr or PR_NUMBER")
+	case o.Green:
+		return nil, nil
+	case o.PR == 0:
 		return c.site.Forge.OpenChanges(ctx, c.site.Repo)
 	}
-	change, err := c.site.Forge.Change(ctx, c.site.Repo, number)
+	change, err := c.site.Forge.Change(ctx, c.site.Repo, o.PR)
 	return []engine.Change{change}, err
 }

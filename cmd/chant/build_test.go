@@ -20,7 +20,7 @@ var pipelineVariants = map[string]string{
 	"record": "--env prod --install ci/install",
 	"apply":  "--env prod --apply-on-merge",
 	"waves":  "--env prod --apply-on-merge --wave-gate release --require-review --install ci/install --runner self-hosted,linux --pass-env default,TF_VAR_* infra/dns",
-	"server": "--env stage --install ci/install --image tools:1",
+	"server": "--apply-on-merge --env stage --install ci/install --image tools:1",
 }
 
 // eachPipeline generates every variant for the forges, and passes the files' paths and the command's output to check.

@@ -19,6 +19,8 @@ type job struct {
 	After    string // the job of the previous wave
 	// Scheduled marks the apply that follows the comment job on GitLab.
 	Scheduled bool
+	// AfterTick marks the comment job that starts a due apply on GitHub.
+	AfterTick bool
 }
 
 // Terraform reports whether the job runs Terraform.
@@ -51,6 +53,11 @@ func (p *pipeline) addJobs() error {
 	}
 	if !p.Env.ApplyOnMerge {
 		return nil
+	}
+	if p.FollowsTick() {
+		j := p.newJob("comment", "comment", " --green")
+		j.ID, j.AfterTick = p.JobID("start-apply"), true
+		p.Jobs = append(p.Jobs, j)
 	}
 	if p.GitLab() && p.Ticks() {
 		p.Jobs = append(p.Jobs, p.Tick())
@@ -96,9 +103,6 @@ func (p *pipeline) checkNames() error {
 	}
 	if p.Ticks() {
 		checks[p.Tick().ID] = tickName
-	}
-	if p.FollowsTick() {
-		checks[p.JobID("start-apply")] = p.Name()
 	}
 	for _, name := range slices.Sorted(maps.Keys(checks)) {
 		if p.Options.Generate == forgejo {

@@ -145,7 +145,7 @@ func (p *pipeline) resolve() error {
 	p.Env = e
 	p.Env.Branch = cmp.Or(e.Branch, o.Branch, when(o.Generate != gitlab, "main"))
 	p.Env.Gate, p.Env.WaveGate = cmp.Or(o.Gate, e.Gate), cmp.Or(o.WaveGate, e.WaveGate)
-	p.Env.ApplyOnMerge, p.Env.RequireReview = o.ApplyOnMerge || e.ApplyOnMerge, o.RequireReview || e.RequireReview
+	p.Env.ApplyOnMerge, p.Env.RequireReview = o.ApplyOnMerge, o.RequireReview || e.RequireReview
 	return cmp.Or(p.checkApply(e),
 		branchSyntax.check(fmt.Sprintf("branch %q", p.Env.Branch), p.Env.Branch),
 		pathSyntax.check(fmt.Sprintf("directory %q", p.Project.Dir), p.Project.Dir))
@@ -157,7 +157,9 @@ func (p *pipeline) checkApply(declared project.Env) error {
 	case o.WaveGate != "" && !e.ApplyOnMerge:
 		return usage("--wave-gate needs --apply-on-merge: without it, the pipeline applies nothing")
 	case p.Server() && (e.ApplyOnMerge != declared.ApplyOnMerge || e.WaveGate != declared.WaveGate || e.RequireReview != declared.RequireReview):
-		return usage(`environment %s has "execution": "ci", and the server cannot see flags; set applyOnMerge, waveGate and requireReview in %s`, e.Name, d.File)
+		return usage(`environment %s has "execution": "ci", and the server cannot see flags; make the flags agree with applyOnMerge, waveGate and requireReview in %s`, e.Name, d.File)
+	case !e.ApplyOnMerge && declared.ApplyOnMerge:
+		p.warn("%s sets applyOnMerge for %s, but this pipeline only records; to apply, add --apply-on-merge", d.File, e.Name)
 	case !e.ApplyOnMerge:
 	case d.Green == nil:
 		return fmt.Errorf("%s declares no ci.green, which --apply-on-merge needs; declare which checks make a commit green, or set x-bot.greenOnMerge", d.File)
@@ -165,8 +167,6 @@ func (p *pipeline) checkApply(declared project.Env) error {
 		return usage("--apply-on-merge would apply nothing: environment %s is on branch %s, but ci.green.branch is %s", e.Name, e.Branch, d.Green.Branch)
 	case o.Generate == gitlab && !p.Server() && !d.TagPipelines(false):
 		return usage("--apply-on-merge needs tag pipelines on GitLab; remove x-bot.gitlabTagPipelines from %s", d.File)
-	case !o.ApplyOnMerge:
-		p.warn("the pipeline applies on merge because %s sets applyOnMerge for %s; to record only, remove that and regenerate", d.File, e.Name)
 	case p.declared() && !declared.ApplyOnMerge:
 		p.warn("--apply-on-merge overrides %s, where environment %s does not apply on merge", d.File, e.Name)
 	}

@@ -35,6 +35,7 @@ func TestGitHubWaves(t *testing.T) {
 	// The next tick does not retry the failure.
 	failed, id := a.last, a.id
 	w.repair()
+	a.afterTick() // the next call of dispatched would notice a second run
 	a.run(failed, jobs{wave1: true})
 	w.wantPartlyApplied()
 
