@@ -30,12 +30,13 @@ func with(v digest.Value, to digest.Value, path ...any) digest.Value {
 	if len(path) == 0 {
 		return to
 	}
+	rest := slices.Clone(path[1:]) // gosec takes eight minutes to follow a shared slice through both recursions
 	if i, ok := path[0].(int); ok {
 		var items []digest.Value
 		for j := range v.Len() {
 			items = append(items, v.At(j))
 		}
-		items[i] = with(items[i], to, path[1:]...)
+		items[i] = with(items[i], to, rest...)
 		return digest.ArrayOf(items...)
 	}
 	fields := map[string]digest.Value{}
@@ -43,7 +44,7 @@ func with(v digest.Value, to digest.Value, path ...any) digest.Value {
 		fields[key] = v.At(i)
 	}
 	key := path[0].(string)
-	fields[key] = with(fields[key], to, path[1:]...)
+	fields[key] = with(fields[key], to, rest...)
 	return digest.ObjectOf(fields)
 }
 
