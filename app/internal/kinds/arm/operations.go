@@ -1,6 +1,7 @@
 package arm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,8 @@ func (d *deployment) put(ctx context.Context, r rest.Request) (rest.Response, er
 	case err != nil:
 	case operation != "":
 		resp, err = d.poll(ctx, resp, operation, func(resp rest.Response) bool {
-			return failed(rest.Text(resp.Body.Get("status"))) || strings.EqualFold(rest.Text(resp.Body.Get("status")), "succeeded")
+			status := strings.ToLower(rest.Text(resp.Body.Get("status")))
+			return failed(status) || status == "succeeded" || status == "completed"
 		})
 		if status := rest.Text(resp.Body.Get("status")); err == nil && failed(status) {
 			err = fmt.Errorf("the operation ended as %s: %s", status, rest.Message(resp.Body))
@@ -54,15 +56,18 @@ func (d *deployment) put(ctx context.Context, r rest.Request) (rest.Response, er
 }
 
 func (d *deployment) poll(ctx context.Context, last rest.Response, address string, done func(rest.Response) bool) (_ rest.Response, err error) {
-	if !strings.HasPrefix(strings.Replace(address, ":443/", "/", 1), d.endpoint+"/") {
-		return last, errors.New("the operation is reported by another host, which gets no token; plan again to see its result")
-	}
 	for try := 0; ; try++ {
+		if !strings.HasPrefix(strings.Replace(address, ":443/", "/", 1), d.endpoint+"/") {
+			return last, errors.New("the operation is reported by another host, which gets no token; plan again to see its result")
+		}
 		if err := last.Wait(ctx, try); err != nil {
 			return last, err
 		}
 		if last, err = d.client.Do(ctx, rest.Request{Method: http.MethodGet, URL: address}); err != nil || done(last) {
 			return last, err
+		}
+		if last.Body.Get("status").IsAbsent() { // a Location may move
+			address = cmp.Or(last.Header.Get("Location"), address)
 		}
 	}
 }

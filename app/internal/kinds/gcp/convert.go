@@ -97,18 +97,19 @@ func (d *deployment) reference(o *object, n *project.Node, field string) (string
 
 // set returns into with v at a path. Each [] in the path takes the next index.
 func set(into digest.Value, at []string, indexes []int, v digest.Value) digest.Value {
-	switch {
-	case len(at) == 0:
+	if len(at) == 0 {
 		return v
-	case at[0] == "[]" && len(indexes) > 0:
-		items := rest.Items(into)
-		for len(items) <= indexes[0] {
-			items = append(items, digest.ObjectOf(nil))
-		}
-		items[indexes[0]] = set(items[indexes[0]], at[1:], indexes[1:], v)
-		return digest.ArrayOf(items...)
 	}
-	object := rest.Fields(into)
-	object[at[0]] = set(object[at[0]], at[1:], indexes, v)
-	return digest.ObjectOf(object)
+	key, below := at[0], slices.Clone(at[1:])
+	if key != "[]" || len(indexes) == 0 {
+		object := rest.Fields(into)
+		object[key] = set(object[key], below, indexes, v)
+		return digest.ObjectOf(object)
+	}
+	items := rest.Items(into)
+	for len(items) <= indexes[0] {
+		items = append(items, digest.ObjectOf(nil))
+	}
+	items[indexes[0]] = set(items[indexes[0]], below, indexes[1:], v)
+	return digest.ArrayOf(items...)
 }

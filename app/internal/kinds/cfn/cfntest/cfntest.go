@@ -89,6 +89,7 @@ func (s *Server) Leftovers() (names []string) {
 	return names
 }
 
+// ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	s.mu.Lock()

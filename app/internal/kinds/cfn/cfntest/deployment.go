@@ -140,7 +140,7 @@ func (e *evaluation) call(function, arg string) string {
 }
 
 func (r resource) context() string {
-	data, _ := json.Marshal(map[string]map[string]string{"Properties": r.properties})
+	data, _ := json.Marshal(map[string]map[string]string{"Properties": r.properties}) //nolint:errchkjson // the fake's own values
 	return string(data)
 }
 
