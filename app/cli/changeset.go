@@ -10,7 +10,10 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/plans/choudoufu"
+	"github.com/chant-bot/chant/engine/plans/lifecycle"
 	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/warden"
 )
 
 // maxInput bounds one file of the change-set commands.
@@ -47,35 +50,95 @@ func shownName(path string) string {
 
 // PartOptions are those of `chant change-set part`.
 type PartOptions struct {
-	Planner      string `default:"terraform" enum:"terraform,tofu,choudoufu" help:"Planner that made the plan: ${enum}."`
-	Member       string `required:"" placeholder:"MEMBER" help:"Name of the change-set member."`
-	Scope        string `placeholder:"SCOPE" help:"Estate or workspace that the plan targets."`
-	NativeDigest string `placeholder:"DIGEST" help:"The planner's own hash of the plan."`
-	File         string `arg:"" name:"plan" help:"Output of show -json of a saved plan; - is standard input."`
+	Planner      string `default:"terraform" enum:"terraform,tofu,choudoufu,choudoufu-set,chant,warden" help:"Planner that made the plan: ${enum}."`
+	Member       string `placeholder:"MEMBER" help:"Name of the change-set member. Required, except with choudoufu-set, where each root is a member."`
+	Scope        string `placeholder:"SCOPE" help:"Estate or workspace that the plan targets. For terraform, tofu and choudoufu."`
+	NativeDigest string `placeholder:"DIGEST" help:"The planner's own hash of the plan. For terraform, tofu and choudoufu."`
+	File         string `arg:"" name:"plan" help:"The planner's JSON, such as show -json of a saved plan; - is standard input."`
+	Lexicon      string `placeholder:"LEXICON" help:"Lexicon of entries that name none. For chant (default: chant) and warden (default: github)."`
 }
 
-// Part prints the change-set part of a plan.
+const (
+	setPlanner       = "choudoufu-set"
+	lifecyclePlanner = "chant"
+	wardenPlanner    = "warden"
+)
+
+// check refuses flags that the planner's adapter would ignore.
+func (o PartOptions) check() error {
+	takesLexicon := o.Planner == lifecyclePlanner || o.Planner == wardenPlanner
+	switch set := o.Planner == setPlanner; {
+	case !set && o.Member == "":
+		return Misuse("missing flags: --member=MEMBER; see chant change-set part --help")
+	case set && o.Member != "":
+		return Misuse("--planner %s names each member after its root; remove --member", o.Planner)
+	case !takesLexicon && o.Lexicon != "":
+		return Misuse("--lexicon is for --planner chant and warden; remove it")
+	case (set || takesLexicon) && o.Scope+o.NativeDigest != "":
+		return Misuse("--scope and --native-digest are for --planner terraform, tofu and choudoufu; remove them")
+	}
+	return nil
+}
+
+// Part prints the change-set part of a plan, or the list of parts of a set plan.
 func Part(h *Host, o PartOptions) error {
+	if err := o.check(); err != nil {
+		return err
+	}
 	data, err := h.input(o.File)
 	if err != nil {
 		return err
 	}
+	parts, err := o.convert(data)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", shownName(o.File), err)
+	case o.Planner == setPlanner:
+		return h.json(parts)
+	}
+	return h.json(parts[0])
+}
+
+func (o PartOptions) convert(data []byte) ([]changeset.Part, error) {
 	plan, err := decodePlan(data)
 	if err != nil {
-		return fmt.Errorf("%s: %w", shownName(o.File), err)
+		return nil, err
 	}
-	part, err := terraform.Part(o.Member, plan, terraform.Options{Planner: o.Planner, Scope: o.Scope, NativeDigest: o.NativeDigest})
-	if err != nil {
-		return fmt.Errorf("%s: %w", shownName(o.File), err)
+	var part changeset.Part
+	switch o.Planner {
+	case setPlanner:
+		return choudoufu.Parts(plan)
+	case lifecyclePlanner:
+		part, err = lifecycle.Part(o.Member, plan, lifecycle.Options{Lexicon: o.Lexicon})
+	case wardenPlanner:
+		part, err = warden.Part(o.Member, plan, warden.Options{Lexicon: o.Lexicon})
+	default:
+		if err := terraform.Check(plan); err != nil {
+			return nil, fmt.Errorf("%w%s", err, plannerHint(plan))
+		}
+		part, err = terraform.Part(o.Member, plan, terraform.Options{Planner: o.Planner, Scope: o.Scope, NativeDigest: o.NativeDigest})
 	}
-	return h.json(part)
+	return []changeset.Part{part}, err
+}
+
+// plannerHint names the planner of a plan that was read as Terraform's, the default.
+func plannerHint(plan digest.Value) string {
+	if plan.Kind() == digest.Array {
+		plan = plan.At(0)
+	}
+	for _, format := range [][2]string{{"roots", setPlanner}, {"org", wardenPlanner}, {"env", lifecyclePlanner}} {
+		if !plan.Get(format[0]).IsNull() {
+			return "; or did you mean --planner " + format[1] + "?"
+		}
+	}
+	return ""
 }
 
 func decodePlan(data []byte) (digest.Value, error) {
 	plan, err := digest.Decode(data)
 	switch {
 	case err == nil:
-		return plan, terraform.Check(plan)
+		return plan, nil
 	case bytes.HasPrefix(data, []byte("PK")):
 		return plan, errors.New("this is a binary plan file; convert it with `terraform show -json FILE`")
 	case bytes.HasPrefix(data, []byte(`{"@level"`)):
@@ -92,48 +155,44 @@ type ComposeOptions struct {
 // Compose prints the document that joins parts.
 func Compose(h *Host, o ComposeOptions) error {
 	var parts []changeset.Part
+	origin := map[string]string{} // by member
 	for _, file := range o.Files {
 		data, err := h.input(file)
 		if err != nil {
 			return err
 		}
-		some, err := parseParts(data)
+		some, err := changeset.ParseParts(data)
 		if err != nil {
 			return fmt.Errorf("%s: %w", shownName(file), err)
+		}
+		for i, p := range some {
+			at := shownName(file)
+			if len(some) > 1 {
+				at += fmt.Sprintf(" (part %d)", i)
+			}
+			if first, twice := origin[p.Member.Member]; twice {
+				return fmt.Errorf("the change set names member %s twice, in %s and in %s; remove one, or give it another --member", p.Member.Member, first, at)
+			}
+			origin[p.Member.Member] = at
 		}
 		parts = append(parts, some...)
 	}
 	doc, err := changeset.Compose(parts, "")
 	if err != nil {
-		return err
+		return locate(err, parts, origin)
 	}
 	_, err = h.Stdout.Write(doc.JSON())
 	return err
 }
 
-// parseParts reads one part or a list of them.
-func parseParts(data []byte) ([]changeset.Part, error) {
-	v, err := digest.Decode(data)
-	if err != nil {
-		return nil, err
-	}
-	if v.Kind() != digest.Array {
-		part, err := changeset.ParsePart(data)
-		return []changeset.Part{part}, err
-	}
-	parts := make([]changeset.Part, 0, v.Len())
-	for i := range v.Len() {
-		text, err := v.At(i).MarshalJSON()
-		if err != nil {
-			return nil, fmt.Errorf("part %d: %w", i, err)
+// locate adds the file to an error of Compose that one part causes by itself.
+func locate(err error, parts []changeset.Part, origin map[string]string) error {
+	for i, p := range parts {
+		if _, err := changeset.Compose(parts[i:i+1], ""); err != nil {
+			return fmt.Errorf("%s: %w", origin[p.Member.Member], err)
 		}
-		part, err := changeset.ParsePart(text)
-		if err != nil {
-			return nil, fmt.Errorf("part %d: %w", i, err)
-		}
-		parts = append(parts, part)
 	}
-	return parts, nil
+	return err
 }
 
 // VerifyOptions are those of `chant change-set verify`.
@@ -157,11 +216,12 @@ func Verify(h *Host, o VerifyOptions) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", shownName(o.File), err)
 	}
-	out := verified{Verified: doc.Verify(), Digest: doc.Digest}
+	invalid := doc.Check()
+	out := verified{Verified: invalid == nil, Digest: doc.Digest}
 	if err := h.json(out); err != nil || out.Verified {
 		return err
 	}
-	return &ExitError{Code: Failed, Err: fmt.Errorf("%s: the digest does not match the document", shownName(o.File))}
+	return &ExitError{Code: Failed, Err: fmt.Errorf("%s: %w", shownName(o.File), invalid)}
 }
 
 // DigestOptions are those of `chant change-set digest`.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/cli"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
@@ -18,6 +19,7 @@ const (
 	digestVectors    = "../../engine/digest/testdata/digest-*.json"
 	changeSetVectors = "../../engine/changeset/testdata/changeset-*.json"
 	terraformVectors = "../../engine/plans/terraform/testdata/terraform-*.json"
+	adapterVectors   = "../../engine/plans/*/testdata/adapter-*.json"
 	rawPlan          = "../../engine/plans/terraform/testdata/rawplan-01-terraform-1.11.4.show.json"
 )
 
@@ -212,5 +214,89 @@ func TestPartKeepsNumbersExact(t *testing.T) {
 	}
 	if !strings.Contains(out, "12345678901234567890") {
 		t.Error("an integer beyond doubles lost its digits on the way out")
+	}
+}
+
+func TestPartPrintsThePublishedPartsOfEveryAdapter(t *testing.T) {
+	t.Parallel()
+	all := vectors(t, adapterVectors)
+	if len(all) != 5 {
+		t.Errorf("%d vectors, want 5", len(all))
+	}
+	for name, v := range all {
+		args, plan, want := []string{"--planner", "choudoufu-set"}, v.Get("document"), v.Get("expectedParts")
+		if member, ok := v.Get("member").Text(); ok {
+			planner := map[string]string{"lifecycle": "chant", "reconcile": "warden"}[strings.Split(name, "-")[1]]
+			args, plan, want = []string{"--planner", planner, "--member", member}, v.Get("plan"), v.Get("expectedPart")
+		}
+		code, out, errs := command(t, textOf(t, plan), append([]string{"change-set", "part", "-"}, args...)...)
+		if code != cli.Done || !digest.Equal(decode(t, out), want) {
+			t.Errorf("%s: exit code %d, %s\n%s\nwant %s", name, code, errs, out, want)
+		}
+		if code, _, errs := command(t, []byte(out), "change-set", "compose", "-"); code != cli.Done {
+			t.Errorf("%s: compose: exit code %d: %s", name, code, errs)
+		}
+	}
+}
+
+func TestChangeSetCommandsLocateBadInput(t *testing.T) {
+	t.Parallel()
+	const (
+		chant  = "part --planner chant --member m"
+		warden = "part --planner warden --member m"
+		set    = "part --planner choudoufu-set"
+		team   = `{"kind":"delete","resourceType":"team","key":"a"}`
+		member = `{"member":"m","lexicon":"l","planner":"chant","status":"planned","planDigest":null,"holes":[]}`
+		entry  = `{"member":"m","lexicon":"l","planner":"chant","address":"a","type":"t","action":"create","attributes":[]}`
+		part   = `{"member":` + member + `,"entries":[]}`
+	)
+	head := `{"$schema":"` + changeset.Schema + `","contract":1,"digest":"jcs1-sha256:` + strings.Repeat("0", 64) + `",`
+	for _, c := range []struct {
+		args, input string
+		code        int
+		want        string
+	}{
+		{chant, `{"env":"e","entries":[{"name":"a","action":"noop"},{"name":"b","action":"drop"}]}`, 1, `entries[1].action is "drop"`},
+		{chant, `{"env":"e","entries":[{"name":"a","action":"update","disruption":"rebuild"}]}`, 1, `entries[0].disruption is "rebuild"`},
+		{chant, `{"env":"e","entries":[{"name":"a","action":"noop"},{"name":"a","action":"delete"}]}`, 1, `entries[1].name is "a", as in entries[0]`},
+		{chant, `{"env":"e","entries":[{"name":"a","action":"update","deltas":[{"path":1}]}]}`, 1, "entries[0].deltas[0].path is of type number"},
+		{chant, `{"env":"e","entries":{}}`, 1, "entries is of type object"},
+		{chant, `{"org":"o","entries":[]}`, 1, "env is missing"},
+		{chant, `[]`, 1, "the plan is of type array"},
+		{warden, `[{"org":"o","entries":[{"kind":"archive"}]}]`, 1, `[0].entries[0].kind is "archive"`},
+		{warden, `[{"org":"o","entries":[` + team + `]},{"org":"p","entries":[` + team + `]}]`, 1, "[0].entries[0] in o and [1].entries[0] in p both change team.a"},
+		{warden, `{"resource_changes":[]}`, 1, "org is missing"},
+		{set, `{"resource_changes":[]}`, 1, "roots is missing"},
+		{set, `{"roots":[],"exit_code":1}`, 1, "exit_code is 1"},
+		{set, `{"roots":[{"root":"a"},{"root":"a"}]}`, 1, `roots[1].root is "a", as in roots[0]`},
+		{set, `{"roots":[{"root":"a","status":"planned","plan":{"resource_changes":[{"change":{"actions":["x"]}}]}}]}`, 1, "roots[0].plan is invalid: reading the choudoufu plan of a: resource_changes[0]"},
+		{"part --member m", `{"roots":[]}`, 1, "--planner choudoufu-set?"},
+		{"part --planner warden", `[]`, 2, "--member"},
+		{set + " --member m", `{}`, 2, "remove --member"},
+		{chant + " --scope s", `{}`, 2, "--scope"},
+		{"part --member m --lexicon l", `{}`, 2, "--lexicon"},
+		{"compose", "[" + part + "," + part + "]", 1, "member m twice, in standard input (part 0) and in standard input (part 1)"},
+		{"compose", "[" + part + `,{"member":` + member + `,"entries":[` + strings.Replace(entry, "create", "drop", 1) + "]}]", 1, `part 1: entries[0]: action is "drop"`},
+		{"compose", `{"member":` + member + `,"entries":[` + entry + "," + entry + "]}", 1, "standard input: member m has two entries at a"},
+		{"verify", head + `"members":[` + member + "," + member + `],"entries":[]}`, 1, "members[0] and members[1]"},
+		{"verify", head + `"members":[` + member + `],"entries":[]}`, 1, "standard input: the digest does not match the document"},
+	} {
+		code, _, errs := command(t, []byte(c.input), strings.Fields("change-set "+c.args+" -")...)
+		if code != c.code || !strings.Contains(errs, c.want) {
+			t.Errorf("%s on %s: exit code %d, %q; want %d, %q", c.args, c.input, code, errs, c.code, c.want)
+		}
+	}
+}
+
+func TestPartPassesTheLexiconOn(t *testing.T) {
+	t.Parallel()
+	for planner, plan := range map[string]string{
+		"chant":  `{"env":"e","entries":[{"name":"a","action":"create"}]}`,
+		"warden": `{"org":"o","entries":[{"kind":"create","resourceType":"team","key":"a"}]}`,
+	} {
+		_, out, errs := command(t, []byte(plan), "change-set", "part", "--planner", planner, "--member", "m", "--lexicon", "gitlab", "-")
+		if strings.Count(out, `"lexicon": "gitlab"`) != 2 {
+			t.Errorf("%s: the member and its entry should have the lexicon: %s%s", planner, out, errs)
+		}
 	}
 }

@@ -69,13 +69,29 @@ func (d *Document) add(p *Part) error {
 // Verify recomputes the document digest from members, entries and side effects
 // and compares it as text. It is false for a document that Compose would
 // refuse.
-func (d *Document) Verify() bool {
+func (d *Document) Verify() bool { return d.Check() == nil }
+
+// ErrEdited is returned for a well-formed document whose digest is not that of its content.
+var ErrEdited = errors.New("the digest does not match the document")
+
+// Check is Verify with the reason.
+func (d *Document) Check() error {
+	seen := make(map[string]int, len(d.Members))
+	for i, m := range d.Members {
+		if first, twice := seen[m.Member]; twice {
+			return fmt.Errorf("the change set names member %s twice, at members[%d] and members[%d]", m.Member, first, i)
+		}
+		seen[m.Member] = i
+	}
 	c, err := contentOf(d.Members, d.Entries, d.SideEffects)
 	if err != nil {
-		return false
+		return err
 	}
 	computed, err := c.digest()
-	return err == nil && computed == d.Digest
+	if err == nil && computed != d.Digest {
+		return fmt.Errorf("%w: \"digest\" is %s, but its members, entries and side effects give %s; compose it again from the plans", ErrEdited, d.Digest, computed)
+	}
+	return err
 }
 
 // Only is the document of the named members alone, with a digest of its own,

@@ -32,14 +32,38 @@ func ParsePart(data []byte) (Part, error) {
 		return Part{}, fmt.Errorf("reading a change-set part: %w", err)
 	}
 	var r reader
-	o := object{r: &r, at: "part", v: v}
-	p := Part{
+	p := partOf(object{r: &r, at: "part", v: v})
+	return p, r.err
+}
+
+// ParseParts reads one part or a list of parts.
+func ParseParts(data []byte) ([]Part, error) {
+	v, err := digest.Decode(data)
+	if err != nil {
+		return nil, fmt.Errorf("reading change-set parts: %w", err)
+	}
+	var r reader
+	var parts []Part
+	if v.Kind() != digest.Array {
+		parts = append(parts, partOf(object{r: &r, at: "part", v: v}))
+	} else {
+		for i := range v.Len() {
+			parts = append(parts, partOf(object{r: &r, at: "part " + strconv.Itoa(i), v: v.At(i)}))
+		}
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	return parts, nil
+}
+
+func partOf(o object) Part {
+	return Part{
 		Member:      memberOf(o.object("member")),
 		Entries:     list(each(o, "entries", true, entryOf)),
 		SideEffects: each(o, "sideEffects", false, sideEffectOf),
 		Inexact:     each(o, "inexact", false, inexactOf),
 	}
-	return p, r.err
 }
 
 func documentOf(o object) *Document {

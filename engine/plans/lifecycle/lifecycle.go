@@ -1,4 +1,5 @@
-// Package lifecycle defines the document that `chant lifecycle plan --json` prints.
+// Package lifecycle defines the document that `chant lifecycle plan --json` prints, and converts it
+// to and from a change set.
 package lifecycle
 
 import (
