@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -102,6 +103,9 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	a := in.Approval
 	var pending *gate.Record
 	for i, l := range lines {
+		if pending != nil && !a.Digest.IsZero() && digest.Same(pending.PlanDigest, a.Digest) && !digest.Same(l.PlanDigest, a.Digest) {
+			continue // another environment's plan
+		}
 		if !l.IsResolution() && l.Gate == a.Gate && (a.Env == "" || l.Environment == "" || l.Environment == a.Env) {
 			pending = &lines[i]
 		}
