@@ -87,8 +87,12 @@ func WaitingFor(snap *ledger.Snapshot, prefix string, a gate.Approval) (doc *cha
 	return doc, plans[0].Sources, err
 }
 
-// BindsDocument reports whether d is the document's digest or, as at a wave's gate, its set digest.
+// BindsDocument reports whether d is the document's digest, its set digest as at a wave's gate, or the
+// plan digest of its only member.
 func BindsDocument(doc *changeset.Document, d digest.Digest) bool {
+	if len(doc.Members) == 1 && doc.Members[0].PlanDigest != nil && digest.Same(*doc.Members[0].PlanDigest, d) {
+		return true
+	}
 	set, err := changeset.SetDigest(doc.Members)
 	return digest.Same(doc.Digest, d) || err == nil && digest.Same(set, d)
 }
