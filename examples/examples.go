@@ -8,7 +8,7 @@ import (
 	"io/fs"
 )
 
-//go:embed all:two-roots all:composed all:mixed aws-estate
+//go:embed all:two-roots all:composed all:mixed all:release aws-estate
 var files embed.FS
 
 // Files reads one example as path to content.

@@ -74,6 +74,9 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	in := usecase.DeployInput{
 		Site: c.site, Commit: commit, Member: t.member, Env: t.env, Binds: binds, Dir: dir, Progress: h.progress, Follow: f.deployed,
 	}
+	if what.Stage == runStage {
+		in.Op = what.Op
+	}
 	if o.ProgressJSON {
 		in.Progress = nil
 	}

@@ -2,14 +2,16 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/lifecycle"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -24,58 +26,61 @@ type LifecyclePlanOptions struct {
 
 // LifecyclePlan plans the committed steps other than Terraform roots, and changes nothing.
 func LifecyclePlan(ctx context.Context, h *Host, o LifecyclePlanOptions) error {
-	set, err := h.planStacks(ctx, o)
-	if err != nil {
-		return refusedIsFailed(err)
-	}
-	for _, w := range slices.Concat(set.Warnings, report.Problems(set.Details())) {
-		h.warnf("%s", w)
-	}
-	for _, m := range set.Document.Members {
-		if m.Error != "" {
-			err = errors.Join(err, fmt.Errorf("%s: %s", m.Member, m.Error))
-		}
-	}
-	plan := lifecycle.Of(o.Env, set.Document)
-	switch {
-	case err != nil: // a partial plan would read as complete
-		return err
-	case o.JSON:
-		return h.json(plan)
-	}
-	for _, m := range set.Document.Members {
-		for _, e := range set.Document.EntriesOf(m.Member) {
-			if changes.Changing(e) {
-				h.sayf("%s: %s", m.Member, changes.Title(e))
-			}
-		}
-		for _, hole := range m.Holes {
-			h.sayf("%s: ? %s: %s", m.Member, hole.Address, hole.Reason)
-		}
-	}
-	n := changes.Count(set.Document)
-	h.sayf("planned: %d to create, %d to update, %d to replace, %d to destroy in %s", n.Create, n.Update, n.Replace, n.Delete, o.Env)
-	return nil
-}
-
-func (h *Host) planStacks(ctx context.Context, o LifecyclePlanOptions) (*planning.PlanSet, error) {
 	c, err := h.open(ctx, "")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	commit, err := c.resolve(ctx, "HEAD")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	t, err := h.deployTarget(ctx, c, DeployOptions{Env: o.Env}, commit)
 	if err != nil {
-		return nil, err
-	}
-	policy, err := gating.ManualPolicy(t.declaration, t.env)
-	if err != nil {
-		return nil, err
+		return refusedIsFailed(err)
 	}
 	st, _, err := h.stage(ctx, c, o.Run, t.env)
+	if err != nil {
+		return err
+	}
+	h.progress("planning commit " + project.Short(commit) + ", without Terraform roots and uncommitted changes")
+	set, err := planStacks(ctx, (*stage.Stage)(st), c, commit, t, h.progress)
+	if set != nil {
+		for _, w := range slices.Concat(set.Warnings, report.Problems(set.Details())) {
+			h.warnf("%s", w)
+		}
+	}
+	switch {
+	case err != nil:
+		return refusedIsFailed(err)
+	case o.JSON:
+		return h.json(lifecycle.Of(o.Env, set.Document))
+	}
+	for _, line := range changeLines(set.Document, o.Env) {
+		h.sayf("%s", line)
+	}
+	return nil
+}
+
+// changeLines lists a document's changes and holes, and then counts them.
+func changeLines(doc *changeset.Document, env string) (lines []string) {
+	for _, m := range doc.Members {
+		for _, e := range doc.EntriesOf(m.Member) {
+			if changes.Changing(e) {
+				lines = append(lines, m.Member+": "+changes.Title(e))
+			}
+		}
+		for _, hole := range m.Holes {
+			lines = append(lines, fmt.Sprintf("%s: ? %s: %s", m.Member, hole.Address, hole.Reason))
+		}
+	}
+	n := changes.Count(doc)
+	return append(lines, fmt.Sprintf("planned: %d to create, %d to update, %d to replace, %d to destroy in %s", n.Create, n.Update, n.Replace, n.Delete, env))
+}
+
+// planStacks plans the target's steps other than roots. If one fails, it returns the set and an
+// error, since a partial plan would read as complete.
+func planStacks(ctx context.Context, st *stage.Stage, c *checkout, commit string, t target, progress func(string)) (*planning.PlanSet, error) {
+	policy, err := gating.ManualPolicy(t.declaration, t.env)
 	if err != nil {
 		return nil, err
 	}
@@ -84,12 +89,24 @@ func (h *Host) planStacks(ctx context.Context, o LifecyclePlanOptions) (*plannin
 		return nil, err
 	}
 	defer remove()
-	h.progress("planning commit " + project.Short(commit) + ", without Terraform roots and uncommitted changes")
-	session, err := planning.SessionAt(ctx, (*stage.Stage)(st), commit, t.member, "tree", planning.PlanInput{
-		Site: c.site, Env: policy.Env, Envs: policy.Envs, Head: commit, RunDir: dir, Progress: h.progress,
+	session, err := planning.SessionAt(ctx, st, commit, t.member, "tree", planning.PlanInput{
+		Site: c.site, Env: policy.Env, Envs: policy.Envs, Head: commit, RunDir: dir, Progress: progress,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return session.PlanStacks(ctx)
+	set, err := session.PlanStacks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var failed []string
+	for _, m := range set.Document.Members {
+		if m.Error != "" {
+			failed = append(failed, m.Member+": "+m.Error)
+		}
+	}
+	if len(failed) > 0 {
+		return set, failure.Refusef("%s", strings.Join(failed, "\n"))
+	}
+	return set, nil
 }

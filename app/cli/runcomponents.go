@@ -10,14 +10,24 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 )
 
-// RunOfOptions are those of `chant run --components`.
+// RunOfOptions are those of `chant run`.
 type RunOfOptions struct {
 	DeployOptions
 	DeployResumeOptions
 
-	Components string `required:"" placeholder:"NAME" help:"Component to run without its dependents, or all for every enabled component."`
+	Components string `placeholder:"NAME" help:"Instead of an Op, run this component without its dependents, or all for every enabled component."`
 	GatedExit  int    `default:"3" placeholder:"CODE" help:"Exit code of a run that stops at a gate. Default: 3."`
 }
+
+func (o RunOfOptions) check() error {
+	if o.GatedExit < 0 || o.GatedExit > 255 {
+		return Misuse("--gated-exit %d: an exit code is 0 to 255", o.GatedExit)
+	}
+	return nil
+}
+
+// runStage is the stage that `chant run` reports.
+const runStage = "run"
 
 // allComponents stands for every enabled component.
 const allComponents = "all"
@@ -25,14 +35,17 @@ const allComponents = "all"
 // RunComponents runs one component, or all of them wave by wave; no wave starts after
 // one in which a component failed.
 func RunComponents(ctx context.Context, h *Host, o RunOfOptions) error {
-	if o.GatedExit < 0 || o.GatedExit > 255 {
-		return Misuse("--gated-exit %d: an exit code is 0 to 255", o.GatedExit)
+	if err := o.check(); err != nil {
+		return err
+	}
+	if o.Components == "" {
+		return Misuse("name an Op, as in chant run release, or give --components")
 	}
 	return refusedIsFailed(h.runComponents(ctx, o))
 }
 
 func (h *Host) runComponents(ctx context.Context, o RunOfOptions) error {
-	d, err := h.openDeployment(ctx, o.DeployOptions, "HEAD", reports.Run{Stage: "run"})
+	d, err := h.openDeployment(ctx, o.DeployOptions, "HEAD", reports.Run{Stage: runStage})
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,9 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 		return w.list(o.JSON)
 	}
 	c := &workspaceCheck{generatedFiles: w, runOthers: o.Generated, ticks: map[string]*tickCheck{}}
+	if c.findings, err = w.checkOps(); err != nil {
+		return err
+	}
 	c.run(ctx)
 	return h.printFindings(c.findings, c.current, o.JSON)
 }

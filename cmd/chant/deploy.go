@@ -31,12 +31,17 @@ type runCmd struct {
 	cli.RunOfOptions
 	laterDeploy
 
+	Op string `arg:"" optional:"" name:"op" help:"Op to run, from the committed file OP.op.yaml or OP.op.json."`
+
 	DigestFile later `hidden:"" instead:"no step publishes an artifact yet"`
 }
 
 // Run implements the command.
 func (c *runCmd) Run(ctx context.Context, h *cli.Host) error {
 	return h.Control(ctx, c.RunOfOptions.Run, c.FollowOptions, func(ctx context.Context) error {
+		if c.Op != "" {
+			return cli.RunOp(ctx, h, c.Op, c.RunOfOptions)
+		}
 		return cli.RunComponents(ctx, h, c.RunOfOptions)
 	})
 }

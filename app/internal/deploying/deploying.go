@@ -1,4 +1,4 @@
-// Package deploying implements fan-out, run and pr-env, which plan each step when they reach it.
+// Package deploying implements fan-out, run, pr-env and Ops, which plan each step when they reach it.
 package deploying
 
 import (
@@ -25,6 +25,7 @@ type DeployInput struct {
 	Commit string // the working tree is never deployed
 	Member string // workspace member, "" for the root project
 	Env    string
+	Op     string // name of the Op to run, or "" for components
 	// Binds is the declaration with the approval rules. It comes from the base branch.
 	Binds    *project.Declaration
 	Dir      string
@@ -39,6 +40,7 @@ type Deployment struct {
 	policy  gating.Policy
 	session *planning.Session // open for planning while the lease is held
 	own     *pullEnv          // nil for a declared environment
+	op      *project.Op       // nil unless in.Op names one
 	warned  []string
 	eventMu sync.Mutex // held while an event is emitted
 
@@ -67,6 +69,12 @@ func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy g
 	if err != nil {
 		return nil, err
 	}
+	var op *project.Op
+	if in.Op != "" {
+		if op, proj, err = loadOp(checkout, proj, in.Op); err != nil {
+			return nil, err
+		}
+	}
 	session, err := planning.NewSession(ctx, st, planning.PlanInput{
 		Site: in.Site, Checkout: checkout, Project: proj, Env: policy.Env, Envs: policy.Envs, Base: in.Commit,
 		RunDir: in.Dir, KeepTrees: true, Progress: in.Progress,
@@ -74,7 +82,7 @@ func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy g
 	if err != nil {
 		return nil, err
 	}
-	d := &Deployment{in: in, policy: policy, session: session}
+	d := &Deployment{in: in, policy: policy, session: session, op: op}
 	return d, graph.Validate(d.Components())
 }
 

@@ -74,6 +74,9 @@ func (ex *Executor) hasChanges(ctx context.Context, unit []string) (changes bool
 	if t.IsGate() {
 		return false, nil
 	}
+	if t.Read != nil {
+		return false, t.Read(ctx)
+	}
 	if t.Set == nil {
 		if t.Set, err = ex.Plan(ctx, t.StepRef); err != nil {
 			return false, err

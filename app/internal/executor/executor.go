@@ -1,4 +1,4 @@
-// Package executor runs the steps of apply, promote, fan-out, run and pr-env. A command
+// Package executor runs the steps of apply, promote, fan-out, run, pr-env and Ops. A command
 // provides the steps and an [Authorizer]; the executor orders, applies, stores and recovers them.
 package executor
 
@@ -25,7 +25,9 @@ import (
 type Task struct {
 	planning.StepRef
 	// Set has the step's saved plan. If it is nil, Executor.Plan makes one when the step starts.
-	Set  *planning.PlanSet
+	Set *planning.PlanSet
+	// Read is the work of a step that changes nothing, and so has no plan to apply.
+	Read func(ctx context.Context) error
 	Took time.Duration
 
 	secrets []digest.Value
@@ -211,7 +213,7 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 			if g := t.group(); g != nil {
 				g.SetOutcomes(map[string]report.OutcomeStatus{name: end.status})
 			}
-			if !t.IsGate() {
+			if !t.IsGate() && (t.Read == nil || end.Error != "") {
 				ex.Session.Progress(end.describe(t))
 			}
 			err = errors.Join(err, ex.State.Settle(name, end.Outcome))

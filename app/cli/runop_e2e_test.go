@@ -1,0 +1,190 @@
+//go:build e2e
+
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/examples"
+)
+
+// release runs the Op of that name, and checks its exit code and output.
+func (w *workspace) release(want int, flags string, texts ...string) (result opResult) {
+	w.t.Helper()
+	command := func(ctx context.Context, h *Host, o RunOfOptions) error { return RunOp(ctx, h, "release", o) }
+	w.expect(want, call(w, command, flags+" --json --isolation none --writable "+w.targets+" --terraform "+testenv.Planner(w.t)))
+	w.reports(texts...)
+	if err := json.Unmarshal([]byte(w.stdout), &result); err != nil && w.stdout != "" {
+		w.t.Fatal(err)
+	}
+	return result
+}
+
+// stateHas checks a root's state; "" means that it has none.
+func (w *workspace) stateHas(root, want string) {
+	w.t.Helper()
+	if got, _ := os.ReadFile(filepath.Join(w.targets, root+".tfstate")); !strings.Contains(string(got), want) || want == "" && len(got) > 0 {
+		w.t.Fatalf("the state of %s is %q, want %q:\n%s", root, got, want, w.stderr)
+	}
+}
+
+func rootsConfig(names ...string) string {
+	var roots []string
+	for _, name := range names {
+		roots = append(roots, strings.ReplaceAll(`"NAME": {"dir": "NAME", "backendConfig": {"path": "TARGETS/NAME.tfstate"}}`, "NAME", name))
+	}
+	return `{"terraform": {"roots": {` + strings.Join(roots, ", ") + `}}}`
+}
+
+func rootWith(value string) string {
+	return "terraform {\n backend \"local\" {}\n}\nresource \"terraform_data\" \"it\" { input = " + value + " }\noutput \"out\" { value = terraform_data.it.input }\n"
+}
+
+// opWith has one phase for each argument.
+func opWith(phases ...string) string {
+	return strings.Replace(component("release", "", phases...), "dependsOn: []\ndeploy:", "phases:", 1)
+}
+
+func planOf(root string) string { return "{id: " + root + ", kind: terraformPlan, root: " + root + "}" }
+
+func gateOf(root string) string {
+	return "{kind: gate, gate: ok-" + root + `, plan: "@` + root + `.planDigest"}`
+}
+
+func applyOf(root string) string {
+	return "{kind: terraformApply, root: " + root + `, planFile: "@` + root + `.planFile"}`
+}
+
+func TestTheReleaseExample(t *testing.T) {
+	t.Parallel()
+	files, err := examples.Files("release")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files["chant.config.json"] = rootsConfig("estate")
+	w, aws := stackWorkspace(t, files)
+	other := *w
+	other.dir = t.TempDir()
+	gittest.Run(t, other.dir, "clone", "-qb", "main", strings.TrimSpace(gittest.Run(t, w.dir, "remote", "get-url", "origin")), ".")
+	approve := func(r opResult) {
+		t.Helper()
+		other.expect(Done, call(&other, Approve, "release approve-release --approver github:alice --plan "+r.Gate.Digest.String()))
+	}
+
+	first := w.release(Refused, "", "chant approve release approve-release --env prod --plan", "planned: 3 to create, 1 to update")
+	doc, err := changeset.Parse(first.ChangeSets["change-set"])
+	if err != nil || !doc.Verify() || doc.Digest != first.Gate.Digest || len(doc.Members) != 3 {
+		t.Fatalf("the gate does not bind the change set: %v\n%s", err, w.stdout)
+	}
+	approve(first)
+
+	// The warden's plan is read from the working tree.
+	w.write(filepath.Join(w.dir, "warden.plan.json"), strings.Replace(files["warden.plan.json"], "infra", "web", 1))
+	second := w.release(Refused, "")
+	if want := "approved " + first.Gate.Digest.String() + ", planned now " + second.Gate.Digest.String(); !strings.Contains(w.stderr, want) {
+		t.Fatalf("no %q in:\n%s", want, w.stderr)
+	}
+	w.stateHas("estate", "")
+	approve(second)
+	if done := w.release(Done, ""); !slices.Equal(done.Applied, []string{"estate"}) || !slices.Equal(done.NotApplied, []string{"delivery", "warden"}) {
+		t.Errorf("applied %q, and not %q", done.Applied, done.NotApplied)
+	}
+	w.stateHas("estate", "10.0.0.0/16")
+	if left := aws.Leftovers(); len(left) > 0 {
+		t.Errorf("planning left %q", left)
+	}
+
+	// The same plan comes back, and needs a new approval.
+	os.Remove(filepath.Join(w.targets, "estate.tfstate"))
+	if again := w.release(Refused, "", "an earlier run used the last approval"); again.Gate.Digest != second.Gate.Digest {
+		t.Errorf("the digest is %s, want %s", again.Gate.Digest, second.Gate.Digest)
+	}
+
+	w.write(filepath.Join(w.dir, "warden.plan.json"), `{"org": "example", "entries": [{"kind": "explode"}]}`)
+	if failed := w.release(Failed, "", "release.op.yaml:8: warden: warden.plan.json: "); failed.Gate != nil {
+		t.Error("a change set with a failed member waits for approval")
+	}
+	w.stateHas("estate", "")
+}
+
+func TestAnOpsApprovalIsForItsSourcesAndEnvironment(t *testing.T) {
+	t.Parallel()
+	op := opWith(planOf("net"), gateOf("net"), applyOf("net"))
+	envs := func(dev string) string {
+		return `{"name": "w", "schema": 1, "x-bot": {"envs": [{"name": "dev", "gate": "dev", "components": ["` + dev + `"]}, {"name": "prod", "components": ["net"]}]}}`
+	}
+	w := newWorkspace(t, map[string]string{
+		"chant.workspace.json": envs("other"), "chant.config.json": rootsConfig("net"), "net/main.tf": rootWith(`"one"`), "ops/release.op.yaml": op,
+	})
+	w.release(Failed, "--env dev", "ops/release.op.yaml:3: root net: component net does not belong to environment dev")
+	w.push(map[string]string{"chant.workspace.json": envs("net")})
+	first := w.release(Refused, "--env prod")
+	w.approve()
+	w.release(7, "--env dev --gated-exit 7", "not approved yet")
+	for _, change := range []map[string]string{{"net/main.tf": rootWith(`"one"`) + "locals {}\n"}, {"ops/release.op.yaml": op + "overview: new\n"}} {
+		w.push(change)
+		if r := w.release(Refused, "--env prod", "other sources"); r.Gate.Digest != first.Gate.Digest {
+			t.Errorf("the digest is %s, want %s", r.Gate.Digest, first.Gate.Digest)
+		}
+		w.approve()
+	}
+	w.stateHas("net", "")
+	w.release(Done, "--env prod", "ok-net is approved by github:alice")
+	w.stateHas("net", "one")
+	w.release(Done, "--env dev", "no changes to approve")
+}
+
+func TestAnOpKeepsAComponentsGateAndNeverLeavesAStaleReader(t *testing.T) {
+	t.Parallel()
+	reader := rootWith("data.terraform_remote_state.net.outputs.out") +
+		"data \"terraform_remote_state\" \"net\" {\n backend = \"local\"\n config = { path = \"TARGETS/net.tfstate\" }\n}\n"
+	w := newWorkspace(t, map[string]string{
+		"chant.config.json": rootsConfig("net", "app"), "net/main.tf": rootWith(`"one"`), "app/main.tf": reader,
+		"net.component.yaml": component("net", "", "{kind: gate, gate: own}", "{kind: terraform-apply, root: net}"),
+		"release.op.yaml":    opWith(planOf("net"), gateOf("net"), applyOf("net"), planOf("app"), gateOf("app"), applyOf("app")),
+	})
+	for _, want := range []string{"ok-net", "own", "ok-app"} {
+		if w.release(Refused, ""); w.approve() != want {
+			t.Fatalf("the run did not wait at %s", want)
+		}
+	}
+	w.release(Done, "")
+	w.stateHas("app", "one")
+
+	// Both are planned first. In either order, the reader's plan has the old value.
+	for value, order := range map[string][]string{"two": {"net", "app"}, "three": {"app", "net"}} {
+		w.push(map[string]string{
+			"net.component.yaml": component("net", "", "{kind: terraform-apply, root: net}"), "net/main.tf": rootWith(`"` + value + `"`),
+			"release.op.yaml": opWith(planOf("net"), planOf("app"), `{id: all, kind: composeChangeSet, parts: ["@net.changeSet", "@app.changeSet"]}`,
+				`{kind: gate, gate: ok, plan: "@all.digest"}`, applyOf(order[0]), applyOf(order[1])),
+		})
+		w.release(Refused, "")
+		w.approve()
+		w.release(Failed, "", "output out of net has changed since app was planned")
+		w.stateHas("net", value)
+	}
+}
+
+func TestAnApprovalWithoutEnvIsForTheEnvironmentOfItsDigest(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, map[string]string{
+		"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"envs": [{"name": "dev", "gate": "dev", "components": ["a"]}, {"name": "prod", "components": ["a"]}]}}`,
+		"a.txt":                "a", "a.component.yaml": component("a", "", "{kind: file-put, source: a.txt}"),
+		"release.op.yaml": opWith("{id: a, kind: lifecyclePlanChangeSet, member: a}", `{id: all, kind: composeChangeSet, parts: ["@a.part"]}`, `{kind: gate, gate: ok, plan: "@all.digest"}`),
+	})
+	dev := w.release(Refused, "--env dev")
+	w.release(Refused, "--env prod")
+	w.expect(Done, call(w, Approve, "release ok --approver github:alice --plan "+dev.Gate.Digest.String()))
+	w.release(Refused, "--env prod")
+	w.release(Done, "--env dev", "planned but not applied: a")
+	w.release(Refused, "--env dev", "an earlier run used the last approval")
+}

@@ -1,0 +1,6 @@
+name: queue
+dependsOn: []
+deploy:
+  - phase: Apply
+    steps:
+      - {kind: cfn-deploy, template: queue.yaml}
