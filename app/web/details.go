@@ -21,8 +21,20 @@ func (p *Plan) Fill(doc *changeset.Document, details map[string]report.Details) 
 		all.Entries = append(all.Entries, detailEntries(m.Member, details[m.Member])...)
 	}
 	p.Members, p.Found, p.Total = PlanOf(&all, p.Query)
+	if p.Query == "" {
+		p.fillShared(doc)
+	}
 	for i, m := range p.Members {
 		p.Members[i].Volatile = strings.Join(details[m.Name].Volatile, ", ")
+	}
+}
+
+func (p *Plan) fillShared(doc *changeset.Document) {
+	for _, g := range changes.Shared(doc) {
+		p.Shared = append(p.Shared, SharedChange{ID: g.ID, Extends: g.Extends, Provisional: g.Provisional, Members: g.Units, Lines: changes.GroupLines(g)})
+	}
+	if len(p.Shared) > 0 {
+		p.Named = NamedIn(doc, nil)
 	}
 }
 

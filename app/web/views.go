@@ -219,6 +219,15 @@ type Plan struct {
 	Failed             bool // a member did not plan, so Weight is incomplete
 	State              PullState
 	Earlier            []EarlierPlan
+	Shared             []SharedChange // empty for a small or filtered plan
+	Named              []Named        // destroys, shown above Shared
+}
+
+// SharedChange is a change that several members take.
+type SharedChange struct {
+	ID, Extends    string
+	Provisional    bool
+	Members, Lines []string
 }
 
 // Shown counts the changes on the page.

@@ -300,3 +300,13 @@ func TestPartPassesTheLexiconOn(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryPrintsThePublishedSummaries(t *testing.T) {
+	t.Parallel()
+	for name, v := range vectors(t, "../../engine/changeset/summary/testdata/summary-0[13]-*.json") {
+		code, out, errs := command(t, textOf(t, v.Get("document")), "change-set", "summary", "--json", "-")
+		if code != cli.Done || errs != "" || !digest.Equal(decode(t, out), v.Get("expectedSummary")) {
+			t.Errorf("%s: exit code %d, %s\n%s", name, code, errs, out)
+		}
+	}
+}

@@ -64,14 +64,19 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 	return b.String(), notice
 }
 
-func foldedParts(in Input) []foldedPart {
+func foldedParts(in Input, alike shared) []foldedPart {
 	var parts []foldedPart
 	for _, a := range in.Asked { // what is to be decided comes first
 		what := nameOf(in.Report, a.Gate)
 		parts = append(parts, whatChanges("What "+what+" changes, ", a.Document), outputValues("Outputs of "+what+", ", a.Details), attributes("Attributes of "+what+", ", a.Document))
 	}
 	doc := in.Report.ChangeSet
-	return append(parts, whatChanges("What changes, ", doc), outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc), fallbacks(in), earlier(in))
+	if len(alike) > 0 {
+		parts, doc = append(parts, alike.whatChanges()...), alike.examplesFirst(doc)
+	} else {
+		parts = append(parts, whatChanges("What changes, ", doc))
+	}
+	return append(parts, outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc), fallbacks(in), earlier(in))
 }
 
 // nameOf is the round or wave that has a gate.

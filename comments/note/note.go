@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -110,16 +111,18 @@ func Render(in Input, limit int) string {
 	}
 	in = in.local().withShown()
 	names := namesOf(in.Report)
-	rows, idle := memberRows(in)
+	alike := shared(changes.Shared(in.Report.ChangeSet))
+	rows, foldedRows := memberRows(in, alike)
 	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report)
 	budget := limit - length(in.Marker) - length(head(in)) - length(tail) - length(footer(in)) - reserve
 
 	listed := names.render(budget-length(rows.render(0)), in.RunURL)
+	listed += alike.table(budget-length(listed)-length(rows.render(0)), in.RunURL)
 	listed += detailLists(in.Report, min(detailsRoom, budget-length(listed)-length(rows.render(0))), in.RunURL)
 	budget -= length(listed)
 	table := rows.render(budget)
 	budget -= length(table)
-	folded, notice := fit(append(foldedParts(in), idle), budget, in.RunURL)
+	folded, notice := fit(append(foldedParts(in, alike), foldedRows...), budget, in.RunURL)
 
 	body := in.Marker + "\n" + head(in) + listed + table + tail + folded + notice + footer(in)
 	if length(body) > limit {

@@ -54,9 +54,9 @@ func (s rowSet) render(budget int) string {
 // of hundreds a change reaches, few change.
 const manyIdle = 6
 
-// memberRows is a row for each member; idle are those without a change, where they are
-// many.
-func memberRows(in Input) (set rowSet, idle foldedPart) {
+// memberRows is a row for each member. It folds members without a change, if they are many, and
+// planned members about which the table of groups says everything.
+func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 	r := in.Report
 	set = rowSet{noun: "member", runURL: in.RunURL}
 	apply := r.Stage == report.Apply
@@ -78,6 +78,7 @@ func memberRows(in Input) (set rowSet, idle foldedPart) {
 	if len(without) < manyIdle {
 		without = nil
 	}
+	repeated, grouped := set, alike.members()
 	for _, m := range members {
 		if len(without) > 0 && isIdle(r, m) {
 			continue
@@ -90,9 +91,13 @@ func memberRows(in Input) (set rowSet, idle foldedPart) {
 		if apply {
 			status = " " + statusOf(r, m) + " |"
 		}
-		set.rows = append(set.rows, fmt.Sprintf("| %s | %s |%s %s | %s |\n", number, Inline(m.Member), status, countCells(in, m), remarks(in, m)))
+		remark, table := remarks(in, m), &set
+		if !apply && grouped[m.Member] && remark == groupRemark(r, m) {
+			table = &repeated
+		}
+		table.rows = append(table.rows, fmt.Sprintf("| %s | %s |%s %s | %s |\n", number, Inline(m.Member), status, countCells(in, m), remark))
 	}
-	return set, idlePart(without)
+	return set, []foldedPart{idlePart(without), repeated.folded("Waves and counts, ")}
 }
 
 // isIdle tells that nothing of a member changes, and nothing is to be said of it.
