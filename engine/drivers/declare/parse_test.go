@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -186,6 +188,14 @@ func FuzzParse(f *testing.F) {
 	for _, text := range []string{`{"a":[1,-2.5e+3,"é\u00e9\ud83d\ude00",null,true]}`, "// c\n{\"a\":1,}", "a: &x [1]\nb: *x\n", `{"a":1,"a":2}`, `["\ud83d"]`, "[1,]", "\ufeff[]", "a: |\n  x\n"} {
 		f.Add([]byte(text))
 	}
+	examples, _ := filepath.Glob("../../../examples/*/*.[jy][sa][om][nl]")
+	for _, file := range examples {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(data)
+	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		for _, name := range []string{"a.json", "a.jsonc", "a.yaml"} {
 			n, err := Parse(data, name)
@@ -201,6 +211,7 @@ func FuzzParse(f *testing.F) {
 			// Whatever is accepted, reading it as a file of ours ends in an
 			// answer.
 			_, _ = project.ParseDeclaration(n)
+			_, _ = project.ParseChecks(n)
 			_, _ = project.ParseComponent(n)
 			_, _ = project.ParseConfig(n)
 		}
