@@ -68,11 +68,20 @@ func toldAlready(errs []error, err error) bool {
 	return slices.ContainsFunc(errs, func(told error) bool { return strings.HasPrefix(told.Error(), key+": ") })
 }
 
+// document adds the key by which editors find the file's schema.
+type document struct {
+	Config `yaml:",inline"`
+
+	Schema string `yaml:"$schema"`
+}
+
 // decode is strict: a key nobody reads is a mistake, not a comment.
 func decode(text []byte, c *Config) error {
 	dec := yaml.NewDecoder(bytes.NewReader(text))
 	dec.KnownFields(true)
-	err := dec.Decode(c)
+	file := document{Config: *c}
+	err := dec.Decode(&file)
+	*c = file.Config
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
@@ -146,8 +155,11 @@ func kindName(goType string) string {
 
 // keysOf lists the keys of one of our structs by its Go name.
 func keysOf(name string) []string {
+	if name == reflect.TypeFor[document]().Name() {
+		name = "Config"
+	}
 	var keys []string
-	for _, t := range []any{Config{}, Forge{}, OtherForges{}, Credentials{}, CredentialsSet{}, Deliveries{}, Pages{}, Reports{}} {
+	for _, t := range []any{Config{}, Forge{}, OtherForges{}, Credentials{}, CredentialsSet{}, Deliveries{}, Pages{}, Reports{}, Logs{}, Timeouts{}} {
 		if t := reflect.TypeOf(t); t.Name() == name {
 			for f := range t.Fields() {
 				if key := f.Tag.Get("yaml"); key != "" {

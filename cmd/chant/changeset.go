@@ -3,11 +3,12 @@ package main
 import "github.com/chant-bot/chant/app/cli"
 
 type changeSetCmd struct {
-	Part    partCmd    `cmd:"" help:"Convert a plan to a change-set part."`
-	Compose composeCmd `cmd:"" help:"Join parts into one document."`
-	Verify  verifyCmd  `cmd:"" help:"Recompute the digest of a document."`
-	Digest  digestCmd  `cmd:"" help:"Compute the digest of a subject."`
-	Summary summaryCmd `cmd:"" hidden:"" help:"Not built yet."`
+	Part    partCmd            `cmd:"" help:"Convert a plan to a change-set part."`
+	Compose composeCmd         `cmd:"" help:"Join parts into one document."`
+	Verify  verifyCmd          `cmd:"" help:"Recompute the digest of a document."`
+	Digest  digestCmd          `cmd:"" help:"Compute the digest of a subject."`
+	Summary summaryCmd         `cmd:"" help:"Group the members of a document by change, and name every destroy."`
+	Schema  changeSetSchemaCmd `cmd:"" help:"Print the JSON Schema of a document."`
 }
 
 type partCmd struct{ cli.PartOptions }
@@ -30,11 +31,7 @@ type digestCmd struct{ cli.DigestOptions }
 // Run implements the command.
 func (c *digestCmd) Run(h *cli.Host) error { return cli.Digest(h, c.DigestOptions) }
 
-type summaryCmd struct {
-	Args []string `arg:"" optional:"" passthrough:""`
-}
+type summaryCmd struct{ cli.SummaryOptions }
 
-// Run refuses.
-func (summaryCmd) Run() error {
-	return cli.NotBuilt("change-set summary", "the note of a report shows the plan grouped by what it does")
-}
+// Run implements the command.
+func (c *summaryCmd) Run(h *cli.Host) error { return cli.Summary(h, c.SummaryOptions) }
