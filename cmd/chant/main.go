@@ -34,6 +34,7 @@ type commands struct {
 	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
 	Ledger     ledgerCmd     `cmd:"" help:"Manage the branch that stores approvals and records."`
 	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Build and verify change-set documents."`
+	Schema     schemaCmd     `cmd:"" help:"Print the JSON Schema of a file, for editors."`
 	Config     configCmd     `cmd:"" help:"Inspect the server's configuration."`
 	Migrate    migrateCmd    `cmd:"" help:"Migrate the server's database, or move it to PostgreSQL."`
 	Replay     replayCmd     `cmd:"" help:"Reprocess a stored webhook."`
