@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -73,6 +74,9 @@ func TestSchemasHaveTheFieldsAndValuesOfTheParsers(t *testing.T) {
 	}
 	firstWord := map[string]int{"object": 3, "objects": 1, "oneOf": 1}
 	inspect(t, "engine/project/*.go", func(n ast.Node, at token.Position) {
+		if words := opStepFields(n); words != nil && !sets[setOf(words)] {
+			t.Errorf("%s accepts %q; update the Op's schema to list exactly these", at, words)
+		}
 		call, ok := n.(*ast.CallExpr)
 		if !ok || call.Ellipsis.IsValid() {
 			return
@@ -94,6 +98,26 @@ func TestSchemasHaveTheFieldsAndValuesOfTheParsers(t *testing.T) {
 	}
 }
 
+// opStepFields reads a row of the table of an Op's step kinds, and returns nil for other nodes.
+func opStepFields(n ast.Node) []string {
+	row, ok := n.(*ast.CompositeLit)
+	if !ok {
+		return nil
+	}
+	var words []string
+	for _, element := range row.Elts {
+		if pair, ok := element.(*ast.KeyValueExpr); ok && slices.Contains([]string{"required", "optional"}, types.ExprString(pair.Key)) {
+			for _, word := range pair.Value.(*ast.CompositeLit).Elts {
+				words = append(words, literal(word))
+			}
+		}
+	}
+	if words == nil {
+		return nil
+	}
+	return append(words, "kind", "id")
+}
+
 // Step kinds read their fields in different ways, so each word in their source is tried as one.
 func TestComponentSchemaHasTheFieldsOfEveryStepKind(t *testing.T) {
 	t.Parallel()
@@ -104,6 +128,7 @@ func TestComponentSchemaHasTheFieldsOfEveryStepKind(t *testing.T) {
 			words[word] = true
 		}
 	})
+	delete(words, "kind")    // the planner removes it
 	delete(words, "package") // chant adds it to a publish-artifact step
 	publish := must(builtin.Kinds().Of(project.Step{Kind: project.PublishArtifact}))(t)
 	names := []string{"gate"}

@@ -54,7 +54,7 @@ func asJSON(t *testing.T, text []byte, file string) []byte {
 func TestExamplesAreValid(t *testing.T) {
 	t.Parallel()
 	for name, pattern := range map[string]string{
-		"workspace": "chant.workspace.*", "config": "chant.config.*", "component": "*.component.*", "server": "chant.example.yaml",
+		"workspace": "chant.workspace.*", "config": "chant.config.*", "component": "*.component.*", "op": "*.op.*", "server": "chant.example.yaml",
 	} {
 		validate, found := validator(t, name), 0
 		for _, dir := range []string{"examples", "docs"} {
@@ -116,7 +116,7 @@ func TestOutputIsValid(t *testing.T) {
 func parses[T any](parse func(*project.Node) (T, error)) func(*testing.T, string) error {
 	return func(t *testing.T, text string) error {
 		t.Helper()
-		_, err := parse(must(declare.Parse([]byte(text), "file.yaml"))(t))
+		_, err := parse(must(declare.Parse([]byte(text), "file.op.yaml"))(t))
 		return err
 	}
 }
@@ -153,6 +153,11 @@ func TestSchemaAndParserAgree(t *testing.T) {
 			parses(project.ParseComponent),
 			"name: app\ndependsOn: [net]\ndeploy: [{phase: A, steps: [{kind: gate, gate: go}, {phase: B, steps: [{kind: terraform-apply, root: app, vars: {v: {stackOutput: {stack: net, name: id}}}}]}]}]",
 			[]string{"vars>var", "gate: go>timeout: 1h", "stack: net>component: net", "phase: B>name: B", "dependsOn>needs"},
+		},
+		"op": {
+			parses(project.ParseOp),
+			"name: file\nphases: [{phase: A, steps: [{id: w, kind: readChangeSetPart, member: w, planner: warden, file: w.json}, {id: c, kind: composeChangeSet, parts: ['@w.part']}]}]",
+			[]string{"warden>tofu", "file: w>path: w", "w.part>w.digest", "composeChangeSet>compose"},
 		},
 		"server": {
 			loadsServer,

@@ -214,6 +214,8 @@ func FuzzParse(f *testing.F) {
 			_, _ = project.ParseChecks(n)
 			_, _ = project.ParseComponent(n)
 			_, _ = project.ParseConfig(n)
+			n.File = "release.op.yaml" // an Op has the name of its file
+			_, _ = project.ParseOp(n)
 		}
 	})
 }
