@@ -51,6 +51,9 @@ func RunOp(ctx context.Context, h *Host, name string, o RunOfOptions) error {
 
 func (h *Host) runOp(ctx context.Context, name string, o RunOfOptions) error {
 	d, err := h.openDeployment(ctx, o.DeployOptions, "HEAD", reports.Run{Op: name, Stage: runStage})
+	if errors.Is(err, deploying.ErrNoOp) {
+		return Misuse("%v", err)
+	}
 	if err != nil {
 		return err
 	}

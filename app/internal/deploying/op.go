@@ -3,6 +3,7 @@ package deploying
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
+
+// ErrNoOp is the error for a name that no Op file has.
+var ErrNoOp = errors.New("there is no Op")
 
 // loadOp reads the Op of that name, and returns the project with the components that it needs.
 func loadOp(c *repository.Checkout, p project.Project, name string) (*project.Op, project.Project, error) {
@@ -37,7 +41,7 @@ func loadOp(c *repository.Checkout, p project.Project, name string) (*project.Op
 		} else if len(files) > 0 {
 			next += "; declared: " + strings.Join(files, ", ")
 		}
-		return nil, p, failure.Refusef("there is no Op %q at %s; %s", name, project.Short(c.Commit), next)
+		return nil, p, fmt.Errorf("%w %q in this commit; %s", ErrNoOp, name, next)
 	}
 	op, err := declare.LoadOp(c.Dir, named[0])
 	if err == nil {
