@@ -76,10 +76,14 @@ func (t *Tree) config(dir string) *config {
 			c.unparsed = append(c.unparsed, file)
 		}
 	}
+	c.sort()
+	return c
+}
+
+func (c *config) sort() {
 	for _, key := range slices.Sorted(maps.Keys(c.blocks)) {
 		c.order = append(c.order, c.blocks[key])
 	}
-	return c
 }
 
 func (t *Tree) parse(name string) (hcl.Body, bool) {

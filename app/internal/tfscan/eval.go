@@ -131,8 +131,16 @@ func (m *module) object(b *bindings, items ...hclsyntax.ObjectConsItem) value {
 }
 
 func (m *module) conditional(b *bindings, e *hclsyntax.ConditionalExpr) value {
-	yes, no := m.eval(b, e.TrueResult), m.eval(b, e.FalseResult)
-	switch condition, _ := m.eval(b, e.Condition).certain(); condition {
+	condition, _ := m.eval(b, e.Condition).certain()
+	var yes, no value
+	// In a unit, the branch that is not taken must not count as using a dependency.
+	if m.unit == nil || condition != "false" {
+		yes = m.eval(b, e.TrueResult)
+	}
+	if m.unit == nil || condition != "true" {
+		no = m.eval(b, e.FalseResult)
+	}
+	switch condition {
 	case "true":
 		return yes
 	case "false":

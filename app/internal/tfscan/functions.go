@@ -13,6 +13,11 @@ import (
 // commonly built with.
 func (m *module) function(call *hclsyntax.FunctionCallExpr, args []value) value {
 	name := strings.TrimPrefix(call.Name, "core::")
+	if m.unit != nil && !call.ExpandFinal {
+		if v := m.unitFunction(name, args); v != nil {
+			return v
+		}
+	}
 	switch {
 	case len(args) == 0:
 		return unknown()

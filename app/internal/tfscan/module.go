@@ -21,6 +21,7 @@ type module struct {
 	parent  *module
 	call    *block           // in the parent
 	given   map[string]value // the root's variables from files and from the step
+	unit    *unitFile        // set if this is a Terragrunt file
 
 	values   map[string]value
 	children map[string][]*module
@@ -160,6 +161,11 @@ func (m *module) within(dir string) bool { return m != nil && (m.dir == dir || m
 func (m *module) reference(b *bindings, t hcl.Traversal) (value, hcl.Traversal) {
 	if v := b.lookup(t.RootName()); v != nil {
 		return v, t[1:]
+	}
+	if m.unit != nil {
+		if v, rest := m.unitReference(t); v != nil {
+			return v, rest
+		}
 	}
 	if len(t) < 2 {
 		return unknown(), nil

@@ -37,6 +37,8 @@ type Root struct {
 	Sensitive []string
 	// RemoteStates are those of the root and its local modules, sorted by address.
 	RemoteStates []*RemoteState
+	// Unit is nil unless the root is a Terragrunt unit.
+	Unit *Unit
 }
 
 // RemoteState is one terraform_remote_state block, with all of its instances.
@@ -61,14 +63,29 @@ func (t *Tree) Scan(req Request) (*Root, error) {
 	in := newInputs(t, req)
 	s := &scan{tree: t, req: req, inputs: in, budget: budget, consumed: map[consumption]bool{}}
 	top := s.rootModule()
-	top.evaluate()
-	root := &Root{Inputs: in, State: top.backend(), BackendFile: top.config.backendFile, RemoteStates: s.states}
-	for _, b := range top.config.ofKind("output") {
-		root.Outputs = append(root.Outputs, b.name)
-		if value, _ := top.argument(b, "sensitive").certain(); b.args["sensitive"] != nil && value != "false" {
-			root.Sensitive = append(root.Sensitive, b.name)
+	root := &Root{Inputs: in, BackendFile: top.config.backendFile}
+	modules := []*module{top}
+	if t.exists(path.Join(top.dir, unitName)) {
+		modules = s.scanUnit(root, top)
+	}
+	for _, m := range modules {
+		in.rootDir = m.dir // a unit runs in a copy of its source
+		m.evaluate()
+		for _, b := range m.config.ofKind("output") {
+			root.Outputs = append(root.Outputs, b.name)
+			if value, _ := m.argument(b, "sensitive").certain(); b.args["sensitive"] != nil && value != "false" {
+				root.Sensitive = append(root.Sensitive, b.name)
+			}
 		}
 	}
+	in.rootDir = top.dir
+	slices.Sort(root.Outputs)
+	if root.Unit == nil {
+		root.State = top.backend()
+	} else if s.budget < 0 {
+		root.Unit.Problem = "its configuration is too large to find its dependencies; simplify it"
+	}
+	root.RemoteStates = s.states
 	slices.SortFunc(root.RemoteStates, func(a, b *RemoteState) int { return digest.Compare(a.Address, b.Address) })
 	if s.budget < 0 {
 		in.add(".", withDocs)

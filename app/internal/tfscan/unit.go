@@ -1,0 +1,183 @@
+package tfscan
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+)
+
+const unitName = "terragrunt.hcl"
+
+// Unit is what a root's Terragrunt configuration says.
+type Unit struct {
+	Dir          string // relative to the checkout, without links
+	Dependencies []Dependency
+	// Binary is terraform_binary, if that names terraform or tofu.
+	Binary string
+	// Remote says that the module is not in the checkout, so its outputs are not known.
+	Remote bool
+	// Empty says that the unit certainly declares no resource.
+	Empty bool
+	// Problem is why the unit cannot be planned safely, or "".
+	Problem string
+}
+
+// unitScan is the state of scanning one unit.
+type unitScan struct {
+	*scan
+
+	dir     string
+	configs []*unitConfig // the unit's own comes first
+	problem string
+}
+
+func (u *unitScan) refuse(format string, args ...any) {
+	u.problem = cmp.Or(u.problem, fmt.Sprintf(format, args...))
+}
+
+// scanUnit evaluates the Terragrunt configuration of a root. It returns the modules that
+// Terragrunt puts together in one directory: own, the source and the generated files.
+func (s *scan) scanUnit(root *Root, own *module) []*module {
+	u := &unitScan{scan: s, dir: own.dir}
+	c := u.load(path.Join(u.dir, unitName))
+	unit := &Unit{Dir: u.dir, Empty: true}
+	generated := &module{scan: s, dir: u.dir, config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
+	var source, inputs, state value
+	for _, m := range c.merged {
+		m.exposed()
+		inputs = append(inputs, m.setting("inputs")...)
+		m.consume(m.setting("inputs"), asArgument)
+		for _, t := range m.setting("terraform") {
+			source = lastSet(source, t.items["source"])
+			for _, key := range slices.DeleteFunc(t.keys(), func(key string) bool { return key == "source" }) {
+				m.consume(t.items[key], asArgument)
+			}
+		}
+		for _, t := range field(m.elements(m.setting("generate")), "contents") {
+			generated.addGenerated(t.text)
+		}
+		state = lastSet(state, m.setting("remote_state"))
+		if binary, _ := m.setting("terraform_binary").certain(); path.Base(binary) == "terraform" || path.Base(binary) == "tofu" {
+			unit.Binary = path.Base(binary)
+		}
+		if m.setting("download_dir") != nil {
+			u.refuse("download_dir is not supported, because every run has its own checkout; remove it")
+		}
+		for _, name := range m.unit.top.args.names() {
+			if name != "locals" {
+				markStates(m.setting(name), map[*term]bool{})
+			}
+		}
+	}
+	generated.config.sort()
+	modules := append([]*module{own, generated}, u.sources(unit, source)...)
+	for _, m := range modules {
+		m.given = own.given
+		unit.Empty = unit.Empty && !unit.Remote && len(m.config.unparsed)+len(m.config.ofKind("resource"))+len(m.config.ofKind("module")) == 0
+		for _, b := range m.config.ofKind("variable") {
+			if v := field(inputs, b.name); v != nil && own.given[b.name] == nil {
+				own.given[b.name] = v
+			}
+		}
+	}
+	root.State = Location{wild, wild, wild}
+	if state != nil {
+		backend := settings{module: own, config: field(state, "config"), overrides: s.req.Root.BackendConfig}
+		if found := backend.locations(field(state, "backend"), own.workspace()); len(found) == 1 {
+			root.State = found[0]
+		}
+	} else if i := slices.IndexFunc(modules, func(m *module) bool { return m.config.backend != nil }); i >= 0 {
+		root.State = modules[i].backend()
+	}
+	unit.Dependencies = u.dependencies()
+	unit.Problem, root.Unit = u.problem, unit
+	return modules
+}
+
+func lastSet(earlier, later value) value {
+	if later != nil {
+		return later
+	}
+	return earlier
+}
+
+// field returns an attribute of an object. It is nil if there is none, and unknown if the
+// object is.
+func field(v value, name string) value {
+	var found value
+	for _, t := range v {
+		if t.kind == textTerm {
+			found = append(found, unknown()...)
+		}
+		found = append(found, t.items[name]...)
+	}
+	return found
+}
+
+// markStates counts every output as used of the dependencies that a setting has as a whole.
+func markStates(v value, seen map[*term]bool) {
+	for _, t := range v {
+		if seen[t] {
+			continue
+		}
+		if seen[t] = true; t.state != nil {
+			t.state.all = true
+		}
+		for _, item := range t.items {
+			markStates(item, seen)
+		}
+	}
+}
+
+func (m *module) addGenerated(contents string) {
+	file, diags := hclsyntax.ParseConfig([]byte(contents), "", hcl.InitialPos)
+	if diags.HasErrors() || len(file.Body.(*hclsyntax.Body).Attributes) > 0 { //nolint:forcetypeassert,errcheck // it always is
+		m.consume(text(contents), asArgument)
+		return
+	}
+	m.config.addFile("", file.Body)
+}
+
+var remoteSource = regexp.MustCompile(`::|://|^[\w-]+@|^[\w-]+(\.[\w-]+)+/|\?(ref|version)=`)
+
+// sources returns the local modules that terraform.source may name.
+func (u *unitScan) sources(unit *Unit, source value) []*module {
+	var modules []*module
+	for _, t := range source {
+		switch {
+		case t.kind == nullTerm:
+		case remoteSource.MatchString(t.text):
+			unit.Remote = true
+		case !t.known():
+			unit.Remote = true
+			known := t.text[:strings.IndexAny(t.text+wild, markers)]
+			if known == "" {
+				known = checkoutDir + "/"
+			}
+			u.inputs.add(locate(u.dir, path.Dir(known+"x")), withoutDocs)
+		default:
+			dir := u.inputs.require(locate(u.dir, t.text), withoutDocs)
+			if dir == "" {
+				u.refuse("terraform.source %q is outside the repository; commit the module, or use a git address", t.text)
+			} else if dir != u.dir {
+				modules = append(modules, u.newModule(dir))
+			}
+		}
+	}
+	return modules
+}
+
+func relative(from, to string) string {
+	rel, err := filepath.Rel(from, to)
+	if err != nil {
+		return wild
+	}
+	return filepath.ToSlash(rel)
+}
