@@ -12,7 +12,7 @@ export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
 INSTALL = @GO=$(GO) .tools/install
 TEST_PROGRAMS := planner bwrap postgresql git-lfs
-E2E_PROGRAMS := $(TEST_PROGRAMS) tofu gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local
+E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local
 
 PKG ?= ./...
 # Compilers and test processes are short-lived, so garbage collection mostly wastes time.
@@ -113,7 +113,7 @@ goldens: ## Write the golden files anew; look at the diff before you commit it
 
 .PHONY: bench
 bench: build ## Measure every promised number beside its floor (ARGS='-short digest'); needs a quiet machine
-	$(INSTALL) planner bwrap moto providers
+	$(INSTALL) planner bwrap moto providers terragrunt
 	$(GO) run ./app/internal/bench -chant bin/chant $(ARGS)
 
 .PHONY: microbench

@@ -58,6 +58,9 @@ type Target struct {
 	// DifferingVars names the variables whose TF_VAR_ value in the apply credentials is
 	// not the one in the plan credentials.
 	DifferingVars []string `json:"-"`
+	// Upstream has the outputs of the Terragrunt units that this one depends on, by
+	// directory in the checkout. Terragrunt reads those of any other unit by itself.
+	Upstream map[string]map[string]Output `json:"-"`
 }
 
 // Planned is one member's plan, saved.
@@ -93,6 +96,8 @@ type Planned struct {
 type Output struct {
 	Value     digest.Value
 	Sensitive bool
+	// Type is the value's Terraform type, if it is known.
+	Type digest.Value `json:"-"`
 }
 
 // Sink receives progress lines while a step runs, scrubbed of secrets.

@@ -243,6 +243,9 @@ func (d *Driver) Declared(checkout, projectDir string, root project.Root) (map[s
 	}
 	defer func() { _ = tree.Close() }()
 	at := composed.Module{Path: path.Join(filepath.ToSlash(projectDir), root.Dir), Root: true}
+	if isUnit(tree.FS(), at.Path) {
+		return nil, fmt.Errorf("the outputs of root %s are known only to Terragrunt", root.Name)
+	}
 	config, err := composed.ReadConfig(tree.FS(), []composed.Module{at}, d.planner)
 	if err != nil {
 		return nil, fmt.Errorf("reading the outputs that root %s declares: %w", root.Name, err)
@@ -283,7 +286,7 @@ func (w *workdir) outputs(ctx context.Context) (map[string]engine.Output, error)
 		sensitive, _ := o.Get("sensitive").Bool()
 		// A reader needs the real value even if a credential is part of it.
 		text := o.Get("value").String()
-		outputs[name] = engine.Output{Value: o.Get("value"), Sensitive: sensitive || exec.Mask(text, secrets) != text}
+		outputs[name] = engine.Output{Value: o.Get("value"), Sensitive: sensitive || exec.Mask(text, secrets) != text, Type: o.Get("type")}
 	}
 	return outputs, nil
 }

@@ -146,7 +146,7 @@ func TestOutputWithACredentialIsExactAndSensitive(t *testing.T) {
 func TestDirectoriesThatAreNotRootsAreRefused(t *testing.T) {
 	t.Parallel()
 	for want, files := range map[string]map[string]string{
-		"is a Terragrunt unit":   {"roots/net/terragrunt.hcl": "", "roots/net/main.tf": netRoot},
+		"chant does not support": {"roots/net/terragrunt.stack.hcl": "", "roots/net/main.tf": netRoot},
 		"no configuration files": {"roots/net/README.md": ""},
 	} {
 		s := newSite(t, files)

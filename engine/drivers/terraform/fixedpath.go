@@ -26,7 +26,7 @@ type fixedPath struct {
 // fixPath gives the following runs the paths that every plan and apply of the root has.
 func (w *workdir) fixPath(ctx context.Context) error {
 	cfg := w.d.cfg
-	if cfg.Wall.Mounts() {
+	if cfg.Wall.Mounts() || w.fixed != nil {
 		return nil
 	}
 	name := fmt.Sprintf("chant-%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %q %q %q %q", os.Geteuid(), cfg.StateDir, cfg.Scope, w.rel, w.t.Root.Workspace)))
@@ -65,13 +65,13 @@ func (w *workdir) recreate(ctx context.Context, dir, lockFile string) error {
 }
 
 // showFixed makes a command see the fixed paths.
-func (w *workdir) showFixed(cmd *exec.Cmd, view *exec.View) {
+func (w *workdir) showFixed(cmd *exec.Cmd, view *exec.View, rel string) {
 	switch {
 	case w.d.cfg.Wall.Mounts():
 		view.Moved, view.Tmp = exec.Mount{From: w.t.Worktree, At: mountedCheckout}, filepath.Join(w.scratch, "tmp")
 		cmd.Env = append(cmd.Env, "TMPDIR=/tmp")
 	case w.fixed != nil:
-		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.fixed.dir, "work", w.rel), "TMPDIR="+filepath.Join(w.fixed.dir, "tmp"))
+		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.fixed.dir, "work", rel), "TMPDIR="+filepath.Join(w.fixed.dir, "tmp"))
 	}
 }
 

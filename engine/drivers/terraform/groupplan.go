@@ -68,6 +68,8 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 func (grp *group) misfit(m *member) *engine.GroupFallback {
 	switch {
 	case m.w == nil:
+	case m.w.unit != nil:
+		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackEngine, Reason: UnitsRunAlone}
 	case m.w.engine != grp.root.engine:
 		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackEngine,
 			Reason: fmt.Sprintf("it uses %s, and %s uses %s", m.w.engine, grp.members[0].Target.Member, grp.root.engine)}

@@ -37,6 +37,8 @@ type handover struct {
 	NewSecrets bool `json:"newSecrets,omitempty"`
 	// NoOutputs spares the process that reads outputs.
 	NoOutputs bool `json:"noOutputs"`
+	// Download is the directory in which Terragrunt put the source together.
+	Download string `json:"download,omitempty"`
 	// NewWorkspace is the plan's digest if its workspace did not exist.
 	NewWorkspace *digest.Digest `json:"newWorkspace,omitempty"`
 }
@@ -89,6 +91,13 @@ func (w *workdir) afterPlan(before listings, h handover) error {
 		return fmt.Errorf("listing what the plan of root %s wrote: %w", w.t.Root.Name, err)
 	}
 	protected := protectedIn(before.tree)
+	if inModule := protected; w.unit != nil {
+		if err := w.saveUpstream(); err != nil {
+			return fmt.Errorf("saving the inputs of root %s: %w", w.t.Root.Name, err)
+		}
+		h.Download = w.unit.download
+		protected = func(name string) bool { return inModule(name) || loadedByTerragrunt(name) }
+	}
 	written, removed := now.tree.Since(before.tree)
 	temporary, _ := now.tmp.Since(before.tmp)
 	// The sandbox's mount point for the saved plan is not the plan's work.
@@ -180,7 +189,7 @@ func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
 		return w.writeLock(lock)
 	}
 	if err == nil {
-		err = errors.Join(json.Unmarshal(text, &w.handover), w.forget(), w.restoreFiles(initFiles, w.tree))
+		err = errors.Join(json.Unmarshal(text, &w.handover), w.forget(), w.underPlannedNames(func() error { return w.restoreFiles(initFiles, w.tree) }))
 	}
 	if err != nil {
 		return fmt.Errorf("restoring the modules of root %s: %w", w.t.Root.Name, err)
@@ -211,7 +220,9 @@ func (w *workdir) beforeApply(ctx context.Context, sink engine.Sink) error {
 		return w.fixPath(ctx) // it is planned again, from the commit's files
 	}
 	data := w.realDataDir()
-	err := errors.Join(snapshot.Remove(w.tree, w.handover.Removed), w.restoreFiles(treeFiles, w.tree), w.restoreFiles(tmpFiles, w.private))
+	err := w.underPlannedNames(func() error {
+		return errors.Join(snapshot.Remove(w.tree, w.handover.Removed), w.restoreFiles(treeFiles, w.tree), w.restoreFiles(tmpFiles, w.private))
+	})
 	if err != nil {
 		return fmt.Errorf("restoring what the plan of root %s wrote: %w", w.t.Root.Name, err)
 	}

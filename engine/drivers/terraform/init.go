@@ -59,6 +59,9 @@ func (w *workdir) runInit(ctx context.Context, sink engine.Sink) error {
 		return err
 	}
 	args := initArgs()
+	if w.unit != nil {
+		args = append(args, w.unit.backendArgs...)
+	}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		args = append(args, "-backend-config="+key+"="+settings[key])
 	}
@@ -121,7 +124,7 @@ func (w *workdir) checkState() error {
 	}
 	path, _ := config.Get(key).Text()
 	for _, dir := range w.d.cfg.Writable {
-		if path != "" && within(dir, path) {
+		if path != "" && within(dir, path) && !w.isDiscarded(path) {
 			return nil
 		}
 	}
@@ -131,6 +134,11 @@ func (w *workdir) checkState() error {
 	}
 	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of the root in chant.config.json) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
 		w.t.Root.Name, file, key))
+}
+
+// isDiscarded reports whether an absolute path leads into the run's checkout.
+func (w *workdir) isDiscarded(path string) bool {
+	return within(w.t.Worktree, path) || w.fixed != nil && within(w.fixed.dir, path)
 }
 
 func (w *workdir) inDefaultWorkspace() bool {

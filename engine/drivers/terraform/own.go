@@ -23,6 +23,9 @@ func (d *Driver) Own(checkout, projectDir string, root project.Root) ([]string, 
 		return all, nil
 	}
 	tree := os.DirFS(checkout)
+	if isUnit(tree, path.Join(projectDir, root.Dir)) { // Terragrunt writes in its dependencies too
+		return all, nil
+	}
 	dirs, err := moduleDirs(tree, path.Join(projectDir, root.Dir), moduleCalls, jsonModuleCalls)
 	if err != nil {
 		return nil, fmt.Errorf("reading the modules of root %s: %w", root.Name, err)

@@ -102,6 +102,9 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 	}
 	log, errs := w.readMessages(res.Stdout)
 	defer w.log(sink, log+string(res.Stderr))
+	if w.unit != nil && errs != "" { // an errors block can hide the exit code
+		res.ExitCode = 1
+	}
 	if res.ExitCode != 0 && res.ExitCode != 2 {
 		if _, err := w.private.Lstat(savedPlan); err == nil { // a partial plan
 			w.learnSecrets(ctx, out)

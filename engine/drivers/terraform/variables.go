@@ -16,7 +16,7 @@ const stepVariables = "step.tfvars"
 // visible to other processes.
 func (w *workdir) variables() ([]string, error) {
 	var flags []string
-	for _, file := range w.t.Root.VarFiles {
+	for _, file := range w.varFiles() {
 		flags = append(flags, "-var-file="+filepath.FromSlash(file))
 	}
 	if w.stepVars == "" && len(w.t.Vars) > 0 {

@@ -43,6 +43,7 @@ type workdir struct {
 	stepVars     string         // text of the step's variable file
 	warnings     []warning
 	handover     handover // from the plan, when applying
+	unit         *unit    // nil unless the root is a Terragrunt unit
 	grouped      bool     // a member of a group
 	newWorkspace bool     // the backend does not have the workspace yet
 }
@@ -127,6 +128,9 @@ func (w *workdir) prepare(ctx context.Context, planned string) error {
 	if err := w.addEnv(slices.Concat(w.d.cfg.Env, w.t.Credentials)); err != nil {
 		return err
 	}
+	if w.t.Root.File != composeDir && isUnit(w.base.FS(), filepath.ToSlash(w.rel)) {
+		return w.enterUnit(ctx, planned != "")
+	}
 	return w.readConfig()
 }
 
@@ -136,12 +140,12 @@ func (w *workdir) readConfig() error {
 	if root.File == composeDir { // generated later
 		return nil
 	}
-	for _, name := range []string{"terragrunt.hcl", "terragrunt.hcl.json", "terragrunt.stack.hcl"} {
-		if _, err := w.base.Lstat(filepath.Join(w.rel, name)); err == nil {
-			return engine.Tell(fmt.Errorf("%s:%d: root %s is a Terragrunt unit (%s), and chant does not run Terragrunt; point \"dir\" at a plain Terraform root", root.File, root.Line, root.Name, filepath.Join(w.rel, name)))
+	for _, name := range []string{"terragrunt.hcl.json", "terragrunt.stack.hcl"} {
+		if _, err := w.base.Lstat(filepath.Join(w.rel, name)); err == nil && w.unit == nil {
+			return engine.Tell(fmt.Errorf("%s:%d: root %s uses %s, which chant does not support; point \"dir\" at a Terragrunt unit with a terragrunt.hcl", root.File, root.Line, root.Name, filepath.Join(w.rel, name)))
 		}
 	}
-	w.config = rootconfig.Read(w.base.FS(), filepath.ToSlash(w.rel), w.d.planner, root.VarFiles, w.env)
+	w.config = rootconfig.Read(w.base.FS(), filepath.ToSlash(w.rel), w.d.planner, w.varFiles(), w.env)
 	if w.config.Files == 0 {
 		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s has no configuration files that %s reads; correct \"dir\"", root.File, root.Line, root.Dir, root.Name, w.d.planner))
 	}
@@ -217,6 +221,13 @@ type call struct {
 // command builds the walled command of a call.
 func (w *workdir) command(c call) (exec.Cmd, error) {
 	cmd := exec.Cmd{Args: append([]string{w.d.binary}, c.args...), Dir: w.dir, Env: slices.Clone(w.env)}
+	rel := w.rel
+	if w.unit != nil && (c.args[0] == "plan" || c.args[0] == "apply") {
+		if err := w.throughTerragrunt(&cmd); err != nil {
+			return exec.Cmd{}, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
+		}
+		rel = w.unit.rel
+	}
 	switch {
 	case c.exact:
 	case c.json:
@@ -248,7 +259,7 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 			view.ReadOnly = append(view.ReadOnly, dir)
 		}
 	}
-	w.showFixed(&cmd, &view)
+	w.showFixed(&cmd, &view, rel)
 	cmd, err := cfg.Wall.Wrap(cmd, view)
 	if err != nil {
 		return exec.Cmd{}, fmt.Errorf("isolating root %s: %w", w.t.Root.Name, err)
@@ -318,6 +329,9 @@ func (w *workdir) failure(c call, res exec.Result) error {
 }
 
 func (w *workdir) withoutPaths(text string) string {
+	if w.unit != nil {
+		text = cachePath.ReplaceAllString(text, "")
+	}
 	for _, dir := range []string{w.t.Worktree, w.scratch, w.t.RunDir} {
 		if dir != "" {
 			text = strings.ReplaceAll(strings.ReplaceAll(text, dir+string(filepath.Separator), ""), dir, ".")
@@ -326,7 +340,12 @@ func (w *workdir) withoutPaths(text string) string {
 	return text
 }
 
-func (w *workdir) name(c call) string { return w.d.planner + " " + c.args[0] }
+func (w *workdir) name(c call) string {
+	if w.unit != nil {
+		return "terragrunt " + c.args[0]
+	}
+	return w.d.planner + " " + c.args[0]
+}
 
 // existingBytes bounds the small files of ours and the tool's that are read
 // back from a worktree.

@@ -1,0 +1,151 @@
+//go:build e2e
+
+package terraform
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+)
+
+const unitConfig = "roots/net/terragrunt.hcl"
+
+// newUnit is newSite for a unit, whose files may name the writable directory as STATE.
+func newUnit(t *testing.T, files map[string]string) *site {
+	t.Helper()
+	testenv.OnPath(t, "terragrunt")
+	s := newSite(t, nil)
+	s.target.Root.BackendConfig = nil
+	files["root.hcl"] = `remote_state {
+  backend  = "local"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config   = { path = "STATE/${basename(path_relative_to_include())}.tfstate" }
+}`
+	for name, text := range files {
+		files[name] = strings.ReplaceAll(text, "STATE", s.state)
+	}
+	s.write(s.checkout, files)
+	return s
+}
+
+const includeRoot = "include \"root\" { path = find_in_parent_folders(\"root.hcl\") }\n"
+
+func TestAUnitAppliesInAFreshCheckoutWithHooksAndProviders(t *testing.T) {
+	for _, name := range []string{exec.WallBwrap, exec.WallUser, exec.WallNone} {
+		t.Run(name, func(t *testing.T) {
+			testenv.Isolation(t, name)
+			wall, err := exec.DetectWall(t.Context(), name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			files := map[string]string{
+				unitConfig: includeRoot + `terraform {
+  source = "${get_repo_root()}/modules//net"
+  after_hook "each" {
+    commands = ["init", "plan", "apply"]
+    execute  = ["sh", "-c", "echo $TG_CTX_COMMAND >>STATE/hooks"]
+  }
+  after_hook "rewrite" {
+    commands = ["plan"]
+    execute  = ["sh", "-c", "echo broken >${get_repo_root()}/root.hcl"]
+  }
+}
+dependency "db" { config_path = "../db" }
+inputs = { script = "echo ${dependency.db.outputs.name} >built; cat built", password = "hunter2-hunter2" }`,
+				"roots/db/terragrunt.hcl": includeRoot, "roots/db/main.tf": "",
+				"modules/net/main.tf": strings.Replace(probeRoot, `backend "local" {}`, "", 1) + `variable "password" { sensitive = true }
+resource "terraform_data" "copy" {
+  provisioner "local-exec" { command = "cp built STATE/built; echo $TF_VAR_password" }
+}`,
+			}
+			s := newUnit(t, files)
+			s.write(s.state, map[string]string{"hooks": ""})
+			_ = os.Chmod(filepath.Join(s.state, "hooks"), 0o666)
+			s.target.Upstream = map[string]map[string]engine.Output{"roots/db": {"name": {Value: digest.StringOf("db"), Type: digest.StringOf("string")}}}
+			d := s.driver(func(c *Config) { c.Wall, c.Mirror, c.CacheDir = wall, mustMirror(t), shortDir(t) })
+			p := s.plan(d)
+			fresh := shortDir(t)
+			s.write(fresh, files)
+			p.Target.Worktree, p.Target.ProjectDir, p.Target.Upstream = fresh, fresh, nil
+			out := s.apply(d, p)
+			built, _ := os.ReadFile(filepath.Join(s.state, "built"))
+			hooks, _ := os.ReadFile(filepath.Join(s.state, "hooks"))
+			if text(out.Outputs["said"].Value) != `"db\n"` || string(built) != "db\n" || string(hooks) != "init\nplan\ninit\napply\n" || strings.Contains(s.lines.text(), "hunter2") {
+				t.Errorf("outputs %v, built %q, hooks %q, log:\n%s", out.Outputs, built, hooks, s.lines.text())
+			}
+		})
+	}
+}
+
+func TestAUnitWithAGitSourceAndS3(t *testing.T) {
+	moto, repo := testenv.StartMoto(t), shortDir(t)
+	moto.Bucket(t, "states")
+	s := newUnit(t, map[string]string{unitConfig: `terraform { source = "git::file://` + repo + `//net?ref=v1" }
+remote_state {
+  backend = "s3"
+  config  = { bucket = "states", key = "net.tfstate", region = "us-east-1", use_path_style = true }
+}
+inputs = { v = "one" }`})
+	s.write(repo, map[string]string{"net/main.tf": "terraform {\n  backend \"s3\" {}\n}\nvariable \"v\" {}\noutput \"v\" { value = var.v }\n"})
+	for _, args := range []string{"init -q", "add -A", "-c user.name=dev -c user.email=dev@example.com commit -qm Module", "tag v1"} {
+		gittest.Run(t, repo, strings.Fields(args)...)
+	}
+	s.target.Credentials = moto.Env()
+	d := s.driver(func(c *Config) { c.ReadOnly = []string{repo} })
+	s.apply(d, s.plan(d))
+	if _, state := moto.S3(t, "GET", "/states/net.tfstate", ""); !strings.Contains(string(state), `"one"`) {
+		t.Errorf("the state is %s", state)
+	}
+}
+
+func TestUnitsThatAreRefused(t *testing.T) {
+	for want, config := range map[string]string{
+		"deleted after the run":   "",
+		"terragrunt.hcl line 1":   "inputs = { a = local.missing }",
+		"remove the exclude":      includeRoot + "exclude {\nif = true\nno_run = true\nactions = [\"plan\"]\n}",
+		"is deleted after the ru": "remote_state {\nbackend = \"local\"\ngenerate = { path = \"b.tf\", if_exists = \"overwrite\" }\nconfig = { path = \"${get_terragrunt_dir()}/state\" }\n}",
+	} {
+		s := newUnit(t, map[string]string{unitConfig: config, "roots/net/main.tf": `resource "terraform_data" "a" {}`})
+		if _, err := s.driver().Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestAnErrorThatTerragruntIgnoresFailsTheApply(t *testing.T) {
+	s := newUnit(t, map[string]string{
+		unitConfig:          includeRoot + "errors {\nignore \"all\" { ignorable_errors = [\".*\"] }\n}",
+		"roots/net/main.tf": "resource \"terraform_data\" \"a\" {\nprovisioner \"local-exec\" { command = \"false\" }\n}",
+	})
+	d := s.driver()
+	if out, err := d.Apply(t.Context(), s.plan(d), nil); err != nil || !strings.Contains(out.Error, "did not complete") {
+		t.Errorf("got %+v, %v", out, err)
+	}
+}
+
+func TestAnInterruptedUnitStoresItsState(t *testing.T) {
+	s := newUnit(t, map[string]string{unitConfig: includeRoot})
+	ready := s.fifo("ready")
+	s.write(s.checkout, map[string]string{"roots/net/main.tf": strings.TrimPrefix(waitingRoot(ready, s.fifo("go-on")), backend)})
+	d := s.driver()
+	p := s.plan(d)
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { await(t, ready); cancel() }()
+	if out, err := d.Apply(ctx, p, nil); err != nil || out.Unknown || !strings.Contains(out.Error, "interrupted") {
+		t.Errorf("got %+v, %v", out, err)
+	}
+	if state, err := os.ReadFile(s.statePath("net")); err != nil || !strings.Contains(string(state), "tainted") {
+		t.Errorf("the state is %q, %v", state, err)
+	}
+	if out, found, err := d.Recover(t.Context(), p); err != nil || !found || out.Error == "" {
+		t.Errorf("recovered %+v, %v, %v", out, found, err)
+	}
+}
