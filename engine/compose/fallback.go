@@ -39,7 +39,11 @@ func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 	beyond := map[string][]bool{}
 	for i, c := range g.components {
 		kind := g.wouldBe(c)
-		if kind == "" || g.cluster[i] != alone || len(g.reads[i])+len(g.readers[i]) == 0 {
+		linked := len(g.reads[i]) + len(g.readers[i])
+		if g.in.Refused[c.Name].Kind == report.FallbackEngine { // it may read through its own tool
+			linked += len(g.deps[i]) + len(g.followers[i])
+		}
+		if kind == "" || g.cluster[i] != alone || linked == 0 {
 			continue
 		}
 		why, known := takenBack[i]

@@ -3,6 +3,7 @@ package compose
 import (
 	"strings"
 
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -43,7 +44,7 @@ func (c Composition) Moved(in Input, moves map[string][]string) (map[report.Unkn
 // whole of which a part moves.
 func movesOutput(moves []string, read string) bool {
 	for _, m := range moves {
-		if m == read || strings.HasPrefix(m, read+".") || strings.HasPrefix(read, m+".") {
+		if m == read || read == project.AllOutputs || strings.HasPrefix(m, read+".") || strings.HasPrefix(read, m+".") {
 			return true
 		}
 	}

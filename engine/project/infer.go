@@ -2,6 +2,9 @@ package project
 
 import "slices"
 
+// AllOutputs is the Output of an inferred read that uses every output.
+const AllOutputs = "*"
+
 // Infer records that reader depends on upstream and makes the given reads of it, by
 // replacing reader in components with a copy. If that would form a cycle, it changes
 // nothing and returns false.

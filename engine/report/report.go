@@ -138,8 +138,10 @@ type Member struct {
 	Counts        Counts         `json:"counts"`
 	UnknownInputs []UnknownInput `json:"unknownInputs,omitempty"` // counts print as "?" when any, unless Previewed
 	// Previewed says that the plan was made with stand-ins for UnknownInputs.
-	Previewed bool   `json:"previewed,omitempty"`
-	Error     string `json:"error,omitempty"`
+	Previewed bool `json:"previewed,omitempty"`
+	// Provisional says that a hole is shown with a plan on mock values.
+	Provisional bool   `json:"provisional,omitempty"`
+	Error       string `json:"error,omitempty"`
 	// BlockedBy is the component whose failure or wait holds this one back. Ours.
 	BlockedBy string `json:"blockedBy,omitempty"`
 	// Moved: the step found that its target changed since the plan and applied

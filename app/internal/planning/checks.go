@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -36,7 +37,7 @@ func (s *Session) checkStep(ref StepRef) error {
 	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
 		return inputs.err
 	}
-	return err
+	return cmp.Or(err, s.in.scope.unitErrs[ref.Step().RootOf()])
 }
 
 // CheckRunnable refuses components that cannot run completely, before any of them starts.
@@ -108,7 +109,7 @@ func (p *planner) declares(c *project.Component, output string) (declared, under
 		case !ok:
 			understood = false
 		default:
-			names, err := p.driver.Declared(p.in.Checkout.Dir, p.in.Project.Dir, root)
+			names, err := p.in.declaredOutputs(p.driver, root)
 			_, has := names[output]
 			understood, declared = understood && err == nil, declared || has
 		}
@@ -119,13 +120,14 @@ func (p *planner) declares(c *project.Component, output string) (declared, under
 // locateState finds the state of a root that has no plan yet, so that sharing it with another
 // root is refused before anything applies.
 func (p *planner) locateState(ctx context.Context, m *member) error {
-	if m.Step().RootOf() == "" {
+	if m.Step().RootOf() == "" || p.outputs.cannotEvaluate(ctx, m.name) {
 		return nil
 	}
 	_, target, err := p.bind(m.StepRef, nil)
 	if err != nil {
 		return err
 	}
+	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	defer p.in.trees.remove(m.name) // nothing is applied from it
 	return runctl.Read(ctx, func(ctx context.Context) (err error) {
 		m.planned.Planned.State, err = p.driver.Place(ctx, target)

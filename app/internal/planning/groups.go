@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -103,6 +104,11 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 		Kinds: map[string]compose.Ability{project.TerraformApply: {Groups: can, Off: s.in.composeOff()}},
 		Live:  s.in.live(), Refused: map[string]compose.Refusal{},
 	}
+	for root, component := range s.in.Project.Claims() {
+		if s.in.scope.unitOf(root) != nil {
+			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.UnitsRunAlone}
+		}
+	}
 	for _, name := range s.in.Applied {
 		in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "an earlier apply of this commit applied it"}
 	}
@@ -138,6 +144,12 @@ func (p *planner) unknown(ctx context.Context, order []string) map[report.Unknow
 	for _, name := range order {
 		for _, read := range p.components[name].Reads() {
 			if value, _ := u.lookup(read.Component, read.Output); value.IsAbsent() && read.State == "" {
+				out[report.UnknownInput{From: read.Component, Output: read.Output}] = true
+			}
+		}
+		for _, root := range p.components[name].Roots() {
+			absent, _ := p.outputs.absentDependencies(ctx, root) // an error fails its plan
+			for _, read := range absent.reads {
 				out[report.UnknownInput{From: read.Component, Output: read.Output}] = true
 			}
 		}

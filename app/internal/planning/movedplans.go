@@ -118,6 +118,9 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 		_, can := driver.(kinds.Previewer)
 		return can
 	}
+	if p.outputs.cannotEvaluate(ctx, m.name) {
+		return true
+	}
 	validator, can := p.driver.(engine.Validator)
 	if !can {
 		return false
@@ -125,6 +128,7 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	p.in.trees.remove(m.name) // the failed plan may have changed its files
 	defer p.in.trees.remove(m.name)
 	_, target, err := p.bind(m.StepRef, nil)
+	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return validator.Validate(ctx, target) }) == nil
 }
 

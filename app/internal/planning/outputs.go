@@ -89,13 +89,17 @@ func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 	if err != nil {
 		return nil, err
 	}
-	target.Input = values
+	target.Input, target.Upstream = values, o.ofUnitsAbove(ctx, ref.Step().RootOf())
 	var read outputs
 	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
 		read, err = driver.Outputs(ctx, target)
 		return err
 	})
 	if err != nil {
+		// Terragrunt cannot evaluate a unit before its dependencies have outputs. Its readers wait with it.
+		if absent, _ := o.absentDependencies(ctx, ref.Step().RootOf()); absent.lacking && ctx.Err() == nil {
+			return outputs{}, nil
+		}
 		return nil, fmt.Errorf("reading the outputs of %s: %w", ref.Component.Name, err)
 	}
 	return read, nil
@@ -156,6 +160,12 @@ func (u upstream) lookup(from, path string) (value digest.Value, sensitive bool)
 			sensitive = sensitive || out.Sensitive && (path == "outputs" || strings.HasPrefix(path+".", "outputs."+name+"."))
 		}
 		return project.ValueAt(phaseValue(outs), path), sensitive
+	}
+	if path == project.AllOutputs && len(outs) > 0 {
+		for _, out := range outs {
+			sensitive = sensitive || out.Sensitive
+		}
+		return digest.ObjectOf(plainValues(outs)), sensitive
 	}
 	name, _, _ := strings.Cut(path, ".")
 	return project.ValueAt(digest.ObjectOf(plainValues(outs)), path), outs[name].Sensitive

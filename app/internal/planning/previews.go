@@ -17,7 +17,11 @@ import (
 // need none, since only an approval is given for a preview.
 func (p *planner) previewHoles(ctx context.Context, members []*member) {
 	parallel.Each(p.Parallel(), members, func(m *member) {
-		if p.in.Only != nil || len(m.planned.Unknown) == 0 || m.planned.Error != "" || m.Step().RootOf() != "" {
+		if p.in.Only != nil || len(m.planned.Unknown) == 0 || m.planned.Error != "" {
+			return
+		}
+		if m.Step().RootOf() != "" {
+			p.planOnMocks(ctx, m)
 			return
 		}
 		switch err := p.preview(ctx, m); {

@@ -240,7 +240,8 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 	r.Details, r.Warnings = p.Details(), p.Warnings
 	for i, row := range r.Members {
 		m := p.Members[row.Member]
-		r.Members[i].Previewed = m.Previewed
+		planned, _ := p.Document.Member(row.Member)
+		r.Members[i].Previewed, r.Members[i].Provisional = m.Previewed, planned.Provisional
 		for _, read := range m.Unknown {
 			r.Members[i].UnknownInputs = append(r.Members[i].UnknownInputs, report.UnknownInput{From: read.Component, Output: read.Output})
 		}

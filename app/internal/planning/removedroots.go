@@ -25,7 +25,11 @@ func (s *scope) refuseDropped(before *scanned) error {
 	for _, name := range slices.Sorted(maps.Keys(before.project.Roots)) {
 		root := before.project.Roots[name]
 		dir := path.Join(before.project.Dir, root.Dir)
-		if s.roots[name] != nil || states[before.stateOf(name)] || !manages(filepath.Join(before.checkout.Dir, dir)) {
+		empty := !manages(filepath.Join(before.checkout.Dir, dir))
+		if unit := before.unitOf(name); unit != nil {
+			empty = unit.Empty
+		}
+		if s.roots[name] != nil || states[before.stateOf(name)] || empty {
 			continue
 		}
 		return failure.Refusef("%s:%d: root %q is no longer declared, and its resources would be orphaned; first merge a change that empties %s, let it apply, then remove the root",

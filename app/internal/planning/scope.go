@@ -117,6 +117,10 @@ type scope struct {
 	skipped map[string]string
 	// secretReaders are the roots that read a sensitive output, or did before the change.
 	secretReaders map[string]bool
+	// units has the dependencies of Terragrunt units, and unitErrs why one cannot be planned, by root.
+	units    map[string][]unitLink
+	unitErrs map[string]error
+	claims   map[string]string // the component of each root
 	// removed are the members other than roots that the change stops declaring.
 	removed []string
 }
@@ -145,6 +149,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		return err
 	}
 	s.linkRemoteStates()
+	s.linkUnits()
 	s.linkImports()
 	s.markSecretReaders(s.secretReaders)
 	in.scope, in.Project.Components = s, slices.Clone(in.Project.Components)

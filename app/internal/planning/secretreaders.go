@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
@@ -23,6 +24,11 @@ func (s *scanned) markSecretReaders(readers map[string]bool) {
 			return slices.Contains(scan.Sensitive, name)
 		}
 		for name, root := range s.roots {
+			if root.Unit != nil && scan.Unit != nil && slices.ContainsFunc(root.Unit.Dependencies, func(d tfscan.Dependency) bool {
+				return d.Dir == scan.Unit.Dir && (d.All || slices.ContainsFunc(d.Outputs, sensitive))
+			}) {
+				readers[name] = true
+			}
 			for _, state := range root.RemoteStates {
 				if names, all := state.Outputs(); slices.ContainsFunc(state.Locations, scan.State.MayBe) && (all || slices.ContainsFunc(names, sensitive)) {
 					readers[name] = true
@@ -51,6 +57,9 @@ func (in PlanInput) mayDropStateRead(ctx context.Context, from string, roots, fi
 		secrets = secrets || len(root.Sensitive) > 0
 	}
 	return len(roots) > 0 && slices.ContainsFunc(files, func(file string) bool {
+		if secrets && strings.HasSuffix(file, ".hcl") { // it may have had a dependency
+			return true
+		}
 		if !strings.Contains(file, ".tf") && !strings.Contains(file, ".tofu") {
 			return false
 		}

@@ -58,7 +58,7 @@ func (p *secretPaths) declaresSecret(component, output string) bool {
 	name, _, _ := strings.Cut(output, ".")
 	for _, step := range c.Steps() {
 		if root, ok := p.in.Project.Roots[step.RootOf()]; ok {
-			if declared := p.declaredBy(root); declared == nil || declared[name] {
+			if declared := p.declaredBy(root); declared == nil || declared[name] || name == project.AllOutputs {
 				return true
 			}
 		} else if step.Gate == nil {
@@ -74,7 +74,7 @@ func (p *secretPaths) declaredBy(root project.Root) map[string]bool {
 	declared, known := p.declared[root.Name]
 	if !known {
 		var err error
-		if declared, err = p.driver.Declared(p.in.Checkout.Dir, p.in.Project.Dir, root); err != nil {
+		if declared, err = p.in.declaredOutputs(p.driver, root); err != nil {
 			declared = nil
 		}
 		p.declared[root.Name] = declared

@@ -82,7 +82,7 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	move := s.in.scope.moves[m.Component.Name]
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name], h.stable[m.name] = v2, v2
-	if err != nil || s.in.scope.steps[m.id()] != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 {
+	if err != nil || s.in.scope.steps[m.id()] != nil || s.in.scope.unitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 {
 		return err
 	}
 

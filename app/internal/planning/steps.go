@@ -49,7 +49,8 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 			return err
 		}
 	}
-	if err := p.refuseUndeclared(m); err != nil {
+	absent, err := p.outputs.absentDependencies(ctx, m.name)
+	if err := cmp.Or(err, p.refuseUndeclared(m)); err != nil {
 		return err
 	}
 	values, unresolved, err := u.resolve(m.Step(), p.in.Env)
@@ -59,7 +60,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
 		return p.missingVar(m, unresolved[i])
 	}
-	if m.planned.Unknown = slices.Concat(unresolved, u.missingImports(m.StepRef)); len(m.planned.Unknown) > 0 {
+	if m.planned.Unknown = slices.Concat(unresolved, u.missingImports(m.StepRef), absent.reads); len(m.planned.Unknown) > 0 {
 		return nil
 	}
 	m.planned.Reads = u.reads(m.StepRef)
@@ -82,6 +83,7 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 		return engine.Planned{}, err
 	}
 	target.Secrets = p.in.scope.secrets(m.StepRef, u)
+	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
 	planned, err := plan(stepCtx, target, step.Line)
 	if interrupted := step.End(); err != nil {
@@ -146,6 +148,9 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 	var declared bool
 	if target.Root, declared = in.Project.Roots[name]; !declared {
 		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
+	}
+	if unit := in.scope.unitOf(name); unit != nil {
+		target.Root.Binary = cmp.Or(target.Root.Binary, unit.Binary)
 	}
 	return target, in.scope.refuseRoot(name)
 }
