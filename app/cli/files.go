@@ -232,6 +232,9 @@ func memberLine(m report.Member) string {
 		if m.Status == report.MemberPlanned {
 			line = "waits" // "planned" would say that there is something to read
 		}
+		if m.Provisional && m.Status == report.MemberPlanned {
+			return "provisional (on mock outputs), planned again once " + strings.Join(from, ", ") + " is known"
+		}
 		return line + ", planned once " + strings.Join(from, ", ") + " is known"
 	}
 	if m.Previewed && m.Status == report.MemberPlanned {

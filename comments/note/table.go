@@ -146,7 +146,7 @@ func countCells(in Input, m report.Member) string {
 			return fmt.Sprintf("%d | %d | %d | %d", t.Create, t.Update, t.Replace, t.Delete)
 		}
 	}
-	if m.IsHole() {
+	if m.IsHole() && !m.Provisional {
 		return "? | ? | ? | ?"
 	}
 	if m.PlanDigest == nil {
@@ -254,6 +254,9 @@ func inputRemark(m report.Member) string {
 			from = append(from, u.From)
 		}
 		outputs = append(outputs, u.From+"."+u.Output)
+	}
+	if m.Provisional {
+		return fmt.Sprintf("provisional, on mock outputs; planned again once %s is known, and needs its own approval then", nameList(outputs, 5))
 	}
 	if m.Previewed {
 		return fmt.Sprintf("preview with stand-ins for %s; needs another approval only if the real plan differs", nameList(outputs, 5))
