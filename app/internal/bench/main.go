@@ -38,6 +38,7 @@ func bars() []bar {
 		{"aws1", "1 root with the AWS provider: note, apply and downloads", aws(1)},
 		{"aws4", "4 roots with the AWS provider: note, apply and downloads", aws(4)},
 		{"clouds", "planning 200 ARM or GCP resources", clouds},
+		{"terragrunt", "planning 10 Terragrunt units", terragruntUnits},
 		{"crash", "kill -9 with deliveries acknowledged", crash},
 		{"pushes", "a storm of pushes", pushes},
 		{"github", "API use of 100 idle repositories on GitHub, and lost webhooks", apiUse(engine.GitHub)},
@@ -72,7 +73,7 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 		fmt.Fprintln(progress, "usage: bench [flags] [BAR ...]")
 		flags.PrintDefaults()
 		for _, b := range bars() {
-			fmt.Fprintf(progress, "  %-8s %s\n", b.name, b.about)
+			fmt.Fprintf(progress, "  %-10s %s\n", b.name, b.about)
 		}
 	}
 	if err := flags.Parse(args); err != nil {

@@ -166,7 +166,7 @@ func (w *world) stateFile(dir, root string) string { return filepath.Join(dir, r
 
 func (w *world) addRoot(files map[string]string, root, value string) {
 	for name, text := range w.code(root, value) {
-		files["roots/"+root+"/"+name] = text
+		files[filepath.Join("roots", root, name)] = text
 	}
 }
 
