@@ -14,17 +14,15 @@ import (
 // entries of a member with one address and deposed key. No part at all is legal.
 // chantVersion may be empty.
 func Compose(parts []Part, chantVersion string) (*Document, error) {
-	total := 0
-	for i := range parts {
-		total += len(parts[i].Entries)
-	}
-	d := &Document{Schema: Schema, Contract: Contract, Chant: chantVersion, Entries: make([]Entry, 0, total)}
+	d := &Document{Schema: Schema, Contract: Contract, Chant: chantVersion}
+	entries := make([][]Entry, len(parts))
 	for i := range parts {
 		if err := d.add(&parts[i]); err != nil {
 			return nil, err
 		}
+		entries[i] = parts[i].Entries
 	}
-	c, err := contentOf(d.Members, d.Entries, d.SideEffects)
+	c, err := contentOf(d.Members, entries, d.SideEffects)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +35,8 @@ func Compose(parts []Part, chantVersion string) (*Document, error) {
 	return d, nil
 }
 
-// add appends one part, with its member's name in everything it holds.
+// add appends one part, with its member's name in everything it holds. It only checks the
+// entries, which are copied once, in order.
 func (d *Document) add(p *Part) error {
 	name := p.Member.Member
 	member := p.Member
@@ -48,7 +47,6 @@ func (d *Document) add(p *Part) error {
 			return fmt.Errorf("an entry at %s names member %s, inside member %s", e.Address, e.Member, name)
 		}
 	}
-	d.Entries = append(d.Entries, p.Entries...)
 	for _, s := range p.SideEffects {
 		if s.Member != "" && s.Member != name {
 			return fmt.Errorf("a side effect at %s names member %s, inside member %s", s.Address, s.Member, name)
@@ -83,7 +81,7 @@ func (d *Document) Check() error {
 		}
 		seen[m.Member] = i
 	}
-	c, err := contentOf(d.Members, d.Entries, d.SideEffects)
+	c, err := contentOf(d.Members, [][]Entry{d.Entries}, d.SideEffects)
 	if err != nil {
 		return err
 	}
@@ -132,7 +130,7 @@ type content struct {
 	provisional map[string]bool
 }
 
-func contentOf(members []Member, entries []Entry, sideEffects []SideEffect) (*content, error) {
+func contentOf(members []Member, entries [][]Entry, sideEffects []SideEffect) (*content, error) {
 	c := &content{members: sortedMembers(members), provisional: make(map[string]bool, len(members))}
 	for i, m := range c.members {
 		switch {

@@ -60,11 +60,12 @@ func (c *content) digest() (digest.Digest, error) {
 	}
 	h := digest.NewHash("change-set-document")
 	h.Raw(`{"entries":`)
+	var objects entryObjects
 	writeList(h, c.entries, func(e *Entry) (digest.Value, bool) {
 		if c.provisional[e.Member] {
 			return digest.Value{}, false
 		}
-		return e.object(), true
+		return objects.of(e), true
 	})
 	h.Raw(`,"members":`)
 	writeList(h, c.members, func(m *Member) (digest.Value, bool) {

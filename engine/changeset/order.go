@@ -11,7 +11,7 @@ import (
 // sortEntries checks entries and orders them by member, address, deposed key
 // and action. As none of these holds a NUL, that is the order of the one text they
 // make joined by NULs.
-func (c *content) sortEntries(entries []Entry) ([]Entry, error) {
+func (c *content) sortEntries(lists [][]Entry) ([]Entry, error) {
 	rank := make(map[string]int, len(c.members))
 	for i, m := range c.members {
 		rank[m.Member] = i
@@ -19,18 +19,22 @@ func (c *content) sortEntries(entries []Entry) ([]Entry, error) {
 	// Members are few and sorted already: entries are dealt to them, and only
 	// those of one member are compared.
 	dealt := make([][]placed, len(c.members))
-	for i := range entries {
-		e := &entries[i]
-		m, known := rank[e.Member]
-		if !known {
-			return nil, fmt.Errorf("an entry at %s names member %s, which the change set does not have", e.Address, e.Member)
+	total := 0
+	for _, entries := range lists {
+		total += len(entries)
+		for i := range entries {
+			e := &entries[i]
+			m, known := rank[e.Member]
+			if !known {
+				return nil, fmt.Errorf("an entry at %s names member %s, which the change set does not have", e.Address, e.Member)
+			}
+			if err := checkEntry(e); err != nil {
+				return nil, err
+			}
+			dealt[m] = append(dealt[m], placed{e.Address, e})
 		}
-		if err := checkEntry(e); err != nil {
-			return nil, err
-		}
-		dealt[m] = append(dealt[m], placed{e.Address, e})
 	}
-	sorted := make([]Entry, 0, len(entries))
+	sorted := make([]Entry, 0, total)
 	for _, own := range dealt {
 		if !slices.IsSortedFunc(own, comparePlaced) {
 			slices.SortFunc(own, comparePlaced)

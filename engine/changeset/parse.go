@@ -2,6 +2,7 @@ package changeset
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -152,7 +153,7 @@ func entryOf(o object) Entry {
 	if !e.Action.known() {
 		o.fail("action", "is %q, which this version does not know", e.Action)
 	}
-	known := e.record()
+	known := e.record(&o.r.scratch)
 	known.Value("attributes", o.v.Get("attributes"))
 	e.Extra = o.beyond(known)
 	return e
@@ -163,7 +164,7 @@ func attributeOf(o object) Attribute {
 		Path: o.text("path"), Before: o.v.Get("before"), After: o.v.Get("after"),
 		Unknown: o.flag("unknown"), Sensitive: o.flag("sensitive"), ForcesReplacement: o.flag("forcesReplacement"),
 	}
-	a.Extra = o.beyond(a.record())
+	a.Extra = o.beyond(a.record(&o.r.scratch))
 	return a
 }
 
@@ -175,7 +176,10 @@ func inexactOf(o object) Inexact {
 }
 
 // reader keeps the first thing that is wrong.
-type reader struct{ err error }
+type reader struct {
+	err     error
+	scratch record
+}
 
 // object is a JSON object being read, and where it stands.
 type object struct {
@@ -192,7 +196,11 @@ func (o object) fail(key, format string, args ...any) {
 
 // text is a string that must be there, though it may be empty.
 func (o object) text(key string) string {
-	if o.v.Get(key).IsNull() {
+	v := o.v.Get(key)
+	if s, ok := v.Text(); ok {
+		return s
+	}
+	if v.IsNull() {
 		o.fail(key, "is missing")
 	}
 	return o.optional(key)
@@ -254,7 +262,7 @@ func each[T any](o object, key string, required bool, read func(object) T) []T {
 		o.fail(key, "is of type %s, want a list", v.Kind())
 		return nil
 	}
-	var items []T
+	items := slices.Grow([]T(nil), v.Len())
 	for i := range v.Len() {
 		item := object{r: o.r, at: o.at + ": " + key + "[" + strconv.Itoa(i) + "]", v: v.At(i)}
 		if item.v.Kind() != digest.Object {

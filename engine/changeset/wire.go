@@ -58,8 +58,9 @@ func (s SideEffect) record() *record {
 	return r
 }
 
-func (a Attribute) record() *record {
-	r := new(record)
+// record overwrites r, so that one can be reused for a whole document.
+func (a Attribute) record(r *record) *record {
+	r.Reset()
 	r.Text("path", a.Path)
 	r.Value("before", a.Before)
 	r.Value("after", a.After)
@@ -70,9 +71,9 @@ func (a Attribute) record() *record {
 	return r
 }
 
-// record has every property but the attributes, which are a list of records.
-func (e *Entry) record() *record {
-	r := new(record)
+// record has every property but the attributes, which are a list of records. It overwrites r.
+func (e *Entry) record(r *record) *record {
+	r.Reset()
 	r.Text("member", e.Member)
 	r.Text("lexicon", e.Lexicon)
 	r.Text("planner", e.Planner)
@@ -92,14 +93,24 @@ func (e *Entry) record() *record {
 	return r
 }
 
-// object is the entry as it is hashed.
-func (e *Entry) object() digest.Value {
-	attributes := make([]digest.Value, len(e.Attributes))
+// entryObjects reuses its memory from one entry to the next.
+type entryObjects struct {
+	entry      record
+	attributes []*record
+	values     []digest.Value
+}
+
+// of is the entry as it is hashed. It is valid until the next call.
+func (o *entryObjects) of(e *Entry) digest.Value {
+	o.values = o.values[:0]
 	for i := range e.Attributes {
-		attributes[i] = e.Attributes[i].record().Object()
+		if i == len(o.attributes) {
+			o.attributes = append(o.attributes, new(record))
+		}
+		o.values = append(o.values, e.Attributes[i].record(o.attributes[i]).Object())
 	}
-	r := e.record()
-	r.Value("attributes", digest.ArrayOf(attributes...))
+	r := e.record(&o.entry)
+	r.Value("attributes", digest.ArrayOf(o.values...))
 	return r.Object()
 }
 
@@ -118,7 +129,7 @@ func (h Hole) MarshalJSON() ([]byte, error) { return h.record().JSON(), nil }
 func (s SideEffect) MarshalJSON() ([]byte, error) { return s.record().JSON(), nil }
 
 // MarshalJSON writes the fields, then Extra.
-func (a Attribute) MarshalJSON() ([]byte, error) { return a.record().JSON(), nil }
+func (a Attribute) MarshalJSON() ([]byte, error) { return a.record(new(record)).JSON(), nil }
 
 // MarshalJSON writes the fields, then Extra, then the attributes.
 func (e Entry) MarshalJSON() ([]byte, error) {
@@ -126,7 +137,7 @@ func (e Entry) MarshalJSON() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := bytes.TrimSuffix(e.record().JSON(), []byte("}"))
+	text := bytes.TrimSuffix(e.record(new(record)).JSON(), []byte("}"))
 	text = append(text, `,"attributes":`...)
 	text = append(text, attributes...)
 	return append(text, '}'), nil

@@ -44,6 +44,9 @@ func (b *Builder) kid(key string) cell {
 	return kid
 }
 
+// Reset empties the builder and keeps its memory. A Value that Object returned is invalid afterwards.
+func (b *Builder) Reset() { b.t = tree{text: b.t.text[:0], cells: b.t.cells[:0], refs: b.t.refs[:0]} }
+
 // Len is the number of properties.
 func (b *Builder) Len() int { return len(b.t.cells) }
 

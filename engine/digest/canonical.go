@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"hash"
+	"unicode/utf8"
 )
 
 // Canonical is v as RFC 8785 text with JavaScript's rules. An absent v gives no
@@ -43,6 +44,7 @@ func OfBytes(kind string, subjectJSON []byte) (Digest, error) {
 type Hash struct {
 	kind string
 	w    writer
+	text []byte // reused by Text
 }
 
 // NewHash starts the digest of a subject of that kind.
@@ -69,6 +71,15 @@ func (h *Hash) Value(v Value) {
 	if h.w.problem == "" {
 		h.w.value(v)
 	}
+}
+
+// Text writes a string, as [StringOf] makes it.
+func (h *Hash) Text(s string) {
+	if !utf8.ValidString(s) {
+		s = string([]rune(s))
+	}
+	h.text = append(h.text[:0], s...)
+	h.w.string(h.text, false)
 }
 
 // Sum is the digest of what was written. It errs when a Value could not be.

@@ -96,11 +96,17 @@ func (v Value) Get(key string) Value {
 		return Value{}
 	}
 	kids := v.t.kids(v.cell())
-	i := sort.Search(len(kids), func(i int) bool { return compare(v.t.key(&kids[i]), key) >= 0 })
-	if i == len(kids) || string(v.t.key(&kids[i])) != key {
-		return Value{}
+	from, to := 0, len(kids)
+	if len(kids) > 16 { // a scan is faster below that, since most keys differ in length
+		from = sort.Search(len(kids), func(i int) bool { return compare(v.t.key(&kids[i]), key) >= 0 })
+		to = min(from+1, to)
 	}
-	return v.t.value(v.cell().at + uint32(i))
+	for i := from; i < to; i++ {
+		if int(kids[i].keyLen) == len(key) && string(v.t.key(&kids[i])) == key {
+			return v.t.value(v.cell().at + uint32(i))
+		}
+	}
+	return Value{}
 }
 
 // Len is the number of elements or properties; 0 for scalars.
@@ -235,7 +241,13 @@ func (t *tree) addKid(kid cell, v Value) {
 
 // Compare orders strings by UTF-16 code units, as JavaScript and RFC 8785
 // sort. Both must be UTF-8.
-func Compare(a, b string) int { return compare(a, b) }
+func Compare(a, b string) int {
+	const chunk = 16 // addresses share long prefixes
+	for len(a) >= chunk && len(b) >= chunk && a[:chunk] == b[:chunk] {
+		a, b = a[chunk:], b[chunk:]
+	}
+	return compare(a, b)
+}
 
 func compare[A, B string | []byte](a A, b B) int {
 	n := min(len(a), len(b))

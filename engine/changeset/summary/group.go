@@ -102,6 +102,7 @@ func newDraft(u *unit) *draft {
 		Resource: u.family, Provisional: u.provisional, NoChanges: len(u.changes)+len(u.effects) == 0,
 		Destroys: []Resource{}, SideEffects: []changeset.SideEffect{},
 	}}
+	d.counted = make([]counted, 0, len(u.changes))
 	for i, c := range u.changes {
 		if i == 0 || c != u.changes[i-1] {
 			d.counted = append(d.counted, counted{change: c})
@@ -120,10 +121,9 @@ func idOf(u *unit, changes []counted) string {
 	h.Raw(`{"changes":[`)
 	separator := ""
 	for _, c := range changes {
-		key := digest.StringOf(c.key)
 		for range c.count {
 			h.Raw(separator)
-			h.Value(key)
+			h.Text(c.key)
 			separator = ","
 		}
 	}
@@ -132,14 +132,14 @@ func idOf(u *unit, changes []counted) string {
 			separator = `],"effects":[`
 		}
 		h.Raw(separator)
-		h.Value(digest.StringOf(key))
+		h.Text(key)
 	}
 	h.Raw("]")
 	if u.provisional {
 		h.Raw(`,"provisional":true`)
 	}
 	h.Raw(`,"resource":`)
-	h.Value(digest.StringOf(u.family))
+	h.Text(u.family)
 	h.Raw("}")
 	sum, _ := h.Sum() // only numbers can fail
 	return sum.Short()
