@@ -43,7 +43,9 @@ func (c *Conn) LastApply(ctx context.Context, repo engine.Repo, job forges.Apply
 	all, err := list("listing the pipelines of "+tag, needsRead, func(o gogitlab.ListOptions) ([]*gogitlab.PipelineInfo, *gogitlab.Response, error) {
 		return c.client.Pipelines.ListProjectPipelines(pid, &gogitlab.ListProjectPipelinesOptions{ListOptions: o, SHA: &job.Commit}, with(ctx))
 	})
-	all = slices.DeleteFunc(all, func(p *gogitlab.PipelineInfo) bool { return p.Ref != tag || p.Source == "push" || p.Source == "external" })
+	all = slices.DeleteFunc(all, func(p *gogitlab.PipelineInfo) bool {
+		return p.Ref != tag || p.Source == "push" || p.Source == "external"
+	})
 	if err != nil || len(all) == 0 {
 		return forges.JobRun{}, err
 	}

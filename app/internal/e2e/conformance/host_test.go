@@ -41,7 +41,7 @@ type host struct {
 	token  string // "" where the app is who we are
 	secret string // of the webhook
 
-installations []*forgetest.Installation // on acme and other
+	installations []*forgetest.Installation // on acme and other
 }
 
 func newHost(t testing.TB, d dialect) *host {
