@@ -21,12 +21,15 @@ const (
 	planReal = "BENCH_PLANNER_REAL"
 )
 
+// logPrefix precedes the path in planLog, because a file that credentials name is read-only.
+const logPrefix = "append:"
+
 // actingPlanner tells by the name it was started under.
 func actingPlanner(args []string) (planner, bool) {
 	if filepath.Base(args[0]) != "terraform" {
 		return planner{}, false
 	}
-	return planner{real: os.Getenv(planReal), log: os.Getenv(planLog)}, true //nolint:forbidigo // as the tool it stands for
+	return planner{real: os.Getenv(planReal), log: strings.TrimPrefix(os.Getenv(planLog), logPrefix)}, true //nolint:forbidigo // as the tool it stands for
 }
 
 // plannerIn copies this program into a directory under a planner's name and

@@ -201,7 +201,7 @@ func (w *world) configure(ctx context.Context, s settings) error {
 		},
 	}
 	if s.logIn != "" {
-		s.planEnv[s.logIn] = filepath.Join(w.state, plannersLog)
+		s.planEnv[s.logIn] = logPrefix + filepath.Join(w.state, plannersLog)
 	}
 	if len(s.planEnv) > 0 {
 		config["credentials"] = []any{map[string]any{"repository": "acme/infra", "env": "prod", "plan": map[string]any{"env": s.planEnv}}}
