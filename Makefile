@@ -11,7 +11,7 @@ TOOL = $(GO) tool -modfile=tools.mod
 export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
 INSTALL = @GO=$(GO) .tools/install
-TEST_PROGRAMS := planner bwrap postgresql git-lfs
+TEST_PROGRAMS := planner bwrap postgresql git-lfs ssh-keygen
 E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local
 
 PKG ?= ./...

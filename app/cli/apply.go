@@ -241,6 +241,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 		BaseBranch: where.branch, ApplyOnMerge: true, NotIsolated: notIsolated, Ask: commenting.Ask(a.Policy), Asked: a.Asked(), Forge: c.job.repo.Instance,
 		Then: then,
 	}}
+	out.note.Ask.SignFlags = applying.SignFlags(a, a.Policy)
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
 		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse)))
 		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not retried automatically: " + again)

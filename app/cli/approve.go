@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -107,6 +108,8 @@ type ApproveOptions struct {
 	From            string   `placeholder:"DIR" default:".chant/pr" help:"Report directory of the plan, such as the plan job's artifact. Not needed if an apply waits at the gate."`
 	Head            string   `placeholder:"SHA" help:"Head of the pull request that was planned, as the plan printed it. Needed without a report, unless --forge finds it in the note."`
 	Base            string   `placeholder:"SHA" help:"Commit of the base branch that --head was planned on. Default: their merge base."`
+	Sources         string   `placeholder:"HASH" help:"Hash of the plan's sources, as the plan printed it for a gate that requires signatures."`
+	Sign            SignFlag `help:"Sign with an SSH key: --sign KEYFILE, or by default git's SSH signing key or a listed key in your agent."`
 	Role            []string `placeholder:"ROLE" help:"Role the approver claims. May be repeated."`
 	Agent           bool     `help:"The approver is an agent; such an approval is recorded and opens no gate."`
 	AllowSameOrigin bool     `help:"Allow an approval over the same agent channel as the run, and mark it in the ledger."`
@@ -133,10 +136,16 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 		return err
 	}
 	in := usecase.HandApproval{Approval: gate.Approval{
-		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin, Head: o.Head, Base: o.Base,
+		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin, Head: o.Head, Base: o.Base, Sources: o.Sources,
 	}, ReportNamed: o.From != ".chant/pr"}
 	if err := o.checkCommits(); err != nil {
 		return err
+	}
+	if _, err := digest.Parse(o.Sources); err != nil && o.Sources != "" {
+		return Misuse("--sources %q is not a full hash; copy it from the line that the plan printed", o.Sources)
+	}
+	if o.Sign.Set {
+		in.Sign = signing.Keygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
 	}
 	if o.Plan != "" {
 		if in.Approval.Digest, err = digest.Parse(o.Plan); err != nil {
@@ -165,11 +174,18 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 		return err
 	}
 	h.sayf("approved %s at %s %s in %s by %s", done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
+	if o.Sign.Set {
+		h.sayf("signed with %s", signing.Verify(done.Line, in.Member))
+	}
+	if done.Approvers > 0 {
+		h.sayf("%d of %d approvals", done.Approvers, done.Quorum)
+	}
 	if nothing := note.CoversNothing(done.Holes, done.Members); nothing != "" {
 		h.sayf("%s", strings.TrimSpace(nothing))
 	}
 	switch {
 	case done.WithDocument || !documented(act.Op, act.Gate):
+	case o.Sources != "":
 	case done.Line.HeadOnly():
 		h.sayf("it is for commit %s, and counts if the record job's plan of that commit has this digest", project.Short(done.Line.Head))
 	case done.Line.Sources != "":

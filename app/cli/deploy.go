@@ -269,14 +269,14 @@ func approveLine(g usecase.GateAnswer, from string) string {
 	if from != "" {
 		line += fromDir(from)
 	}
-	return line + " --approver <you>"
+	return line + g.SignFlags + " --approver <you>"
 }
 
 // changeLine opens a gate of a pull request or a green commit, with the plans that a
 // directory holds. The approver stands last, as in every such line: a shell takes the
 // placeholder for redirections, and would write to a file named as what follows it.
-func changeLine(op, gateName string, d digest.Digest, from string) string {
-	return report.CommentLine(op, gateName, d) + fromDir(from) + " --approver <you>"
+func changeLine(op, gateName string, d digest.Digest, from, signFlags string) string {
+	return report.CommentLine(op, gateName, d) + fromDir(from) + signFlags + " --approver <you>"
 }
 
 // fromDir names the directory of what is approved, as a shell takes it.

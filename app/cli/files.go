@@ -166,7 +166,7 @@ func (h *Host) summary(out outcome, dir string) {
 			h.printDetails(r, m.Member)
 		}
 	}
-	h.passes(r, dir, unenforced)
+	h.passes(r, dir, out.note.Ask)
 	h.sayGroups(r.Groups, r.Fallbacks)
 	if r.Green != nil && r.Status == report.Refused {
 		h.sayUncovered(r.Green.Cover)
@@ -187,7 +187,10 @@ func (h *Host) summary(out outcome, dir string) {
 			h.sayf("nothing can be approved here, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.", strings.Join(unenforced, "; "))
 		case open:
 			h.sayUncovered(r.Approval.Uncovered)
-			h.sayf("to approve it: %s%s --head %s --base %s", report.CommandLine(r.Op, r.Gate, r.Digest, "", false), out.envFlag, r.Head, out.note.BaseTip)
+			if n := len(r.Approval.Partial); n > 0 {
+				h.sayf("%d of %d approvals, by %s", n, out.note.Ask.MinApprovals, strings.Join(r.Approval.Partial, ", "))
+			}
+			h.sayf("to approve it: %s%s --head %s --base %s%s", report.CommandLine(r.Op, r.Gate, r.Digest, "", false), out.envFlag, r.Head, out.note.BaseTip, out.note.Ask.SignFlags)
 		}
 	}
 	h.sayf("report in %s", dir)

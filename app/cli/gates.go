@@ -126,17 +126,20 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit
 // says all there is to say; that of a deployment is the same in every env and member.
 func (h *Host) approveLineOf(r gate.Record, member string) string {
-	from := h.planDir(r.PlanDigest)
+	from, signFlags := h.planDir(r.PlanDigest), ""
+	if r.Signed {
+		signFlags = report.SignFlags("")
+	}
 	if ofAChange(r.Op) {
 		if from == "" || from == pullDir { // which approve takes by itself
-			return report.CommandLine(r.Op, r.Gate, r.PlanDigest, "", false)
+			return report.CommandLine(r.Op, r.Gate, r.PlanDigest, "", r.Signed)
 		}
-		return changeLine(r.Op, r.Gate, r.PlanDigest, from)
+		return changeLine(r.Op, r.Gate, r.PlanDigest, from, signFlags)
 	}
 	if from == "" && documented(r.Op, r.Gate) {
 		from = fanOutDir
 	}
-	return approveLine(usecase.GateAnswer{Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest}, from)
+	return approveLine(usecase.GateAnswer{Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest, SignFlags: signFlags}, from)
 }
 
 // planDir is the directory in which a run left the plans of a digest, "" where none of

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -46,7 +47,7 @@ func (h *Host) keepPass(output string, a *usecase.Apply) error {
 
 // passes prints which rounds and waves an apply came to, and what opens the one that
 // waits, unless nothing does, which the report's message says.
-func (h *Host) passes(r report.Report, dir string, unenforced []string) {
+func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 	for _, round := range r.Rounds {
 		h.sayf("%s, %s:", round.Name(), round.Status)
 		from := roundDir(dir, round.Round)
@@ -59,8 +60,8 @@ func (h *Host) passes(r report.Report, dir string, unenforced []string) {
 				h.sayf("    reads %s.%s: planned with %s, now %s", read.From, read.Output, read.Planned, read.Now)
 			}
 		}
-		if round.Status == report.WaveWaiting && len(unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(round.Op, round.Gate, round.Digest, from))
+		if round.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
+			h.sayf("  to approve it: %s", changeLine(round.Op, round.Gate, round.Digest, from, ask.SignFlags))
 		}
 	}
 	for _, w := range r.Waves {
@@ -69,8 +70,8 @@ func (h *Host) passes(r report.Report, dir string, unenforced []string) {
 			under = ", under the " + string(w.Via)
 		}
 		h.sayf("wave %d, %s%s", w.Wave, w.Status, under)
-		if w.Status == report.WaveWaiting && len(unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(w.Op, w.Gate, w.Digest, waveDir(dir, w.Wave)))
+		if w.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
+			h.sayf("  to approve it: %s", changeLine(w.Op, w.Gate, w.Digest, waveDir(dir, w.Wave), ask.SignFlags))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
@@ -25,11 +26,12 @@ func (s shownRun) gate() web.Gate {
 	weight := web.WeightOf(s.a.Report.ChangeSet)
 	g := web.Gate{
 		Repo: s.repo.FullName(), RepoURL: s.repo.HTMLURL, Env: s.row.Env, Op: s.rep.Op, Name: s.rep.Gate, Digest: s.rep.Digest.String(),
-		Status: "waiting", Missing: 1, Since: s.row.Updated, Weight: &weight, RunURL: s.url, PlanURL: s.plan(0),
+		Status: "waiting", Missing: max(1, s.a.Policy.Env.MinApprovals), Since: s.row.Updated, Weight: &weight, RunURL: s.url, PlanURL: s.plan(0),
 	}
 	if s.rep.Green != nil {
 		g.Approve = s.rep.Green.Approve
 	}
+	g.SignFlags = applying.SignFlags(s.a, s.a.Policy)
 	if names := s.a.Policy.Refuse; len(names) > 0 {
 		g.Shut = report.NotEnforcedMessage(names)
 	}

@@ -187,6 +187,9 @@ func (c *Commander) approveAt(ctx context.Context, site *usecase.Site, at place,
 		bare.Names = g.policy.Refuse
 		return refusal(note.Unenforced, bare), nil
 	}
+	if g.policy.Rule(g.report.Op, g.report.Gate).Signed() {
+		return refusal(note.NeedsSignature, bare), nil
+	}
 	principal := site.Repo.Instance.Principal(comment.Author.Login)
 	if reason, err := repository.CheckApprover(ctx, site.Approvers(g.policy.Env, g.rule), principal); err != nil {
 		return answer{}, err

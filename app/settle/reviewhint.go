@@ -34,7 +34,7 @@ func (s *Settler) hintAtReview(ctx context.Context, site *usecase.Site, change e
 	}
 	waiting := slices.DeleteFunc(slices.Clone(views), func(v view) bool {
 		_, _, _, asks := note.AskedFor(v.note)
-		return !asks || v.policy.Env.ApproveOnReview
+		return !asks || v.note.Ask.SignFlags != "" || v.policy.Env.ApproveOnReview
 	})
 	if err := savePost(ctx, s.Poster.Posts, site.Repo, reviewedTarget(change.Number), false); err != nil || len(waiting) == 0 {
 		return err

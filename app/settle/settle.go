@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/usecase"
@@ -299,7 +300,7 @@ func (s *Settler) policyFor(d *project.Declaration, branch, env string) (usecase
 // planNote gathers what the note of an open pull request shows.
 func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engine.Change, p usecase.Policy, snap *ledger.Snapshot, plan KeptPlan) (note.Input, error) {
 	r := plan.Report
-	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse}
+	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse, SignFlags: gating.PullSignFlags(p, plan.Shown)}
 	rule, who, err := s.shownRule(ctx, site, change, p, r.Base)
 	if err != nil {
 		return note.Input{}, err

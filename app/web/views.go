@@ -166,6 +166,7 @@ type Gate struct {
 	Named              []Named // what its plan destroys or runs; nil where that stands elsewhere on the page
 	Approve            string  // the line to copy; "" when it does not wait
 	Shut               string  // why that line opens nothing; "" where it does
+	SignFlags          string  // ends that line if approvals must be signed
 	RunURL             string
 	PlanURL            string // "" where the page is about that plan
 }

@@ -11,7 +11,6 @@ import (
 type approveCmd struct {
 	cli.ApproveOptions
 
-	Sign      later `hidden:"" instead:"leave it out; a gate that counts only signed approvals stays closed in this version"`
 	RelayedBy later `hidden:"" instead:"have the approver approve in person"`
 	Expire    later `hidden:"" instead:"use chant revoke <op> <gate>"`
 }

@@ -97,10 +97,28 @@ func (in Input) toApprove(what, line string) string {
 	if in.Then != "" {
 		then = " " + Text(in.Then)
 	}
+	if so := in.Report.Approval.Partial; len(so) > 0 {
+		then = " So far: " + nameList(people(so), 10) + "." + then
+	}
+	if in.Ask.SignFlags != "" {
+		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
+			line += " --head " + r.Head + " --base " + in.BaseTip
+		}
+		line += " --env " + in.Report.Env + in.Ask.SignFlags + " --approver " + in.placeholder()
+		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line) + "\n" + needs(in.Ask) + then + "\n"
+	}
 	if in.ByReview {
 		then += " A new approving review also approves this plan."
 	}
 	return askToApprove(what, line) + needs(in.Ask) + then + "\n"
+}
+
+// placeholder shows the form of an account on the note's forge.
+func (in Input) placeholder() string {
+	if in.Forge.Host == "" {
+		return "<you>"
+	}
+	return in.Forge.Principal("<you>")
 }
 
 // shut says why no approval can open the gate as things are, and what makes it one
@@ -124,9 +142,12 @@ func (a Ask) shut() string {
 func needs(a Ask) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Needs %d", max(1, a.MinApprovals))
-	if len(a.Approvers) > 0 {
+	switch {
+	case len(a.Approvers) > 0:
 		b.WriteString(" of " + nameList(handles(a.Approvers), 10))
-	} else {
+	case a.SignFlags != "":
+		b.WriteString(" from the listed signers")
+	default:
 		b.WriteString(" from anyone with write permission")
 	}
 	if a.Review {

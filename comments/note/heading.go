@@ -141,7 +141,11 @@ func wanted(in Input) string {
 	if in.Ask.shut() != "" {
 		return "cannot be approved yet"
 	}
-	s := "waits for " + plural(max(1, missing(in)), "approval")
+	n := max(1, missing(in))
+	if in.Report.Status == report.Waiting { // a later gate, whose approvals start from none
+		n = max(1, in.Ask.MinApprovals)
+	}
+	s := "waits for " + plural(n, "approval")
 	if len(in.Ask.Approvers) > 0 {
 		s += " from " + nameList(handles(in.Ask.Approvers), 3)
 	}
@@ -150,7 +154,7 @@ func wanted(in Input) string {
 
 func missing(in Input) int {
 	if in.Report.Approval.Status != report.Approved {
-		return max(1, in.Ask.MinApprovals)
+		return max(1, in.Ask.MinApprovals-len(in.Report.Approval.Partial))
 	}
 	return max(0, max(1, in.Ask.MinApprovals)-len(in.Report.Approval.ApprovedBy))
 }

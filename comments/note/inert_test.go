@@ -313,7 +313,7 @@ func TestLongNamesAreShortenedAndSayHowLongTheyAre(t *testing.T) {
 
 var kinds = []Kind{OlderPlan, UnknownPlan, NoDigest, Ambiguous, NotOpen, NothingWaits, NoSuchGate, NoReview, WroteChange, AuthorsUnknown, NotRecorded, NoPermission, NotAdministrator,
 	NotAnApprover, Bot, Edited, Revoked, RevokedByHand, NotRun, PlanMoved, TargetMoved, LeaseHeld, NoSuchGroup, GroupsUnreadable, HolderAlive, LedgerUnusable, Declaration, Unenforced,
-	MergedAlready, NotGreenYet, ForkNeedsHead, ForksNever, ClockAhead, Internal}
+	MergedAlready, NotGreenYet, ForkNeedsHead, ForksNever, ClockAhead, NeedsSignature, Internal}
 
 func TestEveryRefusalSaysWhatWhyAndWhatToDo(t *testing.T) {
 	t.Parallel()

@@ -14,7 +14,7 @@ func (in Input) local() Input {
 	}
 	in.Ask.Approvers, in.Ask.Excluded = in.here(in.Ask.Approvers), in.here(in.Ask.Excluded)
 	r := &in.Report
-	r.Approval.ApprovedBy = in.here(r.Approval.ApprovedBy)
+	r.Approval.ApprovedBy, r.Approval.Partial = in.here(r.Approval.ApprovedBy), in.here(r.Approval.Partial)
 	r.Rounds, r.Waves = slices.Clone(r.Rounds), slices.Clone(r.Waves)
 	for i := range r.Rounds {
 		r.Rounds[i].ApprovedBy = in.here(r.Rounds[i].ApprovedBy)

@@ -79,6 +79,8 @@ type Ask struct {
 	Excluded     []string // logins that wrote the change
 	Review       bool     // the approver must have reviewed the pull request
 	Unenforced   []string // declared settings this version cannot enforce: nothing is approved under them
+	// SignFlags ends the approve line of a gate that counts only signed approvals.
+	SignFlags string
 }
 
 // Earlier is a plan this one replaced.

@@ -43,6 +43,7 @@ const (
 	LedgerUnusable   Kind = "ledger-unusable"   // diverged, rewound or out of reach
 	Declaration      Kind = "declaration"       // invalid: see Problems
 	Unenforced       Kind = "unenforced"        // declared settings this version cannot enforce
+	NeedsSignature   Kind = "needs-signature"   // a comment cannot be signed
 	MergedAlready    Kind = "merged-already"    // the pull request merged; approve at the green gate
 	NotGreenYet      Kind = "not-green"         // the commit is not green
 	ForkNeedsHead    Kind = "fork-needs-head"   // planning a fork takes the full head sha
@@ -271,6 +272,8 @@ func (r Refused) explainSystem() (what, next string) {
 		return "Not planned: the declaration is not valid.", "Correct it and push."
 	case Unenforced:
 		return "Not counted: the declaration asks for " + nameList(r.Names, 10) + ", which this version cannot enforce.", "Run a version that can, or remove it from the declaration."
+	case NeedsSignature:
+		return "Not counted: this gate counts only signed approvals.", "Run the " + Inline("chant approve") + " line from the note in a clone of the repository."
 	case NotGreenYet:
 		return "Nothing was applied: the commit is not green.", "It applies once its required checks pass."
 	case ClockAhead:

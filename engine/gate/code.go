@@ -16,6 +16,7 @@ const (
 	CodeUnknownInputs Code = "unknown-inputs"
 	CodeRevoked       Code = "revoked"
 	CodeSuperseded    Code = "superseded"
+	CodeTooFew        Code = "too-few-approvals"
 )
 
 // Codes about the approver.
@@ -32,6 +33,11 @@ const (
 	CodeNoReview        Code = "no-review"
 	CodeReviewWithdrawn Code = "review-withdrawn"
 	CodeReviewUnchecked Code = "review-unchecked"
+	CodeUnidentified    Code = "principal-unidentified"
+	CodeUnsigned        Code = "unsigned"
+	CodeBadSignature    Code = "bad-signature"
+	CodeUnknownSigner   Code = "unknown-signer"
+	CodeSignerClass     Code = "signer-class"
 	CodeExcluded        Code = "excluded" // by Query.Exclude
 )
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Query is one question to a gate: does an approval of this plan stand?
@@ -23,6 +24,8 @@ type Query struct {
 	// Refuse are settings that bind this gate and this version does not enforce;
 	// while there is one, nothing opens the gate.
 	Refuse []string
+	// Rule has the quorum and says whether approvals must be signed.
+	Rule project.ApprovalRule
 	// Exclude is a caller's extra rule: it returns why an approval does not count, or "".
 	// chant's own rules are in Facts.
 	Exclude func(Record) string
@@ -36,7 +39,7 @@ type Refusal struct {
 // Decision is a gate's answer and the facts it rests on.
 type Decision struct {
 	Satisfied  bool
-	ApprovedBy []string // the newest counting approver of the digest
+	ApprovedBy []string // the newest counting approver of the digest, or all of a quorum
 	Record     *Record  // the approval that satisfies
 	// Mismatch is the newest counting approval of another plan, or of none; set
 	// only when the gate is not satisfied.
@@ -159,6 +162,13 @@ func Waiting(lines []Record, now time.Time) []Record {
 		}
 		standing, _ := standingFact(lines, r.Op, r.Gate, r.Environment)
 		q := Query{Op: r.Op, Gate: r.Gate, Env: r.Environment, Digest: r.PlanDigest, Now: now, AnyPlan: true, OnlyEnv: true}
+		q.Rule.MinApprovals = r.MinApprovals
+		q.Exclude = func(approval Record) string {
+			if r.Signed && approval.Signature() == "" {
+				return string(CodeUnsigned)
+			}
+			return ""
+		}
 		if standing == i && waitsFor(&r, q) && !Evaluate(lines, q).Satisfied {
 			out = append(out, r)
 		}

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -43,6 +44,9 @@ type Record struct {
 	RevokedBy   string       // set on a revocation
 	ActedAt     string       // ours: when a revocation was made by the forge's clock, where one says so
 	Approval    digest.Value // quorum or policy block, as it stands
+	// MinApprovals and Signed repeat the gate's rule for lists of waiting gates. They decide nothing.
+	MinApprovals int
+	Signed       bool
 
 	// Of a resolution.
 	ResolvedBy         string // principal
@@ -148,6 +152,11 @@ func ParseLine(text []byte) (Record, error) {
 	}
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
+	r.Signed, _ = v.Get("signed").Bool()
+	if n := v.Get("minApprovals"); n.Kind() == digest.Number {
+		text, _ := n.MarshalJSON()
+		r.MinApprovals, _ = strconv.Atoi(string(text))
+	}
 	switch {
 	case r.IsResolution():
 		p.required("resolvedBy")
@@ -279,6 +288,12 @@ func (r Record) Line() []byte {
 	}
 	if r.SameOriginOverride {
 		fields["sameOriginOverride"] = digest.BoolOf(true)
+	}
+	if r.MinApprovals != 0 {
+		fields["minApprovals"] = digest.IntOf(int64(r.MinApprovals))
+	}
+	if r.Signed {
+		fields["signed"] = digest.BoolOf(true)
 	}
 	if r.Approver != nil {
 		fields["approver"] = r.Approver.value()

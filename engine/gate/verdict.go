@@ -2,7 +2,6 @@ package gate
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/cover"
@@ -17,6 +16,11 @@ type Facts struct {
 	Approvers Approvers
 	// MergedAt is the timestamp of the pull request's merge record. Later approvals do not count.
 	MergedAt string
+	// SignedWith returns the fingerprint of the key that validly signed an approval, or "". If it is
+	// nil, no signature is valid.
+	SignedWith func(Record) string
+	// Sources is set to check an earlier decision again: approvals of other sources do not count.
+	Sources string
 
 	// Plan is the plan to apply. Without Plan and Pull, the digest alone decides.
 	Plan *Plan
@@ -41,6 +45,8 @@ type Verdict struct {
 	Open bool
 	// Counted has one approval per person, newest first. All are for the same digest and sources.
 	Counted []Record
+	// Partial has the approvals of the plan at a closed gate that needs more of them.
+	Partial []Record
 	// Rejected has the gate's approvals that do not count.
 	Rejected []Rejection
 	// Basis is the approval that the plan is compared with: the newest eligible one of the
@@ -50,36 +56,42 @@ type Verdict struct {
 	Cover cover.Report
 	// ByDigest is the decision before sources are compared. It never permits an apply.
 	ByDigest Decision
+
+	quorum int
 }
 
-// ApprovedBy returns the approvers that opened the gate: the newest, as one approval is enough.
+// ApprovedBy returns the approvers that opened the gate: the newest if one is enough, otherwise all.
 func (v Verdict) ApprovedBy() []string {
 	if !v.Open {
 		return nil
+	}
+	if v.quorum > 1 {
+		return Names(v.Counted)
 	}
 	return []string{v.Counted[0].ResolvedBy}
 }
 
 // Decide is the one rule for every gate. An approval counts if a person who may approve gave it
-// after the last pending record or revocation, for the plan's digest and sources.
+// after the last pending record or revocation, for the plan's digest and sources, and if enough
+// people approved the same.
 func Decide(q Query, f Facts) Verdict {
-	var v Verdict
+	v := Verdict{quorum: q.Rule.MinApprovals}
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)
-	for r, void := range q.approvals(f.Lines) {
-		reason := void
-		if void.Code == "" {
-			reason = q.ineligible(*r, f)
+	ballots := q.ballots(f)
+	for _, b := range ballots {
+		r, reason := b.Record, b.problem
+		if !b.void && !q.lacksQuorum(b, ballots) {
 			q.weigh(r, reason.Message, &d)
 		}
 		switch {
 		case reason.Code == "":
 			eligible = append(eligible, r)
 			continue
-		case q.matches(*r) && void.Code == "":
+		case q.matches(*r) && !b.void:
 			refused = firstReason(refused, reason)
-		case void.Code == CodeRevoked && (q.matches(*r) || len(v.Rejected) == 0):
+		case reason.Code == CodeRevoked && (q.matches(*r) || len(v.Rejected) == 0):
 			// The newest approval could have covered this plan even with another digest.
 			revoked = firstReason(revoked, reason)
 		}
@@ -87,15 +99,41 @@ func Decide(q Query, f Facts) Verdict {
 	}
 	v.ByDigest = d
 	mismatch := v.compare(q, f)
-	v.count(q, eligible, mismatch)
-	switch v.Open = len(v.Counted) > 0; {
+	if v.Open = v.Basis != nil && mismatch.Code == ""; v.Open {
+		v.Counted = supporters(*v.Basis, ballots)
+	} else if v.Partial = q.partial(f, ballots); len(v.Partial) > 0 {
+		v.ByDigest.NeedsPending = false // a new pending record would void them
+	}
+	if d.Satisfied && v.quorum > 1 {
+		v.ByDigest.ApprovedBy = Names(supporters(*d.Record, ballots))
+	}
+	v.explain(q, eligible, mismatch)
+	switch {
 	case v.Open:
-	case d.Satisfied || len(d.Unenforced) > 0:
+	case len(d.Unenforced) > 0:
 		v.Reason = mismatch
+	case d.Satisfied:
+		v.Reason = firstReason(q.tooFew(v.Partial), mismatch)
 	default:
-		v.Reason = firstReason(unrecorded(f.Approvers.Review), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
+		v.Reason = firstReason(unrecorded(f.Approvers.Review), q.tooFew(v.Partial), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
 	}
 	return v
+}
+
+// ballots checks each approval of the gate, newest first.
+func (q Query) ballots(f Facts) []ballot {
+	var out []ballot
+	for r, void := range q.approvals(f.Lines) {
+		b := ballot{Record: r, void: void.Code != "", problem: void}
+		if !b.void {
+			if q.Rule.Signed() && f.SignedWith != nil {
+				b.key = f.SignedWith(*r)
+			}
+			b.problem = q.ineligible(*r, b.key, f)
+		}
+		out = append(out, b)
+	}
+	return out
 }
 
 // Candidates returns the approvals whose approvers Decide checks.
@@ -118,12 +156,14 @@ func (f Facts) inadmissible(r Record) Reason {
 		return reasonf(CodeAgent, "%s approved as an agent; a person has to approve", r.ResolvedBy)
 	case f.MergedAt != "" && r.Timestamp > f.MergedAt:
 		return reasonf(CodeAfterMerge, "it was given after the merge")
+	case f.Sources != "" && r.Sources != "" && r.Sources != f.Sources:
+		return otherSources(r)
 	}
 	return Reason{}
 }
 
-func (q Query) ineligible(r Record, f Facts) Reason {
-	reason := firstReason(f.inadmissible(r), f.Approvers.checkRecord(r))
+func (q Query) ineligible(r Record, key string, f Facts) Reason {
+	reason := firstReason(f.inadmissible(r), CheckIdentity(q.Rule, r, key), f.Approvers.checkRecord(r))
 	if reason.Code == "" && q.Exclude != nil {
 		if message := q.Exclude(r); message != "" {
 			return Reason{Code: CodeExcluded, Message: message}
@@ -145,33 +185,46 @@ func (v *Verdict) compare(q Query, f Facts) (reason Reason) {
 	case f.Pull != nil:
 		reason = otherSources(*v.Basis)
 	case f.Plan != nil:
-		v.Cover, reason = f.Plan.Check(*v.Basis)
+		v.Cover, reason = q.checkPlan(*f.Plan, *v.Basis)
 	}
 	return reason
 }
 
-// count sorts the eligible approvals into Counted and Rejected. Only approvals of what the basis
-// approved are counted, so people who saw different code never add up.
-func (v *Verdict) count(q Query, eligible []*Record, mismatch Reason) {
+// checkPlan is Plan.Check. A signed approval is only for the sources that it names, even if the digest
+// shows everything.
+func (q Query) checkPlan(p Plan, approval Record) (cover.Report, Reason) {
+	report, reason := p.Check(approval)
+	if reason.Code == "" && q.Rule.Signed() && approval.Sources != cover.SourcesHash(p.Sources) {
+		reason = otherSources(approval)
+	}
+	return report, reason
+}
+
+// explain adds the eligible approvals that are neither counted nor partial to Rejected.
+func (v *Verdict) explain(q Query, eligible []*Record, mismatch Reason) {
 	for _, r := range eligible {
-		switch other := v.Basis != nil && !sameSubject(*r, *v.Basis); {
-		case other && !q.matches(*r):
-			v.reject(*r, q.otherDigest(*r))
-		case other:
-			v.reject(*r, reasonf(CodeSuperseded, "a newer approval of this digest is for other sources"))
-		case mismatch.Code != "":
+		switch same := v.Basis != nil && sameSubject(*r, *v.Basis); {
+		case same && v.Open, len(v.Partial) > 0 && sameSubject(*r, v.Partial[0]):
+		case same, mismatch.Code == CodeUnenforced:
 			v.reject(*r, mismatch)
-		case !slices.ContainsFunc(v.Counted, func(c Record) bool { return canonical(c.ResolvedBy) == canonical(r.ResolvedBy) }):
-			v.Counted = append(v.Counted, *r)
+		case !q.matches(*r):
+			v.reject(*r, q.otherDigest(*r))
+		case v.quorum > 1:
+			v.reject(*r, otherSources(*r))
+		default:
+			v.reject(*r, reasonf(CodeSuperseded, "a newer approval of this digest is for other sources"))
 		}
 	}
 }
 
-// sameSubject reports whether two approvals are for the same digest and sources. Without a
-// hash, the planned commits identify the sources.
+// sameSubject reports whether two approvals are for the same digest and sources, so that people who
+// saw different code never add up. Without a hash, the planned commits identify the sources.
 func sameSubject(a, b Record) bool {
 	sameDigest := a.PlanDigest == b.PlanDigest || digest.Same(a.PlanDigest, b.PlanDigest)
-	return sameDigest && a.Sources == b.Sources && (a.Sources != "" || a.Head == b.Head && a.Base == b.Base)
+	if a.HeadOnly() || b.HeadOnly() {
+		return sameDigest && a.Head == b.Head && a.Base == b.Base
+	}
+	return sameDigest && a.Sources == b.Sources
 }
 
 func (v *Verdict) reject(r Record, reason Reason) {

@@ -48,11 +48,15 @@ func Stamp(lines []Record, now time.Time) (stamp time.Time, skewed bool) {
 // lines is the op's file. The caller adds RunID and URL when it has them.
 func NewPending(q Query, lines []Record, timeout time.Duration, description string) Record {
 	at, _ := Stamp(lines, q.Now)
-	return Record{
+	r := Record{
 		Version: 1, Kind: KindPending, Op: q.Op, Gate: q.Gate, Environment: q.Env,
 		Timestamp: Timestamp(at), ExpiresAt: Timestamp(at.Add(timeout)),
-		PlanDigest: q.Digest, Description: description, Origin: "cli",
+		PlanDigest: q.Digest, Description: description, Origin: "cli", Signed: q.Rule.Signed(),
 	}
+	if q.Rule.MinApprovals > 1 {
+		r.MinApprovals = q.Rule.MinApprovals
+	}
+	return r
 }
 
 // Act is one person's approval or revocation.

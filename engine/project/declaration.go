@@ -55,13 +55,19 @@ type Phase struct {
 
 // Identity is who may approve.
 type Identity struct {
-	Attribution string // "any" or "identified"
-	Gates       map[string]GateRule
+	Attribution string              `json:"attribution"` // "any" or "identified"
+	Gates       map[string]GateRule `json:"gates"`
+	// Signers are the keys in SignersFile. Named are their principals and the holders of roles.
+	Signers     []Signer `json:"signers,omitempty"`
+	SignersFile string   `json:"signersFile,omitempty"`
+	Named       []string `json:"named,omitempty"`
 }
 
 // GateRule: only sealed approvals of this class count; an empty class is any
 // listed signer.
-type GateRule struct{ Class string }
+type GateRule struct {
+	Class string `json:"class,omitempty"`
+}
 
 // Bot is x-bot, defaults filled.
 type Bot struct {

@@ -43,31 +43,29 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 	return envs
 }
 
-// Unenforced returns the settings that bind a gate of an env and that this version
-// reads and does not enforce, as people wrote them. A gate with any is never open: an
-// approval must not pass by a rule that nobody checked. The gates of an env's own bind
-// each other: who may open one could let its waves or its rounds do what a rule of the
-// other was to keep back.
+// Unenforced returns the settings that bind a gate and that a query without a Rule does not
+// enforce. Such a query must refuse them.
 func (e Env) Unenforced(d *Declaration, gate string) []string {
-	var names []string
-	if d.Identity != nil {
-		if d.Identity.Attribution == "identified" {
-			names = append(names, "identity.attribution: identified")
-		}
-		for ruled := range d.Identity.Gates {
-			if sameGate(ruled, gate) || e.owns(gate) && e.owns(ruled) {
-				names = append(names, "identity.gates."+ruled)
-			}
-		}
+	names, rule := e.Unsupported(), e.Rule(d.Identity, gate)
+	if rule.Identified() {
+		names = append(names, "identity.attribution: identified")
+	}
+	for _, ruled := range rule.SignedBy {
+		names = append(names, "identity.gates."+ruled)
 	}
 	if e.MinApprovals > 1 {
 		names = append(names, fmt.Sprintf("minApprovals: %d", e.MinApprovals))
 	}
-	if e.InCI() && e.ApproveOnReview { // the server cannot tell which plan a reviewer saw
-		names = append(names, "approveOnReview with execution: ci")
-	}
 	slices.Sort(names)
 	return names
+}
+
+// Unsupported returns the combinations of settings that keep the environment's gates closed.
+func (e Env) Unsupported() []string {
+	if e.InCI() && e.ApproveOnReview { // the server cannot tell which plan a reviewer saw
+		return []string{"approveOnReview with execution: ci"}
+	}
+	return nil
 }
 
 // InCI reports whether a generated pipeline plans, records and applies instead of the server.

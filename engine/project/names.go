@@ -129,6 +129,11 @@ func LedgerPrefix(member string) string {
 	return "_members/" + member + "/"
 }
 
+// MemberOfPrefix is the inverse of LedgerPrefix.
+func MemberOfPrefix(prefix string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(prefix, "_members/"), "/")
+}
+
 // LeaseKey is the key of the lease that lets one apply of an env run at a time,
 // with the ledger prefix. Without it a member named like an env would hide in that
 // env's lease, or under it where no second ref can be.

@@ -40,7 +40,8 @@ func sameIdentity(a, b *Identity) bool {
 	if b == nil {
 		b = &Identity{}
 	}
-	return (a.Attribution == "identified") == (b.Attribution == "identified") && maps.Equal(a.Gates, b.Gates)
+	return (a.Attribution == "identified") == (b.Attribution == "identified") && maps.Equal(a.Gates, b.Gates) &&
+		reflect.DeepEqual(a.Signers, b.Signers)
 }
 
 func sameBot(a, b *Bot) bool {
@@ -134,8 +135,8 @@ func StricterEnv(other, e Env) Env {
 	return e
 }
 
-// stricterIdentity joins two identity blocks. Two different classes on one gate
-// make a class nobody supplies, so nothing passes.
+// stricterIdentity joins two identity blocks. A signer needs both classes of a gate, and a key
+// that both blocks list.
 func stricterIdentity(a, b *Identity) *Identity {
 	if a == nil || b == nil {
 		if a == nil {
@@ -143,7 +144,13 @@ func stricterIdentity(a, b *Identity) *Identity {
 		}
 		return a
 	}
-	id := &Identity{Attribution: "any", Gates: maps.Clone(b.Gates)}
+	id := &Identity{Attribution: "any", Gates: maps.Clone(b.Gates), Signers: b.Signers, SignersFile: b.SignersFile, Named: b.Named}
+	switch {
+	case !b.NeedsSigners():
+		id.Signers, id.SignersFile, id.Named = a.Signers, a.SignersFile, a.Named
+	case len(a.Gates) > 0 && len(a.Signers) > 0: // otherwise a forgotten file could never be added
+		id.Signers = commonSigners(a.Signers, b.Signers)
+	}
 	if a.Attribution == "identified" || b.Attribution == "identified" {
 		id.Attribution = "identified"
 	}
@@ -156,7 +163,7 @@ func stricterIdentity(a, b *Identity) *Identity {
 		case !both || other.Class == "":
 			id.Gates[name] = rule
 		case rule.Class != "" && rule.Class != other.Class:
-			id.Gates[name] = GateRule{Class: other.Class + " and " + rule.Class}
+			id.Gates[name] = GateRule{Class: other.Class + bothClasses + rule.Class}
 		}
 	}
 	return id

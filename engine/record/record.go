@@ -101,6 +101,18 @@ type Apply struct {
 	ApprovedBy []string      `json:"approvedBy"`
 	Via        string        `json:"via"`
 	Timestamp  string        `json:"timestamp"`
+	// Sources is the hash of the plan's sources, and Gates are the gates that opened for the apply.
+	// The first release wrote neither.
+	Sources string `json:"sources,omitempty"`
+	Gates   []Gate `json:"gates,omitempty"`
+}
+
+// Gate is a gate that opened, with what was approved there. Sources may be empty.
+type Gate struct {
+	Op      string        `json:"op"`
+	Gate    string        `json:"gate"`
+	Digest  digest.Digest `json:"digest"`
+	Sources string        `json:"sources,omitempty"`
 }
 
 // Attempt says which apply of an environment is running or ran last. Token is

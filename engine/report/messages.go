@@ -32,6 +32,14 @@ func CommandLine(op, gateName string, d digest.Digest, principal string, sign bo
 	return line
 }
 
+// SignFlags ends an approve line for a gate that requires signatures. sources may be empty.
+func SignFlags(sources string) string {
+	if sources == "" {
+		return " --sign"
+	}
+	return " --sign --sources " + sources
+}
+
 // PlanChangedMessage: an approval stands for another plan than the one made now.
 func PlanChangedMessage(op, gateName string, approved, now digest.Digest, sign bool) string {
 	return PlanChangedReason(approved, now) + " Read the new plan, and if it is right, approve it: " +

@@ -102,6 +102,8 @@ const (
 type Approval struct {
 	Status     ApprovalStatus `json:"status"`
 	ApprovedBy []string       `json:"approvedBy,omitempty"` // principals
+	// Partial lists the approvers so far at a gate that needs more approvals.
+	Partial []string `json:"partial,omitempty"`
 	// Approved is the other digest: when Changed, or where the rest of an apply runs
 	// under the approval of the whole.
 	Approved *digest.Digest `json:"approved,omitempty"`

@@ -5,7 +5,7 @@ import "github.com/chant-bot/chant/engine/gate"
 // WhyClosed returns the refusal and the message for a closed gate.
 func WhyClosed(v gate.Verdict) (Refusal, string) {
 	switch v.Code {
-	case gate.CodeNotApproved, gate.CodeRevoked, gate.CodeOtherSources, gate.CodeNoSources, gate.CodeUnknownInputs:
+	case gate.CodeNotApproved, gate.CodeTooFew, gate.CodeRevoked, gate.CodeOtherSources, gate.CodeNoSources, gate.CodeUnknownInputs:
 		return NotApproved, v.Message
 	case gate.CodeOtherDigest:
 		return PlanChanged, v.Message
@@ -23,7 +23,7 @@ func ApprovalOf(v gate.Verdict) Approval {
 	if v.Open {
 		return Approval{Status: Approved, ApprovedBy: v.ApprovedBy()}
 	}
-	a := Approval{Status: Pending, Code: v.Code, Rejected: v.Rejected}
+	a := Approval{Status: Pending, Code: v.Code, Rejected: v.Rejected, Partial: gate.Names(v.Partial)}
 	if v.Code == gate.CodeOtherDigest {
 		return a.ChangedSince(v.Basis)
 	}

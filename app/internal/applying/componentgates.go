@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/executor"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/engine/project"
@@ -123,13 +124,8 @@ func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (b
 	if err != nil {
 		return false, err
 	}
-	binds, err := trustedDeclaration(ctx, ex.in.Site, a.Branch, a.Report.Base)
-	if err != nil {
-		return false, err
-	}
 	at := Opened{Gate: project.ComponentGate(g.Component.Name, declared.Name), Digest: set.Document.Digest}
 	p := &Pass{Set: set, Asked: &at, Component: g.Component.Name}
-	p.Unenforced = lists.Union(a.Policy.Env.Unenforced(binds, declared.Name), a.Policy.Env.Unenforced(binds, at.Gate))
 	a.ComponentGates = append(slices.DeleteFunc(a.ComponentGates, func(old *Pass) bool { return old.Asked.Gate == at.Gate }), p)
 	slices.SortFunc(a.ComponentGates, func(x, y *Pass) int { return strings.Compare(x.Asked.Gate, y.Asked.Gate) })
 	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, at, set)
@@ -142,7 +138,7 @@ func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (b
 		a.Warnings = lists.Union(a.Warnings, []string{answer.Warning})
 	}
 	if p.Code = answer.Code; answer.Approved {
-		p.Gates, p.ApprovedBy = []Opened{{Gate: at.Gate, Digest: answer.ApprovedDigest()}}, answer.ApprovedBy
+		p.Gates, p.ApprovedBy = []Opened{{Gate: at.Gate, Digest: answer.ApprovedDigest(), Sources: gating.ApprovedSources(answer)}}, answer.ApprovedBy
 	} else if err == nil {
 		a.Waits = fmt.Sprintf("%s waits at its gate %s: %s", g.Component.Name, declared.Name, answer.Reason)
 	}

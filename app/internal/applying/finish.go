@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -110,6 +111,9 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 	if approved := a.Report.Approval.Approved; approved != nil && via == record.ViaGate {
 		done.Digest = *approved
 	}
+	if via != record.ViaNothing {
+		done.Sources, done.Gates = cover.SourcesHash(a.Set.Sources), a.passedGates()
+	}
 	written, err := site.Ledger.Update(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, done.Env)
 		if err != nil {
@@ -139,6 +143,34 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		return files, nil
 	})
 	return repository.Pushed(written, err)
+}
+
+// passedGates lists the gates that opened, in this apply and in earlier ones of the commit.
+func (a *Apply) passedGates() (gates []record.Gate) {
+	add := func(g record.Gate) {
+		if !slices.ContainsFunc(gates, func(o record.Gate) bool { return o.Op == g.Op && o.Gate == g.Gate }) {
+			gates = append(gates, g)
+		}
+	}
+	for _, g := range slices.Concat(a.mainGates(), a.Opened()) {
+		add(record.Gate{Op: a.opOf(g), Gate: g.Gate, Digest: g.Digest, Sources: g.Sources})
+	}
+	for _, r := range a.Report.Rounds {
+		if len(r.ApprovedBy) > 0 {
+			add(record.Gate{Op: r.Op, Gate: r.Gate, Digest: r.Digest})
+		}
+	}
+	for _, w := range a.Report.Waves {
+		if w.Wave > 1 && len(w.ApprovedBy) > 0 {
+			add(record.Gate{Op: w.Op, Gate: w.Gate, Digest: w.Digest})
+		}
+	}
+	if a.Release != nil {
+		for _, g := range a.Release.Open {
+			add(record.Gate{Op: g.Op, Gate: g.Gate, Digest: g.Digest})
+		}
+	}
+	return gates
 }
 
 // AllWarnings returns the warnings of the apply and of the plans of all its passes, each once.

@@ -36,7 +36,7 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 		return err
 	}
 	a.allow(record.ViaGate, nil)
-	a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest}}
+	a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest, Sources: out.Basis.Sources}}
 	return nil
 }
 
@@ -64,20 +64,24 @@ func (a *Apply) greenRule() *gate.ReviewRule {
 // wait refuses the apply at its closed gate, and adds the command that opens it.
 func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 	op, gateName, now := a.Op, a.Policy.Env.Gate, a.Report.Digest
-	if !out.ByDigest.Satisfied {
+	sign := a.Policy.Rule(op, gateName).Signed()
+	if !out.ByDigest.Satisfied || out.Code == gate.CodeTooFew {
 		a.Report.Green.Approve = report.CommentLine(op, gateName, now)
 	}
 	refusal, message := report.WhyClosed(out.Verdict)
 	a.Code, a.closedReason = out.Code, message
 	if refusal == report.PlanChanged {
 		a.closedReason = report.PlanChangedReason(out.Basis.PlanDigest, now) + out.Difference
-		message = report.PlanChangedMessage(op, gateName, out.Basis.PlanDigest, now, false) + out.Difference
+		message = report.PlanChangedMessage(op, gateName, out.Basis.PlanDigest, now, sign) + out.Difference
 	}
-	if out.Code == gate.CodeNotApproved || out.Code == gate.CodeRevoked {
-		message = report.NotCoveredMessage(op, gateName, now, covered, false)
+	if out.Code == gate.CodeNotApproved || out.Code == gate.CodeRevoked || out.Code == gate.CodeTooFew {
+		message = report.NotCoveredMessage(op, gateName, now, covered, sign)
 	}
 	if out.Code == gate.CodeRevoked {
 		message = "At this gate, " + out.Message + ". " + message
+	}
+	if out.Code == gate.CodeTooFew {
+		message = "This gate has " + out.Message + ". " + message
 	}
 	a.refuse(refusal, message)
 }

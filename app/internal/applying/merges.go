@@ -3,7 +3,6 @@ package applying
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -82,22 +81,19 @@ func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []re
 }
 
 func coverMerge(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (cover.Merge, error) {
-	valid, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
+	valid, err := recording.MergeApprovalValid(ctx, site, snap, a.Prefix, a.Policy, m)
 	if err != nil {
 		return cover.Merge{}, err
 	}
-	side, err := gating.ApprovedSide(snap, a.Prefix, *m.Approved, "")
+	side, err := recording.MergeSide(snap, a.Prefix, a.Policy, m)
 	if err != nil {
 		return cover.Merge{}, err
-	}
-	if side.Doc != nil {
-		side.Sources, side.Code = m.Sources, m.Code
 	}
 	lost, err := invalidDependency(ctx, st, site, snap, a, m)
 	if err != nil {
 		return cover.Merge{}, err
 	}
 	return cover.Merge{
-		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !valid || lost != "", LostReliance: lost, Side: side.WithSources(m.ApprovedSources),
+		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !valid || lost != "", LostReliance: lost, Side: side,
 	}, nil
 }

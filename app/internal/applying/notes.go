@@ -19,10 +19,20 @@ func (a *Apply) Asked() []note.Asked {
 	return out
 }
 
+// SignFlags returns the flags that end the apply's approve lines, if a waiting gate requires signatures.
+func SignFlags(a *Apply, p gating.Policy) string {
+	for at := range a.AllWaiting() {
+		if flags := gating.SignFlags(p.Rule(a.opOf(at), at.Gate), nil); flags != "" {
+			return flags
+		}
+	}
+	return ""
+}
+
 // Ask returns who may approve at the waiting gate. The review rule excludes authors, and requires a
 // review at a round or wave.
 func (a *Apply) Ask(p gating.Policy) note.Ask {
-	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Unenforced: p.Refuse}
+	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Unenforced: p.Refuse, SignFlags: SignFlags(a, p)}
 	if rule := a.greenRule(); rule != nil {
 		ask.Review = a.Report.Status == report.Waiting
 		ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)

@@ -35,8 +35,8 @@ type Pass struct {
 	ApprovedBy []string `json:"approvedBy,omitempty"`
 	// Moved has the changed reads, by member.
 	Moved map[string][]run.InputRead `json:"moved,omitempty"`
-	// Component is set in Apply.ComponentGates, and Unenforced lists the rules for that gate
-	// which keep it closed.
+	// Component is set in Apply.ComponentGates. Unenforced is set only in runs that an earlier
+	// version stored, and keeps the gate closed.
 	Component  string   `json:"component,omitempty"`
 	Unenforced []string `json:"unenforced,omitempty"`
 	// Code says why the pass's gate is closed.
@@ -53,6 +53,8 @@ type Opened struct {
 	Base   string        `json:"base,omitempty"`
 	Gate   string        `json:"gate"`
 	Digest digest.Digest `json:"digest"`
+	// Sources is the hash that the opening approval named. Later checks need an approval of the same.
+	Sources string `json:"sources,omitempty"`
 }
 
 // opOf is the op of one of the apply's gates.
@@ -133,7 +135,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if !counts(m.Commit) {
 			continue
 		}
-		valid, err := recording.MergeApprovalValid(ctx, st, site, snap, a.Prefix, a.Policy, m)
+		valid, err := recording.MergeApprovalValid(ctx, site, snap, a.Prefix, a.Policy, m)
 		if err != nil {
 			return "", err
 		}

@@ -290,10 +290,11 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 	}
 	if a.Waits, p.Code = "", out.Code; out.Open {
 		p.Gates, p.ApprovedBy = []Opened{*p.Asked}, out.ApprovedBy()
+		p.Gates[0].Sources = out.Basis.Sources
 		return nil
 	}
 	if out.Code == gate.CodeOtherDigest {
-		a.Waits = report.PlanChangedMessage(q.Query.Op, at.Gate, out.Basis.PlanDigest, at.Digest, false) + out.Difference
+		a.Waits = report.PlanChangedMessage(q.Query.Op, at.Gate, out.Basis.PlanDigest, at.Digest, q.Query.Rule.Signed()) + out.Difference
 	} else if out.Code != gate.CodeNotApproved { // the report's row already says that
 		_, a.Waits = report.WhyClosed(out.Verdict)
 	}

@@ -14,17 +14,18 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Ask reports whether the approval of a gate's digest is still valid. It does not compare
-// sources, because set may be a later plan than the approved one.
+// Ask reports whether the approval of a gate's digest is still valid. It compares the
+// sources that opened the gate, because set may be a later plan than the approved one.
 func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (gate.Verdict, error) {
 	q, err := questionAt(ctx, st, site, a, g, set)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{})
+	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Sources})
 }
 
 // CanResume reports whether a gate that the apply waits at is now open. It must use the same
@@ -58,7 +59,7 @@ func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 	if v, err = Ask(ctx, st, site, snap, a, g, set); err != nil || !v.Open {
 		return v, approved, err
 	}
-	approved, err = gating.ApprovedSide(snap, a.Prefix, g.Digest, v.Basis.Sources)
+	approved, err = gating.SideUnder(a.ruleAt(g), snap, a.Prefix, *v.Basis)
 	return v, approved, err
 }
 
@@ -68,7 +69,7 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, ""), nil
 	}
 	q := gating.Query(st, a.Policy, a.Op, g.Digest)
-	q.Gate, q.OnlyEnv = g.Gate, q.OnlyEnv && g.Gate == a.Policy.Env.Gate
+	q.Gate, q.OnlyEnv, q.Rule = g.Gate, q.OnlyEnv && g.Gate == a.Policy.Env.Gate, a.ruleAt(g)
 	for _, p := range a.ComponentGates {
 		if p.Asked.Gate == g.Gate {
 			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
@@ -76,6 +77,14 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 	}
 	rule, err := RuleAt(ctx, site, a, g.Gate, set.Document)
 	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
+}
+
+// ruleAt returns the quorum and signature rule of one of the apply's gates.
+func (a *Apply) ruleAt(g Opened) project.ApprovalRule {
+	if a.Release != nil && a.Release.gates.Binds != nil {
+		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, "").Query.Rule
+	}
+	return a.Policy.Rule(a.opOf(g), g.Gate)
 }
 
 // RuleAt returns the review rule of one of the apply's gates. After the main gate, an approver also

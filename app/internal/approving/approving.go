@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -36,6 +37,9 @@ type HandApproval struct {
 	Shown    gating.Shown
 	// ReportNamed: the approver chose that report. Otherwise one with other sources is ignored.
 	ReportNamed bool
+	// Sign returns the armored SSH signature of a payload, given the fingerprints of the approver's
+	// listed keys. It is nil for an unsigned approval.
+	Sign func(ctx context.Context, payload []byte, listed []string) (string, error)
 }
 
 // HandApproved is an approval that was written.
@@ -47,6 +51,8 @@ type HandApproved struct {
 	// Holes are the members that read an output without a value. Members counts all members.
 	Holes   []string
 	Members int
+	// Approvers is how many people have approved this plan, if the gate needs Quorum of them.
+	Approvers, Quorum int
 }
 
 // Approve appends one approval. A *failure.Refusal explains why nothing was written.
@@ -86,11 +92,25 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if err := allowed(ctx, st, in, approval); err != nil {
 			return nil, err
 		}
+		policy := in.policy(approval)
+		rule := policy.Rule(approval.Op, approval.Gate)
+		if err := in.checkSignable(plan, rule); err != nil {
+			return nil, err
+		}
 		if approval, err = in.bind(ctx, plan, lines); err != nil {
 			return nil, err
 		}
 		if out.Line, err = gate.NewResolution(approval, lines, st.Now()); err != nil {
 			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		if out.Line, err = in.sign(ctx, out.Line, rule); err != nil {
+			return nil, err
+		}
+		if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent {
+			v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
+				Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },
+			})
+			out.Approvers = len(v.Counted) + len(v.Partial)
 		}
 		return append(plan.files, ledger.File{Path: gate.Path(prefix, approval.Op), Content: out.Line.Line(), Append: true}), nil
 	})
@@ -149,8 +169,11 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		if e.Name != a.Env {
 			continue
 		}
-		if names := e.Unenforced(in.Declaration, a.Gate); len(names) > 0 {
+		if names := e.Unsupported(); len(names) > 0 {
 			return &failure.Refusal{Message: report.NotEnforcedMessage(names)}
+		}
+		if in.policy(a).Rule(a.Op, a.Gate).Signed() && in.Sign == nil && !a.Agent {
+			return failure.Refusef("not recorded: %s counts only signed approvals (identity.gates); add --sign", a.Gate)
 		}
 		rule, err := reviewRule(ctx, st, in, e, a)
 		// Only the forge knows who is in a team.

@@ -42,7 +42,10 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 		return p, err
 	}
 	sources := cover.SourcesHash(in.Shown.Sources)
-	same := cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
+	if a.Sources != "" && len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Sources == a.Sources }) {
+		return p, failure.Refusef("no plan with this digest and these sources has waited at %s %s; copy --sources from the line that the run printed", a.Op, a.Gate)
+	}
+	same := cmp.Or(a.Sources, sources) == sources && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
 		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Sources == sources }))
 	switch reported := in.Document != nil && in.Document.Verify() && gating.BindsDocument(in.Document, a.Digest); {
 	case reported && same:

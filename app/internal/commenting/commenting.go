@@ -85,7 +85,7 @@ func (in Input) Pull(ctx context.Context, change engine.Change) error {
 		return err
 	}
 	r := in.reader()
-	r.Env, r.Envs = p.policy.Env, p.policy.Envs
+	r.Env, r.Envs, r.Identity = p.policy.Env, p.policy.Envs, p.policy.Identity
 	r.Rule = func(string, *changeset.Document) (*gate.ReviewRule, error) { return p.rule() }
 	if err := r.ReadPull(ctx, change); err != nil || change.State != engine.Open {
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -31,6 +32,20 @@ type Policy struct {
 	OnlyEnv bool `json:"onlyEnv"`
 	// Envs are all declared environments.
 	Envs []project.Env `json:"envs,omitempty"`
+	// Identity is nil if the declaration has no identity block.
+	Identity *project.Identity `json:"identity,omitempty"`
+}
+
+// Rule returns the quorum and signature rule of a gate. Every gate of a pull request or a green commit
+// has the rule of the environment's declared gate too, so a --gate flag cannot remove it.
+func (p Policy) Rule(op, gateName string) project.ApprovalRule {
+	names := []string{gateName}
+	for _, e := range append([]project.Env{p.Env}, p.Envs...) {
+		if e.Name == p.Env.Name && project.OfChange(op) {
+			names = append(names, e.Gate, e.WaveGate)
+		}
+	}
+	return p.Env.Rule(p.Identity, names...)
 }
 
 // PolicyOf reads one env's policy from a declaration.
@@ -48,7 +63,8 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 	return Policy{
 		Env:         env,
 		ReviewRules: d.ReviewRules || env.RequireReview,
-		Refuse:      env.Unenforced(d, env.Gate),
+		Refuse:      env.Unsupported(),
+		Identity:    d.Identity,
 		OnlyEnv:     same <= 1,
 		Paths:       paths,
 		Envs:        d.Envs(env.Name),
@@ -59,7 +75,7 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 func Query(st *stage.Stage, p Policy, op string, d digest.Digest) gate.Query {
 	return gate.Query{
 		Op: op, Gate: p.Env.Gate, Env: p.Env.Name, Digest: d,
-		Now: st.Now(), OnlyEnv: p.OnlyEnv, Refuse: p.Refuse,
+		Now: st.Now(), OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: p.Rule(op, p.Env.Gate),
 	}
 }
 
@@ -76,6 +92,7 @@ func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) 
 // ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
 // who accepts every approver. A failed read is an error, never a verdict.
 func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts) (_ gate.Facts, err error) {
+	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, project.MemberOfPrefix(prefix)) }
 	if f.Lines, err = GateLines(snap, prefix, q.Op); err == nil && who != nil {
 		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
 	}
@@ -115,6 +132,16 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	}
 	side.Sources, side.Code = shown.Sources, shown.Code
 	return side, nil
+}
+
+// SideUnder is ApprovedSide for an approval under a rule. What a plan runs is stored unsigned, so a
+// signed approval gets none of it and covers only its own sources.
+func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, approval gate.Record) (cover.Side, error) {
+	side, err := ApprovedSide(snap, prefix, approval.PlanDigest, approval.Sources)
+	if rule.Signed() {
+		side.Code = nil
+	}
+	return side, err
 }
 
 // CurrentRule returns a merged pull request's review rule, with its current reviews and its recorded

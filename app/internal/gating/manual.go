@@ -25,12 +25,15 @@ type ManualGates struct {
 // Question applies the environment's approvers, and every rule declared for the gate.
 func (m ManualGates) Question(op, name string, d digest.Digest, description string) Question {
 	p := m.Policy
-	p.Refuse = p.Env.Unenforced(m.Binds, name)
+	p.Refuse, p.Identity = p.Env.Unsupported(), m.Binds.Identity
+	rule := p.Rule(op, name)
 	if p.ReviewRules {
 		p.Refuse = append(p.Refuse, NoReviewsRule)
 	}
 	p.Env.Gate, p.Env.WaveGate = name, ""
-	return Question{Site: m.Site, Member: m.Member, Query: Query(m.Stage, p, op, d), Approvers: m.Site.Approvers(p.Env, nil), Description: description}
+	q := Query(m.Stage, p, op, d)
+	q.Rule = rule
+	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: m.Site.Approvers(p.Env, nil), Description: description}
 }
 
 // Composition checks a component's gate for its declaration and sources, when there is no plan yet.

@@ -32,8 +32,11 @@ type GateAnswer struct {
 	Warning   string    `json:"warning,omitempty"` // of the ledger
 	// Shut reports that no approval can open the gate.
 	Shut bool `json:"-"`
+	// SignFlags ends the approve line if the gate requires signatures.
+	SignFlags string `json:"-"`
 
 	earlier digest.Digest // the document approved, where it is another one
+	sources string        // of the approval that opened the gate
 }
 
 // Question is one gate, checked for one digest.
@@ -61,7 +64,23 @@ func (q Question) AtStep(g *project.GateStep) Question {
 }
 
 func (q Question) unanswered() GateAnswer {
-	return GateAnswer{Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest}
+	return GateAnswer{Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule, q.Plan)}
+}
+
+// SignFlags returns the flags that an approval of a plan needs under a rule. plan may be nil.
+func SignFlags(rule project.ApprovalRule, plan *gate.Plan) string {
+	switch {
+	case !rule.Signed():
+		return ""
+	case plan == nil:
+		return report.SignFlags("")
+	}
+	return report.SignFlags(cover.SourcesHash(plan.Sources))
+}
+
+// PullSignFlags is SignFlags for the plan of a pull request.
+func PullSignFlags(p Policy, s Shown) string {
+	return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate), &gate.Plan{Side: cover.Side{Sources: s.Sources}})
 }
 
 // Outcome is a verdict on the current ledger.
@@ -107,6 +126,9 @@ func (q Question) Ask(ctx context.Context) (GateAnswer, error) {
 	a := q.unanswered()
 	out, err := q.DecideOrWait(ctx)
 	a.Approved, a.ApprovedBy, a.Warning = out.Open, out.ApprovedBy(), out.Warning
+	if out.Open {
+		a.sources = out.Basis.Sources
+	}
 	if err != nil || out.Open {
 		return a, err
 	}
@@ -151,7 +173,7 @@ func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer,
 	if v = gate.Decide(q.Query, facts); !v.Open {
 		return answer, nil
 	}
-	side, err := ApprovedSide(snap, prefix, earlier, v.Basis.Sources)
+	side, err := SideUnder(q.Query.Rule, snap, prefix, *v.Basis)
 	if err != nil || side.Doc == nil {
 		return answer, err
 	}
@@ -160,10 +182,13 @@ func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer,
 			return answer, nil
 		}
 	}
-	answer.Approved, answer.ApprovedBy, answer.earlier = true, v.ApprovedBy(), earlier
+	answer.Approved, answer.ApprovedBy, answer.earlier, answer.sources = true, v.ApprovedBy(), earlier, v.Basis.Sources
 	answer.Reason = fmt.Sprintf("covered by the approval of %s", earlier)
 	return answer, nil
 }
+
+// ApprovedSources returns the hash of the sources whose approval opened a gate.
+func ApprovedSources(a GateAnswer) string { return a.sources }
 
 // ApprovedDigest is the digest whose approval opened the gate.
 func (a GateAnswer) ApprovedDigest() digest.Digest {

@@ -37,6 +37,34 @@ var gates = []mutant{
 		old: "case same && len(d.Unenforced) == 0 && d.Record == nil:", new: "case same && d.Record == nil:", killers: "./engine/gate",
 	},
 	{
+		name: "one approval is a quorum", function: "lacksQuorum",
+		old: `q.Rule.MinApprovals > 1 &&`, new: `q.Rule.MinApprovals > 99 &&`, killers: "./engine/gate",
+	},
+	{
+		name: "one person makes a quorum", function: "supporters",
+		old: ` || slices.Contains(names, name)`, new: ``, killers: "./engine/gate",
+	},
+	{
+		name: "one key makes a quorum", function: "supporters",
+		old: `b.key != "" && slices`, new: `b.key == "-" && slices`, killers: "./engine/gate",
+	},
+	{
+		name: "approvals of different sources add up", function: "supporters",
+		old: ` || !sameSubject(*b.Record, r)`, new: ``, killers: "./engine/gate",
+	},
+	{
+		name: "an unlisted key passes", function: "checkSigner",
+		old: `case s.Key != key:`, new: `case false:`, killers: "./engine/gate",
+	},
+	{
+		name: "the key of another signer passes", function: "checkSigner",
+		old: `case s.Principal != who:`, new: `case false:`, killers: "./engine/gate",
+	},
+	{
+		name: "a signature does not cover the sources", function: "Payload",
+		old: `{"sources", r.Sources}, `, new: ``, killers: "./engine/gate",
+	},
+	{
 		name: "a digest left out opens the gate", function: "matches",
 		old: "return q.AnyPlan && q.Digest.IsZero() ||", new: "return q.Digest.IsZero() ||", killers: "./engine/gate",
 	},
@@ -50,11 +78,11 @@ var gates = []mutant{
 	},
 	{
 		name: "a rule for the gate of a component leaves its rounds open", function: "Question",
-		old: "p.Refuse = p.Env.Unenforced(m.Binds, name)", new: "p.Refuse = nil", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
+		old: "q.Rule = rule", new: "q.Rule, _ = project.ApprovalRule{}, rule", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 	{
 		name: "a round or a wave is approved by hand under a rule that nobody checked", function: "allowed",
-		old: "Unenforced(in.Declaration, a.Gate); len(names) > 0 {", new: "Unenforced(in.Declaration, a.Gate); len(names) > 0 && e.Gate == a.Gate {", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
+		old: "&& in.Sign == nil &&", new: "&& in.Sign == nil && e.Gate == a.Gate &&", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 }
 

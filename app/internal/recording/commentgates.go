@@ -79,6 +79,9 @@ func (r CommentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate
 	if cmd.Verb == command.Revoke {
 		return gate.NewRevocation(act, lines, r.Now())
 	}
+	if (gating.Policy{Env: r.Env, Envs: r.Envs, Identity: r.Identity}).Rule(act.Op, act.Gate).Signed() {
+		return gate.Record{}, failure.Refusef("this gate counts only signed approvals; run the line from the note in a clone")
+	}
 	a := gate.Approval{Act: act, Digest: cmd.Digest}
 	shown, known := note.ShownAt(r.shown, act.At)
 	var waiting *changeset.Document

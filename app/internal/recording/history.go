@@ -199,26 +199,56 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		return false, err
 	}
 	if m.Approved != nil && r.Op == m.Op {
-		return MergeApprovalValid(ctx, st, site, snap, prefix, p, *m)
+		return MergeApprovalValid(ctx, site, snap, prefix, p, *m)
 	}
 	var rule *gate.ReviewRule
 	if p.ReviewRules {
 		rule = repository.AuthorsRule(m.Authors)
 	}
 	q := gating.Query(st, p, r.Op, r.Digest)
-	q.Gate = r.Gate
+	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
 	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
 	return v.Open, err
 }
 
 // MergeApprovalValid reports whether the approval in a merge record is still valid.
-func MergeApprovalValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (bool, error) {
+func MergeApprovalValid(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (bool, error) {
 	rule, err := gating.CurrentRule(ctx, site, p, m)
 	if err != nil {
 		return false, err
 	}
-	q := gating.Query(st, p, m.Op, *m.Approved)
-	q.Gate = m.Gate
-	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{MergedAt: m.Timestamp})
-	return v.Open, err
+	q, facts := MergeQuery(p, m)
+	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), facts)
+	if err != nil || !v.Open || !q.Rule.Signed() {
+		return v.Open, err
+	}
+	if v.Basis.Sources != facts.Sources {
+		return false, nil
+	}
+	return confirmMerge(ctx, site, m)
+}
+
+// MergeQuery returns what to ask the gate of an approved merge.
+func MergeQuery(p gating.Policy, m record.Merge) (gate.Query, gate.Facts) {
+	q := gate.Query{Op: m.Op, Gate: m.Gate, Env: p.Env.Name, Digest: *m.Approved, OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: mergeRule(p, m)}
+	return q, gate.Facts{MergedAt: m.Timestamp, Sources: cover.SourcesHash(m.Sources)}
+}
+
+// mergeRule does not use the record's op, which could name a gate without a rule.
+func mergeRule(p gating.Policy, m record.Merge) project.ApprovalRule {
+	return p.Rule(project.OpPull(*m.PR, ""), m.Gate)
+}
+
+// MergeSide loads the plan that an approved merge covers. Of the record, a signature vouches only
+// for Sources.
+func MergeSide(snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (cover.Side, error) {
+	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, "")
+	if err != nil || side.Doc == nil {
+		return side, err
+	}
+	if side.Sources = m.Sources; mergeRule(p, m).Signed() {
+		return side, nil
+	}
+	side.Code = m.Code
+	return side.WithSources(m.ApprovedSources), nil
 }

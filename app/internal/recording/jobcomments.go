@@ -28,6 +28,7 @@ type CommentReader struct {
 	Site     *repository.Site
 	Env      project.Env
 	Envs     []project.Env // all that are declared
+	Identity *project.Identity
 	Member   string
 	Green    string // the op of the apply; "" before the merge is green
 	Progress func(line string)
@@ -71,7 +72,7 @@ func (r *recording) readComments(ctx context.Context, member string) error {
 	return CommentReader{
 		Stage: r.Stage, Site: r.in.Site, Env: r.policy.Env, Member: member, Progress: r.in.Progress,
 		Rule: func(string, *changeset.Document) (*gate.ReviewRule, error) { return r.rule, nil },
-		Envs: r.policy.Envs,
+		Envs: r.policy.Envs, Identity: r.policy.Identity,
 	}.ReadPull(ctx, r.change)
 }
 

@@ -77,7 +77,14 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		return v, err
 	}
 	traces, history := map[string]trace{}, map[string]cover.History{}
+	if v.query.Rule.Signed() {
+		v.approved.Code = nil // see gating.SideUnder
+	}
 	for _, name := range cover.OtherSources(v.approved, q.Plan.side()) {
+		if v.query.Rule.Signed() { // the history is in merge records, which are not signed
+			traces[name] = trace{cause: record.Uncovered{Reason: "its inputs changed after the approval, and a signed approval is only for the inputs that it names"}}
+			continue
+		}
 		if traces[name], err = t.trace(ctx, name, v.approved.Sources[name]); err != nil {
 			return v, fmt.Errorf("comparing the sources of %s with the approved ones: %w", name, err)
 		}
@@ -102,7 +109,10 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 // document of a plan with its digest, and the sources that this head has.
 func (t *tracer) approvedPlan(ctx context.Context) (cover.Side, error) {
 	side, err := gating.ApprovedSide(t.snap, t.prefix(), t.approval.PlanDigest, t.approval.Sources)
-	if err != nil || !t.approval.HeadOnly() {
+	if t.isPlanOf(t.approval) && side.Sources == nil { // approved with --sources, which stores no plan
+		return t.Plan.side(), err
+	}
+	if err != nil || !t.approval.HeadOnly() || t.Policy.Rule(t.approval.Op, t.approval.Gate).Signed() {
 		return side, err
 	}
 	for _, plan := range []StoredPlan{t.Plan, t.reproduced} {
@@ -127,6 +137,22 @@ func (t *tracer) approvedPlan(ctx context.Context) (cover.Side, error) {
 	return side, nil
 }
 
+// isPlanOf reports whether an approval names the digest and sources of the question's plan, and the
+// ledger may store it.
+func (q PullQuestion) isPlanOf(approval gate.Record) bool {
+	return approval.Sources != "" && approval.Sources == cover.SourcesHash(q.Plan.Shown.Sources) &&
+		digest.Same(q.Plan.Document.Digest, approval.PlanDigest) && gating.Withheld(q.Plan.Document) == ""
+}
+
+// addsUp reports whether a new approval of the question's plan would count together with an earlier one.
+func (q PullQuestion) addsUp(approval gate.Record) bool {
+	if approval.HeadOnly() {
+		origin := planning.OriginOf(q.Plan.Shown)
+		return approval.Head == origin.Head && approval.Base == origin.Base
+	}
+	return approval.Sources == cover.SourcesHash(q.Plan.Shown.Sources)
+}
+
 // sameVars reports whether the approved plan's base declares the environment's current vars.
 func (t *tracer) sameVars(ctx context.Context) bool {
 	env := t.Policy.Env
@@ -145,6 +171,8 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	}
 	a := report.ApprovalOf(v.Verdict)
 	switch {
+	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
+		return a, nil
 	case v.Open:
 		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
 			a.Approved = &v.Basis.PlanDigest
@@ -158,6 +186,10 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 		return a, nil
 	}
 	a = a.ChangedSince(cmp.Or(v.Basis, v.ByDigest.Mismatch))
+	if a.Partial = nil; v.Code == gate.CodeTooFew {
+		a.Code = gate.CodeOtherSources
+		a = a.ChangedSince(&v.Partial[0])
+	}
 	links := DiffLinks{Site: q.Site}
 	for _, name := range slices.Sorted(maps.Keys(v.uncovered)) {
 		u := v.uncovered[name]

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -104,6 +105,10 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
 	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
+	if q.isPlanOf(*v.Basis) { // an approval with --sources stored no plan
+		files, _, err := gating.ApprovalFiles(q.prefix(), d.plan.Document, d.plan.Shown)
+		return m, files, err
+	}
 	if !v.Basis.HeadOnly() {
 		return m, nil, nil
 	}

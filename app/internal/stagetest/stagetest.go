@@ -41,7 +41,7 @@ func NewSite(t *testing.T, remote string) *repository.Site {
 	return &repository.Site{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
 }
 
-// Identified declares an unsupported identity rule, which keeps its gate closed.
+// Identified declares gates that count only signed approvals.
 func Identified(gates ...string) *project.Declaration {
 	d := &project.Declaration{Identity: &project.Identity{Gates: map[string]project.GateRule{}}, Bot: &project.Bot{Envs: []project.Env{
 		{Name: "prod", Branch: "main", Gate: "pr-apply", WaveGate: "release", Execution: "server", MinApprovals: 1},

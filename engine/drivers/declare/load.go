@@ -75,7 +75,13 @@ func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Dec
 	if err != nil {
 		return nil, err
 	}
-	return project.ParseDeclaration(n)
+	d, err := project.ParseDeclaration(n)
+	if err == nil && d.Identity.NeedsSigners() {
+		if err := loadSigners(d.Identity, read); err != nil {
+			return nil, err
+		}
+	}
+	return d, err
 }
 
 // Load reads everything the checkout at dir declares. Errors as those of

@@ -41,6 +41,7 @@ var installHints = map[string]string{
 	"chromium":       "apt-get install chromium",
 	"git-lfs":        "apt-get install git-lfs",
 	"initdb":         "apt-get install postgresql",
+	"ssh-keygen":     "apt-get install openssh-client",
 	"etcd":           condaHint,
 	"kube-apiserver": condaHint,
 	"kubectl":        condaHint,

@@ -18,6 +18,25 @@ func approvals() []conform {
 			w.unapproved(pr)
 			w.waitsAtGreen(pr)
 		}},
+		{name: "a quorum needs two people", policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
+			pr := w.propose("second")
+			line := w.line(pr, opOf(pr))
+			w.reacted(pr, w.says(w.alice, pr, line), "+1")
+			w.reacted(pr, w.says(w.alice, pr, line), "+1")
+			w.noted(pr, "waits for 1 approval")
+			w.says(w.carol, pr, line)
+			w.noted(pr, "Approved by")
+			w.green(w.merges(pr, "merge"))
+			w.applied(pr, "second")
+		}},
+		{name: "a comment does not approve where signatures are required", policy: policy{identity: object{"gates": object{"pr-apply": object{}}}}, run: func(w *world) {
+			pr := w.propose("second")
+			w.noted(pr, " --sign --sources jcs1-sha256:")
+			_, rest, _ := strings.Cut(w.note(pr), "\nchant approve ")
+			line, _, _ := strings.Cut(rest, " --head ")
+			w.answered(pr, w.says(w.alice, pr, "chant approve "+line), "only signed approvals")
+			w.never(pr)
+		}},
 		{name: "an approval of an older plan is refused by name", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))

@@ -39,6 +39,7 @@ type object = map[string]any
 // and of its plans.
 type policy struct {
 	env, plan object
+	identity  object
 	approvers []string // logins, and @org/team
 	real      bool     // terraform plans
 	public    bool
@@ -94,11 +95,15 @@ func (w *world) files(p policy) map[string]string {
 	if p.plan != nil {
 		bot["plan"] = p.plan
 	}
+	workspace := object{
+		"name": "one-root", "schema": 1, "minReader": "0.108.0", "x-bot": bot,
+		"ci": object{"green": object{"branch": "main", "window": "24h", "phases": object{"check": []string{"test"}}, "require": []string{"check"}}},
+	}
+	if p.identity != nil {
+		workspace["identity"] = p.identity
+	}
 	files := map[string]string{
-		"chant.workspace.json": text(object{
-			"name": "one-root", "schema": 1, "minReader": "0.108.0", "x-bot": bot,
-			"ci": object{"green": object{"branch": "main", "window": "24h", "phases": object{"check": []string{"test"}}, "require": []string{"check"}}},
-		}),
+		"chant.workspace.json": text(workspace),
 		"chant.config.json": text(object{"lexicons": []string{"terraform"}, "terraform": object{
 			"binary": "terraform", "roots": object{"app": object{"dir": "roots/app", "backendConfig": object{"path": w.state}}},
 		}}),

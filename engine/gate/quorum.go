@@ -1,0 +1,69 @@
+package gate
+
+import (
+	"slices"
+	"strings"
+)
+
+// ballot is an approval with the result of its checks.
+type ballot struct {
+	*Record
+
+	void    bool   // by a later pending record or revocation
+	problem Reason // why it is void or ineligible
+	key     string // that signed it, if signatures are required
+}
+
+// supporters returns the newest eligible approval of each person who approved what r did. Two names
+// with one key are one person.
+func supporters(r Record, ballots []ballot) []Record {
+	var out []Record
+	var names, keys []string
+	for _, b := range ballots {
+		name := canonical(b.ResolvedBy)
+		if b.problem.Code != "" || !sameSubject(*b.Record, r) || slices.Contains(names, name) || b.key != "" && slices.Contains(keys, b.key) {
+			continue
+		}
+		out, names, keys = append(out, *b.Record), append(names, name), append(keys, b.key)
+	}
+	return out
+}
+
+// lacksQuorum reports whether too few people approved what an eligible approval did.
+func (q Query) lacksQuorum(b ballot, ballots []ballot) bool {
+	return q.Rule.MinApprovals > 1 && b.problem.Code == "" && len(supporters(*b.Record, ballots)) < q.Rule.MinApprovals
+}
+
+// partial returns the approvals that further approvals of the plan would add up with.
+func (q Query) partial(f Facts, ballots []ballot) []Record {
+	for _, b := range ballots {
+		if !q.lacksQuorum(b, ballots) || !q.matches(*b.Record) {
+			continue
+		}
+		if f.Plan != nil {
+			if _, reason := q.checkPlan(*f.Plan, *b.Record); reason.Code != "" {
+				continue
+			}
+		}
+		return supporters(*b.Record, ballots)
+	}
+	return nil
+}
+
+func (q Query) tooFew(partial []Record) Reason {
+	if len(partial) == 0 {
+		return Reason{}
+	}
+	names := Names(partial)
+	return reasonf(CodeTooFew, "%d of %d approvals, by %s", len(partial), q.Rule.MinApprovals, strings.Join(names, ", ")).about(names...)
+}
+
+// Names returns the approvers of approvals, sorted.
+func Names(approvals []Record) []string {
+	var names []string
+	for _, r := range approvals {
+		names = append(names, r.ResolvedBy)
+	}
+	slices.Sort(names)
+	return names
+}
