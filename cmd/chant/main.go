@@ -24,7 +24,7 @@ type commands struct {
 	Serve      Serve         `cmd:"" help:"Serve webhooks and pages."`
 	Demo       Demo          `cmd:"" help:"Run a local demo, from pull request to apply."`
 	Components componentsCmd `cmd:"" help:"Plan and apply the components of this checkout."`
-	Run        runCmd        `cmd:"" help:"Run one component of this checkout, or all of them, without a pull request."`
+	Run        runCmd        `cmd:"" help:"Run an Op, or components of this checkout, without a pull request."`
 	Lifecycle  lifecycleCmd  `cmd:"" help:"Compare declared stacks and manifests with what is deployed."`
 	CI         ciCmd         `cmd:"" name:"ci" help:"Run CI stages and tag green commits."`
 	Approve    approveCmd    `cmd:"" help:"Approve exactly one plan at a gate."`
@@ -32,6 +32,7 @@ type commands struct {
 	Cancel     cancelCmd     `cmd:"" help:"Cancel a queued or running plan or apply on the server."`
 	Unlock     unlockCmd     `cmd:"" help:"Unlock roots after an interrupted apply whose state cannot be recovered."`
 	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
+	Audit      auditCmd      `cmd:"" help:"Trace every applied commit to its approvals and verify their signatures, offline."`
 	Ledger     ledgerCmd     `cmd:"" help:"Manage the branch that stores approvals and records."`
 	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Build and verify change-set documents."`
 	Schema     schemaCmd     `cmd:"" help:"Print the JSON Schema of a file, for editors."`

@@ -32,6 +32,7 @@ func bars() []bar {
 		{"derive", "what runs, in which order and together with what", derive},
 		{"cover", "which approval covers which member", covered},
 		{"ledger", "appending to the ledger", ledgers},
+		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"intake", "deliveries acknowledged after they are stored", intake},
 		{"notes", "delivery to note, and what is written on the forge for it", notes},
 		{"apply", "merge to applied", applies},

@@ -28,6 +28,20 @@ func (l *Ledger) Snapshot(ctx context.Context) (*Snapshot, error) {
 	return l.pinned(ctx, l.sync)
 }
 
+// Offline is the ledger as the clone last fetched it. It changes no ref, and has no local writes
+// that were not pushed.
+func (l *Ledger) Offline(ctx context.Context) (*Snapshot, error) {
+	ref := localRef
+	if l.clone.Remote() != "" {
+		ref = l.remoteRef()
+	}
+	tip, err := l.clone.Ref(ctx, ref)
+	if err != nil {
+		return nil, fmt.Errorf("reading the ledger: %w", err)
+	}
+	return l.at(ctx, tip)
+}
+
 // Fetched is Snapshot where Refspec was fetched a moment ago, with other things.
 func (l *Ledger) Fetched(ctx context.Context) (*Snapshot, error) {
 	return l.pinned(ctx, l.moveOn)

@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/auditing"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// AuditOptions are those of `chant audit`.
+type AuditOptions struct {
+	JSON bool `name:"json" help:"Print a JSON document."`
+}
+
+// Audit traces every applied commit to its approvals, and fails if there is a gap.
+func Audit(ctx context.Context, h *Host, o AuditOptions) error {
+	c, err := h.openWith(ctx, "")
+	if err != nil {
+		return err
+	}
+	current, err := c.atBase(ctx)
+	if err != nil {
+		return err
+	}
+	report, err := auditing.Run(ctx, c.site, current)
+	if err != nil {
+		return &ExitError{Code: Failed, Err: err}
+	}
+	if o.JSON {
+		err = h.json(report)
+	} else {
+		h.printAudit(report)
+	}
+	if err == nil && len(report.Gaps) > 0 {
+		return &ExitError{Code: Failed}
+	}
+	return err
+}
+
+func (h *Host) printAudit(report auditing.Report) {
+	place := func(env, member, commit string) string {
+		return strings.TrimSpace(strings.TrimPrefix(member+"/"+env, "/") + " " + project.Short(commit))
+	}
+	for _, a := range report.Applies {
+		if a.Via == record.ViaNothing {
+			h.sayf("%s: nothing to apply at %s", place(a.Env, a.Member, a.Commit), a.Timestamp)
+			continue
+		}
+		h.sayf("%s: applied at %s", place(a.Env, a.Member, a.Commit), a.Timestamp)
+		for _, approval := range a.Approvals {
+			signature := "not signed"
+			if approval.Listed {
+				signature = "signed with " + approval.Key
+			} else if approval.Key != "" {
+				signature = "signed with " + approval.Key + ", whose owner was not checked"
+			}
+			h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
+		}
+	}
+	for _, g := range report.Gaps {
+		h.sayf("gap: %s: %s (%s)", place(g.Env, g.Member, g.Commit), g.Message, g.Code)
+	}
+	h.sayf("audited: applies %d, gaps %d, ledger %s", len(report.Applies), len(report.Gaps), project.Short(report.Ledger))
+}

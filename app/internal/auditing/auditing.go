@@ -1,0 +1,230 @@
+// Package auditing traces applied commits to the approvals that covered them. It reads only the clone.
+package auditing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Report is the result of an audit.
+type Report struct {
+	Ledger  string  `json:"ledger"` // the commit that was read
+	Applies []Apply `json:"applies"`
+	Gaps    []Gap   `json:"gaps"`
+}
+
+// Apply is one applied commit.
+type Apply struct {
+	Env       string     `json:"env"`
+	Member    string     `json:"member,omitempty"`
+	Commit    string     `json:"commit"`
+	Base      string     `json:"base"`
+	Timestamp string     `json:"timestamp"`
+	Via       string     `json:"via"`
+	Approvals []Approval `json:"approvals"`
+}
+
+// Approval is one that was valid at the time of an apply.
+type Approval struct {
+	Op       string        `json:"op"`
+	Gate     string        `json:"gate"`
+	Digest   digest.Digest `json:"digest"`
+	Approver string        `json:"approver"`
+	// Key is the fingerprint of a verified signature, and Listed says that the approver's
+	// ownership of it was checked too.
+	Key    string `json:"key,omitempty"`
+	Listed bool   `json:"listed,omitempty"`
+}
+
+// Gap is something that the audit could not account for.
+type Gap struct {
+	Env     string `json:"env"`
+	Member  string `json:"member,omitempty"`
+	Commit  string `json:"commit"`
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+// The codes of gaps, besides the reason codes of gates.
+const (
+	codeUnreadable = "unreadable-record"
+	codeMissing    = "missing-record"
+	codeOffBranch  = "not-on-branch"
+	codeUncovered  = "uncovered"
+)
+
+type auditor struct {
+	site    *repository.Site
+	snap    *ledger.Snapshot
+	current *project.Declaration
+	report  Report
+}
+
+// Run audits every apply on the clone's copy of the ledger. current gives the environments' branches.
+func Run(ctx context.Context, site *repository.Site, current *project.Declaration) (Report, error) {
+	snap, err := site.Ledger.Offline(ctx)
+	if err != nil {
+		return Report{}, err
+	}
+	if snap.Tip() == "" {
+		return Report{}, failure.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
+	}
+	a := &auditor{site: site, snap: snap, current: current, report: Report{Ledger: snap.Tip(), Applies: []Apply{}, Gaps: []Gap{}}}
+	members, err := snap.List("_members")
+	if err != nil {
+		return Report{}, err
+	}
+	for _, dir := range append([]string{""}, members...) {
+		if err := a.project(ctx, strings.TrimSuffix(dir, "/")); err != nil {
+			return Report{}, err
+		}
+	}
+	return a.report, nil
+}
+
+func (a *auditor) project(ctx context.Context, member string) error {
+	prefix := project.LedgerPrefix(member)
+	dirs, dirsErr := a.snap.List(prefix + "_applies")
+	files, filesErr := a.snap.List(prefix + "_green-applies")
+	if err := errors.Join(dirsErr, filesErr); err != nil {
+		return err
+	}
+	var envs []string
+	for _, dir := range dirs {
+		envs = append(envs, strings.TrimSuffix(dir, "/"))
+	}
+	for _, file := range files {
+		if env := strings.TrimSuffix(file, ".json"); !strings.HasSuffix(env, ".attempt") && !strings.HasSuffix(env, ".base") {
+			envs = append(envs, env)
+		}
+	}
+	slices.Sort(envs)
+	for _, env := range slices.Compact(envs) {
+		if name, err := url.PathUnescape(env); err == nil {
+			env = name
+		}
+		e := &environment{auditor: a, name: env, member: member, prefix: prefix, gates: map[string]gateFile{}}
+		if err := e.audit(ctx); err != nil {
+			return fmt.Errorf("auditing %s: %w", env, err)
+		}
+	}
+	return nil
+}
+
+// environment audits one environment of one project.
+type environment struct {
+	*auditor
+
+	name, member, prefix string
+	line                 []git.Commit   // of its branch, newest first
+	index                map[string]int // into line
+	gates                map[string]gateFile
+}
+
+func (e *environment) gap(commit, code, message string) {
+	e.report.Gaps = append(e.report.Gaps, Gap{Env: e.name, Member: e.member, Commit: commit, Code: code, Message: message})
+}
+
+func (e *environment) audit(ctx context.Context) error {
+	applies, err := e.readApplies()
+	if err != nil {
+		return err
+	}
+	branch, err := e.readBranch(ctx)
+	if err != nil {
+		return err
+	}
+	previous := ""
+	if first, err := repository.ReadBase(e.snap, e.prefix, e.name); err != nil {
+		e.gap("", codeUnreadable, err.Error())
+	} else if first != nil {
+		previous = first.Commit
+	}
+	slices.SortStableFunc(applies, func(x, y record.Apply) int { return cmp.Compare(e.index[y.Commit], e.index[x.Commit]) })
+	for _, r := range applies {
+		at, known := e.index[r.Commit]
+		if base := e.index[r.Base]; !known || base <= at {
+			e.gap(r.Commit, codeOffBranch, "the commit or its base is not in the first-parent history of "+branch+"; fetch that branch, or check whether it was rewritten")
+			continue
+		}
+		if before, ok := e.index[previous]; ok && before > e.index[r.Base] {
+			e.gap(r.Commit, codeMissing, fmt.Sprintf("no apply is recorded for the commits from %s to its base %s", project.Short(previous), project.Short(r.Base)))
+		}
+		previous = r.Commit
+		if err := e.trace(ctx, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readApplies returns the environment's apply records. The newest one is stored twice.
+func (e *environment) readApplies() ([]record.Apply, error) {
+	var applies []record.Apply
+	root := path.Dir(path.Dir(record.AppliesPath(e.prefix, e.name, "00"))) + "/"
+	dirs, err := e.snap.List(root)
+	if err != nil {
+		return nil, err
+	}
+	paths := []string{record.GreenApplyPath(e.prefix, e.name)}
+	for _, dir := range dirs {
+		files, err := e.snap.List(root + dir)
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files {
+			paths = append(paths, root+dir+file)
+		}
+	}
+	seen := map[string]bool{}
+	for _, file := range paths {
+		data, found, err := e.snap.Read(file)
+		if err != nil {
+			return nil, err
+		}
+		switch r, err := record.ParseApply(data); {
+		case !found || seen[string(data)]:
+		case err != nil:
+			e.gap("", codeUnreadable, file+": "+err.Error())
+		default:
+			seen[string(data)], applies = true, append(applies, r)
+		}
+	}
+	return applies, nil
+}
+
+// readBranch loads the history of the environment's branch, and returns the branch's name.
+func (e *environment) readBranch(ctx context.Context) (string, error) {
+	branches := []string{"HEAD", "main", "master"}
+	for _, env := range e.current.Envs(e.name) {
+		if env.Name == e.name && env.Branch != "" {
+			branches = []string{env.Branch}
+		}
+	}
+	for _, branch := range branches {
+		_, line, err := e.site.History(ctx, branch)
+		if errors.Is(err, git.ErrUnknownRevision) {
+			continue
+		}
+		e.line, e.index = line, make(map[string]int, len(line))
+		for i, c := range line {
+			e.index[c.SHA] = i
+		}
+		return branch, err
+	}
+	return branches[0], nil
+}

@@ -1,0 +1,281 @@
+package auditing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// tracer checks one apply record.
+type tracer struct {
+	*environment
+
+	record    record.Apply
+	policy    gating.Policy
+	approvals []Approval
+	// problems says by op why a merge's approval was not valid.
+	problems map[string]gate.Reason
+}
+
+func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
+	t := &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
+	if r.Via != record.ViaNothing {
+		if t.policy, err = e.policyOf(ctx, r); err == nil {
+			err = t.check()
+		}
+	}
+	e.report.Applies = append(e.report.Applies, Apply{
+		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
+	})
+	return err
+}
+
+// policyOf returns the stricter of the policies at an apply's commit and at its base.
+func (e *environment) policyOf(ctx context.Context, r record.Apply) (gating.Policy, error) {
+	d, err := e.site.Declaration(ctx, r.Commit)
+	if problem := failure.ForUser(err); problem != nil {
+		e.gap(r.Commit, codeUnreadable, "its declaration is not valid: "+problem.Error())
+		d, err = e.current, nil
+	}
+	if err != nil {
+		return gating.Policy{}, err
+	}
+	if base, err := e.site.Declaration(ctx, r.Base); err == nil {
+		d = project.Stricter(base, d)
+	} else if failure.ForUser(err) == nil {
+		return gating.Policy{}, err
+	}
+	for _, env := range slices.Concat(d.Envs(e.name), e.current.Envs(e.name)) {
+		if env.Name == e.name {
+			return gating.PolicyOf(d, env), nil
+		}
+	}
+	return gating.PolicyOf(d, project.Env{Name: e.name, Gate: project.DefaultGate}), nil
+}
+
+func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, message) }
+
+func (t *tracer) check() error {
+	gaps := len(t.report.Gaps)
+	merges := t.readMerges()
+	gated, err := t.checkGates(merges)
+	if err != nil {
+		return err
+	}
+	switch r := t.record; {
+	case r.Via == record.ViaMerges:
+		err = t.checkCoverage(merges, gated)
+	case r.Via == record.ViaRelease && len(t.approvals) == 0:
+		err = t.checkUngatedRelease(merges)
+	case r.Via == record.ViaGate && len(t.report.Gaps) == gaps && !slices.ContainsFunc(t.approvals, t.opensApply):
+		t.fail(string(gate.CodeNotApproved), "no gate has an approval of the applied plan "+r.Digest.String())
+	}
+	if err != nil || len(t.report.Gaps) > gaps {
+		return err
+	}
+	for _, who := range t.record.ApprovedBy {
+		if !t.approvedAnywhere(who) {
+			t.fail(string(gate.CodeNotApproved), "its record names "+who+" as an approver, but the ledger has no such approval")
+		}
+	}
+	return nil
+}
+
+// opensApply reports whether an approval is of the applied plan, at a gate of this commit or a release.
+func (t *tracer) opensApply(a Approval) bool {
+	return digest.Same(a.Digest, t.record.Digest) && (a.Op == project.OpGreen(t.record.Commit, t.member) || a.Op == applying.PromoteOp)
+}
+
+// approvedAnywhere also accepts an approver whom a later one replaced at the same gate.
+func (t *tracer) approvedAnywhere(who string) bool {
+	return slices.ContainsFunc(t.approvals, func(a Approval) bool {
+		return slices.ContainsFunc(t.gates[a.Op].approvals[a.Digest.Hex()], func(r gate.Record) bool { return r.ResolvedBy == who })
+	})
+}
+
+// readMerges returns the merge records of the applied range, newest first.
+func (t *tracer) readMerges() (merges []record.Merge) {
+	for _, c := range t.applied() {
+		if m, err := repository.ReadMerge(t.snap, t.prefix, t.name, c); err != nil {
+			t.fail(codeUnreadable, record.MergePath(t.prefix, t.name, c)+": "+err.Error())
+		} else if m != nil {
+			merges = append(merges, *m)
+		}
+	}
+	return merges
+}
+
+func (t *tracer) applied() []string {
+	return repository.SHAs(t.line[t.index[t.record.Commit]:t.index[t.record.Base]])
+}
+
+// checkGates verifies the gates that the apply passed, and returns the members of their plans.
+func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err error) {
+	inferred, err := t.inferGates()
+	if err != nil {
+		return nil, err
+	}
+	var authors []string
+	for _, m := range merges {
+		authors = append(authors, m.Authors...)
+	}
+	gated = map[string]bool{}
+	for i, g := range slices.Concat(inferred, t.record.Gates) {
+		if project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.member) {
+			t.fail(codeUncovered, "its record names "+g.Op+", which is not a gate of this commit")
+			continue
+		}
+		q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, OnlyEnv: t.policy.OnlyEnv, Rule: t.policy.Rule(g.Op, g.Gate)}
+		v, err := t.decide(q, gate.Facts{Sources: g.Sources}, authors)
+		switch {
+		case err != nil:
+			return nil, err
+		case v.Open:
+			t.count(q, v)
+			for _, m := range cmp.Or(gating.ApprovedDocument(t.snap, t.prefix, *v.Basis), &changeset.Document{}).Members {
+				gated[m.Member] = true
+			}
+		case i >= len(inferred) || t.record.Sources == "" && digest.Same(g.Digest, t.record.Digest):
+			t.fail(string(v.Code), g.Op+" "+g.Gate+": "+v.Message)
+		}
+	}
+	return gated, nil
+}
+
+// inferGates finds gates that a record may not name: those that an earlier attempt passed, and all of
+// them if the first release wrote it.
+func (t *tracer) inferGates() ([]record.Gate, error) {
+	var gates []record.Gate
+	green := project.OpGreen(t.record.Commit, t.member)
+	ops := []string{green, applying.PromoteOp}
+	if t.record.Via == record.ViaRelease && t.record.Sources == "" {
+		files, err := t.snap.List(t.prefix + "_gates")
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files {
+			if op := strings.TrimSuffix(file, ".jsonl"); !project.OfChange(op) {
+				ops = append(ops, op)
+			}
+		}
+	}
+	for _, op := range ops {
+		file, err := t.gateFile(op)
+		if err != nil {
+			return nil, err
+		}
+		approvals := file.approvals[t.record.Digest.Hex()]
+		if op == green {
+			approvals = file.all
+		}
+		for _, r := range approvals {
+			if g := (record.Gate{Op: op, Gate: r.Gate, Digest: r.PlanDigest}); cmp.Or(r.Environment, t.name) == t.name && !slices.Contains(gates, g) {
+				gates = append(gates, g)
+			}
+		}
+	}
+	return gates, nil
+}
+
+// checkMerge verifies the approval of a merge, and returns it for the coverage test.
+func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
+	q, facts := recording.MergeQuery(t.policy, m)
+	v, err := t.decide(q, facts, m.Authors)
+	if err != nil {
+		return cover.Merge{}, err
+	}
+	switch {
+	case !v.Open:
+		t.problems[m.Op] = v.Reason
+	case m.Op != project.OpPull(*m.PR, t.member) || q.Rule.Signed() && v.Basis.Sources != facts.Sources:
+		t.problems[m.Op] = gate.Reason{Code: gate.CodeOtherSources, Message: "the merge record does not match the approval"}
+	default:
+		t.count(q, v)
+	}
+	side, err := recording.MergeSide(t.snap, t.prefix, t.policy, m)
+	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side}
+	return merge, err
+}
+
+// checkCoverage repeats the coverage test of the apply. Members that passed a later gate are exempt,
+// and so are those without a plan yet: they passed one, or had no changes.
+func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) error {
+	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, t.record.Sources)
+	if err != nil {
+		return err
+	}
+	if plan.Doc == nil {
+		t.fail(codeMissing, "the applied plan "+t.record.Digest.String()+" is not on the ledger, or was edited")
+		return nil
+	}
+	var approved []cover.Merge
+	for _, m := range merges {
+		if m.Approved == nil {
+			continue
+		}
+		merge, err := t.checkMerge(m)
+		if err != nil {
+			return err
+		}
+		approved = append(approved, merge)
+	}
+	if t.record.Sources == "" { // an earlier version did not record them
+		plan.Sources = map[string]string{}
+		for _, m := range slices.Backward(approved) {
+			plan.Sources = plan.WithSources(m.Sources).Sources
+		}
+	}
+	for _, v := range cover.ByMerges(approved, plan, nil).Members {
+		m, _ := plan.Doc.Member(v.Member)
+		if v.By == nil && !gated[v.Member] && !m.ReadsUnknown() && !m.Provisional && !cover.Nothing(plan.Doc, v.Member, true) {
+			t.uncovered(v, approved)
+		}
+	}
+	return nil
+}
+
+func (t *tracer) uncovered(v cover.Verdict, merges []cover.Merge) {
+	reason := gate.Reason{Code: codeUncovered, Message: v.Reason}
+	if i := slices.IndexFunc(merges, func(m cover.Merge) bool { return cover.Shows(m.Doc, v.Member) }); i >= 0 && merges[i].Revoked {
+		reason = t.problems[merges[i].Op]
+		reason.Message = merges[i].Op + ": " + reason.Message
+	}
+	t.fail(string(reason.Code), fmt.Sprintf("%s is not covered: %s", v.Member, reason.Message))
+}
+
+// checkUngatedRelease traces a release that passed no gate to the approvals of its merges.
+func (t *tracer) checkUngatedRelease(merges []record.Merge) error {
+	for _, commit := range t.applied() {
+		i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })
+		if i >= 0 && merges[i].Approved == nil && merges[i].Status == string(report.Nothing) {
+			continue
+		}
+		if i < 0 || merges[i].Approved == nil {
+			t.fail(codeUncovered, "it was released without a gate, and its commit "+project.Short(commit)+" has no approval")
+			continue
+		}
+		merge, err := t.checkMerge(merges[i])
+		if err != nil {
+			return err
+		}
+		if problem := t.problems[merge.Op]; merge.Revoked {
+			t.fail(string(problem.Code), merge.Op+": "+problem.Message)
+		}
+	}
+	return nil
+}
