@@ -61,6 +61,9 @@ type Target struct {
 	// Upstream has the outputs of the Terragrunt units that this one depends on, by
 	// directory in the checkout. Terragrunt reads those of any other unit by itself.
 	Upstream map[string]map[string]Output `json:"-"`
+	// PlainUnit says that a Terragrunt unit has no hooks, arguments or error rules, so its
+	// plan needs no second run of Terragrunt.
+	PlainUnit bool `json:"-"`
 }
 
 // Planned is one member's plan, saved.

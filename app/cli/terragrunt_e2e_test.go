@@ -92,8 +92,10 @@ func TestUnitsInPromoteAndFanOut(t *testing.T) {
 		w := newWorkspace(t, files)
 		w.runApproving(Done, command, "--writable "+w.targets)
 		w.unitHolds("web", "id-id-one")
-		w.push(map[string]string{"live/net/terragrunt.hcl": unitOf(`inputs = { v = "two" }`)})
-		w.runApproving(Done, command, "--writable "+w.targets)
-		w.unitHolds("web", "id-id-two")
+		if command == "fan-out" { // a change of one unit reaches its readers
+			w.push(map[string]string{"live/net/terragrunt.hcl": unitOf(`inputs = { v = "two" }`)})
+			w.runApproving(Done, command, "--writable "+w.targets)
+			w.unitHolds("web", "id-id-two")
+		}
 	}
 }

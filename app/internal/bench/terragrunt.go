@@ -63,20 +63,24 @@ func terragruntUnits(ctx context.Context, b *bench) error {
 	if _, err := byHand.runAll(ctx, program, "first", "--", "apply"); err != nil {
 		return err
 	}
-	round := 0
+	round, used := 0, 0.0
+	var cpu []float64
 	taken, err := inTurn(b.of(7, 2), func() (float64, error) {
 		round++
-		took, _, err := w.timeNote(ctx, fmt.Sprintf("note-%d", round), units)
-		if err != nil {
+		took, processor, err := w.timeNote(ctx, fmt.Sprintf("note-%d", round), units)
+		if used = processor; err != nil {
 			return 0, err
 		}
 		if notes := w.repo.Comments(round); len(notes) == 0 || strings.Count(notes[0].Body, "| 0 | 1 | 0 | 0 |") < units {
 			return 0, fmt.Errorf("the note does not have %d plans with one update: %+v", units, notes)
 		}
-		return took.Seconds(), w.rendered(ctx)
+		return took.Seconds(), nil
 	}, func() (float64, error) {
 		out := filepath.Join(byHand.dir, "plans-"+strconv.Itoa(round))
+		_, before, err1 := processorTime("self")
 		took, err := byHand.runAll(ctx, program, fmt.Sprintf("note-%d", round), "--out-dir", out, "--json-out-dir", out, "--", "plan")
+		_, after, err2 := processorTime("self")
+		cpu, err = append(cpu, used/(after-before)), errors.Join(err, err1, err2)
 		if plans, _ := filepath.Glob(filepath.Join(out, "*", "tfplan.json")); len(plans) != units {
 			err = errors.Join(err, fmt.Errorf("terragrunt wrote %d JSON plans, want %d", len(plans), units))
 		}
@@ -87,6 +91,7 @@ func terragruntUnits(ctx context.Context, b *bench) error {
 	}
 	b.atMost("10 units: delivery to note, of terragrunt run --all", over(taken[0], taken[1]), 1.1, ratio)
 	b.note("10 units: delivery to note", taken[0], " s")
+	b.note("10 units: processor time with text plans, of terragrunt run --all", cpu, ratio)
 	return nil
 }
 

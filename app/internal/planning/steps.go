@@ -150,7 +150,7 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
 	}
 	if unit := in.scope.unitOf(name); unit != nil {
-		target.Root.Binary = cmp.Or(target.Root.Binary, unit.Binary)
+		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
 	}
 	return target, in.scope.refuseRoot(name)
 }

@@ -25,9 +25,17 @@ type Unit struct {
 	Remote bool
 	// Empty says that the unit certainly declares no resource.
 	Empty bool
+	// Plain says that Terragrunt only prepares a directory and an environment for its plan.
+	Plain bool
 	// Problem is why the unit cannot be planned safely, or "".
 	Problem string
 }
+
+// preparing are the settings that have had their effect when Terragrunt calls init.
+var preparing = strings.Fields(`include locals inputs feature catalog dependency dependencies generate remote_state prevent_destroy
+	terraform source include_in_copy exclude_from_copy copy_terraform_lock_file
+	terraform_binary terraform_version_constraint terragrunt_version_constraint
+	iam_role iam_assume_role_duration iam_assume_role_session_name iam_web_identity_token`)
 
 // unitScan is the state of scanning one unit.
 type unitScan struct {
@@ -47,7 +55,7 @@ func (u *unitScan) refuse(format string, args ...any) {
 func (s *scan) scanUnit(root *Root, own *module) []*module {
 	u := &unitScan{scan: s, dir: own.dir}
 	c := u.load(path.Join(u.dir, unitName))
-	unit := &Unit{Dir: u.dir, Empty: true}
+	unit := &Unit{Dir: u.dir, Empty: true, Plain: true}
 	generated := &module{scan: s, dir: u.dir, config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
 	var source, inputs, state value
 	for _, m := range c.merged {
@@ -55,9 +63,11 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 		inputs = append(inputs, m.setting("inputs")...)
 		m.consume(m.setting("inputs"), asArgument)
 		for _, t := range m.setting("terraform") {
+			unit.Plain = unit.Plain && t.kind == mapTerm
 			source = lastSet(source, t.items["source"])
 			for _, key := range slices.DeleteFunc(t.keys(), func(key string) bool { return key == "source" }) {
 				m.consume(t.items[key], asArgument)
+				unit.Plain = unit.Plain && slices.Contains(preparing, key)
 			}
 		}
 		for _, t := range field(m.elements(m.setting("generate")), "contents") {
@@ -71,6 +81,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 			u.refuse("download_dir is not supported, because every run has its own checkout; remove it")
 		}
 		for _, name := range m.unit.top.args.names() {
+			unit.Plain = unit.Plain && slices.Contains(preparing, name)
 			if name != "locals" {
 				markStates(m.setting(name), map[*term]bool{})
 			}

@@ -40,7 +40,7 @@ inputs = merge(yamldecode(file("../users.yaml")), { id = dependency.net.outputs.
 	if got := root.Inputs.Among(append(strings.Fields("modules/other/main.tf envs/net/terragrunt.hcl common/web.hcl x"), in...)); !slices.Equal(got, in) {
 		t.Errorf("inputs %q, want %q", got, in)
 	}
-	if root.State != (Location{"s3", "b", "envs/dev/state"}) || !slices.Equal(root.Outputs, []string{"url"}) || root.Unit.Problem != "" || root.Unit.Empty {
+	if root.State != (Location{"s3", "b", "envs/dev/state"}) || !slices.Equal(root.Outputs, []string{"url"}) || root.Unit.Problem != "" || root.Unit.Empty || root.Unit.Plain {
 		t.Errorf("got %+v, %+v", root, root.Unit)
 	}
 }
@@ -103,7 +103,7 @@ terraform {
 }
 EOT
 }`}.scan(t, Request{Root: project.Root{Dir: "a"}})
-	if root.State != (Location{"s3", "state-" + wild, "a.tfstate"}) || !root.Unit.Remote || root.Unit.Binary != "tofu" || root.Inputs.Touched([]string{"b/x"}) {
+	if root.State != (Location{"s3", "state-" + wild, "a.tfstate"}) || !root.Unit.Remote || !root.Unit.Plain || root.Unit.Binary != "tofu" || root.Inputs.Touched([]string{"b/x"}) {
 		t.Errorf("got %+v, %+v", root, root.Unit)
 	}
 }

@@ -37,6 +37,9 @@ type unit struct {
 //go:embed terragrunt.sh
 var shimScript []byte
 
+// hookScript is the tool on PATH. Terragrunt asks for its version at every start.
+const hookScript = "#!/bin/sh\n[ \"$*\" != -version ] || exec echo \"$CHANT_VERSION\"\nexec \"$CHANT_BINARY\" \"$@\"\n"
+
 const (
 	shimDir      = "terragrunt" // in the scratch directory
 	unitCache    = ".terragrunt-cache"
@@ -107,18 +110,18 @@ func (w *workdir) writeShim() error {
 			w.env[i] = "PATH=" + w.shimFile("bin") + ":" + dirs
 		}
 	}
+	w.env = append(w.env, "CHANT_BINARY="+w.d.binary, "CHANT_VERSION="+product+" v"+strings.TrimPrefix(w.engine, w.d.planner+" "))
 	w.unit.env = append(slices.Clone(w.env),
 		"TG_TF_PATH="+w.shimFile(w.d.planner), "TG_NON_INTERACTIVE=true", "TG_NO_COLOR=true", "TG_TF_FORWARD_STDOUT=true",
 		"TG_LOG_LEVEL=error", "TG_LOG_CUSTOM_FORMAT=%msg(path=relative)", "TG_NO_TIPS=true",
 		"TG_PROVIDER_CACHE=false", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_AUTO_INIT=false",
-		"CHANT_BINARY="+w.d.binary, "CHANT_VERSION="+product+" v"+strings.TrimPrefix(w.engine, w.d.planner+" "),
 		"CHANT_TOP="+top, "CHANT_UNIT="+strings.TrimSuffix("/"+w.unit.rel, "/."))
 	bin := filepath.Join(shimDir, "bin")
 	return errors.Join(
 		w.private.MkdirAll(bin, 0o700),
 		w.private.WriteFile(filepath.Join(shimDir, w.d.planner), shimScript, 0o700),
 		w.private.WriteFile(filepath.Join(shimDir, cliConfigFile), cliConfig(w.d.cfg.Mirror, "", nil), 0o600),
-		w.private.Symlink(w.d.binary, filepath.Join(bin, w.d.planner)),
+		w.private.WriteFile(filepath.Join(bin, w.d.planner), []byte(hookScript), 0o700),
 		w.private.Symlink(w.unit.terragrunt, filepath.Join(bin, "terragrunt")),
 	)
 }
@@ -228,6 +231,10 @@ func (w *workdir) adopt(dir string, args []string) error {
 		}
 	}
 	return err
+}
+
+func (w *workdir) needsTerragrunt(c call) bool {
+	return w.unit != nil && (c.args[0] == "apply" || c.args[0] == "plan" && (w.unit.download == "" || !w.t.PlainUnit))
 }
 
 // throughTerragrunt turns a command of the tool into one of Terragrunt.

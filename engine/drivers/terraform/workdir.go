@@ -222,7 +222,7 @@ type call struct {
 func (w *workdir) command(c call) (exec.Cmd, error) {
 	cmd := exec.Cmd{Args: append([]string{w.d.binary}, c.args...), Dir: w.dir, Env: slices.Clone(w.env)}
 	rel := w.rel
-	if w.unit != nil && (c.args[0] == "plan" || c.args[0] == "apply") {
+	if w.needsTerragrunt(c) {
 		if err := w.throughTerragrunt(&cmd); err != nil {
 			return exec.Cmd{}, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
 		}
