@@ -243,7 +243,11 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 	}}
 	out.note.Ask.SignFlags = applying.SignFlags(a, a.Policy)
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
-		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse)))
+		next := toGoOn(waitingPasses(a.Report, a.Policy.Refuse))
+		if o.served { // a poll does not retry
+			next = strings.Replace(next, "run the same command again", strings.TrimSuffix(again, "."), 1)
+		}
+		h.progress(next)
 		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not retried automatically: " + again)
 	}
 	out.note.Warnings = h.variableWarnings(o.Run.PassEnv)
