@@ -93,7 +93,7 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, e
 	if err != nil {
 		return nil, err
 	}
-	where, err := h.target(ctx, c, o.CommonOptions, "HEAD")
+	where, err := h.servedTarget(ctx, c, o)
 	if err != nil {
 		return nil, err
 	}
@@ -110,6 +110,23 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, e
 		h.progress(fmt.Sprintf("polling %s of %s for env %s every %s", where.branch, c.name(), where.env, o.Interval))
 	}
 	return p, nil
+}
+
+// servedTarget resumes the environment that was polled, where the default would start a new one.
+func (h *Host) servedTarget(ctx context.Context, c *checkout, o CIServeOptions) (target, error) {
+	where, err := h.target(ctx, c, o.CommonOptions, "HEAD")
+	if err != nil || !o.RerunFailed || o.Env != "" || where.env != defaultEnv {
+		return where, err
+	}
+	switch envs := polling.Envs(h.path(o.StateDir), where.member); len(envs) {
+	case 0:
+		return where, nil
+	case 1:
+		o.Env = envs[0]
+		return h.target(ctx, c, o.CommonOptions, "HEAD")
+	default:
+		return where, Misuse("%s has the state of several environments; add --env with one of: %s", o.StateDir, strings.Join(envs, ", "))
+	}
 }
 
 // checkServed compares the options with the branch's declaration before the first poll.

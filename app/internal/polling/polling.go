@@ -53,6 +53,8 @@ type Poller struct {
 
 	state state
 	told  string
+	// judged is true once this poll has read the checks.
+	judged bool
 }
 
 // Open locks the state directory and reads the state.
@@ -80,6 +82,7 @@ func (p *Poller) Poll(ctx context.Context, rerun bool) []error {
 	s := p.Site // a site caches what it fetched
 	p.Site = &repository.Site{Repo: s.Repo, Clone: s.Clone, Ledger: s.Ledger, Leases: s.Leases, Forge: s.Forge}
 	p.Site.Look(ctx, p.Branch)
+	p.judged = false
 	tip, err := p.Site.TipOf(ctx, p.Branch)
 	if err != nil {
 		return []error{err}
@@ -87,7 +90,7 @@ func (p *Poller) Poll(ctx context.Context, rerun bool) []error {
 	d, err := p.Site.Declaration(ctx, tip)
 	errs := []error{err}
 	if err == nil {
-		errs = []error{p.record(ctx, tip, rerun), p.tick(ctx, tip, d), p.apply(ctx, rerun)}
+		errs = []error{p.record(ctx, tip, rerun), p.tick(ctx, tip, d), p.apply(ctx, d, rerun)}
 	}
 	// Pull requests come last: their plans must see what was just applied.
 	errs = append(append(errs, p.pulls(ctx, tip, rerun)...), p.save())
@@ -109,15 +112,24 @@ func (p *Poller) record(ctx context.Context, tip string, rerun bool) error {
 	})
 }
 
+func (p *Poller) ticks(d *project.Declaration) bool {
+	return d.Green != nil && (d.Bot == nil || d.Bot.Tick) && (p.Site.Forge != nil || d.Green.OnMerge)
+}
+
 // tick reads checks only while the tip has no tag, so that an idle poll reads none.
 func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) error {
-	if d.Green == nil || d.Bot != nil && !d.Bot.Tick || p.Site.Forge == nil && !d.Green.OnMerge {
+	if !p.ticks(d) {
 		return nil
 	}
 	tags, err := p.Site.GreenTags(ctx)
 	if err != nil || slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Commit == tip }) {
 		return err
 	}
+	return p.judge(ctx)
+}
+
+func (p *Poller) judge(ctx context.Context) error {
+	p.judged = true
 	made, err := greentag.TickBranch(ctx, p.Stage, p.Site, p.Branch)
 	for _, tag := range made {
 		p.Progress("tagged " + tag.Name)
@@ -125,10 +137,12 @@ func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) e
 	return err
 }
 
-func (p *Poller) apply(ctx context.Context, rerun bool) error {
+func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) error {
 	options, j := p.Apply, &p.state.Apply
 	if options == nil && rerun {
-		options = p.state.Unfinished
+		if options = p.state.Unfinished; options == nil {
+			p.Progress(p.Dir + " has no unfinished apply to resume")
+		}
 	}
 	if options == nil {
 		return nil
@@ -149,6 +163,10 @@ func (p *Poller) apply(ctx context.Context, rerun bool) error {
 		}
 		p.told = key
 		return nil
+	}
+	if !p.judged && p.ticks(d) && !d.Green.OnMerge {
+		// A required check may have failed since the commit was tagged.
+		return errors.Join(p.judge(ctx), p.apply(ctx, d, rerun))
 	}
 	defer repository.SetSnapshot(p.Site, nil)
 	p.state.Unfinished = options

@@ -17,7 +17,9 @@ const maxTries = 5
 
 // state is what a poller remembers. Losing it costs new plans, never an approval.
 type state struct {
-	Version int `json:"version"`
+	Version int    `json:"version"`
+	Member  string `json:"member,omitempty"`
+	Env     string `json:"env"`
 	// Tip is the branch's tip when it was last recorded.
 	Tip    string `json:"tip"`
 	Record job    `json:"record"`
@@ -65,7 +67,21 @@ func (p *Poller) load() error {
 	return nil
 }
 
+// Envs returns the member's environments that have a poller's state in a subdirectory of dir.
+func Envs(dir, member string) []string {
+	entries, _ := os.ReadDir(dir) // Open reports a directory that cannot be used
+	var envs []string
+	for _, e := range entries {
+		p := Poller{Dir: filepath.Join(dir, e.Name())}
+		if p.load() == nil && p.state.Env != "" && p.state.Member == member {
+			envs = append(envs, p.state.Env)
+		}
+	}
+	return envs
+}
+
 func (p *Poller) save() error {
+	p.state.Member, p.state.Env = p.Member, p.Env
 	data, err := json.MarshalIndent(p.state, "", "  ")
 	if err == nil {
 		err = os.WriteFile(p.statePath()+".new", append(data, '\n'), 0o600)
