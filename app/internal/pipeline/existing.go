@@ -149,6 +149,9 @@ func (f File) Jobs() []string {
 	return names
 }
 
+// ownApply matches a command that applies, outside comments.
+var ownApply = regexp.MustCompile(`(?m)^[^#\n]*\b(?:terraform|tofu|terragrunt)(?: +(?:-\S+|run|run-all))* +apply\b`)
+
 func (p *pipeline) readOthers() error {
 	files, err := ForgeFiles(p.Repository)
 	for _, f := range files {
@@ -158,6 +161,9 @@ func (p *pipeline) readOthers() error {
 		if h, _ := HeaderOf(f.Text); h.Name == p.Name() {
 			p.warn("%s also contains pipeline %s, and still runs; delete one of the two files", f.Path, h.Name)
 			continue
+		}
+		if _, generated := HeaderOf(f.Text); !generated && ownApply.MatchString(f.Text) {
+			p.warn("%s runs an apply that needs no approval from chant; remove it if it applies the same roots", f.Path)
 		}
 		w, err := parseWorkflow(f)
 		if err != nil {

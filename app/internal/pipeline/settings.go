@@ -1,8 +1,10 @@
 package pipeline
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,6 +50,9 @@ func (p *pipeline) readSettings() error {
 	} else if err != nil {
 		return err
 	}
+	if p.GitLab() {
+		data = markReferences(data)
+	}
 	top, err := declare.Parse(data, name)
 	if err != nil {
 		return err
@@ -60,8 +65,26 @@ func (p *pipeline) readSettings() error {
 		for _, f := range section.Value.Fields {
 			problems = append(problems, checkValue(f, section.Name+"."+f.Name)...)
 		}
+		p.checkVariables(section)
 	}
 	return problems.Err()
+}
+
+// checkVariables warns of input variables that the job would have, but not pass to Terraform.
+func (p *pipeline) checkVariables(section project.Field) {
+	variables := section.Value.Get(cmp.Or(when(p.GitLab(), "variables"), "env"))
+	if variables == nil || variables.Get("CHANT_PASS_ENV") != nil {
+		return
+	}
+	for _, v := range variables.Fields {
+		passed := slices.ContainsFunc(p.Options.PassEnv, func(pattern string) bool {
+			ok, _ := path.Match(pattern, v.Name)
+			return ok
+		})
+		if strings.HasPrefix(v.Name, "TF_VAR_") && !passed {
+			p.warn("%s:%d: Terraform does not get %s; regenerate with --pass-env 'default,TF_VAR_*'", p.SettingsFile(), v.Line, v.Name)
+		}
+	}
 }
 
 func checkKeys(n *project.Node, field string, known []string) (problems project.Problems) {
@@ -80,6 +103,9 @@ func checkKeys(n *project.Node, field string, known []string) (problems project.
 func checkValue(f project.Field, field string) (problems project.Problems) {
 	if f.Value.Kind == project.Null {
 		return project.Problems{{File: f.Value.File, Line: f.Line, Field: field, Message: "has no value", Next: "set one, or remove the key"}}
+	}
+	if f.Name == "timeout-minutes" && f.Value.Kind != project.Number && !expression.MatchString(f.Value.Text) {
+		return project.Problems{{File: f.Value.File, Line: f.Line, Field: field, Message: "must be a number", Next: "write it without quotes or a unit"}}
 	}
 	kind, ok := merged[f.Name]
 	if !ok {
@@ -135,6 +161,9 @@ func toYAML(n *project.Node) *yaml.Node {
 		out.Kind = yaml.SequenceNode
 		for _, item := range n.Items {
 			out.Content = append(out.Content, toYAML(item))
+		}
+		if len(n.Items) > 0 && n.Items[0].Text == referenceTag {
+			out.Tag, out.Style, out.Content = referenceTag, yaml.FlowStyle, out.Content[1:]
 		}
 	case project.Object:
 		out.Kind = yaml.MappingNode
