@@ -24,7 +24,7 @@ type Dependency struct {
 
 func (u *unitScan) dependencies() []Dependency {
 	var all []Dependency
-	for i := 0; i < len(u.configs); i++ { // evaluation may load more
+	for i := 0; i < len(u.configs); i++ { //nolint:intrange // evaluation may load more
 		c := u.configs[i]
 		blocks := map[string]map[string]value{}
 		for _, m := range c.merged {

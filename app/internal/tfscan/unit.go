@@ -149,7 +149,7 @@ func markStates(v value, seen map[*term]bool) {
 
 func (m *module) addGenerated(contents string) {
 	file, diags := hclsyntax.ParseConfig([]byte(contents), "", hcl.InitialPos)
-	if diags.HasErrors() || len(file.Body.(*hclsyntax.Body).Attributes) > 0 { //nolint:forcetypeassert,errcheck // it always is
+	if diags.HasErrors() || len(file.Body.(*hclsyntax.Body).Attributes) > 0 { //nolint:forcetypeassert // it always is
 		m.consume(text(contents), asArgument)
 		return
 	}
