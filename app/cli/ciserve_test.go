@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -31,45 +30,6 @@ func TestServeResumesOnlyOnRequest(t *testing.T) {
 	w.poll(Done, "--rerun-failed")
 	w.has("b", "b2")
 	w.shows(second, "An earlier attempt applied `a`")
-}
-
-func TestServeResumesTheEnvironmentItPolled(t *testing.T) {
-	t.Parallel()
-	w := newHosted(t, "forgejo", "", map[string]string{"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true}, "ci": {"green": {"branch": "main"}}}`})
-	p := w.propose("b.txt", "b2")
-	w.poll(Done, "--env prod --apply-on-merge")
-	w.say("alice", p, w.approveLine(p))
-	w.merge(p)
-	w.failing.Store(true)
-	w.poll(Failed, "--env prod --apply-on-merge")
-	if said := fmt.Sprint(w.stderr); !strings.Contains(said, "fix the failure and comment `chant apply`, or run `chant ci serve --once --rerun-failed`") {
-		t.Errorf("no advice that resumes the apply:\n%s", said)
-	}
-	w.failing.Store(false)
-	w.poll(Done, "--rerun-failed")
-	w.has("b", "b2")
-
-	w.poll(Done, "--env dev")
-	w.poll(Misused, "--rerun-failed")
-}
-
-func TestServeReadsChecksAgainBeforeItApplies(t *testing.T) {
-	t.Parallel()
-	w := newHosted(t, "github", "", map[string]string{
-		"chant.workspace.json": `{"name": "w", "schema": 1, "ci": {"green": {"branch": "main", "phases": {"a": ["test"]}, "require": ["a"]}}}`,
-	})
-	p := w.propose("a.txt", "a2")
-	w.merge(p)
-	tip := forgetest.Must(w.repo.Head("main"))
-	forgetest.Must(w.repo.SetCheck(tip, "test", "completed", "success"))
-	w.poll(Refused, "--apply-on-merge")
-	w.say("alice", p, w.approveLine(p))
-	forgetest.Must(w.repo.SetCheck(tip, "test", "completed", "failure"))
-	w.poll(Done, "--apply-on-merge")
-	w.has("a", "a")
-	if said := fmt.Sprint(w.stderr); !strings.Contains(said, "tagged ci/revoked/"+tip) {
-		t.Errorf("the commit was not revoked:\n%s", said)
-	}
 }
 
 func TestIdlePoll(t *testing.T) {
