@@ -28,7 +28,7 @@ func (groups shared) table(budget int, runURL string) string {
 			what = Inline(g.Extends) + " plus " + what
 		}
 		if g.Provisional {
-			what = "preview: " + what
+			what = "provisional: " + what
 		}
 		set.rows = append(set.rows, fmt.Sprintf("| %s | **%d**: %s | %s |\n", Inline(g.ID), len(g.Units), nameList(g.Units, members), what))
 	}

@@ -224,7 +224,7 @@ func FuzzParse(f *testing.F) {
 // decoder says it means.
 func agreesWithJSON(t *testing.T, data []byte, n *project.Node) {
 	t.Helper()
-	data = []byte(strings.TrimPrefix(string(data), "\ufeff"))
+	data = []byte(strings.TrimPrefix(string(UTF8(data)), "\ufeff"))
 	if !json.Valid(data) {
 		t.Fatalf("%q was accepted and is no JSON", data)
 	}
