@@ -33,7 +33,7 @@ type Trust struct {
 func ParseTrust(n *Node) (Trust, error) {
 	r := &reader{code: CodeInvalid, file: TrustFile}
 	t := Trust{Signers: SignersFile, Roles: map[string][]string{}}
-	o, ok := r.object(n, "", false, "schema", "signers", "roles")
+	o, ok := r.object(n, "", false, "$schema", "schema", "signers", "roles")
 	if !ok {
 		return t, r.problems
 	}
