@@ -4,7 +4,7 @@ import "github.com/chant-bot/chant/app/internal/schemas"
 
 // SchemaOptions are those of `chant schema`.
 type SchemaOptions struct {
-	Name string `arg:"" help:"workspace, config, component, op, server, change-set or plan-summary."`
+	Name string `arg:"" help:"workspace, config, component, op, trust, server, change-set or plan-summary."`
 }
 
 // Schema prints a JSON Schema.

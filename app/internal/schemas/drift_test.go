@@ -69,7 +69,7 @@ func literal(n ast.Node) string {
 func TestSchemasHaveTheFieldsAndValuesOfTheParsers(t *testing.T) {
 	t.Parallel()
 	sets, calls := map[string]bool{}, 0
-	for _, name := range []string{"workspace", "config", "component", "op"} {
+	for _, name := range []string{"workspace", "config", "component", "op", "trust"} {
 		wordSets(schemaOf(t, name), sets)
 	}
 	firstWord := map[string]int{"object": 3, "objects": 1, "oneOf": 1}

@@ -12,11 +12,8 @@ import (
 //go:embed *.schema.json
 var files embed.FS
 
-// ChangeSet is the name of the change-set document's schema.
-const ChangeSet = "change-set"
-
 // Names lists the schemas.
-var Names = []string{"workspace", "config", "component", "op", "server", ChangeSet, "plan-summary"}
+var Names = []string{"workspace", "config", "component", "op", "trust", "server", "change-set", "plan-summary"}
 
 // Get returns a schema's JSON.
 func Get(name string) ([]byte, error) {

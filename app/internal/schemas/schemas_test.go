@@ -159,6 +159,11 @@ func TestSchemaAndParserAgree(t *testing.T) {
 			"name: file\nphases: [{phase: A, steps: [{id: w, kind: readChangeSetPart, member: w, planner: warden, file: w.json}, {id: c, kind: composeChangeSet, parts: ['@w.part']}]}]",
 			[]string{"warden>tofu", "file: w>path: w", "w.part>w.digest", "composeChangeSet>compose"},
 		},
+		"trust": {
+			parses(project.ParseTrust),
+			"schema: 1\nsigners: keys\nroles: {agent: ['github:ci']}",
+			[]string{"1>2", "roles>role", "['github:ci']>ci"},
+		},
 		"server": {
 			loadsServer,
 			"externalUrl: https://chant.example.com\nrepositories: [acme/infra]\nworkers: 4\nlogs: {retention: 1h30m}\ncredentials: [{repository: acme/infra, env: prod, plan: {env: {PORT: 80}}}]",
