@@ -258,8 +258,9 @@ func TestAJobTellsItsForge(t *testing.T) {
 		"GITHUB_REPOSITORY=acme/infra", "GITHUB_ACTOR=Alice", "GITHUB_RUN_ID=7", "GITHUB_REF_NAME=12/merge", "GITHUB_BASE_REF=main",
 	}
 	inForgejo := job{
-		repo: engine.Repo{Instance: engine.Instance{Kind: engine.Forgejo, Host: "git.example.com:3000"}, Owner: "acme", Name: "infra"},
-		api:  "https://git.example.com:3000/api/v1", actor: "Alice", url: "https://git.example.com:3000/acme/infra/actions/runs/7",
+		server: "https://git.example.com:3000",
+		repo:   engine.Repo{Instance: engine.Instance{Kind: engine.Forgejo, Host: "git.example.com:3000"}, Owner: "acme", Name: "infra"},
+		api:    "https://git.example.com:3000/api/v1", actor: "Alice", url: "https://git.example.com:3000/acme/infra/actions/runs/7",
 		number: 12, merged: true, pullURL: "https://git.example.com:3000/acme/infra/pulls/12", base: "main",
 	}
 	tests := []struct {
@@ -268,16 +269,16 @@ func TestAJobTellsItsForge(t *testing.T) {
 		want       job
 		who        string
 	}{
-		{"no job", "", nil, job{repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}}, ""},
+		{"no job", "", nil, job{server: "https://github.com", repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}}, ""},
 		{"Forgejo, by its runner", "", append([]string{"FORGEJO_ACTIONS=true"}, actions...), inForgejo, "forgejo@git.example.com:3000:alice"},
 		{"Gitea, by its runner", "", append([]string{"GITEA_ACTIONS=true"}, actions...), inForgejo, "forgejo@git.example.com:3000:alice"},
 		{"Forgejo, by name", "forgejo", actions, inForgejo, "forgejo@git.example.com:3000:alice"},
 		{"half an environment", "gitlab", []string{"CI_API_V4_URL=https://lab.example.com/api/v4", "CI_PROJECT_ID=42", "GITLAB_USER_LOGIN=alice"}, job{
 			repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitLab, Host: "lab.example.com"}, ID: 42},
-			api:  "https://lab.example.com/api/v4", actor: "alice",
+			api:  "https://lab.example.com/api/v4", server: "https://lab.example.com/api/v4", actor: "alice",
 		}, "gitlab@lab.example.com:alice"},
 		{"GitHub with its API alone", "", []string{"GITHUB_API_URL=https://api.github.com", "GITHUB_ACTOR=alice"}, job{
-			repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, api: "https://api.github.com", actor: "alice",
+			repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, api: "https://api.github.com", server: "https://github.com", actor: "alice",
 		}, "github:alice"},
 		{"GitLab", "", []string{
 			"GITLAB_CI=true", "CI_SERVER_URL=https://gitlab.com", "CI_API_V4_URL=https://gitlab.com/api/v4", "CI_PROJECT_ID=42",
@@ -287,7 +288,7 @@ func TestAJobTellsItsForge(t *testing.T) {
 		}, job{
 			repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitLab, Host: "gitlab.com"}, ID: 42, Owner: "acme/platform", Name: "infra"},
 			api:  "https://gitlab.com/api/v4", actor: "alice", url: "https://gitlab.com/p/1", number: 12, merged: true,
-			pullURL: "https://gitlab.com/acme/platform/infra/-/merge_requests/12", base: "main",
+			pullURL: "https://gitlab.com/acme/platform/infra/-/merge_requests/12", base: "main", server: "https://gitlab.com",
 		}, "gitlab:alice"},
 	}
 	for _, tt := range tests {
