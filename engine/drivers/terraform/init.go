@@ -132,6 +132,10 @@ func (w *workdir) checkState() error {
 	if path != "" {
 		file += fmt.Sprintf(" (%s)", path)
 	}
+	if w.unit != nil {
+		return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: give the Terragrunt unit a remote_state block with a remote backend, or with backend \"local\" and an absolute %q inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
+			w.t.Root.Name, file, key))
+	}
 	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of the root in chant.config.json) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
 		w.t.Root.Name, file, key))
 }
