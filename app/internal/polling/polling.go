@@ -166,7 +166,10 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	}
 	if !p.judged && p.ticks(d) && !d.Green.OnMerge {
 		// A required check may have failed since the commit was tagged.
-		return errors.Join(p.judge(ctx), p.apply(ctx, d, rerun))
+		if err := p.judge(ctx); err != nil {
+			return err
+		}
+		return p.apply(ctx, d, rerun)
 	}
 	defer repository.SetSnapshot(p.Site, nil)
 	p.state.Unfinished = options
