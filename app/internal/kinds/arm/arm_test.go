@@ -98,7 +98,7 @@ func TestAFailedResourceIsWrittenAgain(t *testing.T) {
 
 func TestFunctions(t *testing.T) {
 	t.Parallel()
-	s := scope{deployment: &deployment{subscription: "sub", groupName: "rg"}}
+	s := scope{deployment: &deployment{subscription: "sub", groupName: "rg", tenant: "ten"}}
 	for text, want := range map[string]string{
 		// These are results that Azure is reported to give.
 		"[uniqueString('test')]":                   "rbgf3xv4ufgzg",
@@ -112,6 +112,20 @@ func TestFunctions(t *testing.T) {
 		"[last(split(substring('a-b-cd', 2, 3), '-'))]":       "c",
 		"[union(createObject('a', 1), json('{\"a\": 2}')).A]": "2",
 		"[resourceId('other', 'A.B/c/d', 'x', 'y')]":          "/subscriptions/sub/resourceGroups/other/providers/A.B/c/x/d/y",
+
+		"[concat(first('One'), last('One'), last(''), first(range(4, 2)))]":                       "Oe4",
+		"[createArray(indexOf('abcdef', 'CD'), lastIndexOf('é-é', 'É'), indexOf('a', 'z'))]":      "[2,2,-1]",
+		"[createArray(indexOf(split('a,b,a', ','), 'A'), lastIndexOf(split('a,b,a', ','), 'a'))]": "[-1,2]",
+		"[join(split('a,b;;c', createArray(',', ';')), '.')]":                                     "a.b..c",
+		"[split('', ',')]":    `[""]`,
+		"[split('.a.', '.')]": `["","a",""]`,
+		"[concat(padLeft(12, 4, '0'), padLeft('ab', 3), padLeft('cd', 1))]":                            "0012 abcd",
+		"[uri('https://example.test/a/b.json', 'c/d.sh?sig=1')]":                                       "https://example.test/a/c/d.sh?sig=1",
+		"[uri('https://example.test', 'd.sh')]":                                                        "https://example.test/d.sh",
+		"[base64ToJson(base64('{\"a\": 1}')).a]":                                                       "1",
+		"[createArray(min(3, 1), max(range(2, 3)))]":                                                   "[1,4]",
+		"[coalesce(tryGet(createObject(), 'a', 'b'), tryGet(createObject('a', range(7, 1)), 'A', 0))]": "7",
+		"[extensionResourceId(tenantResourceId('A.B/c', tenant().tenantId), 'D.E/f', 'y')]":            "/providers/A.B/c/ten/providers/D.E/f/y",
 	} {
 		if got, err := s.text(t.Context(), text); err != nil || rest.Scalar(got) != want {
 			t.Errorf("%s = %s, %v; want %s", text, got, err, want)
@@ -125,6 +139,10 @@ func TestBadInput(t *testing.T) {
 	with := func(section, fields string) string { return "{" + section + "," + one("a", fields)[1:] }
 	for want, template := range map[string]string{
 		"t.json:2: the function utcNow": one("a", `"kind": "[utcNow()]"`),
+		"newGuid differs in every plan": one("a", `"kind": "[newGuid()]"`),
+		"pickZones is not supported":    one("a", `"kind": "[pickZones()]"`),
+		"arguments of uri":              one("a", `"kind": "[uri('https://example.test/a/', '/b')]"`),
+		"arguments of max":              one("a", `"kind": "[max(createArray())]"`),
 		"t.json:2: the expression":      one("a", `"kind": "[concat('a']"`),
 		"arguments of substring":        one("a", `"kind": "[substring('a', 0, 2)]"`),
 		"depends on itself":             one("a", `"kind": "[reference('a').fqdn]"`),

@@ -34,6 +34,11 @@ func (s scope) call(ctx context.Context, e expr, a args) (value, error) {
 		return digest.ObjectOf(map[string]value{
 			"id": str("/subscriptions/" + s.subscription), "subscriptionId": str(s.subscription), "tenantId": when(s.tenant != "", str(s.tenant)),
 		}), nil
+	case "tenant":
+		if s.tenant == "" {
+			return value{}, errors.New("tenant() is not known; set ARM_TENANT_ID in the credentials")
+		}
+		return digest.ObjectOf(map[string]value{"id": str("/tenants/" + s.tenant), "tenantId": str(s.tenant)}), nil
 	case "environment":
 		if s.endpoint != publicCloud {
 			return value{}, errors.New("environment() is known only for the public Azure cloud; replace it with a value")
@@ -45,6 +50,10 @@ func (s scope) call(ctx context.Context, e expr, a args) (value, error) {
 		return resourceID(a.texts(), "subscriptions", s.subscription, "resourceGroups", s.groupName), nil
 	case "subscriptionresourceid":
 		return resourceID(a.texts(), "subscriptions", s.subscription), nil
+	case "tenantresourceid":
+		return idIn("", a.texts()), nil
+	case "extensionresourceid":
+		return idIn(a.text(0), a.texts()[1:]), nil
 	case "reference", "listkeys":
 		a = append(a, str(""), str(""))
 		return s.read(ctx, a.text(0), a.text(1), e.name == "listkeys", strings.EqualFold(a.text(2), "full"))
@@ -61,8 +70,13 @@ func resourceID(texts []string, scope ...string) value {
 	for i, name := range texts[:typ] {
 		scope[len(scope)-1-2*(typ-1-i)] = name
 	}
-	relative := relativeID(texts[typ], strings.Join(texts[typ+1:], "/"))
-	return when(relative != "", str("/"+strings.Join(scope, "/")+"/providers/"+relative))
+	return idIn("/"+strings.Join(scope, "/"), texts[typ:])
+}
+
+// idIn takes the ID of a scope, and a type followed by names.
+func idIn(scope string, texts []string) value {
+	relative := relativeID(texts[0], strings.Join(texts[1:], "/"))
+	return when(relative != "", str(scope+"/providers/"+relative))
 }
 
 // relativeID interleaves the segments of a type and a name. It is "" if they do not match.

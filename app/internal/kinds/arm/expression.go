@@ -89,6 +89,9 @@ func (p *parser) primary() (expr, error) {
 	if !p.take("(") {
 		return e, errSyntax
 	}
+	if e.name == "newguid" || e.name == "utcnow" {
+		return e, fmt.Errorf(`the function %s differs in every plan, so it cannot be approved; give the parameter a value in the step's "parameters" file`, tok)
+	}
 	if _, known := signature(e.name); !known {
 		return e, fmt.Errorf("the function %s is not supported; replace it with a value", tok)
 	}

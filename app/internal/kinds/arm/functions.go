@@ -107,7 +107,7 @@ var functions = map[string]function{
 	"int":             {"[si]", func(a args) value { n, err := strconv.Atoi(a.text(0)); return when(err == nil, integer(n)) }},
 	"bool":            {"[sib]", func(a args) value { b, err := strconv.ParseBool(a.text(0)); return when(err == nil, digest.BoolOf(b)) }},
 	"string":          {"[^n]", func(a args) value { return str(a.text(0)) }},
-	"json":            {"s", func(a args) value { v, _ := digest.Decode([]byte(a.text(0))); return v }},
+	"json":            {"s", func(a args) value { return fromJSON(a[0]) }},
 	"array":           {".", array},
 	"createarray":     {".*", func(a args) value { return digest.ArrayOf(a...) }},
 	"createobject":    {"(s.)*", createObject},
@@ -115,12 +115,22 @@ var functions = map[string]function{
 	"union":           {"oo+|aa+", union},
 	"format":          {"s[sib]*", format},
 	"range":           {"ii", numbers},
-	"split":           {"ss", split},
+	"split":           {"s[sa]", split},
 	"replace":         {"sss", replace},
 	"take":            {"[sa]i", func(a args) value { return slice(a[0], 0, a.number(1)) }},
 	"skip":            {"[sa]i", func(a args) value { return slice(a[0], a.number(1), length(a[0])) }},
-	"first":           {"a", func(a args) value { return index(a[0], integer(0)) }},
-	"last":            {"a", func(a args) value { return index(a[0], integer(a[0].Len()-1)) }},
+	"first":           {"[sa]", func(a args) value { return end(a[0], 0) }},
+	"last":            {"[sa]", func(a args) value { return end(a[0], length(a[0])-1) }},
+	"indexof":         {"ss|a.", func(a args) value { return position(a, false) }},
+	"lastindexof":     {"ss|a.", func(a args) value { return position(a, true) }},
+	"join":            {"as", join},
+	"padleft":         {"[si]is?", padLeft},
+	"uri":             {"ss", uri},
+	"base64tostring":  {"s", fromBase64},
+	"base64tojson":    {"s", func(a args) value { return fromJSON(fromBase64(a)) }},
+	"min":             extreme(slices.Min[[]int]),
+	"max":             extreme(slices.Max[[]int]),
+	"tryget":          {"[nao][si]+", tryGet},
 	"substring":       {"sii?", substring},
 	"coalesce":        {".+", func(a args) value { return append(slices.DeleteFunc(a, value.IsNull), digest.NullValue())[0] }},
 	"uniquestring":    {"s+", func(a args) value { return str(uniqueString(strings.Join(a.texts(), "-"))) }},
@@ -137,6 +147,7 @@ func signature(name string) (types string, known bool) {
 	types, known = map[string]string{
 		"if": "b", "parameters": "s", "variables": "s", "copyindex": "s?i?", "resourcegroup": "", "subscription": "", "environment": "",
 		"resourceid": "ss+", "subscriptionresourceid": "ss+", "reference": "s{1,3}", "listkeys": "ss",
+		"tenant": "", "tenantresourceid": "ss+", "extensionresourceid": "sss+",
 	}[name]
 	return types, known
 }
@@ -259,10 +270,31 @@ func numbers(a args) value {
 	return when(len(items) == a.number(1), digest.ArrayOf(items...))
 }
 
-func split(a args) value {
-	var items []value
-	for _, part := range strings.SplitN(a.text(0), a.text(1), maxItems) {
-		items = append(items, str(part))
+// extreme runs min or max, which take integers or one array of them.
+func extreme(pick func([]int) int) function {
+	return function{"i+|a", func(a args) value {
+		if a[0].Kind() == digest.Array {
+			a = rest.Items(a[0])
+		}
+		if len(a) == 0 || strings.Trim(a.types(), "i") != "" {
+			return value{}
+		}
+		all := make([]int, len(a))
+		for i := range a {
+			all[i] = a.number(i)
+		}
+		return integer(pick(all))
+	}}
+}
+
+// tryGet is what Bicep compiles its safe access operator to.
+func tryGet(a args) value {
+	v := index(a[0], a[1])
+	if v.IsNull() {
+		return digest.NullValue()
 	}
-	return when(a.text(1) != "" && len(items) < maxItems, digest.ArrayOf(items...))
+	for _, key := range a[2:] { // only the first access is safe
+		v = index(v, key)
+	}
+	return v
 }
