@@ -59,7 +59,7 @@ func (d *deployment) field(o *object, n *project.Node, field string, indexes []i
 
 func (d *deployment) value(o *object, n *project.Node, name string) (digest.Value, error) {
 	switch {
-	case strings.HasSuffix(name, "Ref"):
+	case strings.HasSuffix(name, "Ref"), name == "instances[]":
 		id, err := d.reference(o, n, name)
 		return digest.StringOf(id), err
 	case name == "withState":
@@ -83,6 +83,8 @@ func (d *deployment) reference(o *object, n *project.Node, field string) (string
 		return "projects/" + o.project + "/topics/" + external, nil
 	case external != "":
 		return external, nil
+	case kind == "":
+		return "", problem(n, field+` refers to a kind that chant does not deploy; replace "name" with "external" and the resource's full name`)
 	}
 	found := slices.DeleteFunc(slices.Clone(d.objects), func(other *object) bool { return other.kind != kind || other.key != text(n.Get("name")) })
 	if len(found) != 1 {

@@ -96,7 +96,7 @@ func (d *deployment) url(o *object, pattern string) string {
 var dialect = rest.Dialect{Same: func(at string, want, live digest.Value) bool {
 	zero := slices.Contains([]string{"false", "0", `""`, "[]"}, want.String()) && !strings.HasPrefix(at, "lifecycle.rule.") && !strings.HasPrefix(at, "labels")
 	return zero && live.IsAbsent() || at == "location" && strings.EqualFold(rest.Text(want), rest.Text(live))
-}, Whole: []string{"lifecycle.rule.condition", "expirationPolicy", "template.containers.env"}}
+}, Whole: []string{"lifecycle.rule.condition", "expirationPolicy", "template.containers.env", "template.volumes"}}
 
 func (o *object) failed(verb string, err error) error {
 	if err == nil {

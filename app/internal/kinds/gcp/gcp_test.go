@@ -66,6 +66,31 @@ func TestEveryKindConverges(t *testing.T) {
 	s.Refuses(strings.Replace(manifest, "location: eu", "location: us", 1), "m.yaml:13: location of StorageBucket/proj/files cannot be changed")
 }
 
+func TestVolumesAndExports(t *testing.T) {
+	t.Parallel()
+	s := newStep(t)
+	service := func(volume string) string {
+		return document("SecretManagerSecret", "pin", "") + document("PubSubTopic", "events", "") +
+			document("PubSubSubscription", "rows", "topicRef: {name: events}, bigqueryConfig: {tableRef: {external: p.d.t}}") +
+			document("RunService", "web", "location: l, template: {volumes: [{name: v, "+volume+"}], containers: [{volumeMounts: [{name: v, mountPath: /v}]}]}")
+	}
+	for volume, want := range map[string]string{
+		"emptyDir: {medium: MEMORY}":                                                           `[{"emptyDir":{"medium":"MEMORY"},"name":"v"}]`,
+		"cloudSqlInstance: {instances: [{external: 'p:l:db'}]}":                                `[{"cloudSqlInstance":{"instances":["p:l:db"]},"name":"v"}]`,
+		"secret: {secretRef: {name: pin}, items: [{path: p, versionRef: {external: latest}}]}": `[{"name":"v","secret":{"items":[{"path":"p","version":"latest"}],"secret":"projects/proj/secrets/pin"}}]`,
+	} {
+		_, out := s.Deploy(service(volume))
+		got := s.Get("/v2/projects/proj/locations/l/services/web").Get("template").Get("volumes").String()
+		if again, _ := s.Deploy(service(volume)); out.Error != "" || got != want || again != "" {
+			t.Errorf("%s: stored %s, then planned %q: %s", volume, got, again, out.Error)
+		}
+	}
+	if got := s.Get("/v1/projects/proj/subscriptions/rows").Get("bigqueryConfig").String(); got != `{"table":"p.d.t"}` {
+		t.Errorf("stored %s", got)
+	}
+	s.Refuses(service("cloudSqlInstance: {instances: [{name: db}]}"), "a kind that chant does not deploy")
+}
+
 func TestAFailedServiceIsWrittenAgain(t *testing.T) {
 	t.Parallel()
 	s := newStep(t)

@@ -46,6 +46,7 @@ var apis = map[string]api{
 		immutable: []string{"topic", "filter", "enableMessageOrdering"},
 		fields: `topicRef=topic ackDeadlineSeconds messageRetentionDuration retainAckedMessages filter enableMessageOrdering enableExactlyOnceDelivery
 			expirationPolicy retryPolicy.minimumBackoff retryPolicy.maximumBackoff pushConfig
+			bigqueryConfig.tableRef=.table bigqueryConfig.useTopicSchema bigqueryConfig.writeMetadata bigqueryConfig.dropUnknownFields
 			deadLetterPolicy.deadLetterTopicRef=.deadLetterTopic deadLetterPolicy.maxDeliveryAttempts`,
 	},
 	"SecretManagerSecret": {
@@ -64,7 +65,9 @@ var apis = map[string]api{
 		fields: `description ingress launchStage annotations customAudiences binaryAuthorization traffic` +
 			each("template.*", `annotations labels revision scaling timeout executionEnvironment maxInstanceRequestConcurrency sessionAffinity
 				serviceAccountRef=.serviceAccount encryptionKeyRef=.encryptionKey vpcAccess.egress vpcAccess.connectorRef=.connector`) +
-			each("template.containers[].*", `name image command args workingDir ports resources dependsOn livenessProbe startupProbe env[].name env[].value
+			each("template.volumes[].*", `name emptyDir cloudSqlInstance.instances[] secret.secretRef=.secret secret.defaultMode
+				secret.items[].path secret.items[].mode secret.items[].versionRef=.version`) +
+			each("template.containers[].*", `name image command args workingDir ports resources dependsOn livenessProbe startupProbe volumeMounts env[].name env[].value
 				env[].valueSource.secretKeyRef.secretRef=.secret env[].valueSource.secretKeyRef.versionRef=.version`),
 	},
 }
