@@ -33,6 +33,12 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if bucket := strings.Trim(r.URL.Path, "/"); !strings.Contains(bucket, "/") {
+		if bucket == "missing" {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		return
+	}
 	at := path.Dir(path.Dir(r.URL.Path[1:]))
 	switch s.read[at] = r.URL.Path; {
 	case at == "denied":
@@ -122,6 +128,18 @@ func TestBadInput(t *testing.T) {
 		_, err := driver{}.Plan(t.Context(), target, nil)
 		if _, told := errors.AsType[*engine.Told](err); !told || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestAMissingBucketIsAWarning(t *testing.T) {
+	t.Parallel()
+	_, credentials := newStore(t)
+	for bucket, want := range map[string]int{"missing": 1, "bucket": 0} {
+		target := zipTarget(t, bucket, "src")
+		target.Credentials = credentials
+		if p, err := (driver{}).Plan(t.Context(), target, nil); err != nil || len(p.Warnings) != want {
+			t.Errorf("%s: warnings %q, %v", bucket, p.Warnings, err)
 		}
 	}
 }

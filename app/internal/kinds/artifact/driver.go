@@ -88,7 +88,8 @@ func (driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engi
 	if !t.Destroy {
 		p.After = o.SHA256
 	}
-	if _, p.Before, err = stored(ctx, t, o); err != nil {
+	var client *s3.Client
+	if client, p.Before, err = stored(ctx, t, o); err != nil {
 		return engine.Planned{}, err
 	}
 	sum, err := digest.Of(project.PublishArtifact, digest.ArrayOf(digest.StringOf(o.uri()), digest.StringOf(p.Before), digest.StringOf(p.After)))
@@ -103,6 +104,12 @@ func (driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engi
 		Member:  changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &sum},
 		Entries: []changeset.Entry{entry},
 	}}
+	if p.Before == "" && !t.Destroy { // S3 answers alike for a missing object and a missing bucket
+		_, err := client.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &o.Bucket})
+		if _, missing := errors.AsType[*types.NotFound](err); missing {
+			planned.Warnings = []string{`The bucket in "to" does not exist. The upload fails unless an earlier step creates it.`}
+		}
+	}
 	err = planfile.Save(&planned, p)
 	return planned, err
 }
