@@ -64,7 +64,15 @@ func TestAUnitOnMocksIsProvisionalAndNeedsARound(t *testing.T) {
 	if !app.Provisional || net.Provisional || len(r.ChangeSet.EntriesOf("app")) != 1 || !strings.Contains(w.stdout, "mock-id") || !explained {
 		t.Fatalf("report: %s", w.stdout)
 	}
-	if gates := w.runApproving(Done, "apply", flags); !slices.Equal(gates, []string{"pr-apply", "pr-apply-round-2"}) {
+	w.expect(Refused, w.run("apply", flags))
+	gates := []string{w.approve()}
+	w.expect(Refused, w.run("apply", flags))
+	if strings.Contains(w.stdout+w.stderr, "is never applied") {
+		t.Errorf("the round's plan is called provisional:\n%s%s", w.stdout, w.stderr)
+	}
+	gates = append(gates, w.approve())
+	w.expect(Done, w.run("apply", flags))
+	if !slices.Equal(gates, []string{"pr-apply", "pr-apply-round-2"}) {
 		t.Errorf("approved at %q", gates)
 	}
 	w.unitHolds("app", "id-one")

@@ -3,6 +3,7 @@ package applying
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -176,10 +177,16 @@ func (a *Apply) passedGates() (gates []record.Gate) {
 // AllWarnings returns the warnings of the apply and of the plans of all its passes, each once.
 func (a *Apply) AllWarnings() []string {
 	all := lists.Union(slices.Clone(a.Warnings), a.Report.Warnings)
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
-		if p.Set != nil {
-			all = lists.Union(all, p.Set.Problems())
+	for i, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		if p.Set == nil {
+			continue
 		}
+		// A warning about a plan on mocks or stand-ins would seem to be about the real plan that replaced it.
+		details := p.Set.Details()
+		maps.DeleteFunc(details, func(name string, _ report.Details) bool {
+			return len(p.Set.Members[name].Unknown) > 0 && slices.ContainsFunc(a.Later[i:], func(later *Pass) bool { return later.Set != nil && later.Set.Members[name] != nil })
+		})
+		all = lists.Union(all, slices.Concat(p.Set.Warnings, report.Problems(details)))
 	}
 	return all
 }
