@@ -151,6 +151,7 @@ func TestBadInput(t *testing.T) {
 		"the step's resource group":     one("..", `"kind": "app"`),
 		"grant them this permission":    one("denied", `"kind": "app"`),
 		"a plan cannot show":            strings.Replace(one("a", `"properties": {}`), "Web/sites", "Resources/deployments", 1),
+		`t.json:2: the resource has no`: strings.Replace(one("a", `"kind": "app"`), `"apiVersion": "2023-01-01", `, "", 1),
 		"refers to itself":              with(`"variables": {"v": "[variables('v')]"}`, `"kind": "[variables('v')]"`),
 		"p has no value":                with(`"parameters": {"p": {"type": "int"}}`, `"kind": "[parameters('p')]"`),
 		"its maxValue":                  with(`"parameters": {"p": {"type": "int", "defaultValue": 2, "maxValue": 1}}`, `"kind": "[parameters('p')]"`),

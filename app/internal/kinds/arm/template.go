@@ -110,6 +110,9 @@ func (s scope) expand(ctx context.Context, list *project.Node, parent *resource)
 }
 
 func (r *resource) identify(ctx context.Context, parent *resource) (err error) {
+	if get(r.node, "apiVersion") == nil {
+		return errors.New(`the resource has no "apiVersion"; add one, because "apiProfile" is not supported`)
+	}
 	field := func(name, types string) value {
 		v, problem := r.typed(ctx, r.node, name, types)
 		err = cmp.Or(err, problem)
