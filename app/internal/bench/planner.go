@@ -22,7 +22,7 @@ const (
 )
 
 // logPrefix precedes the path in planLog, because a file that credentials name is read-only.
-const logPrefix = "append:"
+const logPrefix = "append="
 
 // actingPlanner tells by the name it was started under.
 func actingPlanner(args []string) (planner, bool) {
