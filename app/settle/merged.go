@@ -368,11 +368,15 @@ func (s *Settler) SettleBranch(ctx context.Context, site *usecase.Site, branch s
 	if len(places) == 0 {
 		return false, nil
 	}
-	if _, err := site.Snapshot(ctx); err != nil {
+	snap, err := site.Snapshot(ctx)
+	if err != nil {
 		if ledgerTrouble(err) != "" {
 			err = errors.Join(err, s.noteTrouble(ctx, site, branch, tip))
 		}
 		return true, s.ledgerUnusable(ctx, site, tip, onServer(places), err)
+	}
+	if err := s.raiseDecidedPulls(ctx, site, snap); err != nil {
+		return true, err
 	}
 	held, err := s.settleRecords(ctx, site, branch, tip, b, places)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -17,6 +18,19 @@ func approvals() []conform {
 			w.reacted(pr, w.says(w.alice, pr, "chant revoke"), "+1")
 			w.unapproved(pr)
 			w.waitsAtGreen(pr)
+		}},
+		{name: "an approval pushed to the ledger updates the note without a sweep", run: func(w *world) {
+			pr := w.propose("second")
+			w.approved(pr)
+			path := "_gates/" + opOf(pr) + ".jsonl"
+			line := must(w.repo.ReadFile("chant/lifecycle", path))(w.t)
+			w.says(w.alice, pr, "chant revoke")
+			w.unapproved(pr)
+			lines := must(w.repo.ReadFile("chant/lifecycle", path))(w.t)
+			again := must(gate.ParseLine([]byte(line)))(w.t)
+			again.Origin, again.URL, again.Timestamp = "cli", "", gate.Timestamp(time.Now().Add(time.Hour))
+			must(w.repo.Commit("chant/lifecycle", map[string]string{path: lines + "\n" + string(again.Line())}, w.alice))(w.t)
+			w.noted(pr, "Approved by")
 		}},
 		{name: "a quorum needs two people", policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
 			pr := w.propose("second")
