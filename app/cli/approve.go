@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -159,6 +160,14 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	in.Site = c.site
 	if in.Declaration, err = c.atBase(ctx); err != nil {
 		return err
+	}
+	if o.Sign.Set || in.Declaration.Identity != nil { // the signers may have changed since the last fetch
+		for _, e := range in.Declaration.Envs("") {
+			_ = c.site.FetchBranch(ctx, cmp.Or(e.Branch, "main")) // the gate checks again
+		}
+		if in.Declaration, err = c.atBase(ctx); err != nil {
+			return err
+		}
 	}
 	if in.Member, err = memberOf(in.Declaration, act.Op, o.Member); err != nil {
 		return err

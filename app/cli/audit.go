@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -44,11 +45,11 @@ func (h *Host) printAudit(report auditing.Report) {
 		return strings.TrimSpace(strings.TrimPrefix(member+"/"+env, "/") + " " + project.Short(commit))
 	}
 	for _, a := range report.Applies {
+		what := "applied"
 		if a.Via == record.ViaNothing {
-			h.sayf("%s: nothing to apply at %s", place(a.Env, a.Member, a.Commit), a.Timestamp)
-			continue
+			what = "nothing left to apply"
 		}
-		h.sayf("%s: applied at %s", place(a.Env, a.Member, a.Commit), a.Timestamp)
+		h.sayf("%s: %s at %s", place(a.Env, a.Member, a.Commit), what, a.Timestamp)
 		for _, approval := range a.Approvals {
 			signature := "not signed"
 			if approval.Listed {
@@ -60,7 +61,7 @@ func (h *Host) printAudit(report auditing.Report) {
 		}
 	}
 	for _, g := range report.Gaps {
-		h.sayf("gap: %s: %s (%s)", place(g.Env, g.Member, g.Commit), g.Message, g.Code)
+		h.sayf("gap: %s: %s (%s)", cmp.Or(place(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
 	}
 	h.sayf("audited: applies %d, gaps %d, ledger %s", len(report.Applies), len(report.Gaps), project.Short(report.Ledger))
 }

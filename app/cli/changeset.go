@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -216,12 +217,28 @@ func Verify(h *Host, o VerifyOptions) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", shownName(o.File), err)
 	}
-	invalid := doc.Check()
+	invalid := cmp.Or(doc.Check(), checkSummary(data, doc))
 	out := verified{Verified: invalid == nil, Digest: doc.Digest}
 	if err := h.json(out); err != nil || out.Verified {
 		return err
 	}
 	return &ExitError{Code: Failed, Err: fmt.Errorf("%s: %w", shownName(o.File), invalid)}
+}
+
+// checkSummary compares the file's summary, which the digest excludes, with that of its entries.
+func checkSummary(data []byte, doc *changeset.Document) error {
+	file, fileErr := digest.Decode(data)
+	computed, err := digest.Decode(doc.JSON())
+	if err := cmp.Or(fileErr, err); err != nil {
+		return err
+	}
+	written, want := file.Get("summary"), computed.Get("summary")
+	for _, field := range []string{"members", "entries", "actions", "types", "byMember", "deletes", "replacements", "failed", "holes"} {
+		if !written.IsAbsent() && !digest.Equal(written.Get(field), want.Get(field)) {
+			return fmt.Errorf("summary.%s does not match the document's entries; compose it again from the plans", field)
+		}
+	}
+	return nil
 }
 
 // DigestOptions are those of `chant change-set digest`.

@@ -43,7 +43,7 @@ func (h *Host) planNote(j job, p plannedPull) note.Input {
 		in.Ask.SignFlags = gating.PullSignFlags(p.plan.Policy, p.plan.Set.Shown())
 	}
 	if p.trust.Changed {
-		in.TrustChanged = []string{"identity, security or x-bot of the declaration"}
+		in.TrustChanged = []string{"identity, security or x-bot of the declaration, or its signers"}
 	}
 	return in
 }

@@ -42,6 +42,9 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	if c.findings, err = w.checkOps(); err != nil {
 		return err
 	}
+	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {
+		c.findings = append(c.findings, finding{Check: "identity", Severity: "warning", Path: w.Declaration.File, Message: warning})
+	}
 	c.run(ctx)
 	return h.printFindings(c.findings, c.current, o.JSON)
 }

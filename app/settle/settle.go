@@ -322,7 +322,7 @@ func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engin
 		in.Shown = []note.ShownPlan{{Digest: r.Digest, Head: plan.Head, Base: plan.BaseTip, After: note.Unordered}}
 	}
 	if plan.TrustChanged {
-		in.TrustChanged = []string{"identity, security or x-bot of the declaration"}
+		in.TrustChanged = []string{"identity, security or x-bot of the declaration, or its signers"}
 	}
 	return in, nil
 }

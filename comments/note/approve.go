@@ -104,6 +104,7 @@ func (in Input) toApprove(what, line string) string {
 		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
 			line += " --head " + r.Head + " --base " + in.BaseTip
 		}
+		then += notCounted(in.Report)
 		line += " --env " + in.Report.Env + in.Ask.SignFlags + " --approver " + in.placeholder()
 		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line) + "\n" + needs(in.Ask) + then + "\n"
 	}

@@ -50,12 +50,17 @@ func (q Query) partial(f Facts, ballots []ballot) []Record {
 	return nil
 }
 
-func (q Query) tooFew(partial []Record) Reason {
+// tooFew also says why the newest ineligible approval of the plan does not count, if there is one.
+func (q Query) tooFew(partial []Record, refused Reason) Reason {
 	if len(partial) == 0 {
 		return Reason{}
 	}
 	names := Names(partial)
-	return reasonf(CodeTooFew, "%d of %d approvals, by %s", len(partial), q.Rule.MinApprovals, strings.Join(names, ", ")).about(names...)
+	reason := reasonf(CodeTooFew, "%d of %d approvals, by %s", len(partial), q.Rule.MinApprovals, strings.Join(names, ", ")).about(names...)
+	if refused.Code != "" {
+		reason.Message += "; not counted: " + refused.Message
+	}
+	return reason
 }
 
 // Names returns the approvers of approvals, sorted.

@@ -113,9 +113,9 @@ func Decide(q Query, f Facts) Verdict {
 	case len(d.Unenforced) > 0:
 		v.Reason = mismatch
 	case d.Satisfied:
-		v.Reason = firstReason(q.tooFew(v.Partial), mismatch)
+		v.Reason = firstReason(q.tooFew(v.Partial, refused), mismatch)
 	default:
-		v.Reason = firstReason(unrecorded(f.Approvers.Review), q.tooFew(v.Partial), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
+		v.Reason = firstReason(unrecorded(f.Approvers.Review), q.tooFew(v.Partial, refused), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
 	}
 	return v
 }

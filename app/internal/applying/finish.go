@@ -149,7 +149,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 // passedGates lists the gates that opened, in this apply and in earlier ones of the commit.
 func (a *Apply) passedGates() (gates []record.Gate) {
 	add := func(g record.Gate) {
-		if !slices.ContainsFunc(gates, func(o record.Gate) bool { return o.Op == g.Op && o.Gate == g.Gate }) {
+		if !slices.ContainsFunc(gates, func(o record.Gate) bool { return o.Op == g.Op && o.Gate == g.Gate && o.Digest == g.Digest }) {
 			gates = append(gates, g)
 		}
 	}
@@ -167,8 +167,8 @@ func (a *Apply) passedGates() (gates []record.Gate) {
 		}
 	}
 	if a.Release != nil {
-		for _, g := range a.Release.Open {
-			add(record.Gate{Op: g.Op, Gate: g.Gate, Digest: g.Digest})
+		for _, g := range a.Release.Passed {
+			add(g)
 		}
 	}
 	return gates

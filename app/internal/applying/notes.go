@@ -22,17 +22,17 @@ func (a *Apply) Asked() []note.Asked {
 // SignFlags returns the flags that end the apply's approve lines, if a waiting gate requires signatures.
 func SignFlags(a *Apply, p gating.Policy) string {
 	for at := range a.AllWaiting() {
-		if flags := gating.SignFlags(p.Rule(a.opOf(at), at.Gate), nil); flags != "" {
-			return flags
+		if p.Rule(a.opOf(at), at.Gate).Signed() || a.Policy.Rule(a.opOf(at), at.Gate).Signed() {
+			return report.SignFlags("")
 		}
 	}
 	return ""
 }
 
 // Ask returns who may approve at the waiting gate. The review rule excludes authors, and requires a
-// review at a round or wave.
+// review at a round or wave. p is the branch's policy; the apply's own also has the rules of its base.
 func (a *Apply) Ask(p gating.Policy) note.Ask {
-	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Unenforced: p.Refuse, SignFlags: SignFlags(a, p)}
+	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Approvers: p.Env.Approvers, Unenforced: p.Refuse, SignFlags: SignFlags(a, p)}
 	if rule := a.greenRule(); rule != nil {
 		ask.Review = a.Report.Status == report.Waiting
 		ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)

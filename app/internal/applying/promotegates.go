@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/resume"
 )
 
@@ -25,6 +26,8 @@ type Release struct {
 	// Waiting and Open are the closed and opened gates, by component.
 	Waiting map[string]gating.GateAnswer `json:"waiting"`
 	Open    []resume.Gate                `json:"open"`
+	// Passed has every gate that an approval opened, for the apply record.
+	Passed []record.Gate `json:"passed,omitempty"`
 	// Plans has the plans at closed gates, by component.
 	Plans map[string]*planning.PlanSet `json:"-"`
 	// AtGate are the members that wait at one of them.
@@ -70,6 +73,9 @@ func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (
 	delete(r.Waiting, name)
 	approval := &ex.apply.Report.Approval
 	approval.ApprovedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(approval.ApprovedBy, answer.ApprovedBy))))
+	if len(answer.ApprovedBy) > 0 {
+		r.Passed = append(r.Passed, record.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.ApprovedDigest(), Sources: gating.ApprovedSources(answer)})
+	}
 	known := slices.ContainsFunc(r.Open, func(o resume.Gate) bool { return o.Op == answer.Op && o.Gate == answer.Gate })
 	if !onlyGates && len(answer.ApprovedBy) > 0 && !known {
 		r.Open = append(r.Open, resume.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.ApprovedDigest(), ApprovedBy: answer.ApprovedBy})

@@ -89,6 +89,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
 		out.Holes, out.Members = planning.HolesOf(in.Document)
 		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
+		in.Declaration = in.declarationFor(ctx, snap, approval)
 		if err := allowed(ctx, st, in, approval); err != nil {
 			return nil, err
 		}

@@ -6,7 +6,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/signing"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -19,6 +21,23 @@ func (in HandApproval) policy(a gate.Approval) gating.Policy {
 		}
 	}
 	return gating.Policy{Env: project.Env{Name: a.Env}, Identity: in.Declaration.Identity}
+}
+
+// declarationFor adds the rules of the last applied commit at a green commit's gates, as the apply
+// does. If the clone cannot read them, the gate still checks them.
+func (in HandApproval) declarationFor(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *project.Declaration {
+	if !strings.HasPrefix(a.Op, "green-") {
+		return in.Declaration
+	}
+	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(in.Member), a.Env)
+	if err != nil || applied == nil {
+		return in.Declaration
+	}
+	base, err := in.Site.Declaration(ctx, applied.Commit)
+	if err != nil {
+		return in.Declaration
+	}
+	return project.Stricter(base, in.Declaration)
 }
 
 // checkSignable refuses to sign values that came from the ledger, because signatures exist to
@@ -47,7 +66,7 @@ func (in HandApproval) sign(ctx context.Context, r gate.Record, rule project.App
 		}
 		signature, err := in.Sign(ctx, payload, keysOf(rule.Identity, r.ResolvedBy))
 		if err != nil {
-			return r, err
+			return r, &failure.Refusal{Message: err.Error()}
 		}
 		if key = signing.Verify(r.WithSignature("", signature), in.Member); key == "" {
 			return r, failure.Refusef("not recorded: the signing program returned a signature that does not verify")

@@ -93,7 +93,20 @@ func Run(ctx context.Context, site *repository.Site, current *project.Declaratio
 			return Report{}, err
 		}
 	}
-	return a.report, nil
+	err = a.checkDeletions(ctx)
+	return a.report, err
+}
+
+// checkDeletions reports the files that were removed from the ledger, which chant never does. A removed
+// gate file shows as a missing approval instead, because comparing that flat directory is slow.
+func (a *auditor) checkDeletions(ctx context.Context) error {
+	deleted, err := a.site.Clone.Deleted(ctx, a.snap.Tip(), "_gates")
+	for _, file := range deleted {
+		if _, restored, err := a.snap.Read(file); err != nil || !restored {
+			a.report.Gaps = append(a.report.Gaps, Gap{Code: codeMissing, Message: file + " was deleted from the ledger"})
+		}
+	}
+	return err
 }
 
 func (a *auditor) project(ctx context.Context, member string) error {

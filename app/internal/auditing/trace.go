@@ -34,10 +34,8 @@ type tracer struct {
 
 func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 	t := &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
-	if r.Via != record.ViaNothing {
-		if t.policy, err = e.policyOf(ctx, r); err == nil {
-			err = t.check()
-		}
+	if t.policy, err = e.policyOf(ctx, r); err == nil {
+		err = t.check()
 	}
 	e.report.Applies = append(e.report.Applies, Apply{
 		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
@@ -77,7 +75,12 @@ func (t *tracer) check() error {
 	if err != nil {
 		return err
 	}
+	if err := t.checkDocument(); err != nil {
+		return err
+	}
 	switch r := t.record; {
+	case r.Via == record.ViaNothing: // an earlier attempt may have applied the merges
+		_, err = t.checkMerges(merges)
 	case r.Via == record.ViaMerges:
 		err = t.checkCoverage(merges, gated)
 	case r.Via == record.ViaRelease && len(t.approvals) == 0:
@@ -150,7 +153,7 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 			for _, m := range cmp.Or(gating.ApprovedDocument(t.snap, t.prefix, *v.Basis), &changeset.Document{}).Members {
 				gated[m.Member] = true
 			}
-		case i >= len(inferred) || t.record.Sources == "" && digest.Same(g.Digest, t.record.Digest):
+		case i >= len(inferred) || t.record.Sources == "" && t.record.Via != record.ViaNothing && digest.Same(g.Digest, t.record.Digest):
 			t.fail(string(v.Code), g.Op+" "+g.Gate+": "+v.Message)
 		}
 	}
@@ -212,6 +215,35 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	return merge, err
 }
 
+func (t *tracer) checkMerges(merges []record.Merge) (approved []cover.Merge, err error) {
+	for _, m := range merges {
+		if m.Approved == nil {
+			continue
+		}
+		merge, err := t.checkMerge(m)
+		if err != nil {
+			return nil, err
+		}
+		approved = append(approved, merge)
+	}
+	return approved, nil
+}
+
+// checkDocument reports an edit to the plan of an apply that passed a gate. A plan that seemed to show
+// a secret was never stored.
+func (t *tracer) checkDocument() error {
+	if t.record.Via != record.ViaGate && t.record.Via != record.ViaRelease || t.record.Digest.IsZero() {
+		return nil
+	}
+	path := record.DocumentPath(t.prefix, t.record.Digest)
+	_, stored, readErr := t.snap.Read(path)
+	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
+	if err = cmp.Or(readErr, err); err == nil && stored && plan.Doc == nil {
+		t.fail(codeUnreadable, "the applied plan "+path+" was edited")
+	}
+	return err
+}
+
 // checkCoverage repeats the coverage test of the apply. Members that passed a later gate are exempt,
 // and so are those without a plan yet: they passed one, or had no changes.
 func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) error {
@@ -223,16 +255,9 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 		t.fail(codeMissing, "the applied plan "+t.record.Digest.String()+" is not on the ledger, or was edited")
 		return nil
 	}
-	var approved []cover.Merge
-	for _, m := range merges {
-		if m.Approved == nil {
-			continue
-		}
-		merge, err := t.checkMerge(m)
-		if err != nil {
-			return err
-		}
-		approved = append(approved, merge)
+	approved, err := t.checkMerges(merges)
+	if err != nil {
+		return err
 	}
 	if t.record.Sources == "" { // an earlier version did not record them
 		plan.Sources = map[string]string{}

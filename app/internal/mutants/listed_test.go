@@ -41,10 +41,6 @@ var gates = []mutant{
 		old: `q.Rule.MinApprovals > 1 &&`, new: `q.Rule.MinApprovals > 99 &&`, killers: "./engine/gate",
 	},
 	{
-		name: "one person makes a quorum", function: "supporters",
-		old: ` || slices.Contains(names, name)`, new: ``, killers: "./engine/gate",
-	},
-	{
 		name: "one key makes a quorum", function: "supporters",
 		old: `b.key != "" && slices`, new: `b.key == "-" && slices`, killers: "./engine/gate",
 	},

@@ -6,7 +6,7 @@ package mutants
 var verdicts = []mutant{
 	{
 		name: "verdict: sources are not compared", function: "compare",
-		old: "v.Cover, reason = f.Plan.Check(*v.Basis)", new: "v.Cover, _ = f.Plan.Check(*v.Basis)", killers: "./engine/gate",
+		old: "v.Cover, reason = q.checkPlan(", new: "v.Cover, _ = q.checkPlan(", killers: "./engine/gate",
 	},
 	{
 		name: "verdict: any approval covers a pull request", function: "compare",
@@ -14,11 +14,11 @@ var verdicts = []mutant{
 	},
 	{
 		name: "verdict: approvals of different sources add up", function: "sameSubject",
-		old: "a.Sources == b.Sources &&", new: "", killers: "./engine/gate",
+		old: "&& a.Sources == b.Sources", new: "", killers: "./engine/gate",
 	},
 	{
-		name: "verdict: one person counts twice", function: "count",
-		old: "canonical(c.ResolvedBy) == canonical(r.ResolvedBy)", new: "false", killers: "./engine/gate",
+		name: "verdict: one person counts twice", function: "supporters",
+		old: "slices.Contains(names, name)", new: "false", killers: "./engine/gate",
 	},
 	{
 		name: "verdict: write permission is not needed", function: "Check",

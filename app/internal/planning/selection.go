@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -37,6 +38,9 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 		}
 	}
 	warnings := s.warningsFor(selection.Order())
+	if c := in.Checkout; c != nil && c.Workspace != nil {
+		warnings = append(warnings, declare.IdentityWarnings(c.Dir, c.Workspace)...)
+	}
 	for _, name := range selection.Unclaimed {
 		root := in.Project.Roots[name]
 		warnings = append(warnings, fmt.Sprintf("%s:%d: root %q has no component, so it is neither planned nor applied; add a component with a terraform-apply step for it", root.File, root.Line, name))

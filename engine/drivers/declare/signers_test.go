@@ -62,3 +62,24 @@ func TestAnApplyCountsKeysThatBaseAndTipList(t *testing.T) {
 		t.Errorf("%+v", signers)
 	}
 }
+
+func TestIdentityWarnings(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ gate, class, signers, want string }{
+		{"pr-apply", "", "a " + publicKey, ""},
+		{"pr-aply", "", "a " + publicKey, "matches no declared gate"},
+		{"pr-apply", "", "", "has 0 usable signers"},
+		{"pr-apply", "", `a namespaces="git" ` + publicKey, "for a, line 1 limits the key"},
+		{"pr-apply", "dba", "a " + publicKey, "grant roles"},
+	} {
+		d, err := withSigners(tt.signers, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.Identity.Gates = map[string]project.GateRule{tt.gate: {Class: tt.class}}
+		got := strings.Join(IdentityWarnings(t.TempDir(), &project.Workspace{Declaration: d}), "\n")
+		if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+			t.Errorf("%+v: %q", tt, got)
+		}
+	}
+}

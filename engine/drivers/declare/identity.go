@@ -1,0 +1,72 @@
+package declare
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// IdentityWarnings returns the entries of identity.gates that protect no gate, and those that too few
+// signers can meet. dir is the workspace's checkout.
+func IdentityWarnings(dir string, w *project.Workspace) (warnings []string) {
+	id := w.Declaration.Identity
+	if id == nil || len(id.Gates) == 0 {
+		return nil
+	}
+	gates, quorum := declaredGates(dir, w), 1
+	for _, e := range w.Declaration.Envs("") {
+		quorum = max(quorum, e.MinApprovals)
+	}
+	for _, name := range slices.Sorted(maps.Keys(id.Gates)) {
+		if !slices.ContainsFunc(gates, func(gate string) bool { return project.BaseGate(gate) == project.BaseGate(name) }) {
+			warnings = append(warnings, fmt.Sprintf("identity.gates.%s matches no declared gate, so it requires no signature unless a command's --gate or --wave-gate names it; check its spelling", name))
+		}
+		if n, why := countSigners(id, id.Gates[name].Class); n < quorum {
+			warnings = append(warnings, fmt.Sprintf("identity.gates.%s cannot be met: it needs %d and has %d usable signers in %s; %s", name, quorum, n, id.SignersFile, why))
+		}
+	}
+	return warnings
+}
+
+// countSigners counts the people of a class who can sign, and suggests why there are not more.
+func countSigners(id *project.Identity, class string) (n int, why string) {
+	names, keys := map[string]bool{}, map[string]bool{}
+	for _, s := range id.Signers {
+		switch {
+		case s.Unusable != "":
+			why = cmp.Or(why, "for "+s.Principal+", "+s.Unusable)
+		case class != "" && !slices.Contains(s.Classes, class):
+			why = cmp.Or(why, "grant roles in "+project.TrustFile)
+		default:
+			names[s.Principal], keys[s.Key] = true, true
+		}
+	}
+	return min(len(names), len(keys)), cmp.Or(why, "add a key for each approver, and commit the file")
+}
+
+// declaredGates lists the gates of environments, components and Ops. An invalid Op is reported elsewhere.
+func declaredGates(dir string, w *project.Workspace) (gates []string) {
+	for _, e := range w.Declaration.Envs("") {
+		gates = append(gates, e.Gate, e.WaveGate)
+	}
+	for _, p := range w.Projects {
+		components := slices.Clone(p.Components)
+		files, _ := OpFiles(dir, w, p)
+		for _, file := range files {
+			if op, err := LoadOp(dir, file); err == nil {
+				components = append(components, op.Component)
+			}
+		}
+		for _, c := range components {
+			for _, step := range c.Steps() {
+				if step.Gate != nil {
+					gates = append(gates, step.Gate.Name, project.ComponentGate(c.Name, step.Gate.Name))
+				}
+			}
+		}
+	}
+	return gates
+}
