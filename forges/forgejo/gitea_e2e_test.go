@@ -80,8 +80,8 @@ func TestARealGiteaIsReadAndToldAsTheFakeOneIs(t *testing.T) {
 	t.Run("statuses", w.statuses)
 	t.Run("people", w.people)
 	t.Run("the merge", w.merge)
-	t.Run("a rename", w.rename)
 	t.Run("apply jobs", w.applyJobs)
+	t.Run("a rename", w.rename)
 }
 
 // journey is one pull request on a real server.
@@ -110,7 +110,11 @@ func (w journey) change(t *testing.T) {
 	if got.Head != w.head || got.Fork || !got.Draft || must(w.conn.FirstTimer(t.Context(), got))(t) || got.State != engine.Open || got.Author.Login != "alice" {
 		t.Fatalf("%+v", got)
 	}
-	if open := must(w.conn.OpenChanges(t.Context(), w.repo))(t); len(open) != 1 || open[0] != got {
+	open := must(w.conn.OpenChanges(t.Context(), w.repo))(t)
+	if len(open) != 1 || open[0].Updated.IsZero() {
+		t.Fatalf("%+v", open)
+	}
+	if got.Updated = open[0].Updated; open[0] != got { // only the list has that time
 		t.Fatalf("%+v", open)
 	}
 	authors := must(w.conn.Authors(t.Context(), w.repo, w.number))(t)

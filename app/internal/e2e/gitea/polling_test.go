@@ -48,7 +48,7 @@ func TestPollingAppliesTwoMergesTogether(t *testing.T) {
 			"CHANT_FORGE_TOKEN=" + w.token, "GITHUB_REPOSITORY=acme/infra", "GITHUB_SERVER_URL=" + w.URL, "GITHUB_API_URL=" + api.URL + "/api/v1",
 		}}
 		if err := cli.CIServe(t.Context(), host, cli.CIServeOptions{
-			CommonOptions: cli.CommonOptions{Env: "prod", Output: ".chant/pr", Run: cli.RunOptions{Isolation: "none", Terraform: planner}},
+			CommonOptions: cli.CommonOptions{Env: "prod", Output: ".chant/pr", Run: cli.RunOptions{Isolation: "none", Terraform: planner, Writable: []string{dir}}},
 			ApplyOnMerge:  true, Once: true, Interval: time.Second, StateDir: ".chant/ci",
 		}); err != nil {
 			t.Fatal(err)
