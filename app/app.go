@@ -14,20 +14,17 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/jobs"
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/app/metrics"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
-	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/sql/store"
@@ -168,27 +165,6 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, stage *usecase.Stage,
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
 		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(),
 	})
-}
-
-func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, notIsolated bool) (*http.Server, error) {
-	pages, err := web.New()
-	if err != nil {
-		return nil, err
-	}
-	closing := make(chan struct{})
-	server := &httpd.Server{
-		Webhooks: s.receivers(where),
-		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: pages,
-		PagesToken: s.config.Pages.Token.Value(), Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
-		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
-		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
-	}
-	served := &http.Server{
-		Addr: s.config.Listen, Handler: server.Handler(),
-		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
-	}
-	served.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))
-	return served, nil
 }
 
 // ready tells what keeps the server from working now: what it found at its start,

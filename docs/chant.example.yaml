@@ -58,6 +58,10 @@ github:
   # Change webUrl for GitHub Enterprise Server. An empty apiUrl is derived from it.
   webUrl: https://github.com
   apiUrl: ""
+  # OAuth client that users sign in to the pages with: the app's own, or an OAuth app. Its
+  # callback URL is externalUrl followed by /auth/callback. Empty: no sign-in with this forge.
+  clientId: ""
+  clientSecret: ""
 
 # The connection to GitLab: a token, and the same settings as above. Deliveries
 # go to /webhooks/gitlab. docs/install-gitlab.md says what the token needs.

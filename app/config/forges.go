@@ -17,6 +17,8 @@ type Forge struct {
 	WebhookSecrets []Secret `yaml:"webhookSecrets" help:"Webhook secrets. List two while rotating one."`
 	APIURL         string   `yaml:"apiUrl" help:"Address of the REST API. Empty: derived from webUrl."`
 	WebURL         string   `yaml:"webUrl" help:"Address of the web pages and of git over HTTPS."`
+	ClientID       string   `yaml:"clientId" help:"Client ID of the OAuth application that users sign in with. Its callback URL is externalUrl followed by /auth/callback."`
+	ClientSecret   Secret   `yaml:"clientSecret" help:"Client secret of that OAuth application."`
 }
 
 // OtherForges are further servers of each kind. They are for the file alone.
@@ -41,6 +43,9 @@ func (f *Forge) Shared() bool { return !f.Token.IsZero() }
 
 // Configured tells whether the forge can be talked to.
 func (f *Forge) Configured() bool { return f.AppID != 0 || !f.Token.IsZero() }
+
+// SignIn reports whether users can sign in to the pages with this forge.
+func (f *Forge) SignIn() bool { return f.ClientID != "" }
 
 // Secrets are the webhook secrets as bytes.
 func (f *Forge) Secrets() [][]byte {
@@ -138,6 +143,8 @@ func (f Connection) validate(v *validator) {
 	v.check((f.AppID != 0) == !f.PrivateKey.IsZero(), f.Key, "appId and privateKey go together")
 	v.check(f.PrivateKey.IsZero() || strings.HasPrefix(string(f.PrivateKey.Value()), "-----BEGIN "), f.Key+".privateKey", "want a PEM file; did you mean file:/path?")
 	v.check(!f.Configured() || len(f.WebhookSecrets) > 0, f.Key+".webhookSecrets", "set at least one: without a secret no delivery can be trusted")
+	v.check(f.SignIn() == !f.ClientSecret.IsZero(), f.Key, "set both clientId and clientSecret, or neither")
+	v.check(!f.SignIn() || f.Configured(), f.Key+".clientId", "sign-in needs a connection to this forge: set token, or on GitHub appId and privateKey")
 	for i, s := range f.WebhookSecrets {
 		v.check(len(s.Value()) > 0, fmt.Sprintf("%s.webhookSecrets[%d]", f.Key, i), "it is empty")
 	}

@@ -221,6 +221,7 @@ func (c *Config) secrets(secret func(key string, s *Secret)) {
 	for _, f := range c.all() {
 		secret(f.Key+".privateKey", &f.PrivateKey)
 		secret(f.Key+".token", &f.Token)
+		secret(f.Key+".clientSecret", &f.ClientSecret)
 		for i := range f.WebhookSecrets {
 			secret(fmt.Sprintf("%s.webhookSecrets[%d]", f.Key, i), &f.WebhookSecrets[i])
 		}

@@ -61,7 +61,8 @@ func (c *Config) server(v *validator) {
 	v.check(token == 0 || token >= minToken, "pages.token", "want at least %d characters", minToken)
 	reporting := len(c.Reports.Token.Value())
 	v.check(reporting == 0 || reporting >= minToken, "reports.token", "want at least %d characters", minToken)
-	v.check(token > 0 || err != nil || isLoopback(host), "pages.token", "set one: listen is reachable from other machines")
+	signIn := slices.ContainsFunc(c.Forges(), func(f Connection) bool { return f.SignIn() })
+	v.check(token > 0 || signIn || err != nil || isLoopback(host), "pages.token", "set one: listen is reachable from other machines")
 }
 
 // database never quotes the URL: it may hold a password all the same.
