@@ -12,7 +12,7 @@ export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
 INSTALL = @GO=$(GO) .tools/install
 TEST_PROGRAMS := planner bwrap postgresql git-lfs ssh-keygen
-E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local
+E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local helm zsh fish
 
 PKG ?= ./...
 # Compilers and test processes are short-lived, so garbage collection mostly wastes time.
@@ -35,6 +35,13 @@ help: ## List the targets
 build: ## Build the program into bin/chant
 	$(GO) build -trimpath -ldflags '-s -w' -o bin/chant ./cmd/chant
 
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
+
+.PHONY: dist
+dist: ## Build release archives and checksums into dist (VERSION=v1.2.3, PLATFORMS=linux/amd64)
+	rm -rf dist
+	$(GO) run ./app/internal/dist/makedist -version '$(VERSION)' $(PLATFORMS)
+
 .PHONY: demo
 demo: build ## Play the whole loop on this machine (ARGS=--keep leaves the pages up)
 	$(INSTALL) planner
@@ -47,7 +54,7 @@ demo-composed: build ## Play changes that reach what reads them: a group, a roun
 
 .PHONY: tools
 tools: ## Install every test program that is missing into .cache/tools
-	$(INSTALL) $(E2E_PROGRAMS) helm
+	$(INSTALL) $(E2E_PROGRAMS)
 
 .PHONY: test
 test: ## Run the fast tests (PKG=./sql/... selects packages)
@@ -122,7 +129,7 @@ microbench: ## Run the packages' own benchmarks
 
 .PHONY: clean
 clean: ## Remove what build made; .cache stays
-	rm -rf bin
+	rm -rf bin dist
 
 $(EXAMPLES): .tools/webhook-examples/package-lock.json
 $(GITHUB_API): .tools/github-api/package-lock.json

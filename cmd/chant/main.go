@@ -42,6 +42,8 @@ type commands struct {
 	Version    versionCmd    `cmd:"" help:"Print the version."`
 	Build      buildCmd      `cmd:"" help:"Generate a CI pipeline that plans, records and applies."`
 	Workspace  workspaceCmd  `cmd:"" help:"Check the workspace and its generated files, or list its members."`
+	Completion completionCmd `cmd:"" help:"Print the completion script for bash, zsh or fish."`
+	Complete   completeCmd   `cmd:"" name:"__complete" hidden:"" help:"List completions for a shell."`
 }
 
 const description = "A self-hosted forge bot: what was approved is what applies.\n\n" +

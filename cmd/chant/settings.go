@@ -20,9 +20,14 @@ type versionCmd struct{ cli.VersionOptions }
 // Run implements the command.
 func (c *versionCmd) Run(h *cli.Host) error { return cli.PrintVersion(h, c.VersionOptions) }
 
-// version is the module version this program was built from, "devel" for one
-// built from a working tree.
+// release is the version that `make dist` sets through the linker.
+var release string
+
+// version is the release, else the module version that Go recorded, else "devel".
 func version() string {
+	if release != "" {
+		return release
+	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok || info.Main.Version == "" || info.Main.Version == "(devel)" {
 		return "devel"
