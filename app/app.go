@@ -163,7 +163,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, stage *usecase.Stage,
 	return j, j.Open(jobs.Config{
 		Settles: 8, Plans: max(2, s.config.Workers), Applies: max(2, s.config.Workers),
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
-		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(),
+		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(), DriftInterval: s.config.Drift.Interval.Std(),
 	})
 }
 

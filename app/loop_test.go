@@ -59,8 +59,9 @@ func (w *world) serve() (stop func()) {
 
 // tuning changes the server's configuration.
 type tuning struct {
-	text  func(string) string // the file
-	sweep time.Duration       // shorter than a file may say
+	text   func(string) string  // the file
+	sweep  time.Duration        // shorter than a file may say
+	config func(*config.Config) // after it is validated
 }
 
 func (w *world) serveTuned(tune tuning) (stop func()) {
@@ -81,6 +82,9 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 	}
 	if tune.sweep > 0 {
 		c.SweepInterval = config.Duration(tune.sweep)
+	}
+	if tune.config != nil {
+		tune.config(c)
 	}
 	log := slog.New(slog.NewTextHandler(logFile(w.t, filepath.Join(w.Dir, "server.log")), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	server, err := app.New(w.ctx, c, "test", log)

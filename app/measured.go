@@ -24,9 +24,32 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 		if pendingErr == nil {
 			now.Pending = pending
 		}
-		return now, errors.Join(err, pendingErr)
+		var driftErr error
+		now.Drift, driftErr = s.driftMetrics(ctx)
+		return now, errors.Join(err, pendingErr, driftErr)
 	}
 	return s.metrics.Handler(look, func(ctx context.Context, err error) {
 		s.log.WarnContext(ctx, "cannot read the database metrics", "error", err)
 	})
+}
+
+// driftMetrics returns the stored drift checks of the served repositories.
+func (s *Server) driftMetrics(ctx context.Context) (all []metrics.Drift, err error) {
+	repos, err := store.NewRepos(s.db).List(ctx)
+	seen := map[string]bool{} // a deleted repository keeps its row, and another can take its name
+	for _, repo := range repos {
+		name := repo.Instance.Host + "/" + repo.FullName()
+		if !s.config.Allows(repo.Repo) || seen[name] {
+			continue
+		}
+		checks, err := s.jobs.Facts.Drift(ctx, repo.Key())
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range checks {
+			seen[name] = true
+			all = append(all, metrics.Drift{Repository: name, Env: d.Env, Member: d.Member, Roots: len(d.Roots), Failed: d.Error != "", CheckedAt: d.CheckedAt})
+		}
+	}
+	return all, err
 }

@@ -140,6 +140,11 @@ timeouts:
   plan: 2h
   apply: 0s
 
+drift:
+  # How often each environment's last applied commit is planned to find drift, such
+  # as 24h. 0s: never. See drift.md.
+  interval: 0s
+
 logs:
   # Size limit of one step's log, at least 65536. The middle of a longer log is dropped.
   maxBytes: 4194304

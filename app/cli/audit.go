@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/auditing"
@@ -48,6 +49,9 @@ func (h *Host) printAudit(report auditing.Report) {
 		what := "applied"
 		if a.Via == record.ViaNothing {
 			what = "nothing left to apply"
+		}
+		if a.Correction > 0 {
+			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
 		h.sayf("%s: %s at %s", place(a.Env, a.Member, a.Commit), what, a.Timestamp)
 		for _, approval := range a.Approvals {

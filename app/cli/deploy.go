@@ -310,12 +310,5 @@ func (h *Host) keepWaiting(dir string, doc *changeset.Document, what usecase.Sho
 // documented tells that the gates of an op bind plans that a report directory holds.
 // Any other gate's digest binds all there is.
 func documented(op, gate string) bool {
-	return ofAChange(op) || op == usecase.FanOutOp && strings.Contains(gate, "-wave-")
-}
-
-// ofAChange tells the op of a pull request or a green commit from that of a
-// deployment.
-func ofAChange(op string) bool {
-	_, _, pull := project.PullOf(op)
-	return pull || strings.HasPrefix(op, "green-")
+	return project.OfChange(op) || op == usecase.FanOutOp && strings.Contains(gate, "-wave-")
 }

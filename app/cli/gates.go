@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -130,7 +131,7 @@ func (h *Host) approveLineOf(r gate.Record, member string) string {
 	if r.Signed {
 		signFlags = report.SignFlags("")
 	}
-	if ofAChange(r.Op) {
+	if project.OfChange(r.Op) {
 		if from == "" || from == pullDir { // which approve takes by itself
 			return report.CommandLine(r.Op, r.Gate, r.PlanDigest, "", r.Signed)
 		}

@@ -54,6 +54,7 @@ type Config struct {
 
 	Logs     Logs     `yaml:"logs" help:"Stored output of plans and applies."`
 	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`
+	Drift    Drift    `yaml:"drift" help:"Scheduled drift checks."`
 
 	privateFiles []string
 }

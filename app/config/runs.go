@@ -12,6 +12,11 @@ type Timeouts struct {
 	Apply Duration `yaml:"apply" help:"Time after which the apply of one root or group is interrupted. 0s: no limit."`
 }
 
+// Drift configures scheduled drift checks.
+type Drift struct {
+	Interval Duration `yaml:"interval" help:"How often each environment's last applied commit is planned to find drift. 0s: never."`
+}
+
 // minLogBytes leaves room for a log's start as well as its end.
 const minLogBytes = 64 << 10
 
@@ -20,4 +25,5 @@ func (c *Config) runLimits(v *validator) {
 	v.check(c.Logs.Retention > 0, "logs.retention", "want a positive duration, such as 720h")
 	v.check(c.Timeouts.Plan > 0, "timeouts.plan", "want a positive duration, such as 2h")
 	v.check(c.Timeouts.Apply >= 0, "timeouts.apply", "want a positive duration, or 0s for no limit")
+	v.check(c.Drift.Interval == 0 || c.Drift.Interval >= c.SweepInterval, "drift.interval", "want at least sweepInterval (%s), or 0s for no checks", c.SweepInterval)
 }

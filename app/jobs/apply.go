@@ -82,8 +82,15 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 // save stores the result and completes the job.
 func (w *applyWorker) save(ctx context.Context, site *usecase.Site, job *river.Job[ApplyArgs], done *usecase.Apply, journal *facts.Journal, took time.Duration) error {
 	a := job.Args
-	err := finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+	clearDrift, err := w.clearDrift(ctx, a, done)
+	if err != nil {
+		return err
+	}
+	err = finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
 		if err := journal.SaveTx(ctx, tx, done); err != nil {
+			return err
+		}
+		if err := clearDrift(tx); err != nil {
 			return err
 		}
 		if err := w.audit(ctx, tx, site, journal, done); err != nil {
@@ -141,7 +148,10 @@ func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs
 		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 		return w.resume(ctx, in, kept)
 	}
-	if err := w.Settler.Ready(ctx, in, a.asked()); err != nil {
+	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
+		return nil, nil, err
+	}
+	if err := w.Settler.Ready(ctx, in, a.asked() || len(in.Correct) > 0); err != nil {
 		return nil, nil, err
 	}
 	in.Found = func(commit string) error {

@@ -109,6 +109,8 @@ type ApplyArgs struct {
 	Member  string `json:"member,omitempty"`
 	// Commit is the one that was found due, "" where somebody asked for an apply.
 	Commit string `json:"commit"`
+	// Drift corrects what the latest drift check found.
+	Drift bool `json:"drift,omitempty"`
 }
 
 // asked tells an apply that a person asked for from one that was found due.

@@ -96,6 +96,7 @@ type Config struct {
 	PlanTimeout, ApplyTimeout time.Duration
 	LogBytes                  int           // stored of one step
 	LogRetention              time.Duration // zero: logs are never deleted
+	DriftInterval             time.Duration // zero: drift is not checked
 }
 
 // Open registers the workers. Nothing runs before Start.
@@ -113,6 +114,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &sweepRepoWorker{Jobs: j})
 	river.AddWorker(workers, &unreadWorker{Jobs: j})
 	river.AddWorker(workers, &waitingWorker{Jobs: j})
+	river.AddWorker(workers, &driftWorker{Jobs: j})
 	config := queue.Config(j.Log)
 	config.Middleware = []rivertype.Middleware{&logged{jobs: j}}
 	config.Workers = workers
@@ -122,6 +124,7 @@ func (j *Jobs) Open(c Config) error {
 		queueSettle: {MaxWorkers: c.Settles},
 		queuePlan:   {MaxWorkers: c.Plans},
 		queueApply:  {MaxWorkers: c.Applies},
+		queueDrift:  {MaxWorkers: 1},
 	}
 	config.PeriodicJobs = []*river.PeriodicJob{river.NewPeriodicJob(
 		river.PeriodicInterval(c.Sweep),

@@ -19,6 +19,7 @@ type Now struct {
 	// Appended counts the writes to ledgers that this process made, Contended the
 	// times that another writer was faster and it had to decide again.
 	Appended, Contended int64
+	Drift               []Drift
 }
 
 // Jobs is how many jobs of a kind are in a state of the queue.
@@ -55,7 +56,8 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 
 // Describe implements prometheus.Collector.
 func (n Now) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{jobsDesc, pendingDesc, runningDesc, appendedDesc, contendedDesc} {
+	roots, failed, checked := driftDescs()
+	for _, d := range []*prometheus.Desc{jobsDesc, pendingDesc, runningDesc, appendedDesc, contendedDesc, roots, failed, checked} {
 		to <- d
 	}
 }
@@ -76,4 +78,7 @@ func (n Now) Collect(to chan<- prometheus.Metric) {
 	}
 	tell(appendedDesc, prometheus.CounterValue, n.Appended)
 	tell(contendedDesc, prometheus.CounterValue, n.Contended)
+	for _, d := range n.Drift {
+		d.collect(to)
+	}
 }

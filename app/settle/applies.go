@@ -24,7 +24,11 @@ func (s *Settler) settleApplies(ctx context.Context, site *usecase.Site, branch 
 		if err != nil {
 			return err
 		}
-		if due && !holds(held[at.Env.Name], commit) {
+		correct, err := s.correctionDueAt(ctx, site, at, commit)
+		if err != nil {
+			return err
+		}
+		if (due || correct) && !holds(held[at.Env.Name], commit) {
 			if err := s.Next.QueueApply(ctx, site.Repo, branch, at.Env.Name, at.Member, commit); err != nil {
 				return err
 			}
@@ -62,6 +66,28 @@ func (s *Settler) due(ctx context.Context, site *usecase.Site, t usecase.Target,
 	if err != nil || !found || run.Apply.Report.Head != t.Commit {
 		return err == nil, err
 	}
+	return s.runDue(ctx, site, run)
+}
+
+// correctionDueAt is CorrectionDue for the newest run, if that is of the newest green commit.
+func (s *Settler) correctionDueAt(ctx context.Context, site *usecase.Site, at usecase.StatusPlace, commit string) (bool, error) {
+	run, found, err := s.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
+	if err != nil || !found || run.Apply.Report.Head != commit {
+		return false, err
+	}
+	return s.CorrectionDue(ctx, site, run)
+}
+
+// CorrectionDue reports whether a run is a drift correction that can continue.
+func (s *Settler) CorrectionDue(ctx context.Context, site *usecase.Site, run KeptRun) (bool, error) {
+	if !applying.OpenCorrection(run.Apply) || run.Apply.Report.Refusal == report.NotGreen {
+		return false, nil
+	}
+	return s.runDue(ctx, site, run)
+}
+
+// runDue reports whether an unfinished run can continue.
+func (s *Settler) runDue(ctx context.Context, site *usecase.Site, run KeptRun) (bool, error) {
 	if run.Status == RunRunning || run.Apply.Fresh {
 		return true, nil // the job resumes it, or plans afresh
 	}
@@ -72,7 +98,7 @@ func (s *Settler) due(ctx context.Context, site *usecase.Site, t usecase.Target,
 		}
 		return s.gateOpened(ctx, site, run.Apply)
 	case report.PlanFailed:
-		return s.groupsEnded(ctx, site, t.Prefix, run.Apply)
+		return s.groupsEnded(ctx, site, run.Apply.Prefix, run.Apply)
 	}
 	return false, nil
 }

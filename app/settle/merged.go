@@ -331,6 +331,18 @@ func (s *Settler) applyNote(p usecase.Policy, run KeptRun) note.Input {
 
 // applyStatus is the status of an apply, which while it runs is pending.
 func applyStatus(run KeptRun) (state, description string) {
+	state, description = runStatus(run)
+	switch {
+	case run.Apply.Correction == nil:
+	case run.Apply.Report.Refusal == report.NotApproved:
+		description = "drift found: its correction waits for approval of plan " + run.Apply.Report.Digest.Short()
+	default:
+		description = note.Description("drift correction: " + description)
+	}
+	return state, description
+}
+
+func runStatus(run KeptRun) (state, description string) {
 	if run.Status == RunRunning && run.Apply.Report.Status == report.Planned {
 		return note.Pending, fmt.Sprintf("applying %s", project.Short(run.Apply.Report.Head))
 	}

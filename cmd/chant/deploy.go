@@ -33,7 +33,7 @@ type runCmd struct {
 
 	Op string `arg:"" optional:"" name:"op" help:"Op to run, from the committed file OP.op.yaml or OP.op.json."`
 
-	DigestFile later `hidden:"" instead:"no step publishes an artifact yet"`
+	DigestFile later `hidden:"" instead:"omit it"`
 }
 
 // Run implements the command.
@@ -72,9 +72,9 @@ func (c *pullEnvCmd) Run(ctx context.Context, h *cli.Host) error {
 type promoteCmd struct {
 	cli.PromoteOptions
 
-	From        later `hidden:"" instead:"no step publishes an artifact yet: use --release"`
-	Component   later `hidden:"" instead:"no step publishes an artifact yet: use --release"`
-	Digest      later `hidden:"" instead:"no step publishes an artifact yet: use --release"`
+	From        later `hidden:"" instead:"deploy what was merged: add --release"`
+	Component   later `hidden:"" instead:"deploy what was merged: add --release"`
+	Digest      later `hidden:"" instead:"deploy what was merged: add --release"`
 	SeedOutputs later `hidden:"" instead:"outputs are read from the roots themselves"`
 	Sandbox     later `hidden:"" instead:"use --isolation"`
 	Param       later `hidden:"" instead:"declare x-bot.envs[].vars"`

@@ -32,6 +32,7 @@ type commands struct {
 	Cancel     cancelCmd     `cmd:"" help:"Cancel a queued or running plan or apply on the server."`
 	Unlock     unlockCmd     `cmd:"" help:"Unlock roots after an interrupted apply whose state cannot be recovered."`
 	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
+	Drift      driftCmd      `cmd:"" help:"Plan the last applied commit to find changes made outside chant."`
 	Audit      auditCmd      `cmd:"" help:"Trace every applied commit to its approvals and verify their signatures, offline."`
 	Ledger     ledgerCmd     `cmd:"" help:"Manage the branch that stores approvals and records."`
 	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Build and verify change-set documents."`

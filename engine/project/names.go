@@ -69,10 +69,24 @@ func RoundOf(gate, name string) int {
 // WaveGate is the gate of wave k; the first wave is 1.
 func WaveGate(gate string, k int) string { return gate + "-wave-" + strconv.Itoa(k) }
 
-var countedGate = regexp.MustCompile(`^(.+?)(?:-(?:round|wave)-[1-9][0-9]*)+$`)
+// DriftGate is a gate in the nth drift correction of a commit; the first is 1.
+func DriftGate(gate string, n int) string { return gate + "-drift-" + strconv.Itoa(n) }
 
-// BaseGate is the gate that one named like a round or a wave is a round or wave of, or a
-// round of such a wave; the gate itself where it is none.
+var driftGate = regexp.MustCompile(`.-drift-([1-9][0-9]{0,8})(?:-(?:round|wave)-[1-9][0-9]*)*$`)
+
+// DriftOf returns the number of the drift correction that a gate belongs to, or 0.
+func DriftOf(gate string) int {
+	m := driftGate.FindStringSubmatch(gate)
+	if m == nil {
+		return 0
+	}
+	n, _ := strconv.Atoi(m[1]) // the pattern admits only numbers
+	return n
+}
+
+var countedGate = regexp.MustCompile(`^(.+?)(?:-(?:round|wave|drift)-[1-9][0-9]*)+$`)
+
+// BaseGate returns a gate's name without the suffixes of rounds, waves and drift corrections.
 func BaseGate(gate string) string {
 	if m := countedGate.FindStringSubmatch(gate); m != nil {
 		return m[1]

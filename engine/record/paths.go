@@ -2,6 +2,7 @@ package record
 
 import (
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -15,6 +16,11 @@ func MergePath(prefix, env, sha string) string { return sharded(prefix+"_merges/
 
 // AppliesPath is where the record of one apply stands.
 func AppliesPath(prefix, env, sha string) string { return sharded(prefix+"_applies/", env, sha) }
+
+// CorrectionPath is the record of the nth drift correction of a commit.
+func CorrectionPath(prefix, env, sha string, n int) string {
+	return sharded(prefix+"_corrections/", env, sha+"-"+strconv.Itoa(n))
+}
 
 // GreenApplyPath is the record of the commit last applied to an environment.
 func GreenApplyPath(prefix, env string) string {

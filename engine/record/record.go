@@ -105,6 +105,8 @@ type Apply struct {
 	// The first release wrote neither.
 	Sources string `json:"sources,omitempty"`
 	Gates   []Gate `json:"gates,omitempty"`
+	// Correction numbers the drift corrections of Commit, from 1. Their Base is Commit too.
+	Correction int `json:"correction,omitempty"`
 }
 
 // Gate is a gate that opened, with what was approved there. Sources may be empty.

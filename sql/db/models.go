@@ -53,6 +53,14 @@ type Delivery struct {
 	OutcomeAt    int64
 }
 
+type DriftCheck struct {
+	RepoKey   string
+	Env       string
+	Member    string
+	CheckedAt int64
+	Result    string
+}
+
 type Plan struct {
 	ID         int64
 	RepoKey    string

@@ -42,6 +42,8 @@ type ApplyInput struct {
 	// WaveGate gates each wave after the first. Wave is the only wave to apply, from 1; 0 means all.
 	WaveGate string
 	Wave     int
+	// Correct names drifted components. If set, the commit must be the last applied one, and they are applied again.
+	Correct []string
 	// Earlier is the previous apply of this environment, if it is stored.
 	Earlier *Apply
 	// Resume is the resume record of an unfinished apply, or nil.
@@ -80,6 +82,8 @@ type Apply struct {
 	AtGate         []string `json:"atGate,omitempty"`
 	// Release is set for a promote.
 	Release *Release `json:"release,omitempty"`
+	// Correction is set for a drift correction.
+	Correction *Correction `json:"correction,omitempty"`
 	// OnlyWave is the only gated wave to apply; 0 means all.
 	OnlyWave int `json:"onlyWave,omitempty"`
 	// Stopped is the previous apply's progress, until this one starts.
@@ -136,7 +140,7 @@ func (a *Apply) finished() bool { return a.Report.Status != report.Planned }
 // decideApply finds, plans and authorises the commit. It leaves the status Planned if there is work
 // to execute.
 func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *planning.Session, error) {
-	t, err := GreenTarget(ctx, st, in)
+	t, err := in.target(ctx, st)
 	if err == nil && in.Found != nil {
 		err = in.Found(t.Commit)
 	}
@@ -144,7 +148,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 		return nil, nil, err
 	}
 	a := &Apply{Branch: in.Branch, Policy: t.Policy, Member: in.Member, Prefix: t.Prefix, Token: st.NewID(), Follows: t.follows, Dir: in.Dir, Stopped: in.stopped(), Round: 1, OnlyWave: in.Wave}
-	a.Op = project.OpGreen(t.Commit, in.Member)
+	a.Op, a.Correction = project.OpGreen(t.Commit, in.Member), t.correction
 	if a.Report, err = report.New(report.Apply, nil, nil); err != nil {
 		return nil, nil, err
 	}
@@ -250,7 +254,7 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 func sessionOf(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, dir string) (*planning.Session, error) {
 	session, err := planning.SessionAt(ctx, st, a.Report.Head, in.Member, dir, planning.PlanInput{
 		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Report.Base, Head: a.Report.Head, Tried: a.Tried,
-		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated(),
+		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated(), Components: a.Correction.components(),
 	})
 	if err == nil {
 		a.components = session.Components()

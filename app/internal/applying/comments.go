@@ -34,7 +34,7 @@ func ReadComments(ctx context.Context, r recording.CommentReader, t Target) erro
 	r.Env, r.Envs, r.Green = t.Policy.Env, t.Policy.Envs, project.OpGreen(t.Commit, r.Member)
 	r.Identity = t.Policy.Identity
 	if r.Answer != nil { // otherwise the apply's own report says why an approval does not count
-		a := &Apply{Policy: t.Policy, Merges: merges, Report: report.Report{Green: &report.Green{Merges: rows}}}
+		a := &Apply{Policy: t.Policy, Merges: merges, Correction: t.correction, Report: report.Report{Green: &report.Green{Merges: rows}}}
 		r.Rule = func(gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 			return RuleAt(ctx, r.Site, a, gateName, doc)
 		}

@@ -124,7 +124,7 @@ func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (b
 	if err != nil {
 		return false, err
 	}
-	at := Opened{Gate: project.ComponentGate(g.Component.Name, declared.Name), Digest: set.Document.Digest}
+	at := Opened{Gate: a.Correction.gate(project.ComponentGate(g.Component.Name, declared.Name)), Digest: set.Document.Digest}
 	p := &Pass{Set: set, Asked: &at, Component: g.Component.Name}
 	a.ComponentGates = append(slices.DeleteFunc(a.ComponentGates, func(old *Pass) bool { return old.Asked.Gate == at.Gate }), p)
 	slices.SortFunc(a.ComponentGates, func(x, y *Pass) int { return strings.Compare(x.Asked.Gate, y.Asked.Gate) })

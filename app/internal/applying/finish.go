@@ -120,8 +120,9 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		if err != nil {
 			return nil, err
 		}
-		if applied != nil && applied.Commit == done.Commit {
-			return nil, nil
+		files, err := a.recordFiles(snap, done, applied)
+		if err != nil || len(files) == 0 {
+			return nil, err
 		}
 		token := a.Token
 		if via == record.ViaNothing {
@@ -129,10 +130,6 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		}
 		if err := record.Fence(done.Commit, repository.SHAs(line), attempt, applied, token); err != nil {
 			return nil, &failure.Refusal{Message: err.Error()}
-		}
-		files := []ledger.File{
-			{Path: record.GreenApplyPath(a.Prefix, done.Env), Content: done.JSON()},
-			{Path: record.AppliesPath(a.Prefix, done.Env, done.Commit), Content: done.JSON()},
 		}
 		if len(a.Report.Members) > 0 && via != record.ViaNothing {
 			more, _, err := gating.ApprovalFiles(a.Prefix, a.Set.Document, a.Set.Shown())
@@ -144,6 +141,20 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		return files, nil
 	})
 	return repository.Pushed(written, err)
+}
+
+// recordFiles returns the files that record an apply, or none if the ledger has them.
+func (a *Apply) recordFiles(snap *ledger.Snapshot, done record.Apply, last *record.Apply) ([]ledger.File, error) {
+	switch {
+	case a.Correction != nil:
+		return a.correctionFiles(snap, done)
+	case last != nil && last.Commit == done.Commit:
+		return nil, nil
+	}
+	return []ledger.File{
+		{Path: record.GreenApplyPath(a.Prefix, done.Env), Content: done.JSON()},
+		{Path: record.AppliesPath(a.Prefix, done.Env, done.Commit), Content: done.JSON()},
+	}, nil
 }
 
 // passedGates lists the gates that opened, in this apply and in earlier ones of the commit.

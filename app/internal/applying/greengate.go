@@ -2,7 +2,6 @@ package applying
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -41,9 +40,9 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 }
 
 // greenRule excludes the authors of the commit's merges and requires no review. While a merge has no
-// record, its authors are unknown and no approval counts.
+// record, its authors are unknown and no approval counts. A correction has no authors or reviews.
 func (a *Apply) greenRule() *gate.ReviewRule {
-	if !a.Policy.ReviewRules {
+	if !a.Policy.ReviewRules || a.Correction != nil {
 		return nil
 	}
 	var authors []string
@@ -75,7 +74,9 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 		message = report.PlanChangedMessage(op, gateName, out.Basis.PlanDigest, now, sign) + out.Difference
 	}
 	if out.Code == gate.CodeNotApproved || out.Code == gate.CodeRevoked || out.Code == gate.CodeTooFew {
-		message = report.NotCoveredMessage(op, gateName, now, covered, sign)
+		if message = report.NotCoveredMessage(op, gateName, now, covered, sign); a.Correction != nil {
+			message = a.driftMessage(covered, sign)
+		}
 	}
 	if out.Code == gate.CodeRevoked {
 		message = "At this gate, " + out.Message + ". " + message
@@ -95,7 +96,7 @@ func (a *Apply) describe() string {
 	for _, m := range a.Report.Members {
 		names = append(names, m.Member)
 	}
-	return fmt.Sprintf("green commit %s: %s", project.Short(a.Report.Head), strings.Join(names, ", "))
+	return a.title() + ": " + strings.Join(names, ", ")
 }
 
 // nothingToApply records a commit without changes as applied.

@@ -264,6 +264,9 @@ func (a *Apply) title() string {
 	if a.Release != nil {
 		return "the release of " + project.Short(a.Report.Head)
 	}
+	if a.Correction != nil {
+		return "the drift correction of " + project.Short(a.Report.Head)
+	}
 	return "green commit " + project.Short(a.Report.Head)
 }
 

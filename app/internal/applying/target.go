@@ -31,6 +31,8 @@ type Target struct {
 	tried []string
 	// held has the members that an earlier promote held for rounds.
 	held map[string]int
+	// correction is set if the commit is applied again to correct drift.
+	correction *Correction
 }
 
 // GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
@@ -178,7 +180,7 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 	}
 	var t Target
 	err = t.bind(ApplyInput{Branch: a.Branch, Env: a.Policy.Env.Name}, st.DefaultEnv, d, atBase)
-	return t.Policy, err
+	return a.Correction.rename(t.Policy), err
 }
 
 func notGreen(commit, branch string, counting green.Counting) string {

@@ -16,6 +16,10 @@ import (
 // explainUncovered adds to the verdicts, and to the report, why a pull request's approval
 // does not cover a member.
 func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, covered cover.Report) error {
+	if a.Correction != nil {
+		a.explainDrift(covered)
+		return nil
+	}
 	links, revs := recording.DiffLinks{Site: site}, planning.NewRevisions(st, site, a.Policy.Env, a.Member, a.Set.Shown())
 	for i, v := range covered.Members {
 		if v.Status != cover.Uncovered {

@@ -26,7 +26,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	switch {
 	case env.RequireReview && !ofPull && !ofGreen:
 		return nil, &failure.Refusal{Message: report.NotEnforcedMessage([]string{gating.NoReviewsRule})}
-	case in.Site.Forge == nil:
+	case in.Site.Forge == nil, ofGreen && project.DriftOf(a.Gate) > 0:
 		return nil, nil
 	case ofPull:
 		return in.pullRule(ctx, env, number)

@@ -36,6 +36,8 @@ type Apply struct {
 	Timestamp string     `json:"timestamp"`
 	Via       string     `json:"via"`
 	Approvals []Approval `json:"approvals"`
+	// Correction numbers a drift correction of the commit, from 1.
+	Correction int `json:"correction,omitempty"`
 }
 
 // Approval is one that was valid at the time of an apply.
@@ -178,8 +180,16 @@ func (e *environment) audit(ctx context.Context) error {
 			e.gap(r.Commit, codeMissing, fmt.Sprintf("no apply is recorded for the commits from %s to its base %s", project.Short(previous), project.Short(r.Base)))
 		}
 		previous = r.Commit
-		if err := e.trace(ctx, r); err != nil {
-			return err
+		corrections, err := repository.ReadCorrections(e.snap, e.prefix, e.name, r.Commit)
+		if err != nil {
+			e.gap(r.Commit, codeUnreadable, "a drift correction: "+err.Error())
+		}
+		for i, applied := range append([]record.Apply{r}, corrections...) {
+			if i > 0 && (applied.Correction != i || applied.Commit != r.Commit || applied.Base != r.Commit || applied.Via != record.ViaGate && applied.Via != record.ViaNothing) {
+				e.gap(r.Commit, codeUnreadable, fmt.Sprintf("the record of drift correction %d was edited", i))
+			} else if err := e.trace(ctx, applied); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

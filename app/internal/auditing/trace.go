@@ -39,6 +39,7 @@ func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 	}
 	e.report.Applies = append(e.report.Applies, Apply{
 		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
+		Correction: r.Correction,
 	})
 	return err
 }
@@ -141,6 +142,9 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 	for i, g := range slices.Concat(inferred, t.record.Gates) {
 		if project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.member) {
 			t.fail(codeUncovered, "its record names "+g.Op+", which is not a gate of this commit")
+			continue
+		}
+		if project.DriftOf(g.Gate) != t.record.Correction { // a gate of another apply of this commit
 			continue
 		}
 		q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, OnlyEnv: t.policy.OnlyEnv, Rule: t.policy.Rule(g.Op, g.Gate)}

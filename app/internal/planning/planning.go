@@ -32,6 +32,8 @@ type PlanInput struct {
 	// Tried lists commits in the range with an unfinished apply. Differences from them are selected
 	// too.
 	Tried []string
+	// Components are selected whether or not they changed.
+	Components []string
 	// Only are the members to plan, of those the change selects; nil is all.
 	Only []string
 	// WaveByWave plans each wave after the previous one applies, which disables groups.

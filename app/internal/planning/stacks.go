@@ -9,9 +9,14 @@ import (
 // PlanStacks plans every step of the environment that is not a Terraform root, changed or not.
 // Roots are only read.
 func (s *Session) PlanStacks(ctx context.Context) (*PlanSet, error) {
-	var all graph.Changes
 	only := *s
 	only.in.Only = append([]string{}, s.in.scope.stacks()...)
+	return only.PlanAll(ctx)
+}
+
+// PlanAll plans every component of the environment, changed or not.
+func (s *Session) PlanAll(ctx context.Context) (*PlanSet, error) {
+	var all graph.Changes
 	for _, c := range s.in.Project.Components {
 		if !c.Disabled {
 			all.Components = append(all.Components, c.Name)
@@ -21,5 +26,5 @@ func (s *Session) PlanStacks(ctx context.Context) (*PlanSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	return only.plan(ctx, selection, s.Warnings(selection.Order()))
+	return s.plan(ctx, selection, s.Warnings(selection.Order()))
 }

@@ -171,7 +171,10 @@ func (t *tracer) approvalOf(ctx context.Context, change baseChange, member strin
 		if err != nil {
 			return nil, record.Reliance{}, err
 		}
-		candidates = append(candidates, slices.DeleteFunc(lines, func(l gate.Record) bool { return !l.IsResolution() || l.PlanDigest.IsZero() })...)
+		candidates = append(candidates, slices.DeleteFunc(lines, func(l gate.Record) bool {
+			// The approver of a drift correction may have written the code.
+			return !l.IsResolution() || l.PlanDigest.IsZero() || project.DriftOf(l.Gate) > 0
+		})...)
 	}
 	for _, c := range candidates {
 		doc := gating.ApprovedDocument(t.snap, t.prefix(), c)

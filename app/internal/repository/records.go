@@ -51,6 +51,17 @@ func ReadApply(snap *ledger.Snapshot, prefix, env, sha string) (*record.Apply, e
 	return read(snap, record.AppliesPath(prefix, env, sha), record.ParseApply)
 }
 
+// ReadCorrections returns the records of a commit's drift corrections, oldest first.
+func ReadCorrections(snap *ledger.Snapshot, prefix, env, sha string) (all []record.Apply, err error) {
+	for {
+		next, err := read(snap, record.CorrectionPath(prefix, env, sha, len(all)+1), record.ParseApply)
+		if err != nil || next == nil {
+			return all, err
+		}
+		all = append(all, *next)
+	}
+}
+
 // ReadMerge returns the record of a commit, or nil if it has none.
 func ReadMerge(snap *ledger.Snapshot, prefix, env, sha string) (*record.Merge, error) {
 	return read(snap, record.MergePath(prefix, env, sha), record.ParseMerge)

@@ -1,0 +1,182 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// DriftOptions are those of `chant drift`.
+type DriftOptions struct {
+	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared."`
+	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Apply  bool   `help:"Correct the drift. The correction waits for an approval of its plan; approve it and run this again."`
+	Forge  string `placeholder:"FORGE" help:"Forge to check approvers with and to read approve comments from: github, gitlab or forgejo."`
+	JSON   bool   `name:"json" help:"Print the result as JSON."`
+
+	Run RunOptions `embed:""`
+}
+
+// driftResult is the JSON output of chant drift.
+type driftResult struct {
+	Env       string              `json:"env"`
+	Member    string              `json:"member,omitempty"`
+	Commit    string              `json:"commit"`
+	Drifted   bool                `json:"drifted"`
+	Members   []drift.Member      `json:"members"`
+	ChangeSet *changeset.Document `json:"changeSet"`
+	// Correction is the report of --apply.
+	Correction *report.Report `json:"correction,omitempty"`
+}
+
+// Drift plans the last applied commit. It exits with 3 if drift remains, and with 1 if a root could not be checked.
+func Drift(ctx context.Context, h *Host, o DriftOptions) error {
+	c, err := h.openWith(ctx, o.Forge)
+	if err != nil {
+		return err
+	}
+	head, err := c.resolve(ctx, "HEAD")
+	if err != nil {
+		return err
+	}
+	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Member: o.Member}, head)
+	if err != nil {
+		return err
+	}
+	st, _, err := h.stage(ctx, c, o.Run, where.env)
+	if err != nil {
+		return err
+	}
+	result, err := h.checkDrift(ctx, c, st, where)
+	if err != nil {
+		return err
+	}
+	out := driftResult{
+		Env: where.env, Member: where.member, Commit: result.Commit, Drifted: len(result.Components()) > 0,
+		Members: append([]drift.Member{}, result.Members...), ChangeSet: result.Report.ChangeSet,
+	}
+	if !o.JSON {
+		h.printDrift(where.env, result)
+	}
+	code := Done
+	switch {
+	case out.Drifted && o.Apply:
+		a, err := h.correct(ctx, c, st, where, result)
+		if err != nil {
+			return refusedIsFailed(err)
+		}
+		if out.Correction, code = &a.Report, a.Report.ExitCode(); !o.JSON {
+			h.printCorrection(a)
+		}
+	case out.Drifted:
+		code = Refused
+		h.progress("to correct it, run this command with --apply; to keep it, change the code to match")
+	}
+	if len(result.Unchecked()) > 0 {
+		code = Failed
+	}
+	if o.JSON {
+		err = h.json(out)
+	}
+	if err == nil && code != Done {
+		return &ExitError{Code: code}
+	}
+	return err
+}
+
+func (h *Host) checkDrift(ctx context.Context, c *checkout, st *usecase.Stage, where target) (drift.Result, error) {
+	dir, remove, err := c.runDir()
+	if err != nil {
+		return drift.Result{}, err
+	}
+	defer remove()
+	result, err := drift.Check(ctx, (*stage.Stage)(st), drift.Input{
+		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Dir: dir, Progress: h.progress,
+	})
+	if errors.Is(err, drift.ErrNotApplied) {
+		return result, fmt.Errorf("%s: %w, so there is nothing to compare with; merge a change, or run chant components promote --release", where.env, err)
+	}
+	return result, refusedIsFailed(err)
+}
+
+func (h *Host) correct(ctx context.Context, c *checkout, st *usecase.Stage, where target, result drift.Result) (*usecase.Apply, error) {
+	in := usecase.ApplyInput{
+		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: result.Commit,
+		Correct: result.Components(), ReadComments: true, Progress: h.progress, Journal: &following{host: h},
+	}
+	a, err := h.applyUntilSettled(ctx, c, st, in)
+	if a != nil && err != nil && a.Passes() != nil { // say what was applied before the error
+		interrupted(&a.Report, a.Passes(), err)
+		return a, nil
+	}
+	return a, err
+}
+
+func (h *Host) printDrift(env string, result drift.Result) {
+	for _, m := range result.Members {
+		switch m.Status {
+		case drift.InSync:
+		case drift.Drifted:
+			h.sayf("%s has drifted; a correction would:", m.Member)
+			h.printChanges(result.Report, m.Member)
+		case drift.Unknown, drift.Failed:
+			h.sayf("%s was not checked: %s", m.Member, m.Reason)
+		}
+	}
+	h.sayf("%s at %s: %d drifted, %d in sync, %d not checked", env, project.Short(result.Commit),
+		len(result.With(drift.Drifted)), len(result.With(drift.InSync)), len(result.With(drift.Unknown))+len(result.With(drift.Failed)))
+}
+
+// printChanges prints a member's changes with their attributes.
+func (h *Host) printChanges(r report.Report, member string) {
+	for _, e := range r.ChangeSet.EntriesOf(member) {
+		if !changes.Changing(e) {
+			continue
+		}
+		h.sayf("  %s", changes.Title(e))
+		for _, attribute := range e.Attributes {
+			for _, line := range changes.Attribute(attribute) {
+				h.sayf("      %s", line)
+			}
+		}
+	}
+	h.printDetails(r, member)
+}
+
+func (h *Host) printCorrection(a *usecase.Apply) {
+	for _, w := range a.AllWarnings() {
+		h.warnf("%s", w)
+	}
+	h.sayf("correction %d: %s", a.Correction.Number, a.Report.Status)
+	waiting := false
+	for at, pass := range a.AllWaiting() {
+		waiting = true
+		plans := report.Report{ChangeSet: pass.Set.Document, Details: pass.Set.Details()}
+		for _, m := range plans.ChangeSet.Members {
+			h.sayf("%s:", m.Member)
+			h.printChanges(plans, m.Member)
+		}
+		if len(a.Policy.Refuse) == 0 {
+			h.sayf("to approve it: %s%s", report.CommandLine(a.Op, at.Gate, at.Digest, "", false), applying.SignFlags(a, a.Policy))
+		}
+	}
+	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved) {
+		h.sayf("%s", a.Report.Message)
+	}
+	if waiting {
+		return
+	}
+	for _, m := range a.Report.Members {
+		h.sayf("  %s: %s", m.Member, memberLine(m))
+	}
+}

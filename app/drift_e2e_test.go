@@ -1,0 +1,115 @@
+//go:build e2e
+
+package app_test
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/config"
+)
+
+// editState changes a root as if someone had bypassed chant.
+func (w *world) editState(root, old, now string) {
+	w.t.Helper()
+	state, err := os.ReadFile(w.StateFile(root))
+	if err == nil {
+		err = os.WriteFile(w.StateFile(root)+".new", []byte(strings.ReplaceAll(string(state), old, now)), 0o600)
+	}
+	if err == nil {
+		err = os.Rename(w.StateFile(root)+".new", w.StateFile(root))
+	}
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) body(path string) string {
+	w.t.Helper()
+	request, err := http.NewRequestWithContext(w.ctx, http.MethodGet, "http://"+w.addr+path, http.NoBody)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return string(text)
+}
+
+func (w *world) awaitDriftedRoots(count string) {
+	w.t.Helper()
+	metric := regexp.MustCompile(`(?m)^chant_drift_roots\{env="prod",member="",repository="\S+/acme/infra"\} ` + count + `$`)
+	w.await(count+" drifted roots", func() bool { return metric.MatchString(w.body("/metrics")) })
+}
+
+// awaitCorrection returns the approve line on the page that a commit's status links to.
+func (w *world) awaitCorrection(commit, gate string) (line string) {
+	w.t.Helper()
+	pattern := regexp.MustCompile(`chant approve green-` + commit[:12] + " " + gate + ` --plan jcs1-sha256:[0-9a-f]{64}`)
+	w.await("a correction at "+gate, func() bool {
+		status := w.Repo.Status(commit, "chant/apply")
+		if status.State == "pending" && strings.HasPrefix(status.Description, "drift found") {
+			line = pattern.FindString(w.body(strings.TrimPrefix(status.TargetURL, "http://"+anyPort)))
+		}
+		return line != ""
+	})
+	return line
+}
+
+func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	defer w.serveTuned(tuning{sweep: time.Second, config: func(c *config.Config) { c.Drift.Interval = config.Duration(3 * time.Second) }})()
+	pr := w.propose("wider", "app", "listens in", "serves")
+	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "pr-1")))
+	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
+	merge, err := pr.Merge("merge", w.Alice)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.green(merge)
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.awaitDriftedRoots("0")
+
+	// The correction has the plan that was approved for the pull request.
+	w.editState("app", "serves", "listens in")
+	w.awaitDriftedRoots("1")
+	line := w.awaitCorrection(merge, "pr-apply-drift-1")
+	w.holds("app", "service", "listens in 10.0.0.0/16")
+	must(t)(w.Forge.As(w.Alice).CommitComment(w.Repo, merge, line))
+	w.awaitStatus(merge, "chant/apply", "success", "drift correction: ")
+	w.holds("app", "service", "serves 10.0.0.0/16")
+	w.awaitDriftedRoots("0")
+
+	// Drift that goes away closes its gate.
+	w.editState("app", "serves", "listens in")
+	w.awaitCorrection(merge, "pr-apply-drift-2")
+	w.editState("app", "listens in", "serves")
+	w.awaitStatus(merge, "chant/apply", "success", "drift correction: nothing to apply")
+	w.editState("app", "serves", "listens in")
+	w.awaitCorrection(merge, "pr-apply-drift-3")
+	w.holds("app", "service", "listens in 10.0.0.0/16")
+
+	// A waiting correction does not hold up a merge.
+	next := w.propose("again", "app", "serves", "answers in")
+	must(t)(w.Forge.As(w.Alice).Comment(next, w.approveLineOf(next, "pr-2")))
+	w.await("the second approval", func() bool { return strings.Contains(w.Repo.Comments(next.Number)[0].Body, "Approved by") })
+	if merge, err = next.Merge("merge", w.Alice); err != nil {
+		t.Fatal(err)
+	}
+	w.green(merge)
+	w.awaitStatus(next.Head(), "chant/apply", "success", "applied")
+	w.holds("app", "service", "answers in 10.0.0.0/16")
+	w.awaitDriftedRoots("0")
+}

@@ -1,0 +1,79 @@
+package facts
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// Drift is the latest drift check of an environment.
+type Drift struct {
+	Env       string    `json:"-"`
+	Member    string    `json:"-"` // of the workspace
+	CheckedAt time.Time `json:"-"`
+	// Commit is the applied commit that was planned. It may be empty if Error is set.
+	Commit string `json:"commit"`
+	// Roots are the roots and other steps that have drifted.
+	Roots []string `json:"roots"`
+	// Components are those of Roots.
+	Components []string `json:"components"`
+	// Error says why the check is incomplete. Roots may be set too.
+	Error string `json:"error,omitempty"`
+	// RunID is the correction that is running, waiting or failed, or 0.
+	RunID int64 `json:"-"`
+}
+
+// Drift returns the latest check of each environment of a repository. There are none without a schedule.
+func (f *Facts) Drift(ctx context.Context, repoKey string) ([]Drift, error) {
+	rows, err := store.NewDriftChecks(f.DB).List(ctx, repoKey)
+	if err != nil {
+		return nil, err
+	}
+	checks := make([]Drift, len(rows))
+	for i, row := range rows {
+		checks[i] = Drift{Env: row.Env, Member: row.Member, CheckedAt: row.CheckedAt}
+		if err := json.Unmarshal([]byte(row.Result), &checks[i]); err != nil {
+			return nil, fmt.Errorf("drift check of %s: %w", row.Env, err)
+		}
+		if len(checks[i].Roots) == 0 {
+			continue
+		}
+		if checks[i].RunID, err = f.openCorrection(ctx, row.RunTarget); err != nil {
+			return nil, err
+		}
+	}
+	return checks, nil
+}
+
+func (f *Facts) openCorrection(ctx context.Context, t store.RunTarget) (int64, error) {
+	var run settle.KeptRun
+	row, err := f.Runs.Newest(ctx, t)
+	if errors.Is(err, store.ErrNotFound) {
+		return 0, nil
+	}
+	if err == nil {
+		run, err = keptRun(row)
+	}
+	if err != nil || !applying.OpenCorrection(run.Apply) {
+		return 0, err
+	}
+	return run.ID, nil
+}
+
+// SaveDrift replaces the check of an environment.
+func (f *Facts) SaveDrift(ctx context.Context, tx *sql.Tx, repoKey string, d Drift) error {
+	result, err := json.Marshal(d)
+	if err != nil {
+		return fmt.Errorf("storing the drift check of %s: %w", d.Env, err)
+	}
+	return store.NewDriftChecks(f.DB).Put(ctx, tx, store.DriftCheck{
+		RunTarget: store.RunTarget{RepoKey: repoKey, Env: d.Env, Member: d.Member}, CheckedAt: d.CheckedAt, Result: string(result),
+	})
+}

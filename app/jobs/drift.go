@@ -1,0 +1,230 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// queueDrift has one worker, so that checks never occupy those of pull requests.
+const queueDrift = "drift"
+
+// driftArgs checks the environments of a repository whose last check is too old.
+type driftArgs struct {
+	RepoKey string `json:"repo"`
+}
+
+// Kind implements river.JobArgs.
+func (driftArgs) Kind() string { return "drift" }
+
+// InsertOpts implements river.JobArgsWithInsertOpts.
+func (driftArgs) InsertOpts() river.InsertOpts { return once(queueDrift) }
+
+func (j *Jobs) driftIsOld(d facts.Drift) bool {
+	return j.Stage.Now().Sub(d.CheckedAt) >= j.config.DriftInterval
+}
+
+// visitDrift queues a check if one is due, or if changed refs may have added an environment.
+func (s *repoSweep) visitDrift(ctx context.Context) error {
+	key := s.visits.repoKey
+	checks, err := s.Facts.Drift(ctx, key)
+	switch {
+	case err != nil:
+		return err
+	case s.config.DriftInterval == 0:
+		return s.deleteDrift(ctx, key, checks)
+	case slices.ContainsFunc(checks, s.driftIsOld):
+		return s.insert(ctx, driftArgs{RepoKey: key})
+	}
+	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: s.config.DriftInterval}, func() (bool, error) {
+		return false, s.insert(ctx, driftArgs{RepoKey: key})
+	})
+}
+
+func (j *Jobs) deleteDrift(ctx context.Context, repoKey string, checks []facts.Drift) error {
+	for _, d := range checks {
+		if err := j.DB.InTx(ctx, func(tx *sql.Tx) error {
+			return store.NewDriftChecks(j.DB).Delete(ctx, tx, store.RunTarget{RepoKey: repoKey, Env: d.Env, Member: d.Member})
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type driftWorker struct {
+	river.WorkerDefaults[driftArgs]
+	*Jobs
+}
+
+// Timeout implements river.Worker. Each root has the plan timeout.
+func (*driftWorker) Timeout(*river.Job[driftArgs]) time.Duration { return applyTimeout }
+
+// Work checks the due environments in turn, and deletes the checks of removed ones.
+func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error {
+	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	if err != nil || w.config.DriftInterval == 0 {
+		return w.later(err)
+	}
+	stored, err := w.Facts.Drift(ctx, job.Args.RepoKey)
+	if err != nil {
+		return err
+	}
+	branches, err := w.branches(ctx, site.Repo, site.DefaultBranch)
+	if err != nil {
+		return err
+	}
+	for _, branch := range branches {
+		bound, _, err := site.BoundNow(ctx, branch)
+		if errors.Is(err, usecase.ErrGone) {
+			continue
+		} else if usecase.ForPeople(err) != nil {
+			return nil //nolint:nilerr // the branch's status reports an invalid declaration
+		} else if err != nil {
+			return w.later(err)
+		}
+		for _, at := range bound.Places(branch, w.Stage.DefaultEnv) {
+			if at.Env.InCI() { // the server has no credentials for it
+				continue
+			}
+			i := slices.IndexFunc(stored, func(d facts.Drift) bool { return d.Env == at.Env.Name && d.Member == at.Member })
+			due := i < 0 || w.driftIsOld(stored[i])
+			if i >= 0 {
+				stored = slices.Delete(stored, i, i+1)
+			}
+			if due {
+				if err := w.check(ctx, site, branch, at); err != nil {
+					return w.later(err)
+				}
+			}
+		}
+	}
+	return w.deleteDrift(ctx, job.Args.RepoKey, stored)
+}
+
+// check stores one environment's result and queues its correction. It stores nothing while an apply
+// runs, so that a later sweep checks again.
+func (w *driftWorker) check(ctx context.Context, site *usecase.Site, branch string, at usecase.StatusPlace) error {
+	last, _, err := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
+	if err != nil || last.Status == settle.RunRunning {
+		return err
+	}
+	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
+	defer os.RemoveAll(dir)
+	result, err := usecase.Survive(func() (*drift.Result, error) {
+		result, err := drift.Check(runctl.With(ctx, w.timeouts()), (*stage.Stage)(w.Stage), drift.Input{
+			Site: site, Branch: branch, Env: at.Env.Name, Member: at.Member, Dir: dir,
+		})
+		return &result, err
+	})
+	if errors.Is(err, drift.ErrNotApplied) || errors.Is(err, drift.ErrOverlapped) {
+		return nil
+	}
+	if _, early := waits(err); early || ctx.Err() != nil {
+		return errors.Join(err, ctx.Err())
+	}
+	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now()}
+	if err != nil {
+		d.Error = w.Stage.Words(ctx, err)
+	} else {
+		summarize(&d, *result)
+	}
+	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
+	return w.DB.InTx(ctx, func(tx *sql.Tx) error {
+		if err := w.Facts.SaveDrift(ctx, tx, site.Repo.Key(), d); err != nil || !at.Env.ApplyOnMerge || !needsCorrection(d, last.Apply) {
+			return err
+		}
+		_, err := w.client.InsertTx(ctx, tx, ApplyArgs{RepoKey: site.Repo.Key(), Branch: branch, Env: d.Env, Member: d.Member, Commit: d.Commit, Drift: true}, nil)
+		return err
+	})
+}
+
+func summarize(d *facts.Drift, result drift.Result) {
+	d.Commit, d.Components = result.Commit, result.Components()
+	for _, m := range result.With(drift.Drifted) {
+		d.Roots = append(d.Roots, m.Member)
+	}
+	var problems []string
+	for _, m := range result.Unchecked() {
+		problems = append(problems, m.Member+": "+m.Reason)
+	}
+	d.Error = strings.Join(problems, "\n")
+}
+
+// needsCorrection reports whether a check starts a correction. last is the environment's newest run, or nil.
+func needsCorrection(d facts.Drift, last *usecase.Apply) bool {
+	if !applying.OpenCorrection(last) {
+		return len(d.Roots) > 0
+	}
+	if len(d.Roots) == 0 {
+		return d.Error == "" // it finds no changes, which closes its gate
+	}
+	return last.Report.Status != report.Failed // a failed apply is never retried automatically
+}
+
+// correction returns the components that an apply job corrects, or none for an ordinary apply.
+func (w *applyWorker) correction(ctx context.Context, in usecase.ApplyInput, a ApplyArgs, last settle.KeptRun) ([]string, error) {
+	if a.Drift {
+		d, _, err := w.driftOf(ctx, a)
+		switch {
+		case err != nil:
+			return nil, err
+		case !needsCorrection(d, last.Apply):
+			return nil, usecase.Refusef("the drift of %s needs no new correction", a.Env)
+		case len(d.Roots) > 0:
+			return d.Components, nil
+		}
+		return last.Apply.Correction.Components, nil
+	}
+	if !applying.OpenCorrection(last.Apply) {
+		return nil, nil
+	}
+	t, err := w.Stage.GreenTarget(ctx, in)
+	if err != nil || !t.Done || t.Commit != last.Apply.Report.Head {
+		return nil, err
+	}
+	if due, err := w.Settler.CorrectionDue(ctx, in.Site, last); err != nil || !due && !a.asked() {
+		return nil, err
+	}
+	return last.Apply.Correction.Components, nil
+}
+
+func (w *applyWorker) driftOf(ctx context.Context, a ApplyArgs) (facts.Drift, bool, error) {
+	checks, err := w.Facts.Drift(ctx, a.RepoKey)
+	i := slices.IndexFunc(checks, func(d facts.Drift) bool { return d.Env == a.Env && d.Member == a.Member })
+	if i < 0 {
+		return facts.Drift{}, false, err
+	}
+	return checks[i], true, nil
+}
+
+// clearDrift returns a write that removes the roots of a successful apply from the stored check.
+func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *usecase.Apply) (func(*sql.Tx) error, error) {
+	d, found, err := w.driftOf(ctx, a)
+	return func(tx *sql.Tx) error {
+		if s := done.Report.Status; !found || s != report.Applied && s != report.Nothing {
+			return nil
+		}
+		d.Roots = slices.DeleteFunc(d.Roots, func(root string) bool {
+			return slices.ContainsFunc(done.Report.Members, func(m report.Member) bool { return m.Member == root })
+		})
+		return w.Facts.SaveDrift(ctx, tx, a.RepoKey, d)
+	}, err
+}
