@@ -4,7 +4,7 @@ import "testing"
 
 func TestDriftGatesKeepTheRulesOfTheirDeclaredGate(t *testing.T) {
 	t.Parallel()
-	env, identity := Env{Gate: "pr-apply"}, &Identity{Gates: map[string]{"pr-apply": {}, "manual": {}}}
+	env, identity := Env{Gate: "pr-apply"}, &Identity{Gates: map[string]GateRule{"pr-apply": {}, "manual": {}}}
 	for gate, want := range map[string]int{
 		DriftGate("pr-apply", 1):                    1,
 		RoundGate(DriftGate("pr-apply", 12), 2):     12,

@@ -56,6 +56,7 @@ func installed(t *testing.T, d *store.DB) {
 			store.NewPosts(d).Put(ctx, tx, repo.Key(), "note", store.Post{Hash: "h", PostedAt: at}),
 			store.NewAudit(d).Record(ctx, tx, store.AuditEntry{At: at, Action: "approve"}),
 			store.NewReports(d).Put(ctx, tx, store.Report{Repo: "acme/infra", RunID: "r", Body: []byte("{}")}, at),
+			store.NewDriftChecks(d).Put(ctx, tx, store.DriftCheck{RunTarget: target, CheckedAt: at, Result: "{}"}),
 			store.NewSettings(d).Put(ctx, tx, "k", []byte("v"), at))
 	})
 	if err != nil {

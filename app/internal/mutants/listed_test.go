@@ -66,11 +66,11 @@ var gates = []mutant{
 	},
 	{
 		name: "a rule for a gate leaves its rounds open", function: "countedGate",
-		old: "(?:round|wave)", new: "(?:wave)", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
+		old: "(?:round|wave|drift)", new: "(?:wave|drift)", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 	{
 		name: "a rule for a gate leaves its waves open", function: "countedGate",
-		old: "(?:round|wave)", new: "(?:round)", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
+		old: "(?:round|wave|drift)", new: "(?:round|drift)", killers: "./app/internal/applying ./app/internal/approving", run: "TestIdentity",
 	},
 	{
 		name: "a rule for the gate of a component leaves its rounds open", function: "Question",
