@@ -21,6 +21,7 @@ import (
 // commands is the command line. Every Run may take a context.Context, which
 // ends with the first signal, and a *cli.Host.
 type commands struct {
+	Init       initCmd       `cmd:"" help:"Scan this repository and write its declaration."`
 	Serve      Serve         `cmd:"" help:"Serve webhooks and pages."`
 	Demo       Demo          `cmd:"" help:"Run a local demo, from pull request to apply."`
 	Components componentsCmd `cmd:"" help:"Plan and apply the components of this checkout."`

@@ -19,6 +19,8 @@ type Component struct {
 	// Excluded says why the component is not part of the environment at hand. Disabled is
 	// set with it.
 	Excluded string
+	// Plain says that the component is implied by a root. File is then the config.
+	Plain bool
 
 	refs []Read
 }

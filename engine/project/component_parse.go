@@ -27,15 +27,7 @@ func ParseComponent(n *Node) (*Component, error) {
 	c.Name = o.requiredName("name", componentPattern, nameWords)
 	c.Disabled = !o.boolean("enabled", true)
 	o.required("dependsOn", "write [] when it depends on nothing")
-	c.DependsOn = o.words("dependsOn", func(s string) string {
-		switch {
-		case s == c.Name && s != "":
-			return "a component can't depend on itself"
-		case !componentPattern.MatchString(s):
-			return "use " + nameWords
-		}
-		return ""
-	})
+	c.DependsOn = o.words("dependsOn", badDependency(c.Name))
 	r.metadata(o)
 	o.required("deploy", "give at least one phase with its steps")
 	o.nonEmpty("deploy", "give at least one phase with its steps")
@@ -47,6 +39,18 @@ func ParseComponent(n *Node) (*Component, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+func badDependency(of string) func(string) string {
+	return func(s string) string {
+		switch {
+		case s == of && s != "":
+			return "a component can't depend on itself"
+		case !componentPattern.MatchString(s):
+			return "use " + nameWords
+		}
+		return ""
+	}
 }
 
 // metadata checks the fields chant reads and we only pass by.

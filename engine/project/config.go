@@ -13,6 +13,8 @@ type Terraform struct {
 	CallModuleType string // local or none
 	Compose        string // auto or off
 	Roots          map[string]Root
+	// PlainRoots gives each root that no component deploys a component of the same name.
+	PlainRoots bool
 }
 
 // Root is one terraform root. Dir is relative to the project; var files are
@@ -36,4 +38,10 @@ type Root struct {
 	Watch []string `json:"watch,omitempty"`
 	// Volatile lists globs of attributes and outputs that differ in every plan.
 	Volatile []string `json:"volatile,omitempty"`
+	// BackendFiles are relative to Dir. Loading merges them into BackendConfig.
+	BackendFiles []string `json:"backendFiles,omitempty"`
+	// DependsOn lists the components that a plain root applies after.
+	DependsOn []string `json:"dependsOn,omitempty"`
+	// Plain says that the root's component is implied by PlainRoots.
+	Plain bool `json:"plain,omitempty"`
 }

@@ -39,7 +39,7 @@ func (r *reader) terraform(n *Node) *Terraform {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "terraform", false, "binary", "callModuleType", "compose", "roots")
+	o, ok := r.object(n, "terraform", false, "binary", "callModuleType", "compose", "plainRoots", "roots")
 	if !ok {
 		return nil
 	}
@@ -48,6 +48,7 @@ func (r *reader) terraform(n *Node) *Terraform {
 		Compose: o.oneOf("compose", "auto", "off"),
 		Roots:   map[string]Root{},
 	}
+	t.PlainRoots = o.boolean("plainRoots", false)
 	if t.CallModuleType = o.text("callModuleType"); t.CallModuleType == "all" {
 		o.fail("callModuleType", "use local or none", `"all" is not allowed`)
 	} else {
@@ -71,7 +72,7 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 		r.fail(f.Line, field, next, "root name %q is not allowed", f.Name)
 	}
 	o, ok := r.object(f.Value, field, false, "dir", "workspace", "varFiles", "backendConfig", "delete", "estate",
-		"binary", "version", "watch", "volatile")
+		"binary", "version", "watch", "volatile", "backendFiles", "dependsOn")
 	if !ok {
 		return Root{}, false
 	}
@@ -84,12 +85,9 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 		root.Dir = path.Clean(dir)
 	}
 	root.Workspace = o.name("workspace", envPattern, envWords)
-	root.VarFiles = o.words("varFiles", func(s string) string {
-		if s == "" {
-			return "write a path relative to the root's dir"
-		}
-		return badDir(s, true)
-	})
+	root.VarFiles = o.words("varFiles", badRootFile)
+	root.BackendFiles = o.words("backendFiles", badRootFile)
+	root.DependsOn = o.words("dependsOn", badDependency(f.Name))
 	root.BackendConfig = r.backendConfig(o)
 	if o.has("binary") {
 		root.Binary = o.oneOf("binary", "terraform", "tofu", "choudoufu")
@@ -107,6 +105,13 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 		}
 	}
 	return root, true
+}
+
+func badRootFile(file string) string {
+	if file == "" {
+		return "write a path relative to the root's dir"
+	}
+	return badDir(file, true)
 }
 
 var exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?$`)

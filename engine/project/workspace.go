@@ -41,6 +41,9 @@ func NewProject(member, dir string, config *Config, components []*Component) Pro
 			}
 		}
 	}
+	if config != nil && config.Terraform != nil && config.Terraform.PlainRoots {
+		p.addPlainComponents()
+	}
 	return p
 }
 
@@ -95,7 +98,7 @@ func (p Project) usesConfig(c *Component) bool {
 // names is declared once, claimed once and inside the checkout. The error is
 // Problems.
 func (p Project) Validate() error {
-	ps := dependencyProblems(p.Components)
+	ps := append(p.plainProblems(), dependencyProblems(p.Components)...)
 	claimed := map[string]Step{}
 	owners := map[string]string{}
 	for _, c := range p.Components {

@@ -88,7 +88,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 			}
 		}
 		for _, c := range in.Project.Components {
-			if _, changed := slices.BinarySearch(files, c.File); changed || s.stepTouched(c, files) {
+			if _, changed := slices.BinarySearch(files, c.File); changed && !c.Plain || s.stepTouched(c, files) {
 				ch.Components = append(ch.Components, c.Name)
 			}
 		}
@@ -114,7 +114,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 }
 
 func (s *scanned) declares(file string) bool {
-	return project.IsDeclaration(file) ||
+	return project.IsDeclaration(file) || s.project.IsBackendFile(file) ||
 		slices.ContainsFunc(project.Globs(s.checkout.Workspace.Declaration), func(glob string) bool { return project.MatchGlob(glob, file) })
 }
 

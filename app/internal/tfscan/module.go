@@ -29,6 +29,7 @@ type module struct {
 
 func (s *scan) newModule(dir string) *module {
 	m := &module{scan: s, dir: dir, config: s.tree.config(dir), values: map[string]value{}, children: map[string][]*module{}}
+	s.modules = append(s.modules, m)
 	for _, file := range m.config.files {
 		s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true
 	}
@@ -62,6 +63,9 @@ func (s *scan) rootModule() *module {
 		for _, variable := range args.names() {
 			m.given[variable] = m.union(m.evalAll(nil, args[variable]...)...)
 		}
+	}
+	for _, name := range s.req.Root.BackendFiles {
+		s.inputs.parsed[s.inputs.require(path.Join(m.dir, name), withoutDocs)] = true
 	}
 	for name, v := range s.req.Vars {
 		m.given[name] = fromDigest(v)

@@ -60,6 +60,11 @@ func (r *RemoteState) Outputs() (names []string, all bool) {
 func (t *Tree) Scan(req Request) (*Root, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	root, _ := t.scan(req)
+	return root, t.err
+}
+
+func (t *Tree) scan(req Request) (*Root, *scan) {
 	in := newInputs(t, req)
 	s := &scan{tree: t, req: req, inputs: in, budget: budget, consumed: map[consumption]bool{}}
 	top := s.rootModule()
@@ -97,7 +102,7 @@ func (t *Tree) Scan(req Request) (*Root, error) {
 		in.watch(path.Join(req.ProjectDir, glob))
 	}
 	in.expand()
-	return root, t.err
+	return root, s
 }
 
 // budget bounds the work on one root, in bytes of text; a step counts as stepCost. The
@@ -113,6 +118,7 @@ type scan struct {
 	req      Request
 	inputs   *Inputs
 	states   []*RemoteState
+	modules  []*module // the root module comes first
 	budget   int
 	depth    int
 	consumed map[consumption]bool

@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -91,12 +92,21 @@ func Load(dir string) (*project.Workspace, error) { return LoadTrusting(dir, nil
 // LoadTrusting is Load with identity, security and x-bot taken from base, the
 // declaration at the base branch's tip; a nil base trusts the checkout itself.
 func LoadTrusting(dir string, base *project.Declaration) (*project.Workspace, error) {
+	return load(dir, base, nil)
+}
+
+// LoadWith is Load as if the given files were at the top of the checkout.
+func LoadWith(dir string, files map[string][]byte) (*project.Workspace, error) {
+	return load(dir, nil, files)
+}
+
+func load(dir string, base *project.Declaration, pending map[string][]byte) (*project.Workspace, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, fmt.Errorf("opening the checkout: %w", err)
 	}
 	defer root.Close()
-	l := &loader{root: root}
+	l := &loader{root: root, pending: pending}
 	d, err := LoadDeclaration(l.read)
 	if err != nil {
 		return nil, err
@@ -111,12 +121,16 @@ func LoadTrusting(dir string, base *project.Declaration) (*project.Workspace, er
 // of it can be reached, whatever links the checkout holds.
 type loader struct {
 	root     *os.Root
+	pending  map[string][]byte // files at the top that are not written yet
 	problems project.Problems
 }
 
 // read gives a file's content; false when there is none. A link is followed
 // inside the checkout only.
 func (l *loader) read(name string) ([]byte, bool, error) {
+	if data, ok := l.pending[name]; ok {
+		return data, true, nil
+	}
 	f, err := l.root.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, lerr := l.root.Lstat(name); lerr == nil {
@@ -210,6 +224,9 @@ func (l *loader) project(w *project.Workspace, m project.WorkspaceMember, globs 
 	before := len(l.problems)
 	config, err := l.config(m.Dir)
 	if err != nil {
+		return project.Project{}, err
+	}
+	if err := l.mergeBackendFiles(m.Dir, config); err != nil {
 		return project.Project{}, err
 	}
 	files, err := l.componentFiles(w, m.Dir, globs)
@@ -308,7 +325,13 @@ func (l *loader) list(dir string) ([]Entry, error) {
 	for i, e := range found {
 		entries[i] = Entry{Name: e.Name(), Dir: e.IsDir()}
 	}
-	return entries, nil
+	if dir == "." && len(l.pending) > 0 {
+		for name := range l.pending {
+			entries = append(entries, Entry{Name: name})
+		}
+		slices.SortFunc(entries, func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
+	}
+	return slices.Compact(entries), nil
 }
 
 // checkRootDirs checks that the roots steps use are directories of the checkout;

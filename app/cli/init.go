@@ -1,0 +1,171 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/chant-bot/chant/app/internal/cifiles"
+	"github.com/chant-bot/chant/app/internal/scaffold"
+	"github.com/chant-bot/chant/engine/drivers/git"
+)
+
+// InitOptions are those of `chant init`.
+type InitOptions struct {
+	Branch  string   `placeholder:"NAME" help:"Branch to deploy. Default: the repository's default branch."`
+	Forge   string   `placeholder:"NAME" help:"github, gitlab, forgejo or gitea. Default: told by the remote and the CI files."`
+	Include []string `placeholder:"GLOB" help:"Also declare roots in these directories, such as examples/basic."`
+	Exclude []string `placeholder:"GLOB" help:"Leave out these directories, in later runs too."`
+	DryRun  bool     `help:"Print the result and write nothing."`
+	Force   bool     `help:"Replace the existing declaration instead of adding to it."`
+	JSON    bool     `name:"json" help:"Print the result as JSON."`
+}
+
+// Init scans the checkout and writes its declaration, or adds new roots to it.
+func Init(ctx context.Context, h *Host, o InitOptions) error {
+	if !slices.Contains([]string{"", cifiles.GitHub, cifiles.GitLab, cifiles.Forgejo, cifiles.Gitea}, o.Forge) {
+		return Misuse("--forge must be github, gitlab, forgejo or gitea, not %q", o.Forge)
+	}
+	for _, globs := range [][]string{o.Include, o.Exclude} {
+		for i, glob := range globs {
+			if globs[i] = path.Clean(filepath.ToSlash(glob)); glob == "" || !fs.ValidPath(globs[i]) {
+				return Misuse("%q must be a directory or a glob, relative to the top of the repository", glob)
+			}
+		}
+	}
+	top, err := topOf(h.Dir)
+	if err != nil {
+		return err
+	}
+	survey, err := git.SurveyOf(ctx, top, h.Environ)
+	if err != nil {
+		return err
+	}
+	result, err := scaffold.Infer(scaffold.Options{Dir: top, Survey: survey, Branch: o.Branch, Forge: o.Forge, Include: o.Include, Exclude: o.Exclude, Force: o.Force})
+	if err == nil && !o.DryRun {
+		if err := result.Write(top); err != nil {
+			return err
+		}
+	}
+	switch {
+	case result == nil:
+		return err
+	case o.JSON:
+		err = errors.Join(err, h.json(result))
+	case err != nil:
+		h.sayLeftOut(result)
+	default:
+		h.sayInferred(result, o.DryRun)
+	}
+	if err == nil && len(result.Unparsed) > 0 {
+		return errors.New("some roots do not parse and are not declared; correct them and run `chant init` again, or --exclude them")
+	}
+	return err
+}
+
+func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
+	h.sayRoots(r)
+	switch {
+	case r.GreenOnMerge:
+		h.sayf("\nChecks: none is required, so every commit on %s may apply (greenOnMerge).", r.Branch)
+	case len(r.Required) > 0:
+		h.sayf("\nChecks that a commit on %s must pass:\n  %s", r.Branch, strings.Join(r.Required, "\n  "))
+	}
+	var others []scaffold.Finding
+	for _, c := range r.OtherChecks {
+		others = append(others, scaffold.Finding{What: c.Name, Why: c.Unfit})
+	}
+	h.sayFindings("Checks that cannot be required", others, 5)
+	h.sayLeftOut(r)
+	if len(r.Warnings) > 0 {
+		h.sayf("\nBefore the first apply:")
+	}
+	for _, w := range r.Warnings {
+		if h.sayf("  - %s", w.Message); len(w.About) > 0 {
+			h.sayf("    %s", someOf(w.About, 8))
+		}
+	}
+	h.sayf("")
+	for _, f := range r.Files {
+		if dryRun {
+			h.sayf("Would %s %s:\n%s", f.Action, f.Name, f.Content)
+		} else {
+			h.sayf("%sd %s.", strings.ToUpper(f.Action[:1])+f.Action[1:], f.Name)
+		}
+	}
+	if len(r.Files) == 0 {
+		h.sayf("Nothing to add.")
+	} else if !dryRun {
+		h.sayf("Next: get these files onto %s, then open a pull request that changes a root.", r.Branch)
+	}
+}
+
+func (h *Host) sayRoots(r *scaffold.Result) {
+	var table strings.Builder
+	w, added := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0), 0
+	for _, root := range r.Roots {
+		if root.Declared {
+			continue
+		}
+		added++
+		var notes []string
+		note := func(label string, values ...string) {
+			if text := strings.Join(values, ", "); text != "" {
+				notes = append(notes, label+text)
+			}
+		}
+		if root.Terragrunt {
+			note("", "Terragrunt")
+		}
+		note("", strings.TrimSpace(root.Binary+" "+root.Version))
+		note("workspace ", root.Workspace)
+		note("vars ", root.VarFiles...)
+		note("backend ", root.BackendFiles...)
+		note("after ", someOf(slices.Compact(slices.Sorted(slices.Values(slices.Concat(root.DependsOn, root.Follows)))), 5))
+		_, _ = fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", root.Name, root.Env, root.Dir, strings.Join(notes, "; "))
+	}
+	_ = w.Flush()
+	if h.sayf("Roots: %d new, %d already declared", added, len(r.Roots)-added); added == 0 {
+		return
+	}
+	for line := range strings.Lines(table.String()) {
+		h.sayf("%s", strings.TrimRight(line, " \n"))
+	}
+}
+
+func (h *Host) sayLeftOut(r *scaffold.Result) {
+	h.sayFindings("Not roots (--include DIR declares one)", r.Skipped, 5)
+	h.sayFindings("Could not parse", r.Unparsed, len(r.Unparsed))
+	h.sayFindings("Not carried over from atlantis.yaml", r.NotCarried, len(r.NotCarried))
+}
+
+// sayFindings prints one line for each reason, with at most n of the things that have it.
+func (h *Host) sayFindings(title string, findings []scaffold.Finding, n int) {
+	var reasons []string
+	things := map[string][]string{}
+	for _, f := range findings {
+		if things[f.Why] == nil {
+			reasons = append(reasons, f.Why)
+		}
+		things[f.Why] = append(things[f.Why], f.What)
+	}
+	if len(reasons) > 0 {
+		h.sayf("\n%s:", title)
+	}
+	for _, why := range reasons {
+		h.sayf("  - %s\n    %s", why, someOf(things[why], n))
+	}
+}
+
+func someOf(names []string, n int) string {
+	if len(names) <= n {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:n], ", "), len(names)-n)
+}

@@ -1,0 +1,145 @@
+package scaffold
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// The environment of a repository that names none, and of the roots that are outside the named ones.
+const (
+	onlyEnv   = "prod"
+	sharedEnv = "shared"
+)
+
+const maxEnvs = 100
+
+const envWords = `(?:(?:non|pre)[-_]?prod(?:uction)?|production|prod|prd|development|develop|devel|dev|staging|stage|stg|testing|test|tst|qa|uat|sit|sandbox|sbx|integration|preview|demo|perf)\d?`
+
+var (
+	envName     = regexp.MustCompile(`(?i)^` + envWords + `$`)
+	certainEnv  = regexp.MustCompile(`(?i)^(production|prod|prd|development|dev|staging|stage|stg|qa|uat)$`)
+	envWord     = regexp.MustCompile(`(?i)(?:^|[-_.])(` + envWords + `)(?:[-_.]|$)`)
+	envParent   = regexp.MustCompile(`(?i)^(envs?|environments?|stages|workspaces)$`)
+	container   = regexp.MustCompile(`(?i)^(\.|terraform|terragrunt|tf|tofu|opentofu|iac|infra|infrastructure|live|roots|stacks|components|deploy|deployments?|src)$`)
+	notAlphanum = regexp.MustCompile(`[^a-z0-9]+`)
+	pullEnv     = regexp.MustCompile(`^pr-\d+$`)
+)
+
+func isEnvName(s string) bool   { return envName.MatchString(s) }
+func isEnvParent(s string) bool { return envParent.MatchString(s) }
+
+// slug turns text into a valid component name of at most n bytes, or "".
+func slug(s string, n int) string {
+	s = strings.Trim(notAlphanum.ReplaceAllString(strings.ToLower(s), "-"), "-")
+	return strings.TrimRight(s[:min(n, len(s))], "-")
+}
+
+// envOfLabel finds an environment's name among the words of a label, as in "app-prod".
+func envOfLabel(label string) string {
+	if m := envWord.FindStringSubmatch(label); m != nil {
+		return slug(m[1], 40)
+	}
+	return ""
+}
+
+// family returns a directory's path without the environment's name in its last part, and that name.
+func family(dir string) (key, env string) {
+	return path.Join(path.Dir(dir), envWord.ReplaceAllString(path.Base(dir), "*")), envOfLabel(path.Base(dir))
+}
+
+// indexFamilies finds the directories that differ only in an environment's name, such as
+// app-dev and app-prod.
+func (s *scanner) indexFamilies() {
+	first := map[string]string{}
+	s.families = map[string]bool{}
+	for dir := range s.dirs {
+		for ; dir != "."; dir = path.Dir(dir) {
+			if key, env := family(dir); env != "" {
+				first[key] = cmp.Or(first[key], env)
+				s.families[key] = s.families[key] || first[key] != env
+			}
+		}
+	}
+}
+
+// envOfPath returns the environment that the innermost such directory names. Names like "demo"
+// and "dev-tools" count only beside another environment.
+func (s *scanner) envOfPath(dir string) string {
+	for ; dir != "."; dir = path.Dir(dir) {
+		switch key, env := family(dir); {
+		case s.families[key], certainEnv.MatchString(path.Base(dir)):
+			return env
+		case isEnvParent(path.Base(path.Dir(dir))):
+			return cmp.Or(env, slug(path.Base(dir), 40))
+		}
+	}
+	return ""
+}
+
+// assignEnvs leaves Env empty where nothing names one.
+func (s *scanner) assignEnvs() {
+	named := map[string]bool{}
+	for _, r := range s.result.Roots {
+		if r.project != nil {
+			named[envOfLabel(r.project.name)] = true
+		}
+	}
+	delete(named, "")
+	envs := map[string]bool{}
+	for _, r := range s.result.Roots {
+		r.Env = cmp.Or(envOfLabel(r.label), s.envOfPath(r.Dir))
+		if r.Env == "" && r.project != nil && len(named) > 1 {
+			r.Env = envOfLabel(r.project.name)
+		}
+		if r.Env == "" && !regionName.MatchString(r.label) {
+			r.Env = slug(r.label, 40)
+		}
+		if pullEnv.MatchString(r.Env) {
+			r.Env = ""
+		}
+		envs[r.Env] = true
+	}
+	for _, r := range s.result.Roots {
+		if len(envs) > maxEnvs {
+			r.Env = ""
+		}
+		s.namesEnvs = s.namesEnvs || r.Env != ""
+	}
+}
+
+// shortName is the root's environment, then the parts of its path and label that say more.
+func (r *Root) shortName() string {
+	parts := []string{r.Env}
+	for part := range strings.SplitSeq(r.Dir+"/"+r.label, "/") {
+		if !container.MatchString(part) && !isEnvParent(part) {
+			parts = append(parts, strings.Replace("-"+slug(part, 150)+"-", "-"+r.Env+"-", "-", 1))
+		}
+	}
+	return cmp.Or(slug(strings.Join(parts, "-"), 150), slug(path.Base(r.Dir), 150), "infra")
+}
+
+// assignNames names the new roots. Roots that would share a name get their whole paths.
+func (s *scanner) assignNames() {
+	added, uses := s.added(), map[string]int{}
+	for _, r := range added {
+		if r.project != nil {
+			r.Name = slug(r.project.name, 150)
+		}
+		r.Name = cmp.Or(r.Name, r.shortName())
+		uses[r.Name]++
+	}
+	taken := s.existing.names()
+	for _, r := range added {
+		if uses[r.Name] > 1 || taken[r.Name] {
+			r.Name = cmp.Or(slug(r.Env+"-"+r.Dir+"-"+r.label, 150), r.Name)
+		}
+		for base, n := r.Name, 2; taken[r.Name]; n++ {
+			r.Name = base + "-" + strconv.Itoa(n)
+		}
+		taken[r.Name] = true
+	}
+	s.placeInEnvs()
+}

@@ -1,0 +1,206 @@
+// Package scaffold infers a declaration from the files of a checkout, for `chant init`.
+package scaffold
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/cifiles"
+	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/git"
+)
+
+// Options say what to scan.
+type Options struct {
+	Dir    string // the top of the checkout
+	Survey git.Survey
+	// Branch and Forge override what Survey tells.
+	Branch, Forge string
+	// Include and Exclude are globs of directories. Each covers the directories below it.
+	Include, Exclude []string
+	// Force ignores an existing declaration.
+	Force bool
+}
+
+// Result is what was inferred, and the files that declare it.
+type Result struct {
+	Branch       string          `json:"branch"`
+	Forge        string          `json:"forge"`
+	Roots        []*Root         `json:"roots"`
+	Required     []string        `json:"requiredChecks"`
+	OtherChecks  []cifiles.Check `json:"otherChecks"`
+	GreenOnMerge bool            `json:"greenOnMerge"`
+	Skipped      []Finding       `json:"skipped"`    // directories that are not roots
+	Unparsed     []Finding       `json:"unparsed"`   // roots that could not be read
+	NotCarried   []Finding       `json:"notCarried"` // settings of atlantis.yaml
+	Warnings     []Warning       `json:"warnings"`
+	Files        []File          `json:"files"`
+}
+
+// Root is one inferred root. Declared says that the declaration had it before.
+type Root struct {
+	Entry
+
+	Name       string `json:"name"`
+	Env        string `json:"env"`
+	Declared   bool   `json:"declared"`
+	Terragrunt bool   `json:"terragrunt"`
+	// Follows lists the roots whose state or Terragrunt outputs it uses.
+	Follows []string `json:"follows,omitempty"`
+
+	label   string // tells it from the other roots of its directory
+	project *atlantisProject
+	outline *tfscan.Outline
+	assumed bool // nothing but the need for a state of its own suggests the workspace
+}
+
+// Entry is a root as chant.config.json has it.
+type Entry struct {
+	Dir           string            `json:"dir"`
+	Workspace     string            `json:"workspace,omitempty"`
+	VarFiles      []string          `json:"varFiles,omitempty"`
+	BackendFiles  []string          `json:"backendFiles,omitempty"`
+	BackendConfig map[string]string `json:"backendConfig,omitempty"`
+	Binary        string            `json:"binary,omitempty"`
+	Version       string            `json:"version,omitempty"`
+	Watch         []string          `json:"watch,omitempty"`
+	DependsOn     []string          `json:"dependsOn,omitempty"`
+}
+
+// Finding says why a directory or a setting was left out.
+type Finding struct {
+	What string `json:"what"`
+	Why  string `json:"why"`
+}
+
+// Warning is something to fix before the first apply. Its code is stable.
+type Warning struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+	// About lists the roots, files or names that it concerns.
+	About []string `json:"about,omitempty"`
+}
+
+// File is a file to write, at the top of the checkout.
+type File struct {
+	Name    string `json:"name"`
+	Action  string `json:"action"` // create, update or replace
+	Content string `json:"content"`
+}
+
+// ErrNoRoots is returned with a Result that says what was skipped.
+var ErrNoRoots = errors.New("found no Terraform root or Terragrunt unit to declare")
+
+// scanner is the state of one call of Infer.
+type scanner struct {
+	Options
+
+	result   *Result
+	fsys     fs.FS
+	tree     *tfscan.Tree
+	dirs     map[string]*directory
+	loose    map[string][]string // var and backend files, by the directory that may use them
+	existing *existing
+
+	families  map[string]bool // see family
+	namesEnvs bool            // some root's path or files name an environment
+}
+
+// Infer scans a checkout and writes nothing. The files of the result are known to load.
+func Infer(o Options) (*Result, error) {
+	s := &scanner{Options: o, fsys: os.DirFS(o.Dir), result: &Result{
+		Roots: []*Root{}, Required: []string{}, OtherChecks: []cifiles.Check{},
+		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
+	}}
+	s.tree = tfscan.NewTree(s.fsys)
+	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.findRoots} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	if len(s.result.Roots) == 0 && s.existing.workspace == nil {
+		return s.result, ErrNoRoots
+	}
+	s.assignEnvs()
+	s.matchDeclared()
+	s.assignNames()
+	s.link()
+	s.readChecks()
+	s.warnAboutRoots()
+	if err := s.render(); err != nil {
+		return nil, err
+	}
+	return s.result, nil
+}
+
+func (s *scanner) chooseBranch() error {
+	declared := ""
+	if w := s.existing.workspace; w != nil && w.Declaration.Green != nil {
+		declared = w.Declaration.Green.Branch
+	}
+	if s.Branch != "" && declared != "" && s.Branch != declared {
+		return fmt.Errorf("%s deploys branch %s; edit it there, or start again with --force", s.existing.workspaceFile, declared)
+	}
+	if s.result.Branch = cmp.Or(s.Branch, declared, s.Survey.Branch); s.result.Branch == "" {
+		return errors.New("git does not tell the default branch; name it with --branch")
+	}
+	if s.Branch+declared == "" && s.Survey.BranchGuessed {
+		s.warn("branch", "The checked-out branch is taken as the default branch. If it is not, run again with --force --branch NAME.", s.result.Branch)
+	}
+	return nil
+}
+
+// findRoots takes the projects of atlantis.yaml, and then the directories that it leaves open.
+func (s *scanner) findRoots() error {
+	imported, err := s.importAtlantis()
+	if err != nil {
+		return err
+	}
+	for _, d := range s.sortedDirs() {
+		why := s.notRoot(d)
+		switch {
+		case imported.dirs[d.path]:
+		case why != "":
+			s.skip(d.path, why)
+		case !matchesDir(s.Include, d.path) && imported.leavesOut(d.path):
+			s.skip(d.path, "not a project of atlantis.yaml")
+		case s.parses(d):
+			roots, err := s.variants(d)
+			if err != nil {
+				return err
+			}
+			s.result.Roots = append(s.result.Roots, roots...)
+		}
+	}
+	return nil
+}
+
+func (s *scanner) parses(d *directory) bool {
+	if d.Problem != "" && !slices.Contains(s.result.Unparsed, Finding{d.path, d.Problem}) {
+		s.result.Unparsed = append(s.result.Unparsed, Finding{d.path, d.Problem})
+	}
+	return d.Problem == ""
+}
+
+func (s *scanner) skip(dir, why string) {
+	s.result.Skipped = append(s.result.Skipped, Finding{dir, why})
+}
+
+// warn adds to an earlier warning with the same message.
+func (s *scanner) warn(code, message string, about ...string) {
+	all := s.result.Warnings
+	if i := slices.IndexFunc(all, func(w Warning) bool { return w.Message == message }); i >= 0 {
+		all[i].About = slices.Compact(append(all[i].About, about...))
+		return
+	}
+	s.result.Warnings = append(all, Warning{code, message, about})
+}
+
+// added returns the roots that the declaration does not have yet.
+func (s *scanner) added() []*Root {
+	return slices.DeleteFunc(slices.Clone(s.result.Roots), func(r *Root) bool { return r.Declared })
+}

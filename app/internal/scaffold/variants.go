@@ -1,0 +1,265 @@
+package scaffold
+
+import (
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+var (
+	looseFile  = regexp.MustCompile(`\.(tfvars(\.json)?|tfbackend|backend|hcl|conf|config|cfg)$`)
+	varFile    = regexp.MustCompile(`\.tfvars(\.json)?$`)
+	autoFile   = regexp.MustCompile(`(^terraform|\.auto)\.tfvars(\.json)?$`)
+	sampleFile = regexp.MustCompile(`(?i)(^|[-_.])(example|sample|template|dist|tftest|pkr|lock|tflint)([-_.]|$)`)
+	// fillers are the words of a file's path that do not tell one variant from another.
+	fillers       = `(?i:env|envs|environments?|workspaces?|stages|vars?|variables|values|inputs|params|tfvars|json|hcl|conf|cfg|configs?|backends?|tfbackend|terraform|tf|auto|remote|state|s3|gcs|azurerm|common|shared|globals?|defaults?|base|main)`
+	fillerWords   = regexp.MustCompile(`^(?:` + fillers + `(?:[-_]|$))*(.*?)(?:[-_]` + fillers + `)*$`)
+	regionName    = regexp.MustCompile(`^[a-z]{2,12}-[a-z]+-?\d$|^(east|west|north|south|central)[a-z]+\d?$`)
+	workspaceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+)
+
+// indexLooseFiles gives each var or backend file to the nearest configuration directory above
+// it. If there is none, it goes to the directory above its environment's folders, under a key
+// that ends in a slash.
+func (s *scanner) indexLooseFiles() {
+	s.loose = map[string][]string{}
+	for _, file := range s.Survey.Files {
+		dir, name := path.Dir(file), path.Base(file)
+		if !looseFile.MatchString(name) || sampleFile.MatchString(name) || cacheDir.MatchString(file) || name == unitFile ||
+			s.dirs[dir] != nil && autoFile.MatchString(name) || strings.ContainsAny(file, `:\`) {
+			continue
+		}
+		owner := dir
+		for s.dirs[owner] == nil && owner != "." {
+			owner = path.Dir(owner)
+		}
+		if s.dirs[owner] != nil {
+			if rel := relative(owner, file); !sampleDir.MatchString(rel) && !strings.Contains("/"+rel, "/tests/") {
+				s.loose[owner] = append(s.loose[owner], file)
+			}
+			continue
+		}
+		for owner = dir; owner != "." && (labelOf(path.Base(owner)) == "" || isEnvName(path.Base(owner)) || isEnvParent(path.Base(path.Dir(owner)))); {
+			owner = path.Dir(owner)
+		}
+		s.loose[owner+"/"] = append(s.loose[owner+"/"], file)
+	}
+}
+
+func relative(from, to string) string {
+	rel, _ := filepath.Rel(from, to) // both are relative to the checkout
+	return filepath.ToSlash(rel)
+}
+
+// labelOf returns the words of a path that name a variant, such as "dev" for "env/backend-dev.hcl".
+func labelOf(rel string) string {
+	var words []string
+	for _, part := range strings.FieldsFunc(rel, func(r rune) bool { return r == '/' || r == '.' }) {
+		if m := fillerWords.FindStringSubmatch(part); m != nil && m[1] != "" && !slices.Contains(words, m[1]) {
+			words = append(words, m[1])
+		}
+	}
+	return strings.Join(words, "-")
+}
+
+// fileSets holds var files and backend files by label. Those without a label serve every variant.
+type fileSets struct {
+	vars, backends map[string][]string
+	named          map[string]bool // labels that name a variant for certain
+}
+
+func (s *scanner) fileSetsOf(d *directory) fileSets {
+	sets := fileSets{map[string][]string{}, map[string][]string{}, map[string]bool{}}
+	for _, file := range s.loose[d.path] {
+		s.addFile(sets, d, file, relative(d.path, file), true)
+	}
+	// Files outside the directory count only where it has none of its own.
+	ownVars, ownBackends := len(sets.vars) > 0, len(sets.backends) > 0 || d.State.Exact()
+	for dir := d.path; dir != "."; {
+		dir = path.Dir(dir)
+		for _, file := range s.loose[dir+"/"] {
+			if backend := s.isBackendFile(d, file); backend && !ownBackends || !backend && !ownVars {
+				s.addFile(sets, d, file, relative(dir, file), false)
+			}
+		}
+	}
+	if env := s.envOfPath(d.path); env != "" { // the directory is one environment's
+		other := func(label string, _ []string) bool { return envOfLabel(label) != "" && envOfLabel(label) != env }
+		maps.DeleteFunc(sets.vars, other)
+		maps.DeleteFunc(sets.backends, other)
+	}
+	return sets
+}
+
+func (s *scanner) isBackendFile(d *directory, file string) bool {
+	if d.Backend == "" {
+		return false
+	}
+	if varFile.MatchString(file) && !strings.Contains(relative(d.path, file), "backend") {
+		return false
+	}
+	keys := strings.Fields("bucket key prefix path container_name storage_account_name address conn_str schema_name secret_suffix organization")
+	return slices.ContainsFunc(s.tree.Assigned(file), func(name string) bool { return slices.Contains(keys, name) })
+}
+
+// addFile files one file under its label. rel is its path from the directory that it was found under.
+func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own bool) {
+	label, stem, folder := labelOf(rel), labelOf(path.Base(rel)), labelOf(path.Dir(rel))
+	if folder != "" && envOfLabel(stem) == "" && !regionName.MatchString(stem) {
+		if !own && stem != "" && stem != path.Base(d.path) && s.dirs[path.Join(path.Dir(d.path), stem)] != nil {
+			return // it is named after another root
+		}
+		label = folder // several files of one variant
+	}
+	switch names := s.tree.Assigned(file); {
+	case s.isBackendFile(d, file):
+		data, err := fs.ReadFile(s.fsys, file)
+		if err == nil {
+			_, err = declare.ParseBackendFile(data, file)
+		}
+		if err != nil {
+			s.warn("backend-file", "A backend file is left out: "+err.Error(), d.path)
+			return
+		}
+		sets.backends[label] = append(sets.backends[label], relative(d.path, file))
+	case !varFile.MatchString(file):
+		return
+	case !own && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(d.Variables, name) }):
+		return
+	default:
+		sets.vars[label] = append(sets.vars[label], relative(d.path, file))
+	}
+	sets.named[label] = sets.named[label] || envOfLabel(label) != "" || regionName.MatchString(label) ||
+		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil
+}
+
+// labels returns the variants. A file whose name suggests no environment makes one only if the
+// root cannot do without such a file.
+func (sets fileSets) labels(s *scanner, d *directory) []string {
+	all := slices.Concat(slices.Collect(maps.Keys(sets.vars)), slices.Collect(maps.Keys(sets.backends)))
+	slices.Sort(all)
+	all = slices.DeleteFunc(slices.Compact(all), func(label string) bool { return label == "" })
+	someNamed := slices.ContainsFunc(all, func(label string) bool { return sets.named[label] })
+	return slices.DeleteFunc(slices.Clone(all), func(label string) bool {
+		if sets.vars[label] == nil { // a backend file may serve several var files
+			return slices.ContainsFunc(all, func(other string) bool { return other != label && envOfLabel(other) == label })
+		}
+		var set []string
+		for _, file := range slices.Concat(sets.vars[""], sets.vars[label]) {
+			set = append(set, s.tree.Assigned(path.Join(d.path, file))...)
+		}
+		suffices := len(d.Unset) > 0 && !slices.ContainsFunc(d.Unset, func(name string) bool { return !slices.Contains(set, name) })
+		if sets.named[label] || suffices && !someNamed {
+			return false
+		}
+		for _, file := range sets.vars[label] {
+			s.warn("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" if they are needed.`, path.Join(d.path, file))
+		}
+		return true
+	})
+}
+
+func (sets fileSets) root(dir, label string) *Root {
+	r := &Root{Entry: Entry{Dir: dir, VarFiles: slices.Clone(sets.vars[""]), BackendFiles: slices.Clone(sets.backends[""])}, label: label}
+	if label != "" {
+		own := sets.backends[label]
+		if env := envOfLabel(label); own == nil && env != "" {
+			own = sets.backends[env]
+		}
+		r.VarFiles, r.BackendFiles = append(r.VarFiles, sets.vars[label]...), append(r.BackendFiles, own...)
+	}
+	return r
+}
+
+// variants returns the roots of a directory: one for each environment's files or workspace.
+func (s *scanner) variants(d *directory) ([]*Root, error) {
+	var sets fileSets
+	if d.Unit == nil { // a unit names its own files
+		sets = s.fileSetsOf(d)
+	}
+	labels := sets.labels(s, d)
+	if len(labels) == 0 && d.Unit == nil {
+		labels = s.workspacesOf(d)
+	}
+	if len(labels) == 0 {
+		labels = []string{""}
+	}
+	roots, states := make([]*Root, len(labels)), map[stateID]bool{}
+	for i, label := range labels {
+		roots[i] = sets.root(d.path, label)
+		if err := s.scanRoot(roots[i]); err != nil {
+			return nil, err
+		}
+		states[roots[i].state()] = true
+	}
+	if labels[0] == "" || !d.UsesWorkspace && len(states) == len(roots) && len(sets.vars)+len(sets.backends) > 0 {
+		return roots, nil
+	}
+	for _, r := range roots {
+		if r.Workspace, r.assumed = r.label, !d.UsesWorkspace; !workspaceName.MatchString(r.label) {
+			r.Workspace = slug(r.label, 63)
+		}
+		if err := s.scanRoot(r); err != nil {
+			return nil, err
+		}
+	}
+	return roots, nil
+}
+
+// workspacesOf returns the workspaces that a root's code or its local states name.
+func (s *scanner) workspacesOf(d *directory) []string {
+	names := slices.Clone(d.Workspaces)
+	entries, _ := fs.ReadDir(s.fsys, path.Join(d.path, "terraform.tfstate.d"))
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "default" || !workspaceName.MatchString(name) })
+}
+
+// scanRoot scans a root with its settings, and chooses its binary.
+func (s *scanner) scanRoot(r *Root) (err error) {
+	d, backend := s.dirs[r.Dir], map[string]string{}
+	for _, file := range r.BackendFiles {
+		data, _ := fs.ReadFile(s.fsys, path.Join(r.Dir, file)) // loading the declaration reports a fault
+		settings, _ := declare.ParseBackendFile(data, file)
+		maps.Copy(backend, settings)
+	}
+	maps.Copy(backend, r.BackendConfig)
+	if r.outline = d.Outline; r.Workspace != "" || len(r.VarFiles)+len(backend) > 0 {
+		r.outline, err = s.tree.Outline(tfscan.Request{Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend}})
+	}
+	r.Terragrunt = d.Unit != nil
+	if r.Binary == "" && (d.Unit == nil || d.Unit.Binary == "") && s.usesTofu(r.Dir) {
+		r.Binary = "tofu"
+	}
+	return err
+}
+
+func (s *scanner) usesTofu(dir string) bool {
+	lock, _ := fs.ReadFile(s.fsys, path.Join(dir, ".terraform.lock.hcl"))
+	return strings.Contains(string(lock), `provider "registry.opentofu.org/`) ||
+		slices.ContainsFunc(s.filesIn(dir), func(file string) bool { return path.Ext(file) == ".tofu" && path.Dir(file) == dir })
+}
+
+// stateID is equal for roots that chant takes to have one state.
+type stateID struct {
+	location tfscan.Location
+	settings string
+}
+
+func (r *Root) state() stateID {
+	id := stateID{location: r.outline.State}
+	if !id.location.Exact() {
+		id.settings = r.Dir + "\n" + r.Workspace + "\n" + encode(r.BackendFiles) + encode(r.BackendConfig)
+	}
+	return id
+}

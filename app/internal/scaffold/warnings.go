@@ -1,0 +1,55 @@
+package scaffold
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// warnAboutRoots says what would stop the first plan or apply of the new roots.
+func (s *scanner) warnAboutRoots() {
+	owners, providers := map[stateID]*Root{}, map[string][]string{}
+	for _, r := range s.result.Roots {
+		first := owners[r.state()]
+		if owners[r.state()] = r; r.Declared {
+			continue
+		}
+		o := r.outline
+		switch {
+		case o.State.InCheckout():
+			s.warn("local-state", "These roots store their state in the checkout, which chant discards after each run. Give them a remote backend.", r.Name)
+		case first != nil:
+			s.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
+		case !o.State.Resolved() && !r.Terragrunt && o.Backend != "remote":
+			s.warn("partial-backend", `The backend of these roots does not say where the state is. Set "backendConfig" to what you pass to init.`, r.Name)
+		}
+		if r.assumed {
+			s.warn("assumed-workspace", `These roots share a directory and a backend, so each got a workspace named after its var file. If their states are separated in another way, correct "workspace" and "backendConfig": a wrong one plans against an empty state.`, r.Name)
+		}
+		if o.UsesWorkspace && r.Workspace == "" && r.project == nil && !r.Terragrunt {
+			s.warn("workspace", `These roots read terraform.workspace, but no file names their workspaces. They use "default"; declare a root with "workspace" for each other one.`, r.Name)
+		}
+		if len(o.Unset) > 0 && !r.Terragrunt {
+			s.warn("unset-variables", `These variables have no value. Add "varFiles", or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
+		}
+		if r.Terragrunt && o.Unit.Problem != "" {
+			s.warn("terragrunt", "chant will refuse to plan these units: "+o.Unit.Problem+".", r.Name)
+		}
+		providers[r.Env] = append(providers[r.Env], r.needsCredentials()...)
+	}
+	for _, env := range slices.Sorted(maps.Keys(providers)) {
+		if names := sortedSet(providers[env]); len(names) > 0 {
+			s.warn("credentials", "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
+		}
+	}
+}
+
+// needsCredentials lists the providers and the backend of a root that talk to a service.
+func (r *Root) needsCredentials() []string {
+	offline := strings.Fields("terraform null random local tls time archive external http template cloudinit")
+	names := slices.DeleteFunc(slices.Clone(r.outline.Providers), func(name string) bool { return slices.Contains(offline, name) })
+	if backend := r.outline.State.Backend(); backend != "" && backend != "local" {
+		names = append(names, backend+" backend")
+	}
+	return names
+}
