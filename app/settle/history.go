@@ -135,5 +135,7 @@ func noteShows(ctx context.Context, site *usecase.Site, number int, v view) (boo
 	if errors.Is(err, forges.ErrNotFound) {
 		return false, nil
 	}
-	return strings.Contains(current.Body, "plan "+note.Inline(v.plan.Report.Digest.Short())), err
+	// A note names its plan in the approve line, or else by the short digest.
+	d := v.plan.Report.Digest
+	return strings.Contains(current.Body, "--plan "+d.String()) || strings.Contains(current.Body, "plan "+note.Inline(d.Short())), err
 }

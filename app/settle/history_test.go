@@ -81,7 +81,9 @@ func (f *reviewedForge) FindNote(context.Context, engine.Repo, int, string) (for
 	if f.shown == nil {
 		return forges.Note{}, forges.ErrNotFound
 	}
-	return forges.Note{Body: "plan `" + f.shown.plan.Report.Digest.Short() + "`"}, nil
+	r := f.shown.plan.Report
+	r.Status = report.Planned
+	return forges.Note{Body: note.Render(note.Input{Report: r}, note.Limit(engine.GitHub))}, nil
 }
 
 func (f *reviewedForge) ApprovingReviews(context.Context, engine.Repo, int) ([]forges.Review, error) {

@@ -35,7 +35,7 @@ func TestNoteShowsDetails(t *testing.T) {
 	}, []string{"Ask @everyone", "Check block assertion failed: Too few"})
 	details := map[string]report.Details{"a": d}
 	wants := []string{
-		"**remove output** `url` in `a`", `- url: "old"`, "**move** `x.old` to `x.new`", "**check failed** `check.c` in `a`: Too few",
+		"**remove output** `url` in `a`", `-     url: "old"`, "**move** `x.old` to `x.new`", "**check failed** `check.c` in `a`: Too few",
 		"**volatile** `x.*.tags`", "**warning** in `a`: Ask `@everyone`",
 	}
 	plan := Input{Report: report.Report{Status: report.Planned, ChangeSet: doc, Members: []report.Member{{Member: "a"}}, Details: details}}

@@ -64,19 +64,27 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 	return b.String(), notice
 }
 
-func foldedParts(in Input, alike shared) []foldedPart {
+// foldedParts are the parts of the plans that are not shown unfolded.
+func foldedParts(in Input, alike shared, open diff) []foldedPart {
 	var parts []foldedPart
+	waiting, _ := waitingAt(in.Report)
 	for _, a := range in.Asked { // what is to be decided comes first
-		what := nameOf(in.Report, a.Gate)
-		parts = append(parts, whatChanges("What "+what+" changes, ", a.Document), outputValues("Outputs of "+what+", ", a.Details), attributes("Attributes of "+what+", ", a.Document))
+		what, shown := nameOf(in.Report, a.Gate), diff{}
+		if a.Gate == waiting.gate {
+			shown = diffOf(a.Document, a.Details, askedRoom)
+		}
+		parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", a.Document)},
+			outputValues("Outputs of "+what+", ", a.Details), attributes("Attributes of "+what+", ", a.Document))...)
 	}
 	doc := in.Report.ChangeSet
+	var list []foldedPart
 	if len(alike) > 0 {
-		parts, doc = append(parts, alike.whatChanges()...), alike.examplesFirst(doc)
+		list, doc = alike.whatChanges(), alike.examplesFirst(doc)
 	} else {
-		parts = append(parts, whatChanges("What changes, ", doc))
+		list = []foldedPart{whatChanges("What changes, ", doc)}
 	}
-	return append(parts, outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc), fallbacks(in), earlier(in))
+	parts = append(parts, open.rest(list, outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc))...)
+	return append(parts, fallbacks(in), earlier(in))
 }
 
 // nameOf is the round or wave that has a gate.

@@ -7,15 +7,18 @@ import (
 
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// head is everything above the names: heading, counts, where the plan was made
-// and what has to be said before anything else.
+// head is everything above the names: heading, counts and what has to be said first.
 func head(in Input) string {
 	r := in.Report
 	var b strings.Builder
-	fmt.Fprintf(&b, "### %s\n\n%s%s\n", heading(in), weightLine(in), placeLine(in))
+	fmt.Fprintf(&b, "### %s\n", heading(in))
+	if weight := weightLine(in, false); weight != "" {
+		b.WriteString("\n" + weight)
+	}
 	if in.Blocked != "" {
 		b.WriteString("\n" + in.Blocked)
 	}
@@ -196,17 +199,18 @@ func approvers(r report.Report) []string {
 
 // weightLine is the weight of what is asked for: of the round or wave that waits, else
 // of the whole plan; "" where there is nothing to weigh.
-func weightLine(in Input) string {
-	a, ok := waitingAt(in.Report)
-	if !ok {
-		if len(in.Report.Members) == 0 {
-			return ""
+func weightLine(in Input, withDigest bool) string {
+	plan, known := in.Report, len(in.Report.Members) > 0
+	if a, ok := waitingAt(in.Report); ok {
+		if plan, known = in.askedAt(a.gate, a.digest); !known && withDigest {
+			return "plan " + Inline(a.digest.Short()) + "\n"
 		}
-		return countsLine(in.Report) + "\n"
 	}
-	plan, known := in.askedAt(a.gate, a.digest)
 	if !known {
-		return "plan " + Inline(a.digest.Short()) + "\n"
+		return ""
+	}
+	if !withDigest {
+		plan.Digest = digest.Digest{}
 	}
 	return countsLine(plan) + "\n"
 }
@@ -303,6 +307,7 @@ func waits(members int) string {
 	return "wait for a value"
 }
 
+// placeLine says what was planned and when. It names the plan only if no approve line does.
 func placeLine(in Input) string {
 	r := in.Report
 	if r.Head == "" {
@@ -315,7 +320,9 @@ func placeLine(in Input) string {
 		fmt.Fprintf(&b, "Head %s", sha(r.Head))
 		switch {
 		case in.BaseTip != "" && in.BaseBranch != "":
-			fmt.Fprintf(&b, " merged into %s at %s", Inline(in.BaseBranch), sha(in.BaseTip))
+			if b.WriteString(" merged into " + Inline(in.BaseBranch)); in.BaseMoved != "" {
+				b.WriteString(" at " + sha(in.BaseTip))
+			}
 		case r.Base != "":
 			fmt.Fprintf(&b, ", base %s", sha(r.Base))
 		}
@@ -323,13 +330,16 @@ func placeLine(in Input) string {
 	if !in.At.IsZero() {
 		fmt.Fprintf(&b, ", %s %s UTC", pastStage(r), in.At.UTC().Format("2006-01-02 15:04"))
 	}
+	if _, _, _, asks := AskedFor(in); !asks && !r.Digest.IsZero() && len(r.Members) > 0 {
+		b.WriteString(" · plan " + Inline(r.Digest.Short()))
+	}
 	if l := link("run page", in.RunURL); l != "" {
 		b.WriteString(" · " + l)
 	}
 	if l := link("log", in.LogURL); l != "" {
 		b.WriteString(" · " + l)
 	}
-	return b.String()
+	return b.String() + "\n\n"
 }
 
 func pastStage(r report.Report) string {

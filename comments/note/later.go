@@ -48,6 +48,9 @@ func (in Input) askedAt(gate string, d digest.Digest) (report.Report, bool) {
 	return r, true
 }
 
+// askedRoom bounds the unfolded diff of a round or a wave, in code points.
+const askedRoom = 4000
+
 // block says why something was planned again, all that its plan destroys or runs by
 // name, and the line to copy.
 func (a asked) block(in Input) string {
@@ -63,6 +66,7 @@ func (a asked) block(in Input) string {
 	b.WriteString(strings.TrimRight(why, "\n") + "\n\n")
 	if plan, ok := in.askedAt(a.gate, a.digest); ok {
 		b.WriteString(namesOf(plan).render(namesRoom, in.RunURL))
+		b.WriteString(diffOf(plan.ChangeSet, plan.Details, askedRoom).text)
 		b.WriteString(detailLists(plan, namesRoom, in.RunURL))
 	}
 	if ask := in.toApprove(a.name, ApproveLine(a.op, a.gate, a.digest)); ask != "" {

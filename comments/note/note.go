@@ -105,7 +105,7 @@ const minLimit = 12_000
 
 // Render returns the note, at most limit code points long. Names of what is
 // destroyed, replaced or forgotten, what runs code and the approve line come
-// first in the budget. Whole blocks are left out from the end, and counted. Only
+// first in the budget, then a small plan's diff. Whole blocks are left out from the end, and counted. Only
 // when the names alone do not fit are some of them counted instead of listed.
 func Render(in Input, limit int) string {
 	if limit < minLimit {
@@ -114,19 +114,28 @@ func Render(in Input, limit int) string {
 	in = in.local().withShown()
 	names := namesOf(in.Report)
 	alike := shared(changes.Shared(in.Report.ChangeSet))
+	top := head(in)
 	rows, foldedRows := memberRows(in, alike)
-	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report)
-	budget := limit - length(in.Marker) - length(head(in)) - length(tail) - length(footer(in)) - reserve
+	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report) + placeLine(in)
+	budget := limit - length(in.Marker) - length(top) - length(tail) - length(footer(in)) - reserve
 
 	listed := names.render(budget-length(rows.render(0)), in.RunURL)
+	var open diff
+	if _, later := waitingAt(in.Report); !later && len(alike) == 0 {
+		// Half of the room stays for warnings and the table.
+		open = diffOf(in.Report.ChangeSet, in.Report.Details, (budget-length(listed))/2)
+	}
+	if listed += open.text; rows.onlyCounts && len(open.members) == len(in.Report.Members) {
+		rows.rows = nil
+	}
 	listed += alike.table(budget-length(listed)-length(rows.render(0)), in.RunURL)
 	listed += detailLists(in.Report, min(detailsRoom, budget-length(listed)-length(rows.render(0))), in.RunURL)
 	budget -= length(listed)
 	table := rows.render(budget)
 	budget -= length(table)
-	folded, notice := fit(append(foldedParts(in, alike), foldedRows...), budget, in.RunURL)
+	folded, notice := fit(append(foldedParts(in, alike, open), foldedRows...), budget, in.RunURL)
 
-	body := in.Marker + "\n" + head(in) + listed + table + tail + folded + notice + footer(in)
+	body := in.Marker + "\n" + top + listed + table + tail + folded + notice + footer(in)
 	if length(body) > limit {
 		return Short(in, limit)
 	}
@@ -143,8 +152,8 @@ func Short(in Input, limit int) string {
 		approve = "\n" + cmp.Or(in.toApprove(what, line), in.Ask.shut()+"\n")
 	}
 	for _, body := range []string{
-		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in) + linkLine(in) + approve,
-		in.Marker + "\n" + weightLine(in) + approve,
+		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in, true) + linkLine(in) + approve,
+		in.Marker + "\n" + weightLine(in, true) + approve,
 		in.Marker + "\n" + approve,
 		in.Marker + "\nplan " + Inline(r.Digest.Short()) + "\n",
 	} {

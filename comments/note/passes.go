@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -14,10 +15,15 @@ const tableRoom = 3000
 // groups is a row for each set of members that is planned and applied as one, and how
 // each member ended.
 func groups(in Input) string {
-	if len(in.Report.Groups) == 0 {
+	// The members' rows say everything about a small group, unless its apply stopped part-way.
+	if !slices.ContainsFunc(in.Report.Groups, func(g report.Group) bool {
+		return len(g.Members) > fewOthers+1 || slices.ContainsFunc(g.Outcome, func(o report.Outcome) bool {
+			return o.Status != report.OutcomeApplied && o.Status != report.OutcomeNoChanges
+		})
+	}) {
 		return ""
 	}
-	table := rowSet{noun: "group", runURL: in.RunURL, header: "| group | wave | applied as one | plan |\n|---|---:|---|---|\n"}
+	table := rowSet{noun: "group", runURL: in.RunURL, header: "| group | applied as one |\n|---|---|\n"}
 	for _, g := range in.Report.Groups {
 		var members tally
 		for _, o := range g.Outcome {
@@ -26,7 +32,7 @@ func groups(in Input) string {
 		if len(g.Outcome) == 0 {
 			members.add("", g.Members...)
 		}
-		table.rows = append(table.rows, fmt.Sprintf("| %s | %d | %s | %s |\n", Inline(g.Group), g.Wave, members.cell(), digestCell(g.Digest)))
+		table.rows = append(table.rows, fmt.Sprintf("| %s | %s |\n", Inline(g.Group), members.cell()))
 	}
 	return table.render(tableRoom)
 }

@@ -16,6 +16,8 @@ import (
 type rowSet struct {
 	header, noun, runURL string
 	rows                 []string
+	// onlyCounts says that a table of members has no wave, status or remark.
+	onlyCounts bool
 }
 
 // render keeps as many rows as fit and counts the rest. With no room at all it
@@ -60,10 +62,6 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 	r := in.Report
 	set = rowSet{noun: "member", runURL: in.RunURL}
 	apply := r.Stage == report.Apply
-	set.header = "| wave | member | create | update | replace | destroy | |\n|---:|---|---:|---:|---:|---:|---|\n"
-	if apply {
-		set.header = "| wave | member | status | create | update | replace | destroy | covered by |\n|---:|---|---|---:|---:|---:|---:|---|\n"
-	}
 	wave := map[string]int{}
 	for i, components := range r.Selection.Waves {
 		for _, c := range components {
@@ -78,6 +76,37 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 	if len(without) < manyIdle {
 		without = nil
 	}
+	said := map[string]string{}
+	for _, m := range members {
+		if remark := remarks(in, m); remark != "" {
+			said[m.Member] = remark
+		}
+	}
+	// A column that would be the same in every row is left out.
+	waved, remarked := len(r.Selection.Waves) > 1, apply || len(said) > 0
+	row := func(number, member, status, counts, remark string) string {
+		cells := []string{member, counts}
+		if apply {
+			cells = []string{member, status, counts}
+		}
+		if waved {
+			cells = slices.Insert(cells, 0, number)
+		}
+		if remarked {
+			cells = append(cells, remark)
+		}
+		return "| " + strings.Join(cells, " | ") + " |\n"
+	}
+	last, title := "", "Counts, "
+	if apply {
+		last = "covered by"
+	}
+	if waved {
+		title = "Waves and counts, "
+	}
+	set.header = row("wave", "member", "status", "create | update | replace | destroy", last) +
+		strings.ReplaceAll(row("---:", "---", "---", "---:|---:|---:|---:", "---"), " ", "")
+	set.onlyCounts = !waved && !remarked
 	repeated, grouped := set, alike.members()
 	for _, m := range members {
 		if len(without) > 0 && isIdle(r, m) {
@@ -87,17 +116,13 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 		if w := wave[m.Component]; w > 0 {
 			number = fmt.Sprint(w)
 		}
-		status := ""
-		if apply {
-			status = " " + statusOf(r, m) + " |"
-		}
-		remark, table := remarks(in, m), &set
-		if !apply && grouped[m.Member] && remark == groupRemark(r, m) {
+		table := &set
+		if !apply && grouped[m.Member] && said[m.Member] == groupRemark(r, m) {
 			table = &repeated
 		}
-		table.rows = append(table.rows, fmt.Sprintf("| %s | %s |%s %s | %s |\n", number, Inline(m.Member), status, countCells(in, m), remark))
+		table.rows = append(table.rows, row(number, Inline(m.Member), statusOf(r, m), countCells(in, m), said[m.Member]))
 	}
-	return set, []foldedPart{idlePart(without), repeated.folded("Waves and counts, ")}
+	return set, []foldedPart{idlePart(without), repeated.folded(title)}
 }
 
 // isIdle tells that nothing of a member changes, and nothing is to be said of it.
@@ -290,20 +315,22 @@ func holeRemark(r report.Report, m report.Member) string {
 	return fmt.Sprintf("%s not planned: %s", plural(n, "part"), strings.Join(parts, ", "))
 }
 
+// fewOthers is how many members of its group a row names.
+const fewOthers = 3
+
 // groupRemark names the few that a member is planned with; the groups' own rows name
 // many.
 func groupRemark(r report.Report, m report.Member) string {
-	const few = 3
 	for _, g := range r.Groups {
 		if !slices.Contains(g.Members, m.Member) {
 			continue
 		}
 		others := slices.DeleteFunc(slices.Clone(g.Members), func(other string) bool { return other == m.Member })
-		if len(others) > few {
+		if len(others) > fewOthers {
 			return "in group " + Inline(g.Group)
 		}
 		if len(others) > 0 {
-			return "planned with " + nameList(others, few) + " as one group"
+			return "planned with " + nameList(others, fewOthers) + " as one group"
 		}
 	}
 	return ""

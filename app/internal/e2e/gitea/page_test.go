@@ -25,7 +25,7 @@ import (
 const hostile = `</code></td></table></details><img src=x onerror=alert(1)><script id=y>alert(2)</script>`
 
 // The browser is one of somebody who is not logged in.
-func TestANoteOnItsPageShowsItsTableAndNoMarkupOfOthers(t *testing.T) {
+func TestANoteOnItsPageShowsItsDiffAndNoMarkupOfOthers(t *testing.T) {
 	w := newJourney(t)
 	files := w.edits(appTF, `output "address"`, fmt.Sprintf("resource \"terraform_data\" \"hostile\" {\n  for_each = toset([%q])\n  input    = each.key\n}\n\noutput \"address\"", hostile))
 	p := w.propose("hostile", hostile, files)
@@ -40,9 +40,9 @@ func TestANoteOnItsPageShowsItsTableAndNoMarkupOfOthers(t *testing.T) {
 		w.t.Fatalf("the note is not on its page, %s", url)
 	}
 	note, _, _ = strings.Cut(note, `class="raw-content`) // what its author would edit
-	_, table, _ := strings.Cut(note, "<table")
-	if table, _, found = strings.Cut(table, "</table>"); !found || !strings.Contains(table, "member</th>") || !strings.Contains(table, "<code>app</code>") {
-		w.t.Errorf("the note's table is not on its page: %s", note)
+	open, _, _ := strings.Cut(note, "<details><summary>")
+	if _, diff, _ := strings.Cut(open, "language-diff"); !strings.Contains(diff, "+ terraform_data.hostile") || !strings.Contains(open, "<code>app</code>") {
+		w.t.Errorf("the note's diff is not unfolded on its page: %s", note)
 	}
 	if seen := html.UnescapeString(tags.ReplaceAllString(note, "")); !strings.Contains(seen, hostile) {
 		w.t.Errorf("the key of the resource is not on the page as it is: %s", seen)
