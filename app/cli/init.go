@@ -77,6 +77,9 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 	case len(r.Required) > 0:
 		h.sayf("\nChecks that a commit on %s must pass:\n  %s", r.Branch, strings.Join(r.Required, "\n  "))
 	}
+	if r.ReviewRules {
+		h.sayf("Review rules are on: an approver must have reviewed the pull request and must not be its author.")
+	}
 	var others []scaffold.Finding
 	for _, c := range r.OtherChecks {
 		others = append(others, scaffold.Finding{What: c.Name, Why: c.Unfit})

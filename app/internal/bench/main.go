@@ -31,6 +31,7 @@ func bars() []bar {
 		{"compose", "composing a change set", composing},
 		{"derive", "what runs, in which order and together with what", derive},
 		{"cover", "which approval covers which member", covered},
+		{"init", "chant init on 100 and 1,000 roots", initRoots},
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"intake", "deliveries acknowledged after they are stored", intake},

@@ -105,6 +105,9 @@ func (a *atlantis) dirsOf(n *project.Node) []string {
 		a.lose(fmt.Sprintf("the project on line %d", n.Line), "it has no dir")
 		return nil
 	}
+	if !strings.ContainsAny(dir, "*?") {
+		return []string{dir}
+	}
 	matches := slices.DeleteFunc(slices.Sorted(maps.Keys(a.scanner.dirs)), func(other string) bool { return !project.MatchGlob(dir, other) })
 	if len(matches) == 0 {
 		return []string{dir}

@@ -69,12 +69,19 @@ func (d *document) add(find func(top *project.Node) *project.Node, items ...stri
 	if strings.Contains(d.text, "\r\n") {
 		newline = "\r\n"
 	}
-	start := d.lineStart(n.Line) + n.Column - 1
+	start, yaml := d.lineStart(n.Line), !strings.Contains(d.name, ".json")
+	for range n.Column - 1 { // a column counts characters in YAML, and bytes in JSON
+		size := 1
+		if yaml {
+			_, size = utf8.DecodeRuneInString(d.text[start:])
+		}
+		start += size
+	}
 	if c := d.text[start]; c != '{' && c != '[' {
 		d.addToBlock(n, newline, items)
 		return
 	}
-	last, closing, comma := ends(d.text, start, !strings.Contains(d.name, ".json"))
+	last, closing, comma := ends(d.text, start, yaml)
 	empty := last == start+1
 	lineEnd := last + strings.IndexAny(d.text[last:]+"\n", "\r\n")
 	switch {

@@ -38,6 +38,7 @@ func (s *scanner) render() error {
 	if err != nil {
 		return fmt.Errorf("nothing was written, because the inferred declaration does not load\n%w", err)
 	}
+	s.result.ReviewRules = w.Declaration.ReviewRules
 	claims := map[string]string{}
 	for _, p := range w.Projects {
 		if p.Dir == "." {

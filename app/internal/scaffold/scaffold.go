@@ -34,6 +34,7 @@ type Result struct {
 	Required     []string        `json:"requiredChecks"`
 	OtherChecks  []cifiles.Check `json:"otherChecks"`
 	GreenOnMerge bool            `json:"greenOnMerge"`
+	ReviewRules  bool            `json:"reviewRules"`
 	Skipped      []Finding       `json:"skipped"`    // directories that are not roots
 	Unparsed     []Finding       `json:"unparsed"`   // roots that could not be read
 	NotCarried   []Finding       `json:"notCarried"` // settings of atlantis.yaml

@@ -186,7 +186,7 @@ func TestWhatAGroupLeftIsASmallerGroup(t *testing.T) {
 	if after := must(os.ReadFile(w.StateFile("net")))(t); string(after) != string(before) {
 		t.Error("net, which had applied, was applied again")
 	}
-	w.awaitNote(pr, "`app`, `edge`")
+	w.awaitNote(pr, "planned with `edge` as one group")
 	if got := w.applied("prod"); got != merge {
 		t.Errorf("the ledger says %q was applied, want %q", got, merge)
 	}
