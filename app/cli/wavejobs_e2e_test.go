@@ -25,7 +25,7 @@ func TestLaterWaveJobsKeepTheNoteAndStatus(t *testing.T) {
 
 	w.write(filepath.Join(w.targets, "b"), "drifted")
 	wave(Refused, "2")
-	waiting := w.shows(p, "What wave 2 changes")
+	waiting := w.shows(p, "covers the new plan.\n\n`b`\n\n```diff\n")
 	wave(Refused, "3")
 	w.shows(p, waiting)
 
