@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -78,6 +79,8 @@ func (c *converter) node(y *yaml.Node, depth int) *project.Node {
 		for _, from := range merged {
 			Inherit(n, from)
 		}
+	case y.ShortTag() == "!!bool":
+		n.Kind, n.Text = project.String, strings.ToLower(y.Value)
 	case y.ShortTag() != "!!null":
 		n.Kind, n.Text = project.String, y.Value
 	}

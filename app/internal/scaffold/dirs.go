@@ -117,6 +117,11 @@ func (s *scanner) isSample(dir string) bool {
 	return sampleDir.MatchString(dir)
 }
 
+// deployable reports whether a directory is a root even if it is among modules.
+func (s *scanner) deployable(d *directory) bool {
+	return d.Backend != "" && (d.State.Resolved() || d.Configures) || d.Configures && s.envOfPath(d.path) != ""
+}
+
 // notRoot says why a directory is not a root, or returns "".
 func (s *scanner) notRoot(d *directory) string {
 	forced := matchesDir(s.Include, d.path) || s.existing.byDir[d.path] != nil
@@ -132,7 +137,7 @@ func (s *scanner) notRoot(d *directory) string {
 			return "shared Terragrunt configuration"
 		}
 		return ""
-	case d.sourced, d.called && d.Backend == "", modulesDir.MatchString(d.path) && (d.Backend == "" || !d.State.Resolved() && !d.Configures):
+	case d.sourced, d.called && d.Backend == "", modulesDir.MatchString(d.path) && !s.deployable(d):
 		return "module"
 	case d.Problem != "":
 		return ""
