@@ -188,6 +188,10 @@ func (s *Server) Run(ctx context.Context, listening func(addr string)) error {
 	if err != nil {
 		return fmt.Errorf("listening: %w", err)
 	}
+	return s.serve(ctx, listener, listening)
+}
+
+func (s *Server) serve(ctx context.Context, listener net.Listener, listening func(addr string)) (err error) {
 	if err := s.jobs.Start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}

@@ -19,7 +19,11 @@ import (
 // error names everything that is missing.
 func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, connections, error) {
 	wall, wallErr := exec.DetectWall(ctx, c.Isolation)
-	forges, forgeErr := connect(c, through)
+	var forges connections
+	var forgeErr error
+	if through != nil { // nil before setup, when there is no forge yet
+		forges, forgeErr = connect(c, through)
+	}
 	errs := []error{under("git", git.Check(ctx)), under("isolation", wallErr), forgeErr, prerequisites(c)}
 	if err := errors.Join(errs...); err != nil {
 		return nil, nil, &config.Invalid{What: "startup checks failed", Err: err}

@@ -171,3 +171,7 @@ sweepInterval: 5m
 
 # debug, info, warn or error.
 logLevel: info
+
+# Encrypts the settings that the setup page stores in the database: 64 hexadecimal
+# digits. Replicas must share it. Default: generated as setup.key in stateDir.
+# setupKey: file:/etc/chant/setup.key

@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"runtime"
+	"strings"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/setup"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -22,18 +26,39 @@ func PrintConfig(h *Host, o ConfigOptions) error {
 	if err != nil {
 		return err
 	}
+	if keys := c.StoredKeys(); len(keys) > 0 {
+		fmt.Fprintln(h.Stdout, "# From the setup page: "+strings.Join(keys, ", "))
+	}
 	// Redacted leaves the secrets out itself; what hides secrets in foreign text
 	// would take keys for values here.
 	_, err = fmt.Fprint(h.Stdout, c.Redacted())
 	return err
 }
 
-// Settings loads the configuration of a server, from a file if path names one.
+// Settings loads the configuration of a server, from a file if path names one, with the
+// settings that the setup page stored.
 func (h *Host) Settings(path string, set map[string]string) (*config.Config, error) {
+	return h.LoadSettings(context.Background(), h.Source(path, set)) //nolint:forbidigo // the released signature has no context
+}
+
+// LoadSettings adds the stored settings to a source, and prints the configuration's notes.
+func (h *Host) LoadSettings(ctx context.Context, src config.ServerSource) (*config.Config, error) {
+	c, err := setup.Load(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range c.Notes() {
+		fmt.Fprintln(h.Stderr, "note: "+note.Visible(text))
+	}
+	return c, nil
+}
+
+// Source names a server's configuration file, environment and flags.
+func (h *Host) Source(path string, set map[string]string) config.ServerSource {
 	if path != "" {
 		path = h.path(path)
 	}
-	return config.Load(config.Source{Path: path, Environ: h.Environ, Set: set})
+	return config.ServerSource{Source: config.Source{Path: path, Environ: h.Environ, Set: set}}
 }
 
 // VersionOptions are those of `chant version`.

@@ -56,7 +56,13 @@ type Config struct {
 	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`
 	Drift    Drift    `yaml:"drift" help:"Scheduled drift checks."`
 
+	SetupKey Secret `yaml:"setupKey" help:"Key of 64 hexadecimal digits that encrypts the settings saved by the setup page. Replicas must share it. Empty: generated as setup.key in the state directory."`
+
 	privateFiles []string
+	setupKeyFile string
+	stored       []string // keys
+	storedSum    [32]byte
+	notes        []string
 }
 
 // Credentials are the two sets of one repository and environment. A plan runs

@@ -32,8 +32,13 @@ type Source struct {
 // Load reads, merges, resolves and checks. What is wrong with the configuration
 // is an *Invalid that names every mistake, those of the file's form with their
 // line and before any other.
-func Load(src Source) (*Config, error) {
+func Load(src Source) (*Config, error) { return load(src, nil) }
+
+func load(src Source, server *ServerSource) (*Config, error) {
 	c := Default()
+	if server != nil {
+		c.StateDir, c.Terraform = unset, unset
+	}
 	what := "configuration without a file (--config or CHANT_CONFIG names one)"
 	if src.Path != "" {
 		what = "configuration " + src.Path
@@ -47,10 +52,25 @@ func Load(src Source) (*Config, error) {
 	}
 	env := variables(src.Environ)
 	errs := slices.Concat(c.overlay(src.Set, env), c.resolve(filepath.Dir(src.Path), env), c.strangers(env))
+	c.adaptDefaults(env, Default())
+	if server != nil && server.Stored != nil && len(errs) == 0 {
+		values, err := server.Stored(&c)
+		if err == nil {
+			err = c.addStored(values)
+		}
+		if err != nil {
+			return nil, &Invalid{What: "stored settings", Err: err}
+		}
+	}
+	awaitsSetup := server != nil && c.NeedsSetup()
 	for _, err := range c.mistakes() {
-		if !toldAlready(errs, err) {
+		excused := awaitsSetup && server.AllowSetup && c.suppliedBySetup(err)
+		if !excused && !toldAlready(errs, err) {
 			errs = append(errs, err)
 		}
+	}
+	if awaitsSetup && !server.AllowSetup && len(c.Repositories) == 0 {
+		errs = append(errs, errors.New("no forge is connected; run chant serve and open its setup link, or run this command as the server's user with the server's configuration"))
 	}
 	if len(errs) > 0 {
 		return nil, &Invalid{What: what, Err: errors.Join(errs...)}
@@ -218,6 +238,7 @@ func (c *Config) secrets(secret func(key string, s *Secret)) {
 	secret("reports.token", &c.Reports.Token)
 	secret("databasePassword", &c.DBPassword)
 	secret("groupKey", &c.GroupKey)
+	secret("setupKey", &c.SetupKey)
 	for _, f := range c.all() {
 		secret(f.Key+".privateKey", &f.PrivateKey)
 		secret(f.Key+".token", &f.Token)

@@ -41,12 +41,15 @@ func (c *Config) notePrivateFiles(configFile string) error {
 	if configFile != "" {
 		c.privateFiles = append(c.privateFiles, filepath.Join(dir, filepath.Base(configFile)))
 	}
-	c.secrets(func(_ string, s *Secret) {
+	c.secrets(func(key string, s *Secret) {
 		if path, ok := strings.CutPrefix(s.text, "file:"); ok {
 			if !filepath.IsAbs(path) {
 				path = filepath.Join(dir, path)
 			}
 			c.privateFiles = append(c.privateFiles, path)
+			if key == "setupKey" {
+				c.setupKeyFile = path
+			}
 		}
 	})
 	return nil

@@ -22,7 +22,9 @@ import (
 // ends with the first signal, and a *cli.Host.
 type commands struct {
 	Init       initCmd       `cmd:"" help:"Scan this repository and write its declaration."`
-	Serve      Serve         `cmd:"" help:"Serve webhooks and pages."`
+	Serve      Serve         `cmd:"" help:"Serve webhooks and pages. Without a forge, print a link to the setup page."`
+	Setup      setupCmd      `cmd:"" help:"Print a new link to the setup page, to add a repository or change the forge."`
+	Doctor     doctorCmd     `cmd:"" help:"Check the server's installation and name each fix."`
 	Demo       Demo          `cmd:"" help:"Run a local demo, from pull request to apply."`
 	Components componentsCmd `cmd:"" help:"Plan and apply the components of this checkout."`
 	Run        runCmd        `cmd:"" help:"Run an Op, or components of this checkout, without a pull request."`

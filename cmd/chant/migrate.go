@@ -25,7 +25,7 @@ func (c *migrateCmd) Run(ctx context.Context, h *cli.Host) error {
 	if c.To != "" && c.From == "" {
 		return cli.Misuse("--to: give the source database with --from")
 	}
-	source, err := c.source(h)
+	source, err := c.source(ctx, h)
 	if err != nil {
 		return err
 	}
@@ -55,9 +55,12 @@ func (c *migrateCmd) Run(ctx context.Context, h *cli.Host) error {
 }
 
 // source is the database to work on, with its password.
-func (c *migrateCmd) source(h *cli.Host) (string, error) {
+func (c *migrateCmd) source(ctx context.Context, h *cli.Host) (string, error) {
 	if c.To == "" {
-		settings, err := h.Settings(c.Config, c.Set)
+		// The stored settings are not in the target database yet.
+		src := h.Source(c.Config, c.Set)
+		src.AllowSetup = c.From != "" || c.Config != ""
+		settings, err := h.LoadSettings(ctx, src)
 		if err != nil {
 			return "", err
 		}

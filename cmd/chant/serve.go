@@ -3,10 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
@@ -19,21 +15,23 @@ type Serve struct {
 }
 
 // Run implements the command. SIGTERM and SIGINT stop it gracefully.
-func (s *Serve) Run(h *cli.Host) error {
-	c, err := h.Settings(s.Config, s.Set)
+func (s *Serve) Run(ctx context.Context, h *cli.Host) error {
+	return app.Serve(ctx, app.ServeOptions{Source: h.Source(s.Config, s.Set), Version: h.Version, Output: h.Stderr})
+}
+
+// setupCmd writes to the server's database, so it needs the server's configuration.
+type setupCmd struct {
+	cli.ConfigOptions
+
+	Reset bool `help:"Discard the stored settings first. The server stops serving repositories until setup is finished again."`
+}
+
+// Run implements the command.
+func (c *setupCmd) Run(ctx context.Context, h *cli.Host) error {
+	invitation, err := app.SetupLink(ctx, h.Source(c.Config, c.Set), c.Reset)
 	if err != nil {
 		return err
 	}
-	var level slog.Level
-	if err := level.UnmarshalText([]byte(c.LogLevel)); err != nil {
-		return fmt.Errorf("logLevel: %w", err)
-	}
-	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	defer stop()
-	server, err := app.New(ctx, c, version(), log)
-	if err != nil {
-		return err
-	}
-	return server.Run(ctx, func(string) {})
+	_, err = fmt.Fprint(h.Stdout, invitation)
+	return err
 }

@@ -18,8 +18,9 @@ const maxRequest = 1 << 20
 type audience int
 
 const (
-	byToken audience = iota // an installation's or a person's token
-	byApp                   // the app's own JWT and nothing else
+	byToken  audience = iota // an installation's or a person's token
+	byApp                    // the app's own JWT and nothing else
+	byAnyone                 // no credentials
 )
 
 // route is one endpoint. A repository's route is written without the
@@ -149,6 +150,9 @@ func (c *call) run(rt route) (int, any, *APIError) {
 	c.f.mu.Lock()
 	defer c.f.mu.Unlock()
 	c.w.Header().Set("Date", c.f.now().Format(http.TimeFormat))
+	if rt.caller == byAnyone {
+		return rt.handle(c)
+	}
 	if err := c.authenticate(rt.caller); err != nil {
 		return 0, nil, err
 	}

@@ -164,6 +164,7 @@ func (f *Forge) publish(r *Repo, m message) {
 	if f.global != nil && !m.appsOnly {
 		f.send(f.global, m, nil, r)
 	}
+	f.publishToRepoHooks(r, m)
 	for _, to := range f.appsHearing(r, m.event) {
 		f.send(to.app.hook, m, to, r)
 	}

@@ -41,7 +41,7 @@ func (d forgejo) habits() habits {
 }
 
 func (d forgejo) routes() []route {
-	return slices.Concat(d.repoRoutes(), d.pullRoutes(), d.talkRoutes(), d.peopleRoutes())
+	return slices.Concat(d.setupRoutes(), d.repoRoutes(), d.pullRoutes(), d.talkRoutes(), d.peopleRoutes())
 }
 
 // place: a repository goes by its names; its id finds it at one endpoint only.

@@ -89,6 +89,8 @@ type Forge struct {
 	tokens   map[string]*grant // by token text
 	installs map[int64]*Installation
 	global   *hook // of every repository
+
+	registrations []*registration
 }
 
 // TB is the part of testing.TB that Start needs.
@@ -159,7 +161,7 @@ func (f *Forge) listen() error {
 		return fmt.Errorf("listening for the fake forge: %w", err)
 	}
 	f.address = listener.Addr().String()
-	f.server = &http.Server{Handler: f.handler(), ReadHeaderTimeout: 10 * time.Second}
+	f.server = &http.Server{Handler: f.withManifestFlow(f.handler()), ReadHeaderTimeout: 10 * time.Second}
 	go func() { f.served <- f.server.Serve(listener) }()
 	return nil
 }

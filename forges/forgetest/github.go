@@ -37,7 +37,7 @@ func (d github) habits() habits {
 
 func (d github) routes() []route {
 	return slices.Concat(
-		d.appRoutes(), d.peopleRoutes(), d.repoRoutes(), d.pullRoutes(), d.reviewRoutes(), d.commentRoutes(), d.checkRoutes(), d.gitRoutes(),
+		d.setupRoutes(), d.appRoutes(), d.peopleRoutes(), d.repoRoutes(), d.pullRoutes(), d.reviewRoutes(), d.commentRoutes(), d.checkRoutes(), d.gitRoutes(),
 		[]route{{method: "POST", path: "/graphql", handle: d.graphql}},
 	)
 }

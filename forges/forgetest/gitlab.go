@@ -93,7 +93,7 @@ func (d gitlab) habits() habits {
 
 func (d gitlab) routes() []route {
 	return slices.Concat(
-		d.peopleRoutes(), d.mergeRequestRoutes(), d.noteRoutes(), d.pipelineRoutes(),
+		d.setupRoutes(), d.peopleRoutes(), d.mergeRequestRoutes(), d.noteRoutes(), d.pipelineRoutes(),
 		[]route{{method: "POST", path: "/graphql", handle: d.graphql}},
 	)
 }

@@ -40,6 +40,7 @@ type Repo struct {
 	suites        map[string]int64 // by app slug and sha
 	known         sync.Map         // sha to commitInfo
 	spans         sync.Map         // "sha..sha" to the shas between
+	settings      repoSettings
 }
 
 // CreateRepo makes an empty private repository; the owner becomes an

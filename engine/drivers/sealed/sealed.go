@@ -163,3 +163,9 @@ func replace(path string, data []byte) (err error) {
 // WritePlain replaces a file as Key.Write does, atomically and for its owner alone, but does
 // not encrypt it.
 func WritePlain(path string, content []byte) error { return replace(path, content) }
+
+// Seal encrypts content for storage outside a file.
+func (k Key) Seal(purpose string, content []byte) ([]byte, error) { return k.seal(purpose, content) }
+
+// Open decrypts what Seal returned for the same key and purpose.
+func (k Key) Open(purpose string, data []byte) ([]byte, error) { return k.open(purpose, data) }

@@ -1,0 +1,54 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/doctor"
+	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
+)
+
+// DoctorOptions are the inputs of Doctor.
+type DoctorOptions struct {
+	// Repositories limits the checks. Empty means every served repository.
+	Repositories []string
+	// Wait is how long a webhook may take to arrive.
+	Wait     time.Duration
+	Progress func(text string)
+}
+
+// DoctorReport has the result of every check.
+type DoctorReport = doctor.Report
+
+// Doctor checks an installation. It may run beside the server.
+func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report DoctorReport, err error) {
+	for _, name := range o.Repositories {
+		if repo, err := c.Named(name); err != nil || !c.Allows(repo) {
+			return report, fmt.Errorf("%s is not a served repository; chant config print lists them", name)
+		}
+	}
+	if len(o.Repositories) == 0 {
+		o.Repositories = c.Repositories
+	}
+	connections, err := connect(c, direct)
+	if err != nil {
+		return report, &config.Invalid{What: "connecting to the forge", Err: err}
+	}
+	where, planners := &sites{config: c, forges: connections, now: time.Now}, newDrivers(c, nil)
+	d := &doctor.Doctor{
+		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
+		Credentials: credentials{c, where.listedAs}, Wait: o.Wait, Progress: o.Progress,
+		Planner: func(binary string) terraform.Config {
+			return planners.settings(engine.Repo{}, "", binary, usecase.ForPlan)
+		},
+	}
+	if d.DB, d.DBErr = openExisting(ctx, c); d.DBErr == nil {
+		defer func() { err = errors.Join(err, d.DB.Close()) }()
+	}
+	return d.Run(ctx, o.Repositories), nil
+}

@@ -1,0 +1,278 @@
+package doctor_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app"
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/forgejo"
+	"github.com/chant-bot/chant/forges/forgetest"
+	"github.com/chant-bot/chant/forges/gitlab"
+)
+
+func must[T any](v T, err error) T { return forgetest.Must(v, err) }
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+const (
+	secret      = "hunter2-hunter2"
+	declaration = `{"name": "infra", "schema": 1, "minReader": "0.108.0",
+		"ci": {"green": {"branch": "main", "window": "24h", "phases": {"check": ["lint"]}, "require": ["check"]}},
+		"x-bot": {"tick": false, "gitlabTagPipelines": false, "envs": [{"name": "prod", "applyOnMerge": true}]}}`
+	workflow = ".github/workflows/ci.yml"
+	jobs     = "\njobs: {lint: {runs-on: any, steps: [{run: make}]}}\n"
+	ruleset  = `{"id": %d, "name": "chant", "target": %q, "enforcement": "active", "current_user_can_bypass": %q,
+		"conditions": {"ref_name": {"include": [%q], "exclude": []}}, "rules": [{"type": "creation"}, {"type": "update"}, {"type": "deletion"}]}`
+)
+
+// world is a correct installation with a running server.
+type world struct {
+	t            *testing.T
+	config       *config.Config
+	forge        *forgetest.Forge
+	repo         *forgetest.Repo
+	app          *forgetest.App
+	installation *forgetest.Installation
+	wait         time.Duration
+}
+
+func newWorld(t *testing.T, kind engine.ForgeKind) *world {
+	t.Helper()
+	start := map[engine.ForgeKind]func(forgetest.Options) (*forgetest.Forge, error){
+		engine.GitHub: forgetest.NewGitHub, engine.GitLab: forgetest.NewGitLab, engine.Forgejo: forgetest.NewGitea,
+	}[kind]
+	w := &world{t: t, forge: must(start(forgetest.Options{Dir: t.TempDir()})), wait: time.Minute}
+	t.Cleanup(func() { _ = w.forge.Close() })
+	w.repo = must(w.forge.CreateRepo("acme", "infra"))
+	head := w.commit(map[string]string{
+		"chant.workspace.json": declaration, "net/main.tf": `terraform { required_version = "~> 1.9" }`,
+		"chant.config.json":  `{"terraform": {"roots": {"net": {"dir": "net"}}}}`,
+		"net.component.json": `{"name": "net", "dependsOn": [], "deploy": [{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": "net"}]}]}`,
+		workflow:             "on: {push: {branches: [main]}}" + jobs,
+	})
+	must(w.repo.SetCheck(head, "lint", "completed", "success"))
+
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	address, key, bot := listener.Addr().String(), string(kind)+".", w.forge.User("chant")
+	check(t, listener.Close())
+	hookURL := "http://" + address + "/webhooks/" + string(kind)
+	set := map[string]string{
+		"listen": address, "externalUrl": "http://" + address, "stateDir": t.TempDir(), "repositories": "acme/infra", "isolation": "none",
+		"terraform": must(filepath.Abs("testdata/terraform")), key + "webUrl": w.forge.URL(), key + "apiUrl": w.forge.APIURL(), key + "webhookSecrets": secret,
+	}
+	instance := engine.Instance{Kind: kind, Host: strings.TrimPrefix(w.forge.URL(), "http://")}
+	var hooks forges.WebhookWriter
+	if kind != engine.GitHub {
+		w.repo.SetPermission(bot, "admin")
+		set[key+"token"] = w.forge.Token(bot)
+	}
+	switch kind {
+	case engine.GitHub:
+		w.app = must(w.forge.CreateApp(forgetest.AppOptions{Slug: "chant"}))
+		w.installation = must(w.app.Install("acme"))
+		set[key+"appId"], set[key+"privateKey"] = fmt.Sprint(w.app.ID), string(w.app.PrivateKeyPEM())
+		w.rulesets("always", "refs/tags/ci/**/*")
+	case engine.GitLab:
+		hooks = must(gitlab.New(gitlab.Config{Instance: instance, APIURL: w.forge.APIURL(), Token: set[key+"token"]}))
+		w.protect("protected_branches", `[{"name": "chant/lifecycle", "push_access_levels": [{"access_level": 40, "user_id": %d}], "merge_access_levels": [{"access_level": 0}]}]`, bot.ID)
+		w.protect("protected_tags", `[{"name": "ci/*", "create_access_levels": [{"access_level": 40, "user_id": %d}]}]`, bot.ID)
+	case engine.Forgejo:
+		hooks = must(forgejo.New(forgejo.Config{Instance: instance, APIURL: w.forge.APIURL(), Token: set[key+"token"]}))
+		w.protect("branch_protections", `[{"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": ["chant"], "enable_merge_whitelist": true}]`)
+		w.protect("tag_protections", `[{"name_pattern": "ci/**", "whitelist_usernames": ["chant"]}]`)
+	}
+	w.config = must(config.Load(config.Source{Set: set}))
+	w.config.Credentials = []config.Credentials{{
+		Repository: "acme/infra", Env: "prod",
+		Plan:  config.CredentialsSet{Command: []string{"echo", "KEY=read-" + secret}},
+		Apply: config.CredentialsSet{Command: []string{"echo", "KEY=write-" + secret}},
+	}}
+	w.serve(*w.config)
+	if hooks != nil {
+		must(hooks.EnsureWebhook(t.Context(), engine.Repo{Instance: instance, Owner: "acme", Name: "infra"}, hookURL, secret))
+	} else {
+		w.app.Deliver(hookURL, secret)
+	}
+	return w
+}
+
+// serve takes a copy, so that tests can change what doctor is given.
+func (w *world) serve(c config.Config) {
+	server := must(app.New(w.t.Context(), &c, "test", slog.New(slog.DiscardHandler)))
+	ready, done := make(chan string, 1), make(chan error, 1)
+	go func() { done <- server.Run(w.t.Context(), func(address string) { ready <- address }) }()
+	select {
+	case <-ready:
+	case err := <-done:
+		w.t.Fatal(err)
+	}
+	w.t.Cleanup(func() { check(w.t, <-done) })
+}
+
+func (w *world) commit(files map[string]string) string {
+	return must(w.repo.Commit("main", files, w.forge.User("alice")))
+}
+
+func (w *world) protect(list, format string, args ...any) {
+	check(w.t, w.repo.Protect(list, fmt.Sprintf(format, args...)))
+}
+
+func (w *world) rulesets(bypass, tags string) {
+	w.protect("rulesets", "["+ruleset+","+ruleset+"]", 1, "branch", bypass, "refs/heads/chant/lifecycle", 2, "tag", bypass, tags)
+}
+
+func (w *world) testRefs() string {
+	return string(must(exec.Command("git", "-C", w.repo.Dir(), "for-each-ref", "refs/heads/chant/doctor*", "refs/tags/ci/doctor", "refs/chant/lease/doctor*").Output()))
+}
+
+// expect runs doctor. want has the start of "check: status: message" for every result that is not ok.
+func (w *world) expect(want ...string) {
+	w.t.Helper()
+	if w.config.Isolation == "none" {
+		want = append(want, "sandbox: warning: isolation is none")
+	}
+	report := must(app.Doctor(w.t.Context(), w.config, app.DoctorOptions{Wait: w.wait, Progress: func(string) {}}))
+	fails := slices.ContainsFunc(want, func(s string) bool { return strings.Contains(s, ": failed") })
+	for _, r := range report.Checks {
+		line := fmt.Sprintf("%s: %s: %s\n%s", r.Check, r.Status, r.Message, r.Fix)
+		at := slices.IndexFunc(want, func(s string) bool {
+			start, rest, _ := strings.Cut(s, "…")
+			return strings.HasPrefix(line, start) && strings.Contains(line, rest)
+		})
+		if at >= 0 {
+			want = slices.Delete(want, at, at+1)
+		}
+		if at < 0 && r.Status != "ok" || r.Status == "failed" && r.Fix == "" {
+			w.t.Errorf("unexpected, or without a fix: %s", line)
+		}
+	}
+	if len(want) > 0 || report.Failed() != fails || strings.Contains(report.Text(), secret) {
+		w.t.Errorf("missing %q in\n%s", want, report.Text())
+	}
+	if left := w.testRefs(); left != "" {
+		w.t.Errorf("refs remain:\n%s", left)
+	}
+}
+
+func TestOnGitea(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.Forgejo)
+	w.config.Isolation = "auto"
+	w.expect("push-ledger: ok", "push-tag: ok", "push-lease: ok", "webhook: ok", "webhook-delivery: ok", "planners: ok…terraform 1.9.8", "sandbox: ok")
+
+	w.wait = time.Millisecond
+	w.repo.EditWebhooks("active", false)
+	w.repo.EditWebhooks("events", []string{"push", "delete", "pull_request", "pull_request_sync", "pull_request_review"})
+	w.repo.EditWebhooks("config", map[string]string{"url": "http://old.test/webhooks/forgejo", "content_type": "form"})
+	w.protect("branch_protections", `[{"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": ["alice"]}]`)
+	w.protect("tag_protections", `[{"name_pattern": "ci/green/*", "whitelist_usernames": ["chant"]}]`)
+	check(t, w.repo.SetPushRules(forgetest.PushRules{Protected: "refs/chant/", Message: "no custom refs"}))
+	w.commit(map[string]string{
+		workflow: "on: push" + jobs, "net/main.tf": `terraform { required_version = ">= 99" }`,
+		"chant.workspace.json": strings.Replace(declaration, `"lint"`, `"lint", "tset"`, 1),
+	})
+	shared := t.TempDir()
+	check(t, os.Chmod(filepath.Dir(shared), 0o755))
+	check(t, os.WriteFile(filepath.Join(shared, "plan.env"), []byte(secret+"\n"), 0o644))
+	w.config.WritablePaths = []string{shared}
+	w.config.Credentials = []config.Credentials{
+		{Repository: "acme/infra", Env: "prod", Plan: config.CredentialsSet{File: filepath.Join(shared, "plan.env")}},
+		{Repository: "acme/infra", Env: "production"},
+	}
+	w.expect(
+		"prerequisites: failed…line 1", "sandbox: failed…plan.env", "credentials: failed: prod…line 1", "credentials: warning…production is unused",
+		"webhook: failed…URL is not", "webhook: failed…not active", "webhook: failed…content type", "webhook: failed…pull_request_comment",
+		"webhook: warning…status", "webhook-delivery: failed…ALLOWED_HOST_LIST",
+		"push-ledger: failed…not on the rule's allowlist", "push-lease: failed…no custom refs",
+		"ledger-protection: failed…merge allowlist", "tag-protection: failed…no rule covers it",
+		"ci-on-tags: failed: "+workflow, "check-names: failed…matches tset", "planners: failed…>= 99",
+	)
+}
+
+func TestOnGitHub(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitHub)
+	w.expect("ledger-protection: unchecked…who may bypass", "tag-protection: unchecked…who may bypass", "permissions: ok", "push-ledger: ok", "webhook-delivery: ok")
+
+	w.wait = time.Second
+	w.app.Deliver(w.config.ExternalURL+"/webhooks/github", "another secret")
+	permissions := forgetest.DefaultPermissions()
+	delete(permissions, "checks")
+	delete(permissions, "members")
+	w.installation.SetPermissions(permissions)
+	w.rulesets("never", "refs/tags/ci/*")
+	check(t, w.repo.SetPushRules(forgetest.PushRules{Protected: "refs/tags/", Message: "tags are frozen"}))
+	check(t, w.forge.Quiesce(t.Context()))
+	w.config.Credentials = nil
+	w.expect(
+		"permissions: failed…checks (read)", "permissions: warning…members", "check-names: unchecked…forbidden", "credentials: warning: prod has none",
+		"push-ledger: failed…may not bypass", "push-tag: failed…tags are frozen", "webhook-delivery: failed…Invalid HTTP Response: 401",
+		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset",
+	)
+
+	w.installation.Uninstall()
+	w.config.StateDir = t.TempDir()
+	w.expect("database: failed", "repository: failed…install the app", "other checks: unchecked")
+}
+
+func TestOnGitLab(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitLab)
+	w.expect("ledger-protection: ok", "tag-protection: ok", "ci-on-tags: ok", "check-names: ok", "credentials: ok", "declaration: ok")
+
+	// A Developer could not delete a protected tag, and may read neither webhooks nor tag rules.
+	w.repo.SetPermission(w.forge.User("chant"), "write")
+	w.protect("protected_branches", `[{"name": "chant/*", "push_access_levels": [{"access_level": 40, "access_level_description": "Maintainers"}]}]`)
+	w.commit(map[string]string{"chant.workspace.json": `{"name": 7}`})
+	w.expect(
+		"permissions: warning…Maintainer", "push-ledger: failed…no rule lets chant push", "push-tag: unchecked…not pushed",
+		"webhook: unchecked", "webhook-delivery: unchecked", "ledger-protection: warning…Maintainers", "tag-protection: unchecked",
+		"declaration: failed: chant.workspace.json", "ci-on-tags: unchecked", "check-names: unchecked", "planners: unchecked", "credentials: unchecked",
+	)
+}
+
+func TestTestRefsAreRemovedOrReported(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitLab)
+	w.repo.EditWebhooks("alert_status", "disabled")
+	// interrupt stops doctor while it waits for the webhook, after the forge has begun to refuse some refs.
+	interrupt := func(refuse string) string {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		return must(app.Doctor(ctx, w.config, app.DoctorOptions{Wait: time.Hour, Progress: func(text string) {
+			if !strings.HasPrefix(text, "waiting") {
+				return
+			}
+			if refs := w.testRefs(); strings.Count(refs, "\n") != 3 {
+				t.Errorf("want a branch, a tag and a lease:\n%s", refs)
+			}
+			check(t, w.repo.SetPushRules(forgetest.PushRules{Protected: refuse}))
+			cancel()
+		}})).Text()
+	}
+	// GitLab deletes a protected tag only through its API.
+	if text := interrupt("refs/tags/"); w.testRefs() != "" || strings.Contains(text, "cleanup") {
+		t.Fatalf("refs remain:\n%s\n%s", w.testRefs(), text)
+	}
+	check(t, w.repo.SetPushRules(forgetest.PushRules{}))
+	if text := interrupt("refs/chant/"); !strings.Contains(text, "git push origin :refs/chant/lease/doctor-") || strings.Count(w.testRefs(), "\n") != 1 {
+		t.Errorf("the remaining lease is not reported:\n%s", text)
+	}
+}

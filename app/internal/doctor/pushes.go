@@ -1,0 +1,182 @@
+package doctor
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/forges"
+)
+
+// pushTime bounds a push or its removal. Neither is interrupted, so that nothing lands after the cleanup.
+const pushTime = time.Minute
+
+// rules is the protection of a ref, or why it could not be read.
+type rules struct {
+	forges.Protection
+
+	err error
+}
+
+func (r *repository) rules(ctx context.Context, ref string) rules {
+	p, err := r.inspector.Protection(ctx, r.repo, ref)
+	return rules{p, err}
+}
+
+// probe is a set of test refs. Their commit has no parent and no CI files, so that it starts
+// no workflow, and their names are none that the server reads.
+type probe struct {
+	*repository
+
+	id, commit string
+	tried      []string // refs that may exist now
+	announced  bool     // a branch or tag was pushed, so the forge sends a webhook
+}
+
+func (r *repository) pushChecks(ctx context.Context) {
+	p := &probe{repository: r, id: strings.ToLower(rand.Text()[:12])}
+	ledgerRules := r.rules(ctx, "refs/heads/"+ledger.Branch)
+	sha := strings.Repeat("0", 40)
+	tagRules, revokedRules := r.rules(ctx, "refs/tags/"+green.GreenPrefix+sha), r.rules(ctx, "refs/tags/"+green.RevokedPrefix+sha)
+	if revokedRules.err != nil || revokedRules.Open != "" || revokedRules.Blocked != "" {
+		tagRules = revokedRules
+	}
+	after, markErr := r.newestDelivery(ctx)
+	func() {
+		defer func() { r.add("cleanup", p.remove(ctx)...) }()
+		// A commit on the ledger itself could not be taken back, so its rules are read instead.
+		r.add("push-ledger", p.push(ctx, ledger.Branch, "refs/heads/chant/doctor-"+p.id, ledgerRules))
+		r.add("push-tag", p.push(ctx, "ci/ tags", "refs/tags/ci/doctor/"+p.id, tagRules))
+		r.add("push-lease", p.push(ctx, "leases", "refs/chant/lease/doctor-"+p.id, rules{}))
+		// The refs stay until then: a forge may drop the event of a ref that is gone.
+		p.webhookChecks(ctx, after, markErr)
+	}()
+	kind := r.repo.Instance.Kind
+	r.add("ledger-protection", protection(ledger.Branch, "forge an approval", ledgerRules, protectLedger[kind]))
+	r.add("tag-protection", protection("ci/ tags", "mark a commit green", tagRules, protectTags[kind]))
+}
+
+// push tries a test ref in place of target, whose rules are given.
+func (p *probe) push(ctx context.Context, target, ref string, targetRules rules) finding {
+	fix := "allow chant's account to push " + target + "; see \"Rejected pushes\" in docs/green.md"
+	if targetRules.err == nil && targetRules.Blocked != "" {
+		return failed("chant cannot push %s: %s", target, targetRules.Blocked).fixBy("%s", fix)
+	}
+	isLease := strings.HasPrefix(ref, "refs/chant/")
+	if !isLease {
+		if own := p.rules(ctx, ref); own.Permanent {
+			return unchecked("chant might be unable to delete the test ref %s, so it was not pushed", ref)
+		} else if own.err == nil && own.Blocked != "" {
+			return unchecked("the test ref %s has other rules than %s: %s", ref, target, own.Blocked)
+		}
+	}
+	if ctx.Err() != nil {
+		return unchecked("interrupted")
+	}
+	err := p.send(ctx, ref)
+	if _, rejected := errors.AsType[*git.Rejected](err); rejected {
+		return failed("%v", err).fixBy("%s", fix)
+	}
+	if err != nil {
+		return failed("%v", err).fixBy("let this machine push to %s", p.info.CloneURL)
+	}
+	p.announced = p.announced || !isLease
+	switch {
+	case targetRules.err != nil:
+		return unchecked("the test ref was accepted, but the rules for %s could not be read: %v", target, targetRules.err)
+	case targetRules.Unsure != "" && !strings.HasPrefix(ref, "refs/tags/"):
+		return unchecked("the test ref was accepted, but %s", targetRules.Unsure)
+	case strings.HasPrefix(ref, "refs/heads/"):
+		return passed("pushed a test branch, and no rule keeps chant from %s", target)
+	}
+	return passed("pushed %s", ref)
+}
+
+func (p *probe) send(ctx context.Context, ref string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pushTime)
+	defer cancel()
+	const message = "Test chant's access [skip ci]\n"
+	if p.commit == "" {
+		who, err := p.clone.Identity(ctx)
+		if err != nil {
+			return err
+		}
+		tree, err := p.clone.WriteTree(ctx, "", map[string][]byte{"README": []byte("Pushed by chant doctor. Safe to delete.\n")})
+		if err != nil {
+			return err
+		}
+		by := git.Signature{Person: who, At: time.Now()}
+		if p.commit, err = p.clone.WriteCommit(git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: message}); err != nil {
+			return err
+		}
+	}
+	p.tried = append(p.tried, ref)
+	if tag, ok := strings.CutPrefix(ref, "refs/tags/"); ok {
+		return p.clone.PushTagOption(ctx, tag, p.commit, message, time.Now(), map[engine.ForgeKind]string{engine.GitLab: "ci.skip"}[p.repo.Instance.Kind])
+	}
+	object := p.commit
+	if strings.HasPrefix(ref, "refs/chant/") { // a lease is a blob
+		var err error
+		if object, err = p.clone.WriteBlob([]byte(message)); err != nil {
+			return err
+		}
+	}
+	return p.clone.PushRef(ctx, object, ref, "")
+}
+
+// remove deletes the test refs, also after an interrupt, and reports those that remain.
+func (p *probe) remove(ctx context.Context) (out []finding) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pushTime)
+	defer cancel()
+	left, err := p.clone.RemoteRefs(ctx, p.tried...)
+	if err != nil {
+		return []finding{failed("%v", err).fixBy("delete these refs if they exist: %s", strings.Join(p.tried, " "))}
+	}
+	for _, ref := range p.tried {
+		if left[ref] == "" {
+			continue
+		}
+		err := p.clone.PushRef(ctx, "", ref, left[ref])
+		if remover, ok := p.forge.(forges.TagRemover); ok && err != nil && strings.HasPrefix(ref, "refs/tags/") {
+			err = remover.RemoveTag(ctx, p.repo, strings.TrimPrefix(ref, "refs/tags/"))
+		}
+		if err != nil {
+			out = append(out, failed("%s could not be deleted: %v", ref, err).fixBy("delete it on the forge, or run: git push origin :%s", ref))
+		}
+	}
+	return out
+}
+
+var protectLedger = map[engine.ForgeKind]string{
+	engine.GitHub:  "under Settings, Rules, Rulesets, restrict creations, updates and deletions of the branch chant/lifecycle, with only chant in the bypass list",
+	engine.GitLab:  "under Settings, Repository, protect the branch chant/lifecycle: only chant (or Maintainers) may push, and no one may merge",
+	engine.Forgejo: "under Settings, Branches, add a rule for chant/lifecycle with only chant's account in its push and merge allowlists",
+}
+
+var protectTags = map[engine.ForgeKind]string{
+	engine.GitHub:  "under Settings, Rules, Rulesets, restrict creations, updates and deletions of the tags ci/**/*, with only chant in the bypass list",
+	engine.GitLab:  "under Settings, Repository, protect the tags ci/*: only chant (or Maintainers) may create them",
+	engine.Forgejo: "under Settings, Tags, protect ci/** for only chant's account",
+}
+
+func protection(target, harm string, r rules, fix string) finding {
+	switch {
+	case r.err != nil:
+		return unchecked("the rules for %s could not be read: %v", target, r.err).fixBy("check by hand: %s", fix)
+	case r.Open != "":
+		return failed("anyone with write access can %s through %s: %s", harm, target, r.Open).fixBy("%s", fix)
+	case len(r.Others) > 0:
+		slices.Sort(r.Others)
+		return warning("besides chant, these can %s: %s", harm, strings.Join(slices.Compact(r.Others), ", ")).fixBy("%s", fix)
+	case r.OthersHidden:
+		return unchecked("a ruleset restricts %s, but GitHub does not show chant who may bypass it", target).fixBy("check by hand that only chant is in its bypass list")
+	}
+	return passed("only chant may change %s", target)
+}

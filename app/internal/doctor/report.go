@@ -1,0 +1,100 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/note"
+)
+
+// Status is the outcome of a check.
+type Status string
+
+// The outcomes. Only Failed makes the command fail.
+const (
+	OK        Status = "ok"
+	Warning   Status = "warning"
+	Failed    Status = "failed"
+	Unchecked Status = "unchecked"
+)
+
+// Result is one check. Repository is empty for a check of the server.
+type Result struct {
+	Repository string `json:"repository,omitempty"`
+	Check      string `json:"check"`
+	Status     Status `json:"status"`
+	Message    string `json:"message"`
+	Fix        string `json:"fix,omitempty"`
+}
+
+// Report has the results in the order of the checks.
+type Report struct {
+	Checks []Result `json:"checks"`
+}
+
+// Failed reports whether any check failed.
+func (r Report) Failed() bool { return r.count(Failed) > 0 }
+
+func (r Report) count(s Status) (n int) {
+	for _, c := range r.Checks {
+		if c.Status == s {
+			n++
+		}
+	}
+	return n
+}
+
+// Text renders the report for a terminal.
+func (r Report) Text() string {
+	var b strings.Builder
+	const indent = "\n                                " // the width of the first two columns
+	for i, c := range r.Checks {
+		switch {
+		case i == 0 && c.Repository == "":
+			b.WriteString("Server\n")
+		case i == 0 || c.Repository != r.Checks[i-1].Repository:
+			b.WriteString("\n" + c.Repository + "\n")
+		}
+		status, text := string(c.Status), c.Message
+		if c.Status == Failed {
+			status = "FAILED"
+		}
+		if c.Fix != "" {
+			text += "\nFix: " + c.Fix
+		}
+		fmt.Fprintf(&b, "  %-10s %-18s %s\n", status, c.Check, strings.ReplaceAll(text, "\n", indent))
+	}
+	fmt.Fprintf(&b, "\n%d ok, %d failed, %d with warnings, %d unchecked\n", r.count(OK), r.count(Failed), r.count(Warning), r.count(Unchecked))
+	return b.String()
+}
+
+// finding is a result without its place. Its texts may quote the forge or the repository.
+type finding struct {
+	status       Status
+	message, fix string
+}
+
+func passed(format string, args ...any) finding { return finding{OK, fmt.Sprintf(format, args...), ""} }
+
+func warning(format string, args ...any) finding {
+	return finding{Warning, fmt.Sprintf(format, args...), ""}
+}
+
+func failed(format string, args ...any) finding {
+	return finding{Failed, fmt.Sprintf(format, args...), ""}
+}
+
+func unchecked(format string, args ...any) finding {
+	return finding{Unchecked, fmt.Sprintf(format, args...), ""}
+}
+
+func (f finding) fixBy(format string, args ...any) finding {
+	f.fix = fmt.Sprintf(format, args...)
+	return f
+}
+
+func (r *Report) add(repository, check string, findings ...finding) {
+	for _, f := range findings {
+		r.Checks = append(r.Checks, Result{repository, check, f.status, note.Plain(f.message), note.Plain(f.fix)})
+	}
+}

@@ -1,0 +1,94 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// serverEnvs are the environments that the server plans and applies itself.
+func (r *repository) serverEnvs() []project.Env {
+	return slices.DeleteFunc(slices.Clone(r.envs()), project.Env.InCI)
+}
+
+func (r *repository) planners(ctx context.Context) (out []finding) {
+	if len(r.serverEnvs()) == 0 {
+		return []finding{unchecked("every environment runs in CI, with the planners installed there")}
+	}
+	engines := map[string]bool{}
+	for _, p := range r.workspace.Projects {
+		if len(p.Roots) > 0 && r.Config.Terraform == "none" {
+			return []finding{failed("the server has the setting terraform: none").fixBy(`install terraform or tofu, or set "execution": "ci" in every environment`)}
+		}
+		binary := ""
+		if p.Config != nil && p.Config.Terraform != nil {
+			binary = p.Config.Terraform.Binary
+		}
+		installed := terraform.NewInstalled(r.Planner(binary))
+		for _, name := range slices.Sorted(maps.Keys(p.Roots)) {
+			root := p.Roots[name]
+			engine, err := installed.Engine(ctx, root, r.checkout, p.Dir)
+			switch {
+			case err == nil:
+				engines[engine] = true
+			case r.Config.TerraformDownload && strings.Contains(err.Error(), "but not installed"):
+				out = append(out, unchecked("root %s needs a version that the server will download at its first plan", name))
+			default:
+				out = append(out, failed("%v", err).fixBy("install a matching version, or change the root's requirement"))
+			}
+			if _, err := os.Lstat(filepath.Join(r.checkout, p.Dir, root.Dir, "terragrunt.hcl")); err == nil {
+				if _, err := exec.LookPath("terragrunt"); err != nil {
+					out = append(out, failed("root %s is a Terragrunt unit, and terragrunt is not on PATH", name).fixBy("install Terragrunt 1.0 or later"))
+				}
+			}
+		}
+	}
+	switch {
+	case len(out) > 0:
+		return out
+	case len(engines) == 0:
+		return []finding{passed("there are no Terraform roots")}
+	}
+	return []finding{passed("every root has its version: %s", strings.Join(slices.Sorted(maps.Keys(engines)), ", "))}
+}
+
+// credentials loads each set as a run would, which runs its command. It reports only their sizes.
+func (r *repository) credentials(ctx context.Context) (out []finding) {
+	for _, env := range r.serverEnvs() {
+		plan, planErr := r.Credentials.For(ctx, r.listed, env.Name, stage.ForPlan)
+		apply, applyErr := r.Credentials.For(ctx, r.listed, env.Name, stage.ForApply)
+		fix := "add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
+		switch err := errors.Join(planErr, applyErr); {
+		case err != nil:
+			out = append(out, failed("%s: %v", env.Name, err).fixBy("correct that file or command"))
+		case len(plan)+len(apply) == 0:
+			out = append(out, warning("%s has none, so providers and backends get none", env.Name).fixBy("%s", fix))
+		case len(plan) == 0 || len(apply) == 0 && env.ApplyOnMerge:
+			out = append(out, warning("%s has them for only one of plan and apply", env.Name).fixBy("%s", fix))
+		case slices.Equal(slices.Sorted(slices.Values(plan)), slices.Sorted(slices.Values(apply))):
+			out = append(out, warning("%s uses the same ones to plan and apply, so pull request code gets them", env.Name).fixBy("give plan a read-only identity"))
+		default:
+			out = append(out, passed("%s loads; variables for plan: %d, for apply: %d", env.Name, len(plan), len(apply)))
+		}
+	}
+	for _, set := range r.Config.Credentials {
+		repo, err := r.Config.Named(set.Repository)
+		ours := err == nil && repo.Instance == r.listed.Instance && strings.EqualFold(repo.FullName(), r.listed.FullName())
+		if ours && !slices.ContainsFunc(r.envs(), func(e project.Env) bool { return e.Name == set.Env }) {
+			out = append(out, warning("the entry for %s is unused: no such environment is declared", set.Env).fixBy("correct its env, or remove it"))
+		}
+	}
+	if len(out) == 0 {
+		return []finding{unchecked("every environment runs in CI, with the credentials stored there")}
+	}
+	return out
+}

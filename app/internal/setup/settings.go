@@ -1,0 +1,52 @@
+package setup
+
+import (
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// Settings are what the pages collect. They are only ever stored encrypted.
+type Settings struct {
+	ExternalURL  string   `json:"externalUrl"`
+	Repositories []string `json:"repositories"`
+	PagesToken   string   `json:"pagesToken"`
+	Forge        Forge    `json:"forge"`
+}
+
+// Forge is the connection to one forge.
+type Forge struct {
+	Kind          engine.ForgeKind `json:"kind"`
+	WebURL        string           `json:"webUrl"`
+	APIURL        string           `json:"apiUrl"`
+	AppID         int64            `json:"appId"`
+	AppURL        string           `json:"appUrl"`
+	PrivateKey    string           `json:"privateKey"`
+	Token         string           `json:"token"`
+	WebhookSecret string           `json:"webhookSecret"`
+	ClientID      string           `json:"clientId"`
+	ClientSecret  string           `json:"clientSecret"`
+	// Callback is the redirect URL that the OAuth application was registered with.
+	Callback string `json:"callback"`
+}
+
+func (f Forge) connected() bool { return f.AppID != 0 || f.Token != "" }
+
+// values returns the settings by their keys in the configuration.
+func (s Settings) values() map[string]string {
+	f, prefix := s.Forge, string(s.Forge.Kind)+"."
+	values := map[string]string{
+		"externalUrl": s.ExternalURL, "repositories": strings.Join(s.Repositories, ","), "pages.token": s.PagesToken,
+		prefix + "webUrl": f.WebURL, prefix + "apiUrl": f.APIURL, prefix + "privateKey": f.PrivateKey, prefix + "token": f.Token,
+		prefix + "webhookSecrets": f.WebhookSecret, prefix + "clientId": f.ClientID, prefix + "clientSecret": f.ClientSecret,
+	}
+	if f.AppID != 0 {
+		values[prefix+"appId"] = strconv.FormatInt(f.AppID, 10)
+	}
+	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
+	return values
+}
+
+func (s Settings) callback() string { return s.ExternalURL + "/auth/callback" }

@@ -1,0 +1,115 @@
+package github
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/refglob"
+)
+
+type ruleset struct {
+	ID          int64  `json:"id"`
+	Name        string `json:"name"`
+	Target      string `json:"target"`
+	Enforcement string `json:"enforcement"`
+	CanBypass   string `json:"current_user_can_bypass"`
+	// Bypass is shown only to callers who may edit the ruleset.
+	Bypass *[]struct {
+		ID   int64  `json:"actor_id"`
+		Type string `json:"actor_type"`
+	} `json:"bypass_actors"`
+	Conditions struct {
+		RefName struct {
+			Include []string `json:"include"`
+			Exclude []string `json:"exclude"`
+		} `json:"ref_name"`
+	} `json:"conditions"`
+	Rules []struct {
+		Type string `json:"type"`
+	} `json:"rules"`
+}
+
+// blockingRules reject chant's pushes unless it may bypass them.
+var blockingRules = []string{"creation", "update", "pull_request", "required_signatures", "required_status_checks", "required_deployments", "merge_queue", "workflows"}
+
+// Protection implements forges.Inspector.
+func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (forges.Protection, error) {
+	path, err := repoPath(repo)
+	if err != nil {
+		return forges.Protection{}, err
+	}
+	const needs = "metadata:read, and a paid plan for a private repository"
+	listed, err := list[ruleset](ctx, c, "listing rulesets", needs, path+"/rulesets", url.Values{"includes_parents": {"true"}})
+	if err != nil {
+		return forges.Protection{}, err
+	}
+	branch, isBranch := strings.CutPrefix(ref, "refs/heads/")
+	matches := func(pattern string) bool { return pattern == "~ALL" || refglob.GitHub(pattern, ref) }
+	var sets []ruleset
+	for _, r := range listed {
+		if r.Enforcement != "active" || r.Target != map[bool]string{true: "branch", false: "tag"}[isBranch] {
+			continue
+		}
+		if err := c.get(ctx, "reading the ruleset "+r.Name, needs, fmt.Sprintf("%s/rulesets/%d", path, r.ID), &r); err != nil {
+			return forges.Protection{}, err
+		}
+		if names := r.Conditions.RefName; slices.ContainsFunc(names.Include, matches) && !slices.ContainsFunc(names.Exclude, matches) {
+			sets = append(sets, r)
+		}
+	}
+	if isBranch && len(sets) == 0 {
+		var found struct {
+			Protected bool `json:"protected"`
+		}
+		err := c.get(ctx, "reading the branch "+branch, "contents:read", path+"/branches/"+branch, &found)
+		if found.Protected {
+			err = errors.New("it has a classic branch protection rule, which chant may not read")
+		}
+		if err != nil && !errors.Is(err, forges.ErrNotFound) {
+			return forges.Protection{}, err
+		}
+	}
+	return protection(sets, c.all.config.AppID), nil
+}
+
+// protection combines rulesets, all of which apply.
+func protection(sets []ruleset, app int64) (p forges.Protection) {
+	open := []string{"creation", "update", "deletion"}
+	for _, set := range sets {
+		bypasses, restricts := set.CanBypass == "always" || set.CanBypass == "exempt", false
+		for _, rule := range set.Rules {
+			open = slices.DeleteFunc(open, func(name string) bool { return name == rule.Type })
+			restricts = restricts || rule.Type == "update"
+			p.Permanent = p.Permanent || rule.Type == "deletion" && !bypasses
+			switch {
+			case bypasses || !slices.Contains(blockingRules, rule.Type):
+			case set.CanBypass == "":
+				p.Unsure = "GitHub does not say whether chant may bypass the ruleset " + set.Name
+			default:
+				p.Blocked = "chant may not bypass the rule " + rule.Type + " of the ruleset " + set.Name
+			}
+		}
+		if !restricts {
+			continue
+		}
+		if set.Bypass == nil {
+			p.OthersHidden = true
+			continue
+		}
+		for _, actor := range *set.Bypass {
+			if actor.Type != "Integration" || actor.ID != app {
+				p.Others = append(p.Others, fmt.Sprintf("%s %d", actor.Type, actor.ID))
+			}
+		}
+	}
+	if len(open) > 0 {
+		p.Open = "no active ruleset restricts its " + strings.Join(open, ", ")
+	}
+	return p
+}

@@ -1,0 +1,62 @@
+package forges
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// Inspector reads how a repository is set up for chant. It changes nothing.
+type Inspector interface {
+	// MissingAccess lists what chant's account or token lacks. With ErrNotSupported, the
+	// list has only what the forge reveals.
+	MissingAccess(ctx context.Context, repo engine.Repo) ([]Access, error)
+	// Webhooks lists the repository's own webhooks, or that of the GitHub App.
+	Webhooks(ctx context.Context, repo engine.Repo) ([]Webhook, error)
+	// Protection evaluates the rules for a full ref name, which need not exist.
+	Protection(ctx context.Context, repo engine.Repo, ref string) (Protection, error)
+}
+
+// Access is a permission, role or scope.
+type Access struct {
+	Name, UsedFor string
+	Optional      bool
+}
+
+// Webhook is a webhook as the forge reports it.
+type Webhook struct {
+	URL    string
+	Active bool
+	// Missing lists the events that chant needs and does not get. MissingOptional lists
+	// those that not every version of the forge has.
+	Missing, MissingOptional []string
+	// Faults are other settings that lose deliveries.
+	Faults []string
+	// LastFailure describes the newest delivery if it failed and the forge reports that.
+	LastFailure string
+}
+
+// Protection is the effect of a repository's rules on one ref. Its texts are for users.
+type Protection struct {
+	// Open says why any user with write access can change the ref.
+	Open string
+	// Others lists who may change a restricted ref besides chant. OthersHidden is set if
+	// the forge does not show them.
+	Others       []string
+	OthersHidden bool
+	// Blocked says why chant cannot push the ref, and Unsure why that is not known.
+	Blocked, Unsure string
+	// Permanent is set if chant may be unable to delete the ref. It is valid with an error too.
+	Permanent bool
+}
+
+// WebhookWriter sets up webhooks.
+type WebhookWriter interface {
+	// EnsureWebhook leaves one webhook for the URL, with this secret, and returns what the forge stored.
+	EnsureWebhook(ctx context.Context, repo engine.Repo, url, secret string) (Webhook, error)
+}
+
+// TagRemover is a forge on which git cannot delete a protected tag.
+type TagRemover interface {
+	RemoveTag(ctx context.Context, repo engine.Repo, name string) error
+}
