@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgejo"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -173,6 +174,7 @@ func (w *world) expect(want ...string) {
 
 func TestOnGitea(t *testing.T) {
 	t.Parallel()
+	testenv.Sandbox(t)
 	w := newWorld(t, engine.Forgejo)
 	w.config.Isolation = "auto"
 	w.expect("push-ledger: ok", "push-tag: ok", "push-lease: ok", "webhook: ok", "webhook-delivery: ok", "planners: ok…terraform 1.9.8", "sandbox: ok")

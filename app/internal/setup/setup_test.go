@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/internal/setup"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -222,6 +223,7 @@ func TestReplicasNeedTheKey(t *testing.T) {
 
 func TestServerDoesNotStart(t *testing.T) {
 	t.Parallel()
+	testenv.Sandbox(t)
 	shared := t.TempDir()
 	check(t, os.WriteFile(filepath.Join(shared, "key"), []byte(strings.Repeat("ab", 32)), 0o644))
 	check(t, os.Chmod(filepath.Dir(shared), 0o755))
