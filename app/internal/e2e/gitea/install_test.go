@@ -5,12 +5,16 @@ package gitea_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -96,6 +100,33 @@ func (m machine) doctor(want ...string) {
 	m.t.Log("\n" + report.Text())
 }
 
+const networkRoot = `terraform {
+  required_version = ">= 1.6"
+  backend "http" {
+    address = %q
+  }
+}
+
+resource "terraform_data" "vpc" {
+  input = "10.0.0.0/16"
+}
+`
+
+// remoteState serves one state for the http backend.
+func remoteState(t *testing.T) (address string, state *atomic.Value) {
+	t.Helper()
+	state = new(atomic.Value)
+	state.Store("")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
+			state.Store(string(body))
+		}
+		fmt.Fprint(w, state.Load())
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, state
+}
+
 func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 	testenv.Sandbox(t)
 	w := &world{t: t, repo: "acme/infra", env: "prod", Server: giteatest.Start(t, "alice", "bob", "chant")}
@@ -104,7 +135,8 @@ func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 	for user, permission := range map[string]string{"alice": "write", "bob": "write", "chant": "admin"} {
 		w.as(giteatest.Admin, "PUT", "collaborators/"+user, object{"permission": permission}, nil)
 	}
-	w.commit("alice", "main", map[string]string{"network/main.tf": "terraform {\n  required_version = \">= 1.6\"\n}\n\nresource \"terraform_data\" \"vpc\" {\n  input = \"10.0.0.0/16\"\n}\n"})
+	backend, state := remoteState(t)
+	w.commit("alice", "main", map[string]string{"network/main.tf": fmt.Sprintf(networkRoot, backend)})
 	m := newMachine(t)
 
 	// 1. Install.
@@ -149,13 +181,21 @@ func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 		return w.Try(t, "bob", "POST", "repos/acme/infra/pulls", object{"head": "chant", "base": "main", "title": "Move the network"}, &made) == nil
 	})
 	p := pull{number: made.Number, head: strings.TrimSpace(m.run("git -C infra rev-parse HEAD"))}
+	w.noted(p, "chant plan")
+	if note := w.note(p).Body; strings.Contains(note, "did not plan") {
+		t.Fatal(note)
+	}
 	w.noted(p, "terraform_data.vpc")
 	b.Open(fmt.Sprintf("%s/acme/infra/pulls/%d", w.URL, p.number))
 	b.WaitText("terraform_data.vpc")
 	b.WaitText("chant approve")
 	b.Screenshot("setup-first-note")
 
+	w.as("alice", "POST", fmt.Sprintf("pulls/%d/reviews", p.number), object{"event": "APPROVED", "body": w.line(p, p.op())}, nil)
+	w.noted(p, "alice")
 	w.merges(p, "merge")
+	giteatest.Eventually(t, "the first apply", func() bool { return strings.Contains(state.Load().(string), "10.1.0.0/16") })
+
 	m.doctor("ledger-protection failed", "tag-protection failed", "credentials warning")
 	w.as(giteatest.Admin, "POST", "branch_protections", object{
 		"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": []string{"chant"},
