@@ -220,12 +220,12 @@ func TestOnGitHub(t *testing.T) {
 	delete(permissions, "members")
 	w.installation.SetPermissions(permissions)
 	w.rulesets("never", "refs/tags/ci/*")
-	check(t, w.repo.SetPushRules(forgetest.PushRules{Protected: "refs/tags/", Message: "tags are frozen"}))
 	check(t, w.forge.Quiesce(t.Context()))
 	w.config.Credentials = nil
+	check(t, w.repo.CreateTags(w.forge.User("alice"), must(w.repo.Head("main")), "ci"))
 	w.expect(
 		"permissions: failed…checks (read)", "permissions: warning…members", "check-names: unchecked…forbidden", "credentials: warning: prod has none",
-		"push-ledger: failed…may not bypass", "push-tag: failed…tags are frozen", "webhook-delivery: failed…Invalid HTTP Response: 401",
+		"push-ledger: failed…may not bypass", "push-tag: failed…while refs/tags/ci exists", "webhook-delivery: failed…Invalid HTTP Response: 401",
 		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset",
 	)
 

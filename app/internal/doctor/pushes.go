@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -71,6 +72,11 @@ func (p *probe) push(ctx context.Context, target, ref string, targetRules rules)
 	}
 	isLease := strings.HasPrefix(ref, "refs/chant/")
 	if !isLease {
+		// Git stores refs like files, so a ref cannot also be a directory.
+		parent := path.Join(strings.Split(ref, "/")[:3]...)
+		if taken, err := p.clone.RemoteRefs(ctx, parent); err == nil && len(taken) > 0 {
+			return failed("chant cannot push %s while %s exists", target, parent).fixBy("rename or delete %s", parent)
+		}
 		if own := p.rules(ctx, ref); own.Permanent {
 			return unchecked("chant might be unable to delete the test ref %s, so it was not pushed", ref)
 		} else if own.err == nil && own.Blocked != "" {

@@ -88,7 +88,7 @@ func takeToken(r *http.Request, v *session, f Forge) error {
 			f.ClientID, f.ClientSecret, f.Callback = old.ClientID, old.ClientSecret, old.Callback
 		}
 	}
-	v.Draft.Forge = f
+	v.Draft.connectTo(f)
 	return nil
 }
 

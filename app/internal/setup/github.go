@@ -91,6 +91,7 @@ func (p *Pages) appCreated(r *http.Request, v *session) (view, error) {
 	}
 	f.AppID, f.AppURL, f.PrivateKey, f.ClientID, f.ClientSecret = app.ID, app.HTMLURL, app.PEM, app.ClientID, app.ClientSecret
 	f.WebhookSecret = cmp.Or(app.WebhookSecret, rand.Text()) // the last step sets it on the app
-	v.Draft.Forge, v.Pending, v.State = f, Forge{}, rand.Text()
+	v.Draft.connectTo(f)
+	v.Pending, v.State = Forge{}, rand.Text()
 	return view{redirect: "/setup/repositories"}, nil
 }

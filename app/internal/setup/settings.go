@@ -34,6 +34,14 @@ type Forge struct {
 
 func (f Forge) connected() bool { return f.AppID != 0 || f.Token != "" }
 
+// connectTo replaces the connection. The names of repositories do not carry over to another server.
+func (s *Settings) connectTo(f Forge) {
+	if f.WebURL != s.Forge.WebURL {
+		s.Repositories = nil
+	}
+	s.Forge = f
+}
+
 // values returns the settings by their keys in the configuration.
 func (s Settings) values() map[string]string {
 	f, prefix := s.Forge, string(s.Forge.Kind)+"."

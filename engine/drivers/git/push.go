@@ -38,7 +38,9 @@ func (c *Clone) push(ctx context.Context, sha, ref, expected, option string) err
 	}
 	stderr := string(res.Stderr)
 	if reason, refused := rejection(string(res.Stdout)); refused {
-		return &Rejected{Ref: ref, Reason: printable(reason), Stale: isStale(reason), Remote: remoteLines(stderr)}
+		// A branch "chant" blocks "chant/lifecycle" with the words of a lost race, but no retry helps.
+		stale := isStale(reason) && !hasAny(reason+stderr, "exists; cannot create")
+		return &Rejected{Ref: ref, Reason: printable(reason), Stale: stale, Remote: remoteLines(stderr)}
 	}
 	if strings.Contains(stderr, "unable to access") && strings.Contains(stderr, "returned error: 403") {
 		return &Rejected{Ref: ref, Reason: "no permission to push (HTTP 403)", Remote: remoteLines(stderr)}

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +43,16 @@ func TestAPushWithoutPermissionIsRejected(t *testing.T) {
 	}
 	err := c.PushRef(t.Context(), sha, "refs/heads/x", "")
 	if got, ok := Forbidden(err); !ok || got.Remote != "You may not push." {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestARefInTheWayIsNotALostRace(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	sha := write(t, remote, "chant", "a", "1")
+	err := openClone(t, remote).PushRef(t.Context(), sha, "refs/heads/chant/lifecycle", "")
+	if got, ok := Forbidden(err); !ok || !strings.Contains(got.Remote, "'refs/heads/chant' exists") {
 		t.Errorf("got %v", err)
 	}
 }

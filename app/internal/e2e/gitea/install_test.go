@@ -66,7 +66,7 @@ func (m machine) serve() (link string) {
 	log := func() string { text, _ := os.ReadFile(filepath.Join(m.home, "server.log")); return string(text) }
 	m.t.Cleanup(func() {
 		_ = server.Process.Signal(syscall.SIGTERM)
-		if err := server.Wait(); err != nil || m.t.Failed() {
+		if err := server.Wait(); err != nil || m.t.Failed() || strings.Contains(log(), "level=ERROR") {
 			m.t.Errorf("the server ended with %v:\n%s", err, log())
 		}
 	})
@@ -171,14 +171,14 @@ func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 	b.WaitText("Setup is closed")
 
 	// 4. Run chant init.
-	m.run("git clone -q " + w.Remote("bob", w.repo) + " infra; cd infra; git switch -qc chant; chant init")
+	m.run("git clone -q " + w.Remote("bob", w.repo) + " infra; cd infra; git switch -qc add-chant; chant init")
 
 	// 5. Open a pull request.
 	m.run(`cd infra; sed -i s/10.0.0.0/10.1.0.0/ network/main.tf; git add -A
-		git -c user.name=bob -c user.email=bob@example.com commit -qm "Move the network"; git push -q origin chant`)
+		git -c user.name=bob -c user.email=bob@example.com commit -qm "Move the network"; git push -q origin add-chant`)
 	var made struct{ Number int }
 	giteatest.Eventually(t, "the branch", func() bool {
-		return w.Try(t, "bob", "POST", "repos/acme/infra/pulls", object{"head": "chant", "base": "main", "title": "Move the network"}, &made) == nil
+		return w.Try(t, "bob", "POST", "repos/acme/infra/pulls", object{"head": "add-chant", "base": "main", "title": "Move the network"}, &made) == nil
 	})
 	p := pull{number: made.Number, head: strings.TrimSpace(m.run("git -C infra rev-parse HEAD"))}
 	w.noted(p, "chant plan")
@@ -217,6 +217,7 @@ func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 	if refs := m.run("git -C infra ls-remote origin"); strings.Contains(refs, "doctor") {
 		t.Errorf("test refs remain:\n%s", refs)
 	}
+	m.run("chant migrate; chant replay 1; chant cancel acme/infra --pr 1 || test $? = 3")
 	if printed := m.run("chant config print"); !strings.Contains(printed, "- acme/infra") || !strings.Contains(printed, "# From the setup page: externalUrl") {
 		t.Errorf("chant config print:\n%s", printed)
 	}
