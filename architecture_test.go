@@ -30,8 +30,10 @@ func TestProgramDoesNotLinkTestenv(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if slices.Contains(strings.Fields(string(out)), testenv) {
-		t.Errorf("cmd/chant depends on %s", testenv)
+	for _, path := range []string{testenv, "github.com/chromedp/chromedp"} {
+		if slices.Contains(strings.Fields(string(out)), path) {
+			t.Errorf("cmd/chant depends on %s", path)
+		}
 	}
 }
 

@@ -1,12 +1,15 @@
 package app
 
 import (
+	"context"
 	"net/http"
 	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/httpd"
+	"github.com/chant-bot/chant/app/internal/signin"
+	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -24,10 +27,33 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
 	}
+	s.wireSignIn(server, where)
 	served := &http.Server{
 		Addr: s.config.Listen, Handler: server.Handler(),
 		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
 	}
 	served.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))
 	return served, nil
+}
+
+// wireSignIn enables sign-in and the buttons if a forge has an OAuth client.
+func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
+	var providers []signin.Provider
+	for _, f := range s.config.Forges() {
+		if f.SignIn() {
+			providers = append(providers, signin.NewProvider(f, s.config.ExternalURL))
+		}
+	}
+	if len(providers) == 0 {
+		return
+	}
+	server.SignIn = &signin.Service{Providers: providers, ExternalURL: s.config.ExternalURL, Sessions: store.NewSessions(s.db), Now: time.Now}
+	server.Permissions = &signin.Permissions{Forge: s.forges.For, Now: time.Now}
+	server.Press = func(ctx context.Context, repoKey string, p settle.Press) (string, error) {
+		site, err := where.Open(ctx, repoKey)
+		if err != nil {
+			return "", err
+		}
+		return s.jobs.Commander.Press(ctx, site, p)
+	}
 }

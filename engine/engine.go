@@ -127,4 +127,5 @@ type Change struct {
 	// ForkPoint is a commit of the base branch that has none of a merged pull request's commits.
 	// Lists may leave it out.
 	ForkPoint string
+	Title     string
 }

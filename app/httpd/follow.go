@@ -40,10 +40,10 @@ type story func(r *http.Request, after int64) (news []store.RunEvent, over bool,
 // event "progress" with the progress events, a JSON object a line,
 // numbered by the last of them, so that a browser that comes back goes on behind
 // Last-Event-ID. Once the run is over an event "end" follows; a browser that asks
-// again is told 204, which tells it to stop.
-func (s *Server) follow(told story) http.HandlerFunc {
+// again is told 204, which tells it to stop. The stream ends when check no longer passes.
+func (s *Server) follow(check rule, told story) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		f := &follower{server: s, story: told, after: followedTo(r), out: w, control: http.NewResponseController(w)}
+		f := &follower{server: s, check: check, story: told, after: followedTo(r), out: w, control: http.NewResponseController(w)}
 		news, over, err := f.look(r)
 		switch {
 		case errors.Is(err, store.ErrNotFound):
@@ -81,6 +81,7 @@ func followedTo(r *http.Request) int64 {
 // follower is one browser that follows one run.
 type follower struct {
 	server  *Server
+	check   rule
 	story   story
 	after   int64 // number of the last event sent
 	out     http.ResponseWriter
@@ -113,7 +114,10 @@ func (f *follower) run(r *http.Request, news []store.RunEvent, over bool) {
 			return
 		case <-ticks:
 		}
-		var err error
+		_, err := f.server.authorize(r, f.check)
+		if err != nil {
+			return
+		}
 		if news, over, err = f.look(r); err != nil {
 			if r.Context().Err() == nil {
 				f.server.Log.Error("following a run", "path", r.URL.Path, "error", err)

@@ -1,6 +1,5 @@
 // Package httpd serves what the outside reaches: the webhook endpoint, health,
-// and the pages. It reads stores and renders; it changes nothing but through
-// the webhook's inbox.
+// and the pages. access.go decides who may see what.
 package httpd
 
 import (
@@ -8,8 +7,10 @@ import (
 	"crypto/subtle"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +18,8 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/signin"
+	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/sql/store"
@@ -32,13 +35,11 @@ type Server struct {
 	Repos      store.Repos
 	Deliveries store.Deliveries
 	Pages      *web.Pages
-	// PagesToken opens the pages; empty leaves them open to loopback listeners
-	// only, and off elsewhere.
+	// PagesToken gives operators access to every page; see isOperator.
 	PagesToken  []byte
 	Loopback    bool
 	NotIsolated bool
-	// Metrics are served behind the guard of the pages: a scraper shows the token
-	// as a bearer. What a server does is nobody's business on the open net.
+	// Metrics are served to operators only.
 	Metrics http.Handler
 	// Ready reports why the server cannot work, nil when it can.
 	Ready func(context.Context) error
@@ -50,6 +51,11 @@ type Server struct {
 	Ticks Ticks
 	// Closing is closed when the server stops, so that no follower holds it up.
 	Closing <-chan struct{}
+	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions and Press must be set too.
+	SignIn      *signin.Service
+	Permissions *signin.Permissions
+	// Press runs a button, and returns the reason if it is refused.
+	Press func(ctx context.Context, repoKey string, p settle.Press) (refused string, err error)
 }
 
 // Listed is one repository of the configuration, and what came of asking the
@@ -72,28 +78,42 @@ func (s *Server) Handler() http.Handler {
 	if len(s.ReportsToken) > 0 {
 		r.Post("/api/v1/reports", s.takeReport)
 	}
-	if s.Pages != nil && (s.Loopback || len(s.PagesToken) > 0) {
-		r.Group(func(r chi.Router) {
-			r.Use(s.guard)
-			r.Get("/", s.page(s.home))
-			r.Get("/runs", s.page(s.runs))
-			r.Get("/runs/{id}", s.page(s.run))
-			r.Get("/runs/{id}/events", s.follow(s.ofRun))
-			r.Get("/runs/{id}/plans/{pass}", s.page(s.passPlan))
-			r.Get("/reports/{id}", s.page(s.reported))
-			r.Get("/reports/{id}/events", s.follow(s.ofReport))
-			r.Get("/plans/{id}", s.page(s.plan))
-			r.Get("/logs/{key:[0-9a-f]+}", s.page(s.logs))
-			r.Get("/logs/{key:[0-9a-f]+}/{id}", s.stepLog)
-			r.Get("/gates", s.page(s.gates))
-			r.Get("/deliveries", s.page(s.deliveries))
-			r.Get("/deliveries/{id}", s.page(s.delivery))
-			r.Get("/audit", s.page(s.audit))
-			r.Method(http.MethodGet, "/metrics", s.Metrics)
-			r.Handle(web.AssetPrefix+"*", web.Assets())
-		})
+	if s.Pages != nil && (s.Loopback || len(s.PagesToken) > 0 || s.SignIn != nil) {
+		r.Group(s.pageRoutes)
 	}
 	return r
+}
+
+func (s *Server) pageRoutes(r chi.Router) {
+	r.Use(pageHeaders)
+	r.Handle(web.AssetPrefix+"*", web.Assets())
+	get := func(pattern string, check rule, h http.HandlerFunc) { r.Get(pattern, s.allow(check, h)) }
+	run, report := s.readerOf(s.repoOfRun), s.readerOf(s.repoOfReport)
+	get("/", s.filtered, s.page(s.home))
+	get("/runs", s.filtered, s.page(s.runs))
+	get("/runs/{id}", run, s.page(s.run))
+	get("/runs/{id}/events", run, s.follow(run, s.ofRun))
+	get("/runs/{id}/plans/{pass}", run, s.page(s.passPlan))
+	get("/reports/{id}", report, s.page(s.reported))
+	get("/reports/{id}/events", report, s.follow(report, s.ofReport))
+	get("/plans/{id}", s.readerOf(s.repoOfPlan), s.page(s.plan))
+	get("/logs/{key:[0-9a-f]+}", s.readerOf(s.repoOfLog), s.page(s.logs))
+	get("/logs/{key:[0-9a-f]+}/{id}", s.readerOf(s.repoOfLog), s.stepLog)
+	get("/gates", s.filtered, s.page(s.gates))
+	get("/deliveries", s.filtered, s.page(s.deliveries))
+	get("/deliveries/{id}", s.readerOf(s.repoOfDelivery), s.page(s.delivery))
+	get("/audit", s.filtered, s.page(s.audit))
+	get("/metrics", operatorOnly, func(w http.ResponseWriter, r *http.Request) { s.Metrics.ServeHTTP(w, r) })
+	if s.SignIn == nil {
+		return
+	}
+	r.Get("/auth/sign-in", s.beginSignIn)
+	r.Get(signin.CallbackPath, s.finishSignIn)
+	// Browsers reuse a password for the directory that asked for it, so this is at the top level.
+	r.Get("/operator", s.signInOperator)
+	r.Post("/auth/sign-out", s.allow(anyViewer, s.signOut))
+	r.Post("/runs/{id}/{action:(?:cancel|retry)}", s.allow(run, s.pressOnRun))
+	r.Post("/pulls/{id}/{action:(?:cancel|retry)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
 }
 
 func plain(w http.ResponseWriter, status int, text string) {
@@ -108,7 +128,7 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	if err := s.Ready(ctx); err != nil {
 		s.Log.Warn("not ready", "error", err)
 		text := "not ready; see the server log"
-		if s.opensTo(r) {
+		if s.isOperator(r) {
 			text = "not ready:\n" + note.Visible(err.Error())
 		}
 		plain(w, http.StatusServiceUnavailable, text)
@@ -117,34 +137,29 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	plain(w, http.StatusOK, "ready")
 }
 
-// guard lets in who shows the token, as a bearer or as the password of basic
-// authentication, which a browser asks for. Without a token only a loopback
-// name is answered, so that no page of another site reaches this one by a name
-// of its own.
-func (s *Server) guard(next http.Handler) http.Handler {
+func pageHeaders(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", web.ContentSecurityPolicy)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
-		switch {
-		case s.opensTo(r):
-			next.ServeHTTP(w, r)
-		case len(s.PagesToken) > 0:
-			h.Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
-			plain(w, http.StatusUnauthorized, "authentication required: send pages.token as a bearer token or password")
-		default:
-			plain(w, http.StatusForbidden, "the pages are open on a loopback address only; set pages.token")
-		}
+		h.Set("Cache-Control", "no-store")
+		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+		next.ServeHTTP(w, r)
 	})
 }
 
-// opensTo tells whether who asks may see what the server knows.
-func (s *Server) opensTo(r *http.Request) bool {
+// maxForm limits the body of a request for a page, in bytes.
+const maxForm = 16 << 10
+
+// isOperator reports whether a client may see everything. It must send pages.token, as a bearer
+// token or a password. A server with neither token nor sign-in trusts loopback host names only,
+// which rules out DNS rebinding.
+func (s *Server) isOperator(r *http.Request) bool {
 	if len(s.PagesToken) > 0 {
 		return s.authorised(r)
 	}
-	return s.Loopback && loopbackHost(r.Host)
+	return s.SignIn == nil && s.Loopback && loopbackHost(r.Host)
 }
 
 func (s *Server) authorised(r *http.Request) bool {
@@ -164,29 +179,52 @@ func loopbackHost(host string) bool {
 	return name == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// page renders what view returns. A view's error is logged; people see that it
-// was not found, or that something broke.
+// page renders what view returns.
 func (s *Server) page(view func(*http.Request) (web.Page, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		page, err := view(r)
-		status := http.StatusOK
-		switch {
-		case errors.Is(err, store.ErrNotFound):
-			status, page = http.StatusNotFound, web.Message{Frame: s.frame("Not found", ""), Text: "This page does not exist or has expired."}
-		case err != nil:
-			s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
-			status, page = http.StatusInternalServerError, web.Message{Frame: s.frame("Error", ""), Text: "Something went wrong; see the server log."}
+		if err != nil {
+			s.fail(w, r, err)
+			return
 		}
-		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		w.WriteHeader(status)
-		if err := s.Pages.Render(w, page); err != nil {
-			s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
-		}
+		s.render(w, r, http.StatusOK, page)
 	}
 }
 
-func (s *Server) frame(title, section string) web.Frame {
-	return web.Frame{Title: title, Section: section, NotIsolated: s.NotIsolated}
+// fail logs an error and shows a page without its text.
+func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
+	if errors.Is(err, store.ErrNotFound) {
+		s.message(w, r, http.StatusNotFound, "Not found", "This page does not exist or has expired.")
+		return
+	}
+	s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
+	s.message(w, r, http.StatusInternalServerError, "Error", "Something went wrong; see the server log.")
+}
+
+func (s *Server) message(w http.ResponseWriter, r *http.Request, status int, title, text string) {
+	s.render(w, r, status, web.Message{Frame: s.frame(r, title, ""), Text: text})
+}
+
+func (s *Server) render(w http.ResponseWriter, r *http.Request, status int, page web.Page) {
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	if err := s.Pages.Render(w, page); err != nil {
+		s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
+	}
+}
+
+func (s *Server) frame(r *http.Request, title, section string) web.Frame {
+	v := viewerOf(r)
+	// Anyone with an account can sign in, so only readers of a repository learn that there is no sandbox.
+	trusted := v.operator || slices.ContainsFunc(slices.Collect(maps.Keys(v.permissions)), v.reads)
+	frame := web.Frame{Title: title, Section: section, NotIsolated: s.NotIsolated && trusted}
+	if v.user != nil {
+		frame.User, frame.SignOut = v.user.Login, web.Button{Label: "Sign out", URL: "/auth/sign-out", CSRF: v.user.CSRF}
+	}
+	if v.unchecked {
+		frame.Notice = "Some repositories may be missing, because the forge did not confirm your access. Try again in a minute."
+	}
+	return frame
 }
 
 func pathID(r *http.Request) (int64, error) {

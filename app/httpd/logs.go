@@ -47,7 +47,7 @@ func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Fra
 }
 
 func (s *Server) logs(r *http.Request) (web.Page, error) {
-	return s.logPage(r, steplog.Subject{Key: logKey(r)}, s.frame("", "runs"))
+	return s.logPage(r, steplog.Subject{Key: logKey(r)}, s.frame(r, "", "runs"))
 }
 
 func (s *Server) logPage(r *http.Request, subject steplog.Subject, frame web.Frame) (web.Page, error) {

@@ -122,7 +122,7 @@ func TestTheRunPageLeadsToALaterRun(t *testing.T) {
 	f.start("net")
 	f.settle("net", run.Outcome{Error: "the disk is full"})
 	f.over()
-	if html := f.page(); !strings.Contains(html, ` data-every="15" defer>`) || strings.Contains(html, "That run") {
+	if html := f.page(); !strings.Contains(html, ` data-every="15" defer>`) || strings.Contains(html, "Open the later run") {
 		t.Error("the page of a run that failed does not look whether it was taken up, or says so already")
 	}
 	first := f.journal
@@ -130,7 +130,7 @@ func TestTheRunPageLeadsToALaterRun(t *testing.T) {
 	f.over()
 	later := f.journal.ID()
 	f.journal = first
-	if html := f.page(); !strings.Contains(html, fmt.Sprintf(`There is a later run of this environment. <a href="/runs/%d">That run</a>.`, later)) || strings.Contains(html, "<script") || strings.Contains(html, "chant apply") {
+	if html := f.page(); !strings.Contains(html, fmt.Sprintf(`There is a later run of this environment. <a href="/runs/%d">Open the later run</a>.`, later)) || strings.Contains(html, "<script") || strings.Contains(html, "chant apply") {
 		t.Errorf("the page does not lead to the later run:\n%s", html)
 	}
 }

@@ -29,7 +29,7 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	page := web.Plan{
-		Frame: s.frame(fmt.Sprintf("Plan of #%d", row.Number), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
+		Frame: s.frame(r, fmt.Sprintf("Plan of #%d", row.Number), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
 		PR: row.Number, PRURL: pullURL(repo, row.Number), Head: row.Head, Base: row.BaseTip,
 		Digest: kept.Report.Digest.String(), Groups: web.GroupsOf(kept.Report), Fallbacks: web.FallbacksOf(kept.Report),
 	}
@@ -58,7 +58,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	}
 	p := passes[n]
 	page := web.Plan{
-		Frame: s.frame(fmt.Sprintf("Plan of the apply of %s", row.Commit[:min(12, len(row.Commit))]), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
+		Frame: s.frame(r, fmt.Sprintf("Plan of the apply of %s", row.Commit[:min(12, len(row.Commit))]), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
 		Head:   row.Commit,
 		Digest: p.State.Digest.String(), RunURL: fmt.Sprintf("/runs/%d", row.ID),
 	}

@@ -15,16 +15,20 @@ import (
 )
 
 func (s *Server) deliveries(r *http.Request) (web.Page, error) {
-	rows, err := s.Deliveries.List(r.Context(), "", before(r), pageSize)
+	rows, older, err := readable(r, pageSize,
+		func(before int64, n int) ([]store.Delivery, error) {
+			return s.Deliveries.List(r.Context(), "", before, n)
+		},
+		func(d store.Delivery) (int64, string) { return d.ID, d.Repo.Key() })
 	if err != nil {
 		return nil, err
 	}
-	page := web.Deliveries{Frame: s.frame("Deliveries", "deliveries")}
+	page := web.Deliveries{Frame: s.frame(r, "Deliveries", "deliveries")}
 	for _, d := range rows {
 		page.Deliveries = append(page.Deliveries, deliveryOf(d))
 	}
-	if len(rows) == pageSize {
-		page.Older = fmt.Sprintf("/deliveries?before=%d", rows[len(rows)-1].ID)
+	if older > 0 {
+		page.Older = fmt.Sprintf("/deliveries?before=%d", older)
 	}
 	return page, nil
 }
@@ -70,7 +74,11 @@ func (s *Server) delivery(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := web.DeliveryPage{Frame: s.frame(fmt.Sprintf("Delivery %d", id), "deliveries"), Delivery: deliveryOf(d)}
+	page := web.DeliveryPage{Frame: s.frame(r, fmt.Sprintf("Delivery %d", id), "deliveries"), Delivery: deliveryOf(d)}
+	// A body can hold what a reader may not see on the forge, such as a confidential comment.
+	if page.Restricted = !viewerOf(r).operator; page.Restricted {
+		return page, nil
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.Header)) {
 		page.Headers += name + ": " + d.Header[name] + "\n"
 	}
@@ -99,19 +107,23 @@ func bodyText(body []byte) (text string, leftOut int) {
 }
 
 func (s *Server) audit(r *http.Request) (web.Page, error) {
-	rows, err := s.Facts.Trail.List(r.Context(), "", before(r), pageSize)
+	rows, older, err := readable(r, pageSize,
+		func(before int64, n int) ([]store.AuditEntry, error) {
+			return s.Facts.Trail.List(r.Context(), "", before, n)
+		},
+		func(e store.AuditEntry) (int64, string) { return e.ID, e.RepoKey })
 	if err != nil {
 		return nil, err
 	}
-	page := web.Audit{Frame: s.frame("Audit", "audit")}
+	page := web.Audit{Frame: s.frame(r, "Audit", "audit")}
 	for _, row := range rows {
 		page.Entries = append(page.Entries, web.AuditEntry{
 			At: row.At, Actor: row.Actor, Action: row.Action, Result: row.Result, Rule: row.Rule,
 			Repo: s.repoName(r, row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
 		})
 	}
-	if len(rows) == pageSize {
-		page.Older = fmt.Sprintf("/audit?before=%d", rows[len(rows)-1].ID)
+	if older > 0 {
+		page.Older = fmt.Sprintf("/audit?before=%d", older)
 	}
 	return page, nil
 }

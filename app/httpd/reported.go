@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/reports"
@@ -51,12 +52,22 @@ func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 
 // reportedLines are the newest runs that were reported.
 func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
-	rows, err := s.Reports.List(r.Context(), 20)
+	const shown = 20
+	v, limit := viewerOf(r), shown
+	if !v.operator {
+		limit *= 10
+	}
+	rows, err := s.Reports.List(r.Context(), limit)
 	if err != nil {
 		return nil, err
 	}
+	repos, err := s.Repos.List(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	rows = slices.DeleteFunc(rows, func(row store.Report) bool { return !v.reads(repoNamed(repos, row.Repo)) })
 	var lines []web.RunLine
-	for _, row := range rows {
+	for _, row := range rows[:min(len(rows), shown)] {
 		var b reports.Body
 		if err := json.Unmarshal(row.Body, &b); err != nil {
 			return nil, fmt.Errorf("report %d: %w", row.ID, err)
@@ -77,7 +88,7 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 	}
 	rep := b.SoFar()
 	page := web.Run{
-		Frame: s.frame("Reported "+b.Run.Stage+" of "+b.Run.Repo, "runs"), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
+		Frame: s.frame(r, "Reported "+b.Run.Stage+" of "+b.Run.Repo, "runs"), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
 		Status: b.Status(), Verdict: b.Run.Op, Head: b.Run.Commit, Base: rep.Base, Digest: rep.Digest.String(), Message: rep.Message,
 		Started: row.Received, Weight: web.WeightOf(rep.ChangeSet), Waves: web.WavesOf(rep, nil), Members: web.MembersOf(rep),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep), Rounds: reportedRounds(rep),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/facts"
@@ -24,7 +25,7 @@ import (
 const pageSize = 50
 
 func (s *Server) home(r *http.Request) (web.Page, error) {
-	repos, err := s.Repos.List(r.Context())
+	repos, err := s.readableRepos(r)
 	if err != nil {
 		return nil, err
 	}
@@ -40,15 +41,10 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := web.Home{Frame: s.frame("chant", "home"), Runs: lines}
-	problems := map[string]string{}
-	for _, l := range s.Listed() {
-		if l.Key == "" {
-			page.Repos = append(page.Repos, web.Repo{Name: l.Name, Problem: l.problem()})
-			continue
-		}
-		problems[l.Key] = l.problem()
-	}
+	page := web.Home{Frame: s.frame(r, "Overview", "home"), Runs: lines}
+	page.Notice = cmp.Or(requested(r), page.Notice)
+	var problems map[string]string
+	page.Repos, problems = s.problems(viewerOf(r))
 	for _, repo := range repos {
 		row := web.Repo{Name: repo.FullName(), URL: repo.HTMLURL, Problem: problems[repo.Key()]}
 		for _, run := range newest {
@@ -56,10 +52,36 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget]))
 			}
 		}
+		slices.SortFunc(row.Envs, func(a, b web.Env) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Member, b.Member)) })
 		page.Repos = append(page.Repos, row)
+	}
+	if page.Pulls, _, err = s.openPulls(r, repos); err != nil {
+		return nil, err
 	}
 	page.Gates, err = s.waiting(r, newest)
 	return page, err
+}
+
+func (s *Server) readableRepos(r *http.Request) ([]store.Repo, error) {
+	repos, err := s.Repos.List(r.Context())
+	return slices.DeleteFunc(repos, func(repo store.Repo) bool { return !viewerOf(r).reads(repo.Key()) }), err
+}
+
+// problems returns the configured repositories that the forge never resolved, and the problems of
+// the others by key. Only operators see the former, and the forge's own error.
+func (s *Server) problems(v *viewer) (unresolved []web.Repo, byKey map[string]string) {
+	byKey = map[string]string{}
+	for _, l := range s.Listed() {
+		switch {
+		case v.operator && l.Key == "":
+			unresolved = append(unresolved, web.Repo{Name: l.Name, Problem: l.problem()})
+		case v.operator:
+			byKey[l.Key] = l.problem()
+		case l.Err != nil:
+			byKey[l.Key] = "The last check of this repository failed. The server log has the reason."
+		}
+	}
+	return unresolved, byKey
 }
 
 // problem is what keeps a repository from being served, "" for nothing known.
@@ -76,22 +98,26 @@ func (l Listed) problem() string {
 }
 
 // mostTargets is how many repositories, envs and projects the first page shows.
-const mostTargets = 200
+const mostTargets = 1000
 
 // newestRuns are the newest runs, one a target.
 func (s *Server) newestRuns(r *http.Request) ([]facts.ListedRun, error) {
-	return s.Facts.NewestRuns(r.Context(), mostTargets)
+	runs, err := s.Facts.NewestRuns(r.Context(), mostTargets)
+	return slices.DeleteFunc(runs, func(run facts.ListedRun) bool { return !viewerOf(r).reads(run.RepoKey) }), err
 }
 
 func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 
 // envOf is an environment by its newest run and the last one that applied.
 func envOf(n facts.ListedRun, applied store.Run) web.Env {
-	e := web.Env{Name: n.Env, Branch: n.Branch, Green: n.Commit, Status: n.RunSummary.Status, RunURL: runURL(n.ID)}
+	e := web.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: n.RunSummary.Status, RunURL: runURL(n.ID)}
 	if e.Status == string(report.Applied) {
 		applied = n.Run // it may have been stored without a summary
 	}
 	e.Applied, e.AppliedAt = applied.Commit, applied.Updated
+	if applied.ID != 0 {
+		e.AppliedURL = runURL(applied.ID)
+	}
 	return e
 }
 
@@ -121,8 +147,16 @@ func (s *Server) gates(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	gates, err := s.waiting(r, newest)
-	return web.Gates{Frame: s.frame("Waiting gates", "gates"), Gates: gates}, err
+	repos, err := s.readableRepos(r)
+	if err != nil {
+		return nil, err
+	}
+	page := web.Gates{Frame: s.frame(r, "Waiting gates", "gates")}
+	if _, page.PullGates, err = s.openPulls(r, repos); err != nil {
+		return nil, err
+	}
+	page.Gates, err = s.waiting(r, newest)
+	return page, err
 }
 
 func (s *Server) runs(r *http.Request) (web.Page, error) {
@@ -130,7 +164,7 @@ func (s *Server) runs(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := web.Runs{Frame: s.frame("Runs", "runs"), Runs: lines}
+	page := web.Runs{Frame: s.frame(r, "Runs", "runs"), Runs: lines}
 	if older > 0 {
 		page.Older = fmt.Sprintf("/runs?before=%d", older)
 	}
@@ -142,7 +176,9 @@ func (s *Server) runs(r *http.Request) (web.Page, error) {
 
 // runLines lists applies, newest first; older is where the next page starts.
 func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, older int64, err error) {
-	rows, err := s.Facts.ListRuns(r.Context(), before(r), limit)
+	rows, older, err := readable(r, limit,
+		func(before int64, n int) ([]facts.ListedRun, error) { return s.Facts.ListRuns(r.Context(), before, n) },
+		func(run facts.ListedRun) (int64, string) { return run.ID, run.RepoKey })
 	if err != nil {
 		return nil, 0, err
 	}
@@ -151,10 +187,6 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 			URL: runURL(row.ID), Repo: cmp.Or(row.RepoName, row.RepoKey), Env: row.Env, Member: row.Member,
 			Stage: "apply", Status: row.RunSummary.Status, What: row.Commit[:min(12, len(row.Commit))], Verdict: row.Verdict, At: row.Created,
 		})
-		older = row.ID
-	}
-	if len(rows) < limit {
-		older = 0
 	}
 	return lines, older, nil
 }
@@ -204,7 +236,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	}
 	markRunning(rep, a.Passes())
 	page := web.Run{
-		Frame: s.frame("Apply of "+repo.FullName(), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
+		Frame: s.frame(r, "Apply of "+repo.FullName(), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
 		Env: row.Env, Member: row.Member, Stage: "apply", Status: facts.Summary(kept).Status, Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
 		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersOf(rep),
@@ -224,9 +256,16 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	if err := s.runGates(r, &page, shown); err != nil {
 		return nil, err
 	}
-	if page.Output, err = s.output(r, steplog.OfApply(repo.Repo, row.Env, row.Member, row.Commit), &page.Frame); err != nil {
+	addRunButton(r, &page, row.RepoKey, kept)
+	subject := steplog.OfApply(repo.Repo, row.Env, row.Member, row.Commit)
+	if page.Output, err = s.output(r, subject, &page.Frame); err != nil {
 		return nil, err
 	}
+	applied, err := s.readApplyLog(r.Context(), subject.Key, row, a.Passes(), kept.Status != settle.RunRunning)
+	if err != nil {
+		return nil, err
+	}
+	page.Resources = applied.resources(a)
 	last, err := s.runLog(r, &page, row.ID)
 	if kept.Status == settle.RunRunning {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)

@@ -17,6 +17,7 @@ type CancelFilter struct {
 	Number      int
 	Branch, Env string    // of applies; empty matches all
 	Before      time.Time // only jobs queued earlier; zero matches all
+	Member      *string   // the project of applies; nil matches all
 }
 
 // Canceller is a Next that can cancel queued and running jobs.
@@ -34,6 +35,8 @@ func (s *Settler) cancelSuperseded(ctx context.Context, repo engine.Repo, change
 	}
 	return nil
 }
+
+const ruleNothingToCancel = "nothing to cancel"
 
 // clockSkew is how far the forge's clock may be behind the server's.
 const clockSkew = time.Minute
@@ -56,7 +59,7 @@ func (c *Commander) cancel(ctx context.Context, site *usecase.Site, comment forg
 }
 
 func (c *Commander) cancelJobs(ctx context.Context, site *usecase.Site, comment forges.Comment, which CancelFilter) (answer, error) {
-	nothing := answer{rule: "nothing to cancel", reply: "Nothing to cancel: no plan or apply was queued or running.\n"}
+	nothing := answer{rule: ruleNothingToCancel, reply: "Nothing to cancel: no plan or apply was queued or running.\n"}
 	jobs, can := c.Next.(Canceller)
 	if !can {
 		return nothing, nil

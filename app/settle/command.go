@@ -284,6 +284,8 @@ func (c *Commander) requestPlan(ctx context.Context, site *usecase.Site, change 
 	return answer{rule: "plan on command"}, c.Requests.RequestPlan(ctx, site.Repo, change.Number, change.Head, change.BaseBranch)
 }
 
+const ruleApply = "apply on command"
+
 // applyAgain carries a waiting or failed apply of a merged pull request on.
 func (c *Commander) applyAgain(ctx context.Context, site *usecase.Site, comment forges.Comment) (answer, error) {
 	runs, branch, err := c.runsOf(ctx, site, comment.Ref)
@@ -302,7 +304,7 @@ func (c *Commander) applyAgain(ctx context.Context, site *usecase.Site, comment 
 			return answer{}, err
 		}
 	}
-	return answer{rule: "apply on command"}, nil
+	return answer{rule: ruleApply}, nil
 }
 
 // unlock drops the lease of a dead holder, for administrators.

@@ -27,6 +27,36 @@ type PullState struct {
 	Done       bool   `json:"done,omitempty"`
 	Former     bool   `json:"former,omitempty"`
 	Execution  string `json:"execution,omitempty"`
+
+	Title    string   `json:"title,omitempty"`
+	Author   string   `json:"author,omitempty"`
+	Closed   bool     `json:"closed,omitempty"`   // or merged
+	Planning bool     `json:"planning,omitempty"` // the head's first plan is queued or running
+	Gate     PullGate `json:"gate,omitzero"`
+}
+
+// PullGate is the approval that the note of an open pull request asks for.
+type PullGate struct {
+	Op        string `json:"op"`
+	Name      string `json:"name"`
+	Digest    string `json:"digest"`
+	Approve   string `json:"approve"`
+	SignFlags string `json:"signFlags,omitempty"` // follow Approve if approvals must be signed
+}
+
+func askedGate(in note.Input) PullGate {
+	op, name, d, asked := note.AskedFor(in)
+	if !asked || d.IsZero() {
+		return PullGate{}
+	}
+	g := PullGate{Op: op, Name: name, Digest: d.String(), Approve: note.ApproveLine(op, name, d)}
+	if in.Ask.SignFlags != "" {
+		g.SignFlags = " --env " + in.Report.Env + in.Ask.SignFlags
+		if in.BaseTip != "" {
+			g.Approve += " --head " + in.Report.Head + " --base " + in.BaseTip
+		}
+	}
+	return g
 }
 
 func (p PullState) place() usecase.StatusPlace {
@@ -60,12 +90,18 @@ func (s *Settler) saveStates(ctx context.Context, repo engine.Repo, change engin
 		if len(v.statuses) > 0 {
 			state.Status = v.statuses[0].description
 		}
+		if change.State == engine.Open {
+			state.Planning, state.Gate = v.plan.ID == 0 && v.note.LogURL != "", askedGate(v.note)
+		}
 		states = append(states, state)
 	}
 	for _, old := range before {
 		if _, found := StateAt(states, old.Env, old.Member); !found {
 			states = append(states, old)
 		}
+	}
+	for i := range states {
+		states[i].Title, states[i].Author, states[i].Closed = change.Title, change.Author.Login, change.State != engine.Open
 	}
 	if slices.Equal(states, before) {
 		return nil

@@ -16,19 +16,24 @@ type Frame struct {
 	Follow      string // address of the events that a script follows; "" for none
 	Every       int    // seconds after which a script looks again where nothing is followed; 0 never
 	Notice      string // one sentence above the page
-	NotIsolated bool   // plans run without a wall around them
+	NotIsolated bool   // plans run without a sandbox
+	User        string // login of the signed-in user
+	SignOut     Button
+	SignedOut   bool // hides the navigation
 }
 
 // Message is a page of a few words: an error, or nothing found.
 type Message struct {
 	Frame
 	Text string
+	Back string // address of the page to return to
 }
 
 // Home is the first page.
 type Home struct {
 	Frame
 	Repos []Repo
+	Pulls []Pull
 	Gates []Gate
 	Runs  []RunLine
 }
@@ -48,6 +53,8 @@ type Env struct {
 	Green        string // newest green commit
 	Status       string // of the newest run
 	RunURL       string
+	Member       string
+	AppliedURL   string
 }
 
 // Runs lists runs, newest first.
@@ -96,6 +103,8 @@ type Run struct {
 	Approvals      []Approval
 	Log            []LogLine
 	LogLeftOut     int // lines before the first shown
+	Resources      Resources
+	Button         Button
 }
 
 // AsksLater tells that the run waits with another plan than its first.
@@ -169,6 +178,7 @@ type Gate struct {
 	SignFlags          string  // ends that line if approvals must be signed
 	RunURL             string
 	PlanURL            string // "" where the page is about that plan
+	Pull               Link   // the open pull request that waits at it
 }
 
 // Round is a set of members held back because what they read moved.
@@ -266,7 +276,8 @@ type Change struct {
 // Gates lists every gate that waits, over all repositories the user may read.
 type Gates struct {
 	Frame
-	Gates []Gate
+	Gates     []Gate
+	PullGates []Gate
 }
 
 // Deliveries lists webhook deliveries, newest first.
@@ -289,10 +300,11 @@ type Delivery struct {
 type DeliveryPage struct {
 	Frame
 	Delivery
-	Headers string // a line each
-	Body    string
-	LeftOut int    // bytes of the body beyond those shown
-	Replay  string // the command that has it worked off again; "" where it cannot be
+	Headers    string // a line each
+	Body       string
+	LeftOut    int    // bytes of the body beyond those shown
+	Replay     string // the command that has it worked off again; "" where it cannot be
+	Restricted bool   // the headers and the body are for operators
 }
 
 // Audit lists decisions, newest first: who did what, by which rule, with which

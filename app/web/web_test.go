@@ -39,7 +39,7 @@ func render(t testing.TB, page Page) string {
 
 func golden(t *testing.T, name, got string) {
 	t.Helper()
-	got = regexp.MustCompile(`chant\.css\?v=[0-9a-f]+`).ReplaceAllString(got, "chant.css?v=HASH")
+	got = regexp.MustCompile(`\?v=[0-9a-f]+`).ReplaceAllString(got, "?v=HASH")
 	path := filepath.Join("testdata", name+".html")
 	if *update {
 		if err := os.MkdirAll("testdata", 0o755); err != nil {
@@ -183,7 +183,7 @@ func TestPagesKeepToTheirContentSecurityPolicy(t *testing.T) {
 	t.Parallel()
 	for name, page := range pages(t) {
 		html := render(t, page)
-		html = regexp.MustCompile(`<script src="/assets/follow\.js\?v=[0-9a-f]{12}" data-events="/runs/[^"]*" defer></script>`).ReplaceAllString(html, "")
+		html = regexp.MustCompile(`<script src="/assets/(follow|copy)\.js\?v=[0-9a-f]{12}"( data-events="/runs/[^"]*")? defer></script>`).ReplaceAllString(html, "")
 		for _, forbidden := range []string{"<script", " style=", "<style", " onclick", "javascript:", "@import", "url(", `src="http`} {
 			if strings.Contains(html, forbidden) {
 				t.Errorf("%s holds %s", name, forbidden)
@@ -205,7 +205,9 @@ func TestForeignTextIsEscapedAndSecretsAreHidden(t *testing.T) {
 	run.Groups[0], run.Gates[0].Named = Group{Name: evil, Digest: evil, Members: []End{{evil, evil}}}, []Named{{"destroy", evil, evil, evil}}
 	plan := planPage(t, evil)
 	plan.Members = []PlanMember{{Name: evil, Error: evil, Holes: []Hole{{evil, evil}}, Changes: []Change{{Name: evil, Lines: []changes.Line{{Op: changes.Added, Text: evil}}}}}}
-	for name, page := range map[string]Page{"run": run, "plan": plan, "gates": Gates{Gates: []Gate{{Op: evil, Approve: evil}}},
+	for name, page := range map[string]Page{"run": run, "plan": plan, "gates": Gates{Gates: []Gate{{Op: evil, Approve: evil, Pull: Link{Text: evil}}}},
+		"home":       Home{Frame: Frame{User: evil}, Pulls: []Pull{{Repo: evil, Title: evil, Author: evil, Plans: []PullPlan{{Env: evil, Member: evil, Verdict: evil}}}}},
+		"resources":  Run{Resources: Resources{Total: 1, Rows: []Resource{{evil, evil, evil, evil, evil}}}},
 		"deliveries": Deliveries{Deliveries: []Delivery{{GUID: evil, Event: evil, Outcome: evil}}}, "message": Message{Text: evil},
 		"delivery": DeliveryPage{Headers: evil, Body: evil, Delivery: Delivery{Event: evil, Action: evil, Outcome: evil, Repo: evil, Forge: evil}},
 		"audit":    Audit{Entries: []AuditEntry{{Actor: evil, Action: evil, Result: evil, Rule: evil, Repo: evil, Detail: evil}}}} {

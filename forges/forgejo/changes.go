@@ -101,7 +101,7 @@ func (c *Conn) changes(pulls []*gitea.PullRequest) []engine.Change {
 
 func (c *Conn) change(p *gitea.PullRequest) engine.Change {
 	change := engine.Change{
-		Repo: c.repo(p.Base.Repository), Number: int(p.Index),
+		Repo: c.repo(p.Base.Repository), Number: int(p.Index), Title: p.Title,
 		BaseBranch: p.Base.Ref, Author: actor(p.Poster), Draft: p.Draft, State: engine.Open,
 		Fork: foreign(p.Base, p.Head),
 	}

@@ -120,7 +120,7 @@ func (c *Conn) changes(pulls []*gogithub.PullRequest) ([]engine.Change, error) {
 func (c *Conn) change(p *gogithub.PullRequest) engine.Change {
 	base, head := p.GetBase(), p.GetHead()
 	change := engine.Change{
-		Repo: c.repo(base.GetRepo()), Number: p.GetNumber(),
+		Repo: c.repo(base.GetRepo()), Number: p.GetNumber(), Title: p.GetTitle(),
 		Head: head.GetSHA(), BaseBranch: base.GetRef(),
 		Author: actor(p.User), FirstTimer: firstTimer(p.GetAuthorAssociation()), Draft: p.GetDraft(), State: engine.Open,
 		// The head repository is null once it was deleted; only a fork's can be.

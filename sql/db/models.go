@@ -134,6 +134,13 @@ type RunEvent struct {
 	Event []byte
 }
 
+type Session struct {
+	TokenHash string
+	Instance  string
+	Login     string
+	ExpiresAt int64
+}
+
 type StepLog struct {
 	ID        int64
 	LogKey    string
@@ -145,6 +152,7 @@ type StepLog struct {
 	HeadSize  int64
 	Omitted   int64
 	Tail      string
+	RepoKey   string
 }
 
 type Subject struct {

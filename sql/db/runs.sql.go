@@ -351,6 +351,17 @@ func (q *Queries) RunEvents(ctx context.Context, db DBTX, arg RunEventsParams) (
 	return items, nil
 }
 
+const runRepoKey = `-- name: RunRepoKey :one
+SELECT repo_key FROM runs WHERE id = $1
+`
+
+func (q *Queries) RunRepoKey(ctx context.Context, db DBTX, id int64) (string, error) {
+	row := db.QueryRowContext(ctx, runRepoKey, id)
+	var repo_key string
+	err := row.Scan(&repo_key)
+	return repo_key, err
+}
+
 const runStatus = `-- name: RunStatus :one
 SELECT r.status, CAST((SELECT coalesce(max(e.seq), 0) FROM run_events e WHERE e.run_id = r.id) AS BIGINT) AS last_event
 FROM runs r WHERE r.id = $1

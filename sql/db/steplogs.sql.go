@@ -10,8 +10,8 @@ import (
 )
 
 const createStepLog = `-- name: CreateStepLog :one
-INSERT INTO step_logs (log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail)
-VALUES ($1, $2, $3, $4, $4, FALSE, 0, 0, '')
+INSERT INTO step_logs (log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail, repo_key)
+VALUES ($1, $2, $3, $4, $4, FALSE, 0, 0, '', $5)
 RETURNING id
 `
 
@@ -20,6 +20,7 @@ type CreateStepLogParams struct {
 	Subject   string
 	Title     string
 	StartedAt int64
+	RepoKey   string
 }
 
 func (q *Queries) CreateStepLog(ctx context.Context, db DBTX, arg CreateStepLogParams) (int64, error) {
@@ -28,6 +29,7 @@ func (q *Queries) CreateStepLog(ctx context.Context, db DBTX, arg CreateStepLogP
 		arg.Subject,
 		arg.Title,
 		arg.StartedAt,
+		arg.RepoKey,
 	)
 	var id int64
 	err := row.Scan(&id)
@@ -77,7 +79,7 @@ func (q *Queries) DeleteStepLogChunks(ctx context.Context, db DBTX, stepID int64
 }
 
 const getStepLog = `-- name: GetStepLog :one
-SELECT id, log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail FROM step_logs WHERE log_key = $1 AND id = $2
+SELECT id, log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail, repo_key FROM step_logs WHERE log_key = $1 AND id = $2
 `
 
 type GetStepLogParams struct {
@@ -99,12 +101,13 @@ func (q *Queries) GetStepLog(ctx context.Context, db DBTX, arg GetStepLogParams)
 		&i.HeadSize,
 		&i.Omitted,
 		&i.Tail,
+		&i.RepoKey,
 	)
 	return i, err
 }
 
 const listStepLogs = `-- name: ListStepLogs :many
-SELECT id, log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail FROM step_logs WHERE log_key = $1 ORDER BY id DESC LIMIT $2
+SELECT id, log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail, repo_key FROM step_logs WHERE log_key = $1 ORDER BY id DESC LIMIT $2
 `
 
 type ListStepLogsParams struct {
@@ -132,6 +135,7 @@ func (q *Queries) ListStepLogs(ctx context.Context, db DBTX, arg ListStepLogsPar
 			&i.HeadSize,
 			&i.Omitted,
 			&i.Tail,
+			&i.RepoKey,
 		); err != nil {
 			return nil, err
 		}

@@ -53,3 +53,6 @@ WHERE r.id IN (
     WHERE (n.summary LIKE '%"status":"applied"%' OR n.summary LIKE '%"status":"nothing"%')
     GROUP BY n.repo_key, n.env, n.member
 );
+
+-- name: RunRepoKey :one
+SELECT repo_key FROM runs WHERE id = $1;

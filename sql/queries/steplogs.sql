@@ -1,6 +1,6 @@
 -- name: CreateStepLog :one
-INSERT INTO step_logs (log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail)
-VALUES ($1, $2, $3, $4, $4, FALSE, 0, 0, '')
+INSERT INTO step_logs (log_key, subject, title, started_at, updated_at, done, head_size, omitted, tail, repo_key)
+VALUES ($1, $2, $3, $4, $4, FALSE, 0, 0, '', $5)
 RETURNING id;
 
 -- name: UpdateStepLog :exec

@@ -165,6 +165,15 @@ func listed(rows []db.ListRunsRow, err error) ([]ListedRun, error) {
 	return out, nil
 }
 
+// RepoKey returns the repository of a run without reading its state, or ErrNotFound.
+func (s Runs) RepoKey(ctx context.Context, id int64) (string, error) {
+	key, err := new(db.Queries).RunRepoKey(ctx, s.db.Read, id)
+	if err != nil {
+		return "", notFound(err, "reading run %d", id)
+	}
+	return key, nil
+}
+
 // Append adds one event and returns its number.
 func (s Runs) Append(ctx context.Context, on Conn, id int64, event []byte, at time.Time) (int64, error) {
 	seq, err := new(db.Queries).AppendRunEvent(ctx, on, db.AppendRunEventParams{RunID: id, At: millis(at), Event: blob(event)})

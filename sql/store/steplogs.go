@@ -14,6 +14,7 @@ import (
 type StepLog struct {
 	ID               int64
 	Key              string // shared by the steps that one page shows
+	RepoKey          string // empty in logs of earlier versions
 	Subject, Title   string // describe the key and the step
 	Started, Updated time.Time
 	Done             bool
@@ -33,7 +34,7 @@ func NewStepLogs(d *DB) StepLogs { return StepLogs{d} }
 func (StepLogs) Save(ctx context.Context, tx *sql.Tx, l StepLog, chunk string) (id int64, err error) {
 	q := new(db.Queries)
 	if id = l.ID; id == 0 {
-		id, err = q.CreateStepLog(ctx, tx, db.CreateStepLogParams{LogKey: l.Key, Subject: l.Subject, Title: l.Title, StartedAt: millis(l.Started)})
+		id, err = q.CreateStepLog(ctx, tx, db.CreateStepLogParams{LogKey: l.Key, RepoKey: l.RepoKey, Subject: l.Subject, Title: l.Title, StartedAt: millis(l.Started)})
 	}
 	if err == nil && chunk != "" {
 		err = q.PutStepLogChunk(ctx, tx, db.PutStepLogChunkParams{StepID: id, Start: l.HeadSize - int64(len(chunk)), Body: chunk})
@@ -97,7 +98,7 @@ func (s StepLogs) DeleteBefore(ctx context.Context, t time.Time) error {
 
 func stepLog(row db.StepLog) StepLog {
 	return StepLog{
-		ID: row.ID, Key: row.LogKey, Subject: row.Subject, Title: row.Title, Started: fromMillis(row.StartedAt), Updated: fromMillis(row.UpdatedAt),
+		ID: row.ID, Key: row.LogKey, RepoKey: row.RepoKey, Subject: row.Subject, Title: row.Title, Started: fromMillis(row.StartedAt), Updated: fromMillis(row.UpdatedAt),
 		Done: row.Done, HeadSize: row.HeadSize, Omitted: row.Omitted, Tail: row.Tail,
 	}
 }

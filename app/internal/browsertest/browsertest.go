@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
@@ -106,6 +107,15 @@ func (b *Browser) Follow(selector string) {
 	b.t.Helper()
 	Run(b, "following "+selector, func(ctx context.Context, _ *chromedp.Target) (chromedp.Void, error) {
 		_, err := chromedp.RunResponse(ctx, chromedp.Click(chromedp.CSS(selector)))
+		return chromedp.Void{}, err
+	})
+}
+
+// Paste pastes the clipboard into the focused field.
+func (b *Browser) Paste() {
+	b.t.Helper()
+	Run(b, "pasting", func(ctx context.Context, _ *chromedp.Target) (chromedp.Void, error) {
+		_, err := chromedp.Call(ctx, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Commands: []string{"paste"}})
 		return chromedp.Void{}, err
 	})
 }

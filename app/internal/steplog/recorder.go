@@ -20,21 +20,23 @@ import (
 
 // Subject is what a log page is about. Its key does not depend on a stored plan or
 // run, so a status can link to the page before the job starts.
-type Subject struct{ Key, Title string }
+type Subject struct{ Key, Title, RepoKey string }
 
 // OfPlan is the subject of all plans of one head of a pull request.
 func OfPlan(repo engine.Repo, number int, head string) Subject {
 	return Subject{
-		Key:   key(fmt.Sprintf("plan %q %d %s", repo.Key(), number, head)),
-		Title: fmt.Sprintf("Plan of %s#%d at %s", repo.FullName(), number, project.Short(head)),
+		RepoKey: repo.Key(),
+		Key:     key(fmt.Sprintf("plan %q %d %s", repo.Key(), number, head)),
+		Title:   fmt.Sprintf("Plan of %s#%d at %s", repo.FullName(), number, project.Short(head)),
 	}
 }
 
 // OfApply is the subject of all applies of one commit to an environment and project.
 func OfApply(repo engine.Repo, env, member, commit string) Subject {
 	return Subject{
-		Key:   key(fmt.Sprintf("apply %q %q %q %s", repo.Key(), env, member, commit)),
-		Title: fmt.Sprintf("Apply of %s at %s to %s", repo.FullName(), project.Short(commit), env),
+		RepoKey: repo.Key(),
+		Key:     key(fmt.Sprintf("apply %q %q %q %s", repo.Key(), env, member, commit)),
+		Title:   fmt.Sprintf("Apply of %s at %s to %s", repo.FullName(), project.Short(commit), env),
 	}
 }
 
@@ -63,7 +65,7 @@ func NewRecorder(db *store.DB, limit int) *Recorder {
 
 // Open starts the log of a step.
 func (r *Recorder) Open(subject Subject, title string) runctl.StepLog {
-	s := &step{recorder: r, unsaved: true, row: store.StepLog{Key: subject.Key, Subject: subject.Title, Title: title, Started: time.Now()}}
+	s := &step{recorder: r, unsaved: true, row: store.StepLog{Key: subject.Key, RepoKey: subject.RepoKey, Subject: subject.Title, Title: title, Started: time.Now()}}
 	r.change(func() { r.steps = append(r.steps, s) })
 	return s
 }

@@ -1,6 +1,4 @@
-// Follows a run while it goes on, and looks now and then for how one went on that
-// waits. The server draws the page; for each update this fetches it again and takes
-// over what is in <main>.
+// Keeps a page current: on each event or timer it fetches the page again and replaces <main>.
 "use strict";
 (() => {
   const script = document.currentScript;
@@ -8,7 +6,7 @@
   let shown = document.querySelector("main")?.innerHTML;
   const show = (now) => {
     const before = document.querySelector("main");
-    if (now.innerHTML === shown) return; // whoever selects the line to copy keeps it
+    if (now.innerHTML === shown) return; // keeps the user's selection
     shown = now.innerHTML;
     const scrolled = [...before.querySelectorAll(".wide")].map((e) => e.scrollLeft);
     const open = [...before.querySelectorAll("details")].map((e) => e.open);
@@ -23,7 +21,8 @@
       due = false;
       try {
         const answer = await fetch(location.href, { credentials: "same-origin", redirect: "error" });
-        if (!answer.ok) continue;
+        // A refusal is shown, so that an expired sign-in does not look like a stalled run.
+        if (!answer.ok && answer.status !== 401 && answer.status !== 403) continue;
         const page = new DOMParser().parseFromString(await answer.text(), "text/html");
         every = Number(page.querySelector("script[data-every]")?.dataset.every || 0);
         const now = page.querySelector("main");

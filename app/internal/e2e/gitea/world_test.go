@@ -39,6 +39,8 @@ type world struct {
 	token string // of the account we write as
 	env   string // whose note is read
 	stop  func()
+
+	settings object // override those of serve
 }
 
 const hookSecret = "the webhook secret of a journey"
@@ -84,7 +86,7 @@ func (w *world) hook() {
 // serve starts the server. A sweep may come more often than a file may say.
 func (w *world) serve(sweep time.Duration) {
 	w.t.Helper()
-	c := must(config.Load(config.Source{Path: w.configure(nil)}))(w.t)
+	c := must(config.Load(config.Source{Path: w.configure(w.settings)}))(w.t)
 	c.SweepInterval = config.Duration(sweep)
 	file := must(os.OpenFile(w.logPath(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600))(w.t)
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -1,0 +1,287 @@
+package httpd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chant-bot/chant/app/internal/signin"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// viewer is the client of one request. Handlers get it only from allow.
+type viewer struct {
+	operator    bool         // sent pages.token, or is on loopback of a server without sign-in
+	user        *signin.User // nil if not signed in
+	permissions map[string]forges.Permission
+	unchecked   bool // the forge did not answer for some repository
+}
+
+type viewerKey struct{}
+
+func viewerOf(r *http.Request) *viewer {
+	if v, ok := r.Context().Value(viewerKey{}).(*viewer); ok {
+		return v
+	}
+	return &viewer{}
+}
+
+func (v *viewer) reads(repoKey string) bool {
+	return v.operator || v.permissions[repoKey] == forges.Read || v.writes(repoKey)
+}
+
+// writes decides only whether buttons are shown. A press asks the forge again.
+func (v *viewer) writes(repoKey string) bool {
+	return v.permissions[repoKey] == forges.Write || v.permissions[repoKey] == forges.Admin
+}
+
+// A rule decides whether a viewer may use a route, and looks up the permissions that its handler needs.
+type rule func(*http.Request, *viewer) error
+
+var (
+	errOperatorOnly = errors.New("for operators only")
+	errNoAccess     = errors.New("no access to the repository")
+	errUnchecked    = errors.New("cannot check the permission")
+	errBadCSRF      = errors.New("missing or wrong CSRF token")
+	errNoLogYet     = errors.New("no log yet")
+)
+
+// allow is the only way into a protected handler.
+func (s *Server) allow(check rule, next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		v, err := s.authorize(r, check)
+		r = r.WithContext(context.WithValue(r.Context(), viewerKey{}, v))
+		if err != nil {
+			s.refuse(w, r, err)
+			return
+		}
+		next(w, r)
+	}
+}
+
+func (s *Server) authorize(r *http.Request, check rule) (*viewer, error) {
+	v := &viewer{operator: s.isOperator(r), permissions: map[string]forges.Permission{}}
+	err := errOperatorOnly
+	if s.SignIn != nil {
+		v.user, err = s.SignIn.User(r)
+	}
+	// Browsers resend pages.token on their own, so only a user with a CSRF token can post.
+	posts := r.Method == http.MethodPost
+	switch {
+	case v.user == nil && (posts || !v.operator):
+		return v, err
+	case posts && !v.user.SentCSRF(r):
+		return v, errBadCSRF
+	}
+	return v, check(r, v)
+}
+
+func anyViewer(*http.Request, *viewer) error { return nil }
+
+func operatorOnly(_ *http.Request, v *viewer) error {
+	if !v.operator {
+		return errOperatorOnly
+	}
+	return nil
+}
+
+// listTimeout limits how long a list waits for the forge.
+const listTimeout = 15 * time.Second
+
+// filtered is the rule of a list. Its handler must leave out what viewer.reads denies.
+func (s *Server) filtered(r *http.Request, v *viewer) error {
+	if v.user == nil {
+		return nil
+	}
+	repos, err := s.Repos.List(r.Context())
+	if err != nil {
+		return err
+	}
+	permissions, errs := make([]forges.Permission, len(repos)), make([]error, len(repos))
+	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
+	defer cancel()
+	var asking errgroup.Group
+	asking.SetLimit(8)
+	for i, repo := range repos {
+		asking.Go(func() error {
+			permissions[i], errs[i] = s.Permissions.Of(ctx, v.user, repo.Repo)
+			return errs[i]
+		})
+	}
+	if err := asking.Wait(); err != nil {
+		s.Log.Warn("cannot check a user's permission", "user", v.user.Login, "error", err)
+		v.unchecked = true
+	}
+	for i, repo := range repos {
+		v.permissions[repo.Key()] = permissions[i]
+	}
+	return nil
+}
+
+// readerOf is the rule of a route about one repository. Data of no known repository is for operators.
+func (s *Server) readerOf(repoKey func(*http.Request) (string, error)) rule {
+	return func(r *http.Request, v *viewer) error {
+		if v.user == nil {
+			return nil
+		}
+		err := s.lookUp(r, v, repoKey)
+		if v.operator { // needs the permission only for buttons
+			return nil
+		}
+		return err
+	}
+}
+
+func (s *Server) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) (string, error)) error {
+	key, err := repoKey(r)
+	if err != nil {
+		return err
+	}
+	repo, err := s.Repos.Get(r.Context(), key)
+	if errors.Is(err, store.ErrNotFound) {
+		return errNoAccess
+	}
+	if err != nil {
+		return err
+	}
+	if v.permissions[key], err = s.Permissions.Of(r.Context(), v.user, repo.Repo); err != nil {
+		return fmt.Errorf("%w: %w", errUnchecked, err)
+	}
+	if !v.reads(key) {
+		return errNoAccess
+	}
+	return nil
+}
+
+func (s *Server) repoOfRun(r *http.Request) (string, error) {
+	id, err := pathID(r)
+	if err != nil {
+		return "", err
+	}
+	return s.Facts.Runs.RepoKey(r.Context(), id)
+}
+
+func (s *Server) repoOfPlan(r *http.Request) (string, error) {
+	id, err := pathID(r)
+	if err != nil {
+		return "", err
+	}
+	row, _, err := s.Facts.Plan(r.Context(), id)
+	return row.RepoKey, err
+}
+
+func (s *Server) repoOfLog(r *http.Request) (string, error) {
+	logs, err := store.NewStepLogs(s.Facts.DB).List(r.Context(), logKey(r), 1)
+	if err != nil {
+		return "", err
+	}
+	if len(logs) == 0 {
+		return "", errNoLogYet
+	}
+	return logs[0].RepoKey, nil
+}
+
+func (s *Server) repoOfDelivery(r *http.Request) (string, error) {
+	id, err := pathID(r)
+	if err != nil {
+		return "", err
+	}
+	d, err := s.Deliveries.Get(r.Context(), id)
+	return d.Repo.Key(), err
+}
+
+func (s *Server) repoOfReport(r *http.Request) (string, error) {
+	row, _, err := s.report(r)
+	if err != nil {
+		return "", err
+	}
+	repos, err := s.Repos.List(r.Context())
+	return repoNamed(repos, row.Repo), err
+}
+
+func repoOfForm(r *http.Request) (string, error) { return r.PostFormValue("repo"), nil }
+
+// repoNamed finds the key of owner/name, or "" unless exactly one repository has that name.
+// A report does not say which forge it is from.
+func repoNamed(repos []store.Repo, name string) string {
+	repos = slices.DeleteFunc(slices.Clone(repos), func(r store.Repo) bool { return !strings.EqualFold(r.FullName(), name) })
+	if len(repos) != 1 {
+		return ""
+	}
+	return repos[0].Key()
+}
+
+// maxScanned limits the rows that one request reads to fill a filtered list.
+const maxScanned = 5000
+
+// readable pages through a list, newest first, and returns up to limit rows that the viewer may read.
+// older is the ID to continue from, or 0 at the end.
+func readable[T any](r *http.Request, limit int, list func(before int64, limit int) ([]T, error), identify func(T) (id int64, repoKey string)) (rows []T, older int64, err error) {
+	older = before(r)
+	for scanned, size := 0, limit; scanned < maxScanned; scanned, size = scanned+size, 200 {
+		page, err := list(older, size)
+		if err != nil {
+			return nil, 0, err
+		}
+		for _, row := range page {
+			var key string
+			if older, key = identify(row); viewerOf(r).reads(key) {
+				rows = append(rows, row)
+			}
+			if len(rows) == limit {
+				return rows, older, nil
+			}
+		}
+		if len(page) < size {
+			return rows, 0, nil
+		}
+	}
+	return rows, older, nil
+}
+
+// refuse answers a request that authorize denied.
+func (s *Server) refuse(w http.ResponseWriter, r *http.Request, err error) {
+	switch {
+	case errors.Is(err, errOperatorOnly):
+		s.askForToken(w, r)
+	case errors.Is(err, signin.ErrAnonymous):
+		s.signInPage(w, r, http.StatusUnauthorized, "")
+	case errors.Is(err, signin.ErrExpired):
+		s.signInPage(w, r, http.StatusUnauthorized, "Your sign-in has expired. Sign in again.")
+	case errors.Is(err, errBadCSRF):
+		s.message(w, r, http.StatusForbidden, "Nothing was done", "The form is outdated or came from another site. Reload the page and try again.")
+	case errors.Is(err, errNoAccess):
+		user := viewerOf(r).user
+		s.message(w, r, http.StatusForbidden, "No access",
+			fmt.Sprintf("Your account, %s on %s, does not have read access to the repository of this page.", user.Login, user.Instance.Host))
+	case errors.Is(err, errUnchecked):
+		s.Log.Warn("cannot check a user's permission", "path", r.URL.Path, "error", err)
+		s.message(w, r, http.StatusServiceUnavailable, "Cannot check your access", "The forge did not answer. Try again in a minute.")
+	case errors.Is(err, errNoLogYet): // a status links to the log before the job starts
+		page := web.Logs{Frame: s.frame(r, "Log", "runs")}
+		page.Refresh, page.Every = followOutput, followOutput
+		s.render(w, r, http.StatusOK, page)
+	default:
+		s.fail(w, r, err)
+	}
+}
+
+func (s *Server) askForToken(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case len(s.PagesToken) > 0:
+		w.Header().Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
+		plain(w, http.StatusUnauthorized, "authentication required: send pages.token as a bearer token or password")
+	case s.SignIn != nil:
+		s.message(w, r, http.StatusForbidden, "For operators only", "This page needs pages.token, which is not set on this server.")
+	default:
+		plain(w, http.StatusForbidden, "the pages are open on a loopback address only; set pages.token")
+	}
+}

@@ -1,0 +1,80 @@
+package httpd
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// openPulls returns the open pull requests of the viewer's repositories, highest number first,
+// and the gates that they wait at. It reads what reconciliation stored, not the forge.
+func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pull, gates []web.Gate, err error) {
+	subjects, err := store.NewSubjects(s.Facts.DB).ToSettle(r.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	numbers := map[string][]int{}
+	for _, subject := range subjects {
+		if n, err := strconv.Atoi(subject.Name); err == nil && subject.Kind == store.SubjectPull && subject.Open {
+			numbers[subject.RepoKey] = append(numbers[subject.RepoKey], n)
+		}
+	}
+	for _, repo := range repos {
+		for _, number := range slices.Backward(slices.Sorted(slices.Values(numbers[repo.Key()]))) {
+			states, err := settle.PullStates(r.Context(), s.Facts, repo.Repo, number)
+			if err != nil {
+				return nil, nil, err
+			}
+			states = slices.DeleteFunc(states, func(state settle.PullState) bool { return state.Closed || state.Former })
+			if len(states) > 0 {
+				pull := pullOf(r, repo, number, states)
+				pulls, gates = append(pulls, pull), append(gates, pullGates(repo, pull, states)...)
+			}
+		}
+	}
+	return pulls, gates, nil
+}
+
+func pullOf(r *http.Request, repo store.Repo, number int, states []settle.PullState) web.Pull {
+	pull := web.Pull{Repo: repo.FullName(), Number: number, URL: pullURL(repo, number), Title: states[0].Title, Author: states[0].Author}
+	planning, onServer := false, false
+	for _, state := range states {
+		plan := web.PullPlan{Env: state.Env, Member: state.Member, Verdict: cmp.Or(state.Verdict, state.Status)}
+		switch {
+		case state.PlanID != 0:
+			plan.URL = planURL(state.PlanID)
+		case state.Planning:
+			plan.URL = steplog.OfPlan(repo.Repo, number, state.Head).Path()
+		}
+		pull.Plans = append(pull.Plans, plan)
+		planning, onServer = planning || state.Planning, onServer || !(project.Env{Execution: state.Execution}).InCI()
+	}
+	switch path := "/pulls/" + strconv.Itoa(number); {
+	case planning:
+		pull.Button = button(r, repo.Key(), path, actionCancel, "Cancel plan")
+	case onServer:
+		pull.Button = button(r, repo.Key(), path, actionRetry, "Plan again")
+	}
+	return pull
+}
+
+func pullGates(repo store.Repo, pull web.Pull, states []settle.PullState) []web.Gate {
+	var gates []web.Gate
+	for i, state := range states {
+		if g := state.Gate; g.Approve != "" {
+			gates = append(gates, web.Gate{
+				Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: state.Env, Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting",
+				Approve: g.Approve, SignFlags: g.SignFlags, PlanURL: pull.Plans[i].URL,
+				Pull: web.Link{Text: "#" + strconv.Itoa(pull.Number) + " " + pull.Title, URL: pull.URL},
+			})
+		}
+	}
+	return gates
+}

@@ -1,0 +1,51 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/db"
+)
+
+// Session is a user who signed in to the pages.
+type Session struct {
+	Instance engine.Instance
+	Login    string
+	Expires  time.Time
+}
+
+// Sessions stores sessions by the hash of their token.
+type Sessions struct{ db *DB }
+
+// NewSessions returns the store of sessions in d.
+func NewSessions(d *DB) Sessions { return Sessions{d} }
+
+// Add stores a session and deletes the expired ones.
+func (s Sessions) Add(ctx context.Context, hash string, session Session, now time.Time) error {
+	q := new(db.Queries)
+	return s.db.InTx(ctx, func(tx *sql.Tx) error {
+		if err := q.DeleteExpiredSessions(ctx, tx, millis(now)); err != nil {
+			return fmt.Errorf("deleting expired sessions: %w", err)
+		}
+		return q.InsertSession(ctx, tx, db.InsertSessionParams{
+			TokenHash: hash, Instance: session.Instance.String(), Login: session.Login, ExpiresAt: millis(session.Expires),
+		})
+	})
+}
+
+// Get returns a session, which may have expired, or ErrNotFound.
+func (s Sessions) Get(ctx context.Context, hash string) (Session, error) {
+	row, err := new(db.Queries).GetSession(ctx, s.db.Read, hash)
+	if err != nil {
+		return Session{}, notFound(err, "reading a session")
+	}
+	return Session{Instance: parseInstance(row.Instance), Login: row.Login, Expires: fromMillis(row.ExpiresAt)}, nil
+}
+
+// Delete ends a session.
+func (s Sessions) Delete(ctx context.Context, hash string) error {
+	return s.db.InTx(ctx, func(tx *sql.Tx) error { return new(db.Queries).DeleteSession(ctx, tx, hash) })
+}
