@@ -130,7 +130,7 @@ func TestTheRunPageLeadsToALaterRun(t *testing.T) {
 	f.over()
 	later := f.journal.ID()
 	f.journal = first
-	if html := f.page(); !strings.Contains(html, fmt.Sprintf(`There is a later run of this environment. <a href="/runs/%d">Open the later run</a>.`, later)) || strings.Contains(html, "<script") || strings.Contains(html, "chant apply") {
+	if html := f.page(); !strings.Contains(html, fmt.Sprintf(`There is a later run of this environment. <a href="/runs/%d">Open the later run</a>.`, later)) || strings.Contains(html, "follow.js") || strings.Contains(html, "chant apply") {
 		t.Errorf("the page does not lead to the later run:\n%s", html)
 	}
 }
@@ -145,7 +145,7 @@ func TestTheRunPageOfAFailedRunSaysHowItGoesOn(t *testing.T) {
 	}
 	f.settle("net", run.Outcome{Error: "the disk is full"})
 	f.over()
-	if html, want := f.page(), "It is not retried automatically: comment `chant apply` to try again."; !strings.Contains(html, want) {
+	if html, want := f.page(), "It is not retried automatically: comment <code>chant apply</code> to try again."; !strings.Contains(html, want) {
 		t.Errorf("the page of the run lacks %q", want)
 	}
 }

@@ -68,13 +68,16 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []settle.PullSt
 func pullGates(repo store.Repo, pull web.Pull, states []settle.PullState) []web.Gate {
 	var gates []web.Gate
 	for i, state := range states {
-		if g := state.Gate; g.Approve != "" {
-			gates = append(gates, web.Gate{
-				Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: state.Env, Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting",
-				Approve: g.Approve, SignFlags: g.SignFlags, PlanURL: pull.Plans[i].URL,
-				Pull: web.Link{Text: "#" + strconv.Itoa(pull.Number) + " " + pull.Title, URL: pull.URL},
-			})
+		if state.Gate.Approve != "" {
+			g := pullGate(state.Gate)
+			g.Repo, g.RepoURL, g.Env, g.PlanURL = repo.FullName(), repo.HTMLURL, state.Env, pull.Plans[i].URL
+			g.Pull = web.Link{Text: "#" + strconv.Itoa(pull.Number) + " " + pull.Title, URL: pull.URL}
+			gates = append(gates, g)
 		}
 	}
 	return gates
+}
+
+func pullGate(g settle.PullGate) web.Gate {
+	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags}
 }

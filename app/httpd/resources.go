@@ -7,8 +7,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -56,8 +58,14 @@ func (l *applyLog) read(prefix, text string) {
 	}
 }
 
-// readApplyLog reads the apply steps that started during a run. Other runs of the commit share the key.
-func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, passes run.Passes, ended bool) (applyLog, error) {
+// appliedBy reports whether a step is an apply of this run, and of which member or group.
+// All runs of a commit share one log.
+func appliedBy(row store.Run, title string, started time.Time) (name string, ok bool) {
+	name, ok = strings.CutSuffix(title, ": "+string(runctl.Apply))
+	return name, ok && !started.Before(row.Created) && (row.Status == string(settle.RunRunning) || !started.After(row.Updated))
+}
+
+func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, passes run.Passes) (applyLog, error) {
 	stored := store.NewStepLogs(s.Facts.DB)
 	steps, err := stored.List(ctx, key, maxSteps)
 	if err != nil {
@@ -65,8 +73,8 @@ func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, pa
 	}
 	l, found := applyLog{operations: map[operation]progressOf{}, complete: len(steps) < maxSteps}, false
 	for _, step := range steps {
-		name, applies := strings.CutSuffix(step.Title, ": "+string(runctl.Apply))
-		if !applies || step.Started.Before(row.Created) || ended && step.Started.After(row.Updated) {
+		name, applies := appliedBy(row, step.Title, step.Started)
+		if !applies {
 			continue
 		}
 		var prefix, head string

@@ -52,6 +52,9 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget]))
 			}
 		}
+		if row.Envs, err = s.addDrift(r.Context(), repo.Key(), row.Envs); err != nil {
+			return nil, err
+		}
 		slices.SortFunc(row.Envs, func(a, b web.Env) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Member, b.Member)) })
 		page.Repos = append(page.Repos, row)
 	}
@@ -182,7 +185,15 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 	if err != nil {
 		return nil, 0, err
 	}
+	newest, err := s.newestRuns(r)
+	if err != nil {
+		return nil, 0, err
+	}
 	for _, row := range rows {
+		later := func(n facts.ListedRun) bool { return n.RunTarget == row.RunTarget && n.ID > row.ID }
+		if row.RunSummary.Status == "waiting" && slices.ContainsFunc(newest, later) {
+			row.RunSummary.Status = "superseded"
+		}
 		lines = append(lines, web.RunLine{
 			URL: runURL(row.ID), Repo: cmp.Or(row.RepoName, row.RepoKey), Env: row.Env, Member: row.Member,
 			Stage: "apply", Status: row.RunSummary.Status, What: row.Commit[:min(12, len(row.Commit))], Verdict: row.Verdict, At: row.Created,
@@ -257,20 +268,36 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	addRunButton(r, &page, row.RepoKey, kept)
-	subject := steplog.OfApply(repo.Repo, row.Env, row.Member, row.Commit)
-	if page.Output, err = s.output(r, subject, &page.Frame); err != nil {
+	if a.Correction != nil {
+		page.Title = "Drift correction of " + repo.FullName()
+	}
+	if err := s.addProgress(r, &page, shown); err != nil {
 		return nil, err
 	}
-	applied, err := s.readApplyLog(r.Context(), subject.Key, row, a.Passes(), kept.Status != settle.RunRunning)
-	if err != nil {
-		return nil, err
-	}
-	page.Resources = applied.resources(a)
 	last, err := s.runLog(r, &page, row.ID)
 	if kept.Status == settle.RunRunning {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)
 	}
 	return page, err
+}
+
+// addProgress adds the status of each resource and the output. Only this run's apply steps are unfolded.
+func (s *Server) addProgress(r *http.Request, page *web.Run, shown shownRun) (err error) {
+	row := shown.row
+	subject := steplog.OfApply(shown.repo.Repo, row.Env, row.Member, row.Commit)
+	if page.Output, err = s.output(r, subject, &page.Frame); err != nil {
+		return err
+	}
+	for i, step := range page.Output {
+		_, applies := appliedBy(row, step.Title, step.Started)
+		page.Output[i].Folded = !applies
+	}
+	log, err := s.readApplyLog(r.Context(), subject.Key, row, shown.a.Passes())
+	if err != nil {
+		return err
+	}
+	page.Resources = log.resources(shown.a)
+	return nil
 }
 
 // markRunning says in a report's rows which members run now, which a report has no
@@ -336,8 +363,11 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error 
 	if page.Asks = shown.waits(); len(page.Asks) > 0 {
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}
+	// The verdict and the gate say the rest, with the line to copy.
 	if waits && rep.Refusal == report.NotApproved {
-		page.Message = "" // the gate says it, with the line to copy
+		page.Message = ""
+	} else if i := strings.Index(page.Message, "The plans differ"); waits && rep.Refusal == report.PlanChanged && i >= 0 {
+		page.Message = page.Message[i:]
 	}
 	return nil
 }

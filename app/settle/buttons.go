@@ -25,7 +25,7 @@ type Press struct {
 }
 
 // Press runs a button like the comments `chant cancel`, `chant plan` and `chant apply`, and audits it.
-// It returns why the press was refused, or "" if it was accepted.
+// It returns why the press was refused, with commands in backquotes, or "" if it was accepted.
 func (c *Commander) Press(ctx context.Context, site *usecase.Site, p Press) (string, error) {
 	a, err := c.press(ctx, site, p)
 	if err = answered(&a, err); err != nil {
@@ -38,11 +38,11 @@ func (c *Commander) Press(ctx context.Context, site *usecase.Site, p Press) (str
 	var refused string
 	switch {
 	case a.refused != nil:
-		refused = note.Refusal(*a.refused)
+		refused = strings.Replace(note.Refusal(*a.refused), "Not counted:", "Refused:", 1)
 	case a.rule == ruleOutdated, a.rule == ruleNothingToCancel:
 		refused, row.Result = a.reply, string(Refused)
 	}
-	return strings.TrimSpace(strings.NewReplacer("```", "", "`", "", "**", "").Replace(refused)), c.Audit.Audit(ctx, site.Repo, row)
+	return strings.TrimSpace(strings.ReplaceAll(refused, "```", "`")), c.Audit.Audit(ctx, site.Repo, row)
 }
 
 const ruleOutdated = "outdated page"

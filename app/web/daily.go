@@ -1,5 +1,10 @@
 package web
 
+import (
+	"slices"
+	"time"
+)
+
 // Link is a text with an address.
 type Link struct{ Text, URL string }
 
@@ -36,3 +41,19 @@ type Resources struct {
 
 // Resource is the progress of one planned change.
 type Resource struct{ Member, Address, Action, Status, Took string }
+
+// Drift is the latest drift check of an environment.
+type Drift struct {
+	Commit    string
+	CheckedAt time.Time
+	Roots     []string // that have drifted
+	Error     string   // why the check is incomplete
+	RunURL    string   // of the open correction
+}
+
+// HasDrift reports whether any environment has been checked for drift.
+func (h Home) HasDrift() bool {
+	return slices.ContainsFunc(h.Repos, func(r Repo) bool {
+		return slices.ContainsFunc(r.Envs, func(e Env) bool { return e.Drift != nil })
+	})
+}

@@ -18,4 +18,5 @@ type StepOutput struct {
 	Done       bool
 	Text       string // already redacted
 	Partial    bool   // Text is only the end
+	Folded     bool
 }

@@ -55,6 +55,7 @@ type Env struct {
 	RunURL       string
 	Member       string
 	AppliedURL   string
+	Drift        *Drift // nil if not checked
 }
 
 // Runs lists runs, newest first.
@@ -232,6 +233,8 @@ type Plan struct {
 	Earlier            []EarlierPlan
 	Shared             []SharedChange // empty for a small or filtered plan
 	Named              []Named        // destroys, shown above Shared
+	PRTitle            string
+	Asks               []Gate // what the pull request waits at with this plan
 }
 
 // SharedChange is a change that several members take.

@@ -99,6 +99,9 @@ func (p *Pages) funcs() template.FuncMap {
 		"clock":      func(t time.Time) string { return t.UTC().Format("15:04:05") },
 		"lasted":     func(from, to time.Time) string { return to.Sub(from).Round(time.Second).String() },
 		"join":       func(names []string) string { return note.Plain(strings.Join(names, ", ")) },
+		"after":      after,
+		"quoted":     func(s string) []string { return strings.Split(note.Plain(s), "`") },
+		"odd":        func(i int) bool { return i%2 == 1 },
 		"mark":       mark,
 	}
 }
@@ -124,6 +127,11 @@ func spoken(status string) string {
 		return "held back"
 	}
 	return note.Plain(strings.ReplaceAll(status, "-", " "))
+}
+
+// after returns a verdict without the status that is already shown before it.
+func after(status, verdict string) string {
+	return note.Plain(strings.TrimPrefix(verdict, status+": "))
 }
 
 // short cuts a commit or digest to what people compare by eye.

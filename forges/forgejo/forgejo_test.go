@@ -88,7 +88,7 @@ func TestAChangeIsReadAsItStands(t *testing.T) {
 			w := newWorld(t, start)
 			p := w.pull(t, "topic")
 			want := engine.Change{
-				Repo: w.key, Number: 1, Head: p.Head(),
+				Repo: w.key, Number: 1, Head: p.Head(), Title: "Change topic",
 				BaseBranch: "main", State: engine.Open,
 				Author: engine.Actor{ID: w.alice.ID, Login: "alice"},
 			}

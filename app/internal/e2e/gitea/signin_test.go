@@ -65,7 +65,10 @@ func TestPagesInABrowser(t *testing.T) {
 	u.retryStillWaits() // the cancelled resource is tainted, so the plan is a new one
 	u.approveFromPage(p)
 	w.status(p.head, "chant/apply", "success", "applied")
-	u.Open(u.pages)
+	w.settings["drift"] = object{"interval": "1h"}
+	w.stop()
+	w.serve(never) // checks at once; the session survives
+	giteatest.Eventually(t, "the drift check", func() bool { u.Open(u.pages); return strings.Contains(u.Text(), "in sync") })
 	u.shows(sha[:12], "No open pull requests")
 	u.Look("overview-applied")
 	u.Open(u.pages + "/audit")
@@ -131,6 +134,7 @@ func (u pagesUser) seesPullRequest(p pull) {
 	u.shows("#1 Add a <b>database</b> and its worker", "bob", "acme/infra")
 	u.Look("overview")
 	u.Follow(`a[href="/plans/1"]`)
+	u.shows(u.line(p, p.op()))
 	u.Look("plan")
 	u.Follow(`a[href^="/logs/"]`)
 	u.shows("app: plan")
