@@ -100,8 +100,9 @@ race: ## Tests under the race detector, where it is affordable
 	else $(SUITE) race $(PKG); fi
 
 .PHONY: verify
-verify: ## Check that generated files are current and that the Go API is compatible with the last release
-	$(INSTALL) helm
+verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with the last release
+	$(INSTALL) helm actionlint
+	actionlint .github/workflows/*.yml
 	$(TOOL) sqlc diff -f sql/sqlc.yaml
 	$(GO) mod tidy -diff
 	.ci/goldens

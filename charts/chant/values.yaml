@@ -1,7 +1,7 @@
-# All values, with their defaults. See docs/operations.md.
+# All values, with their defaults. See docs/helm.md.
 
 image:
-  # Image with chant and terraform or tofu; see .container/Containerfile. Required.
+  # Image with chant and a planner; see docs/releases.md. Required.
   repository: ""
   # Tag, or a digest as sha256:... Required.
   tag: ""
@@ -11,11 +11,12 @@ image:
 # More than one needs database.url.
 replicas: 1
 
-# The rest of chant.yaml; see docs/chant.example.yaml. externalUrl, repositories and a
-# forge are required. Settings that the chart manages are rejected here.
+# The rest of chant.yaml; see docs/chant.example.yaml. externalUrl is required. Without a
+# forge, the server prints a setup link. Settings that the chart manages are rejected here.
 config: {}
 
-# An existing Secret in the release's namespace. Required. config refers to its keys as
+# An existing Secret in the release's namespace. Required with a forge in config,
+# database.url or reports.enabled. config refers to its keys as
 # file:/etc/chant/secrets/KEY. It needs pages-token, database-password with
 # database.url, and reports-token with reports.enabled. The chart creates no Secret,
 # because values are readable in the Helm release.
@@ -33,7 +34,8 @@ database:
 
 # Sandbox for repository code. bwrap needs user namespaces, so the pod gets its own user
 # namespace, an unmasked /proc, and no seccomp or AppArmor profile. none disables the
-# sandbox and adds a warning to every note.
+# sandbox and adds a warning to every note. Only none passes the baseline and restricted
+# Pod Security levels.
 isolation: bwrap
 # Optional profile, as {type: Localhost, localhostProfile: ...}. It must allow clone,
 # unshare, setns, mount, umount2 and pivot_root.

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-func TestUnpackedArchiveKnowsItsVersionAndCompletes(t *testing.T) {
+func TestUnpackedArchiveHasItsVersionApprovesAndCompletes(t *testing.T) {
 	t.Parallel()
 	archive, err := Release{Source: "../../..", Out: t.TempDir(), Version: "v1.2.3", Quick: true}.Build(t.Context(), Host())
 	must(t, err)
@@ -18,6 +18,7 @@ func TestUnpackedArchiveKnowsItsVersionAndCompletes(t *testing.T) {
 	if got := output(t, dir, "./chant", "version"); !strings.Contains(got, "v1.2.3") {
 		t.Errorf("chant version: %s", got)
 	}
+	output(t, ".", "../../../.ci/laptop", dir+"/chant")
 	for shell, script := range map[string]string{
 		"bash": `. completions/chant.bash; COMP_WORDS=(./chant completion ''); COMP_CWORD=2; _chant ./chant; echo "${COMPREPLY[@]}"`,
 		"zsh":  `compdef() { :; }; _describe() { echo ${(P)2}; }; . completions/_chant; words=(./chant completion ''); CURRENT=3; _chant`,

@@ -17,13 +17,33 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ .Values.image.repository }}{{ if hasPrefix "sha256:" .Values.image.tag }}@{{ else }}:{{ end }}{{ .Values.image.tag }}
 {{- end }}
 
+{{- define "chant.hasForge" -}}
+{{ with .Values.config }}{{ if or .github .gitlab .forgejo .otherForges }}true{{ end }}{{ end }}
+{{- end }}
+
+{{- define "chant.validate" -}}
+{{- $forge := include "chant.hasForge" . }}
+{{- if and (not .Values.secretName) (or $forge .Values.database.url .Values.reports.enabled) }}
+{{- fail "set secretName: a forge in config, database.url and reports.enabled each need the Secret" }}
+{{- end }}
+{{- if and $forge (not .Values.config.repositories) }}
+{{- fail "set config.repositories, or remove the forge from config to use the setup page" }}
+{{- end }}
+{{- if and (not $forge) (gt (int .Values.replicas) 1) (not .Values.config.setupKey) }}
+{{- fail "set config.setupKey to a file: reference: replicas must share the key of the setup page's settings" }}
+{{- end }}
+{{- end }}
+
 {{- /* chant.yaml: what is configured, and what follows from how the pod is made. */ -}}
 {{- define "chant.config" -}}
+{{- include "chant.validate" . }}
 {{- $own := dict
   "listen" ":8080"
   "stateDir" "/var/lib/chant/state"
-  "isolation" .Values.isolation
-  "pages" (dict "token" "file:/etc/chant/secrets/pages-token") }}
+  "isolation" .Values.isolation }}
+{{- if .Values.secretName }}
+{{- $own = merge $own (dict "pages" (dict "token" "file:/etc/chant/secrets/pages-token")) }}
+{{- end }}
 {{- if .Values.database.url }}
 {{- $own = merge $own (dict "database" .Values.database.url "databasePassword" "file:/etc/chant/secrets/database-password") }}
 {{- end }}

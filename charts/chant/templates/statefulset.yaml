@@ -78,19 +78,23 @@ spec:
               mountPath: /etc/chant/chant.yaml
               subPath: chant.yaml
               readOnly: true
+            {{- if .Values.secretName }}
             - name: secrets
               mountPath: /etc/chant/secrets
               readOnly: true
+            {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
         - name: config
           configMap:
             name: {{ include "chant.name" . }}
+        {{- if .Values.secretName }}
         - name: secrets
           secret:
             secretName: {{ .Values.secretName }}
             defaultMode: 0440
+        {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}

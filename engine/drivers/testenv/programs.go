@@ -45,6 +45,8 @@ var installHints = map[string]string{
 	"etcd":           condaHint,
 	"kube-apiserver": condaHint,
 	"kubectl":        condaHint,
+	"fish":           condaHint,
+	"zsh":            condaHint,
 	"gitea":          condaHint,
 	"helm":           condaHint,
 	"moto_server":    condaHint,

@@ -1,0 +1,118 @@
+//go:build e2e
+
+// Package chart_test installs the Helm chart on a real kube-apiserver.
+package chart_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+)
+
+const (
+	charts = "../../../../charts/"
+	values = charts + "testdata/"
+)
+
+// namespace is one namespace of the cluster.
+type namespace struct {
+	t          *testing.T
+	cluster    *testenv.Kubernetes
+	name       string
+	kubeconfig string
+}
+
+func newNamespace(t *testing.T, cluster *testenv.Kubernetes, level string) namespace {
+	t.Helper()
+	name := strings.ToLower(t.Name()[strings.LastIndexByte(t.Name(), '/')+1:])
+	cluster.Kubectl(t, "create", "namespace", name)
+	cluster.Kubectl(t, "label", "namespace", name, "pod-security.kubernetes.io/enforce="+level)
+	return namespace{t, cluster, name, cluster.Kubeconfig(t, "admin", name)}
+}
+
+func (n namespace) run(stdin []byte, program string, args ...string) (string, error) {
+	cmd := exec.CommandContext(n.t.Context(), testenv.Program(n.t, program), args...)
+	cmd.Env, cmd.Stdin = []string{"HOME=" + n.t.TempDir(), "KUBECONFIG=" + n.kubeconfig}, bytes.NewReader(stdin)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func (n namespace) helm(args ...string) string {
+	n.t.Helper()
+	out, err := n.run(nil, "helm", args...)
+	if err != nil {
+		n.t.Fatalf("helm %v: %v\n%s", args, err, out)
+	}
+	return out
+}
+
+// createPod does the work of the StatefulSet controller, which this cluster does not run.
+func (n namespace) createPod() (string, error) {
+	n.t.Helper()
+	var spec map[string]json.RawMessage
+	var volumes []json.RawMessage
+	template := n.cluster.Kubectl(n.t, "-n", n.name, "get", "statefulset", "chant", "-o", "jsonpath={.spec.template.spec}")
+	err := json.Unmarshal([]byte(template), &spec)
+	if err == nil {
+		err = json.Unmarshal(spec["volumes"], &volumes)
+	}
+	if err == nil {
+		spec["volumes"], err = json.Marshal(append(volumes, json.RawMessage(`{"name":"state","persistentVolumeClaim":{"claimName":"state-chant-0"}}`)))
+	}
+	text, specErr := json.Marshal(spec)
+	if err != nil || specErr != nil {
+		n.t.Fatal(err, specErr)
+	}
+	return n.run(fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"chant-0"},"spec":%s}`, text), "kubectl", "create", "-f", "-")
+}
+
+func TestChart(t *testing.T) {
+	t.Parallel()
+	cluster := testenv.StartKubernetes(t)
+	for name, c := range map[string]struct {
+		level   string
+		args    []string
+		refusal string
+	}{
+		"default-privileged": {"privileged", []string{"-f", values + "sqlite.values.yaml"}, ""},
+		"default-baseline":   {"baseline", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "baseline`},
+		"default-restricted": {"restricted", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "restricted`},
+		"none-restricted":    {"restricted", []string{"-f", values + "postgresql.values.yaml"}, ""},
+		"setup-restricted":   {"restricted", []string{"-f", values + "setup.values.yaml", "--set", "isolation=none"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := newNamespace(t, cluster, c.level)
+			notes := n.helm(append([]string{"install", "chant", charts + "chant"}, c.args...)...)
+			if strings.Contains(notes, "setup link") != strings.HasPrefix(name, "setup") {
+				t.Errorf("notes:\n%s", notes)
+			}
+			if out, err := n.createPod(); (err != nil) != (c.refusal != "") || !strings.Contains(out, c.refusal) {
+				t.Errorf("creating the pod: %v, want refusal %q\n%s", err, c.refusal, out)
+			}
+		})
+	}
+	t.Run("upgrade", func(t *testing.T) {
+		t.Parallel()
+		n := newNamespace(t, cluster, "privileged")
+		n.helm("install", "chant", charts+"chant", "-f", values+"setup.values.yaml")
+		for setting, want := range map[string]string{
+			"reports.enabled=true": "secretName", "database.url=postgres://chant@db/chant": "secretName",
+			"replicas=2,database.url=postgres://chant@db/chant,secretName=chant": "config.setupKey",
+		} {
+			if out, err := n.run(nil, "helm", "upgrade", "chant", charts+"chant", "--reuse-values", "--set", setting); err == nil || !strings.Contains(out, want) {
+				t.Errorf("%s is not refused for lack of %s:\n%s", setting, want, out)
+			}
+		}
+		n.helm("upgrade", "chant", charts+"chant", "-f", values+"sqlite.values.yaml")
+		if config := cluster.Kubectl(t, "-n", n.name, "get", "configmap", "chant", "-o", "yaml"); !strings.Contains(config, "appId: 12345") {
+			t.Errorf("after the upgrade:\n%s", config)
+		}
+		n.helm("uninstall", "chant")
+	})
+}

@@ -1,0 +1,191 @@
+---
+# Source: chant/templates/networkpolicy.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: chant
+  labels:
+    app.kubernetes.io/name: chant
+    app.kubernetes.io/instance: chant
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: chant-0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: chant
+      app.kubernetes.io/instance: chant
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports:
+        - port: http
+  egress:
+    - ports:
+        - port: 53
+          protocol: UDP
+        - port: 53
+          protocol: TCP
+    # Forges, providers and clouds. Cloud metadata addresses are excluded, because
+    # repository code shares this network.
+    - ports:
+        - port: 443
+          protocol: TCP
+      to:
+        - ipBlock:
+            cidr: 0.0.0.0/0
+            except: [169.254.0.0/16]
+        - ipBlock:
+            cidr: ::/0
+            except: ["fd00:ec2::/32", "fe80::/10"]
+---
+# Source: chant/templates/serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: chant
+  labels:
+    app.kubernetes.io/name: chant
+    app.kubernetes.io/instance: chant
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: chant-0.1.0
+automountServiceAccountToken: false
+---
+# Source: chant/templates/configmap.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: chant
+  labels:
+    app.kubernetes.io/name: chant
+    app.kubernetes.io/instance: chant
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: chant-0.1.0
+data:
+  chant.yaml: |
+    externalUrl: https://chant.example.com
+    isolation: bwrap
+    listen: :8080
+    stateDir: /var/lib/chant/state
+---
+# Source: chant/templates/service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: chant
+  labels:
+    app.kubernetes.io/name: chant
+    app.kubernetes.io/instance: chant
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: chant-0.1.0
+spec:
+  selector:
+    app.kubernetes.io/name: chant
+    app.kubernetes.io/instance: chant
+  ports:
+    - name: http
+      port: 80
+      targetPort: http
+---
+# Source: chant/templates/statefulset.yaml
+# Always a StatefulSet: to resume an apply, a replica needs its own state directory and
+# the same host name.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: chant
+  labels:
+    app.kubernetes.io/name: chant
+    app.kubernetes.io/instance: chant
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: chant-0.1.0
+spec:
+  replicas: 1
+  serviceName: chant
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: chant
+      app.kubernetes.io/instance: chant
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: chant
+        app.kubernetes.io/instance: chant
+        app.kubernetes.io/managed-by: Helm
+        helm.sh/chart: chant-0.1.0
+      annotations:
+        checksum/config: 6c4c95ae11050ffd2f87104a400558db9d87bde9ac353ef5a48b88f455988d3d
+    spec:
+      serviceAccountName: chant
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 3600
+      hostUsers: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+      containers:
+        - name: chant
+          image: images.example.com/infra/chant:1.2.3
+          imagePullPolicy: IfNotPresent
+          args: [serve]
+          env:
+            - name: CHANT_CONFIG # for chant replay and the like inside the container too
+              value: /etc/chant/chant.yaml
+          ports:
+            - name: http
+              containerPort: 8080
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+            procMount: Unmasked
+            appArmorProfile:
+              type: Unconfined
+            seccompProfile:
+              type: Unconfined
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 3
+          resources:
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: 500m
+              memory: 512Mi
+          volumeMounts:
+            - name: state
+              mountPath: /var/lib/chant
+            - name: tmp
+              mountPath: /tmp
+            - name: config
+              mountPath: /etc/chant/chant.yaml
+              subPath: chant.yaml
+              readOnly: true
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: config
+          configMap:
+            name: chant
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: state
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: 20Gi

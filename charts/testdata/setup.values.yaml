@@ -1,0 +1,3 @@
+image: {repository: images.example.com/infra/chant, tag: 1.2.3}
+config:
+  externalUrl: https://chant.example.com
