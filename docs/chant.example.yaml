@@ -7,7 +7,7 @@
 # A secret is a literal value, file:/path (relative to this file) or env:NAME. Secrets
 # are never printed.
 
-# Address to serve HTTP on. Any but a loopback address requires pages.token.
+# Address to serve HTTP on. Any but a loopback address requires pages.token or sign-in.
 listen: 127.0.0.1:8080
 
 # Public URL of this server, without a trailing slash. Required.
@@ -157,8 +157,8 @@ deliveries:
   retention: 720h
 
 pages:
-  # Access token for the web interface, at least 16 characters. Required unless the
-  # server listens on a loopback address.
+  # Operator's token for all pages and the metrics, at least 16 characters. Required unless
+  # users sign in with a forge or the server listens on a loopback address.
   token: env:CHANT_PAGES_TOKEN
 
 reports:
