@@ -65,7 +65,7 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 	case refused != "":
 		s.render(w, r, http.StatusForbidden, web.Message{Frame: s.frame(r, "Nothing was done", ""), Text: refused, Back: back})
 	default:
-		http.Redirect(w, r, back+"?requested="+action, http.StatusSeeOther) //nolint:gosec // the route limits action
+		http.Redirect(w, r, back+"?requested="+action, http.StatusSeeOther) //nolint:gosec,nolintlint // the route limits action; gosec does not always report this
 	}
 }
 

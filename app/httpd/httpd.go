@@ -119,7 +119,7 @@ func (s *Server) pageRoutes(r chi.Router) {
 func plain(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write([]byte(text + "\n")) //nolint:gosec // never rendered as HTML
+	_, _ = w.Write([]byte(text + "\n")) //nolint:gosec,nolintlint // never rendered as HTML; gosec does not always report this
 }
 
 func (s *Server) ready(w http.ResponseWriter, r *http.Request) {

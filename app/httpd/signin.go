@@ -29,7 +29,7 @@ func (s *Server) beginSignIn(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		to = "/" // the forge is not configured; the sign-in page lists those that are
 	}
-	http.Redirect(w, r, to, http.StatusSeeOther)
+	http.Redirect(w, r, to, http.StatusSeeOther) //nolint:gosec,nolintlint // the host is a configured forge; gosec does not always report this
 }
 
 func (s *Server) finishSignIn(w http.ResponseWriter, r *http.Request) {

@@ -166,7 +166,7 @@ func (b *Browser) Look(name string) {
 // Screenshot writes the whole page to NAME.png.
 func (b *Browser) Screenshot(name string) {
 	b.t.Helper()
-	dir := os.Getenv(ScreenshotsVariable)
+	dir := os.Getenv(ScreenshotsVariable) //nolint:forbidigo // only tests run this
 	if dir == "" {
 		return
 	}

@@ -48,7 +48,7 @@ func (r Release) Build(ctx context.Context, p Platform) (string, error) {
 	defer func() { _ = os.RemoveAll(dir) }()
 	binary := filepath.Join(dir, "chant")
 	build := exec.CommandContext(ctx, "go", "build", "-o", binary, "-ldflags", "-s -w -X main.release="+r.Version)
-	build.Dir, build.Env = r.Source, append(os.Environ(), "GOOS="+p.OS, "GOARCH="+p.Arch)
+	build.Dir, build.Env = r.Source, append(build.Environ(), "GOOS="+p.OS, "GOARCH="+p.Arch)
 	if !r.Quick {
 		build.Args, build.Env = append(build.Args, "-trimpath"), append(build.Env, "CGO_ENABLED=0")
 	}

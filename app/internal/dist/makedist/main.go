@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/dist"
 )
 
+//nolint:forbidigo // a program's entry point
 func main() {
 	release := dist.Release{Source: "."}
 	flag.StringVar(&release.Version, "version", "", "version, such as v1.2.3 (default: from the git tag)")
