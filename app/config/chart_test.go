@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/chant-bot/chant/app/config"
 )
 
 // secretFile is a key of the secret that the chart mounts.
@@ -36,6 +38,10 @@ func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 			}
 			text = strings.ReplaceAll(text, "/etc/chant/secrets/", secrets+"/")
 			text = strings.ReplaceAll(text, "/var/lib/chant/", t.TempDir()+"/")
+			if strings.Contains(path, "setup") {
+				awaitsSetup(t, text)
+				return
+			}
 			c, err := load(t, text, nil, nil)
 			if err != nil {
 				t.Fatalf("%v\n%s", err, text)
@@ -48,6 +54,27 @@ func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 			}
 		})
 	}
+}
+
+func awaitsSetup(t *testing.T, text string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "chant.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path}, AllowSetup: true})
+	if err != nil || !c.NeedsSetup() || c.OnLoopback() {
+		t.Errorf("the server does not offer its setup page: %v\n%s", err, text)
+	}
+}
+
+func TestTheImageStartsWithTheSetupPage(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("../../.container/chant.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitsSetup(t, string(text))
 }
 
 func renderedConfig(t *testing.T, path string) string {
