@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/scaffold"
@@ -62,21 +63,21 @@ func (b *bench) initRepository(ctx context.Context, roots int, atlantis bool) (s
 		"modules/service/main.tf":  "variable \"name\" {}\nresource \"aws_sqs_queue\" \"q\" { name = var.name }\noutput \"name\" { value = var.name }\n",
 		".github/workflows/ci.yml": "on: {push: {branches: [main]}}\njobs: {lint: {steps: [{run: make lint}]}}\n",
 	}
-	projects := "version: 3\nprojects:\n"
+	var projects strings.Builder
 	for i := range roots {
 		env, n := []string{"dev", "prod"}[i%2], i/2
 		root := fmt.Sprintf("envs/%s/r%04d", env, n)
 		files[root+"/main.tf"], files[root+"/"+env+".tfvars"] = fmt.Sprintf(initRoot, env, n, n/2), "size = 1\n"
-		projects += "  - {dir: " + root + ", autoplan: {when_modified: ['*.tf', '../../../modules/**/*.tf']}}\n"
+		fmt.Fprintf(&projects, "  - {dir: %s, autoplan: {when_modified: ['*.tf', '../../../modules/**/*.tf']}}\n", root)
 	}
 	if atlantis {
-		files["atlantis.yaml"] = projects
+		files["atlantis.yaml"] = "version: 3\nprojects:\n" + projects.String()
 	}
 	for name, text := range files {
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700); err != nil {
 			return "", err
 		}
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			return "", err
 		}
 	}

@@ -228,11 +228,11 @@ func (p *pipeline) judge() {
 }
 
 func (p *pipeline) unfit(job *project.Node, complete bool) string {
-	var script string
+	var lines []string
 	for _, line := range p.items(job.Get("script"), 0) {
-		script += looseyaml.Text(line) + "\n"
+		lines = append(lines, looseyaml.Text(line))
 	}
-	known := p.push(p.branch, "")
+	script, known := strings.Join(lines, "\n"), p.push(p.branch, "")
 	switch {
 	case applyCommand.MatchString(script):
 		return unfitApplies

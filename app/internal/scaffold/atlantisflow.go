@@ -65,7 +65,7 @@ func (a *atlantis) importStep(r *Root, what string, plans bool, step *project.No
 			if plans {
 				a.importFlags(r, what, args)
 			}
-			for _, arg := range strings.Fields(fileFlag.ReplaceAllString(args, "")) {
+			for arg := range strings.FieldsSeq(fileFlag.ReplaceAllString(args, "")) {
 				if flag, _, _ := strings.Cut(arg, "="); strings.HasPrefix(flag, "-") {
 					a.lose(what+": extra_args "+flag, "chant passes only var files and backend settings")
 				}

@@ -19,7 +19,7 @@ func encode[T string | []string | map[string]string | Entry | envEntry](v T) str
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "\t")
-	_ = enc.Encode(v) // these types always encode
+	_ = enc.Encode(v) //nolint:errchkjson // these types always encode
 	return strings.NewReplacer(",\n", ", ", "\n", "", "\t", "").Replace(b.String())
 }
 

@@ -198,7 +198,7 @@ func (s *scanner) warn(code, message string, about ...string) {
 		all[i].About = slices.Compact(append(all[i].About, about...))
 		return
 	}
-	s.result.Warnings = append(all, Warning{code, message, about})
+	s.result.Warnings = append(s.result.Warnings, Warning{code, message, about})
 }
 
 // added returns the roots that the declaration does not have yet.

@@ -321,9 +321,9 @@ func (l *loader) list(dir string) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	entries := make([]Entry, len(found))
-	for i, e := range found {
-		entries[i] = Entry{Name: e.Name(), Dir: e.IsDir()}
+	entries := make([]Entry, 0, len(found))
+	for _, e := range found {
+		entries = append(entries, Entry{Name: e.Name(), Dir: e.IsDir()})
 	}
 	if dir == "." && len(l.pending) > 0 {
 		for name := range l.pending {
