@@ -3,8 +3,10 @@
 package forgejo_test
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
@@ -28,6 +30,7 @@ func TestTheLedgerAndTheTagsCanBeProtectedAndLeasesCannot(t *testing.T) {
 	}
 	s.Do(t, "boss", "POST", "repos/acme/infra/branch_protections", object{
 		"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": []string{"chant"},
+		"enable_merge_whitelist": true, "merge_whitelist_usernames": []string{"chant"},
 	}, nil)
 	s.Do(t, "boss", "POST", "repos/acme/infra/tag_protections", object{"name_pattern": "ci/**", "whitelist_usernames": []string{"chant"}}, nil)
 	if err := git("-c", "user.name=bob", "-c", "user.email=bob@example.com", "commit", "--quiet", "--allow-empty", "-m", "Approve it myself"); err != nil {
@@ -53,4 +56,21 @@ func TestTheLedgerAndTheTagsCanBeProtectedAndLeasesCannot(t *testing.T) {
 			t.Errorf("%s pushes %s: %v, want %v", tt.user, tt.refspec, got, tt.want)
 		}
 	}
+
+	// The push allowlist alone does not stop a pull request.
+	if git("-c", "user.name=bob", "-c", "user.email=bob@example.com", "commit", "--quiet", "--allow-empty", "-m", "Merge it myself") != nil || !pushes("bob", "HEAD:refs/heads/forged") {
+		t.Fatal("bob cannot push a branch")
+	}
+	var pull struct{ Number int }
+	giteatest.Eventually(t, "the branch", func() bool {
+		return s.Try(t, "bob", "POST", "repos/acme/infra/pulls", object{"head": "forged", "base": "chant/lifecycle", "title": "Forged"}, &pull) == nil
+	})
+	merge := func() error {
+		return s.Try(t, "bob", "POST", fmt.Sprintf("repos/acme/infra/pulls/%d/merge", pull.Number), object{"Do": "merge"}, nil)
+	}
+	if err := merge(); err == nil || !strings.Contains(err.Error(), "not allowed to merge") {
+		t.Fatalf("merging despite the merge allowlist: %v", err)
+	}
+	s.Do(t, "boss", "PATCH", "repos/acme/infra/branch_protections/chant%2Flifecycle", object{"enable_merge_whitelist": false}, nil)
+	giteatest.Eventually(t, "the merge without the allowlist", func() bool { return merge() == nil })
 }

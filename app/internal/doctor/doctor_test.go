@@ -229,6 +229,15 @@ func TestOnGitHub(t *testing.T) {
 		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset",
 	)
 
+	w.app.Deliver("", "")
+	w.wait = time.Millisecond
+	w.installation.SetPermissions(forgetest.DefaultPermissions())
+	w.protect("rulesets", "[]")
+	w.expect(
+		"webhook: failed: no webhook points to", "webhook-delivery: failed…no webhook of the test push", "push-tag: failed",
+		"ledger-protection: failed…creation, update, deletion", "tag-protection: failed", "credentials: warning",
+	)
+
 	w.installation.Uninstall()
 	w.config.StateDir = t.TempDir()
 	w.expect("database: failed", "repository: failed…install the app", "other checks: unchecked")

@@ -188,8 +188,12 @@ func TestOtherSourcesTakePrecedence(t *testing.T) {
 
 func TestReplicasNeedTheKey(t *testing.T) {
 	t.Parallel()
+	replicasNeedTheKey(t, filepath.Join(t.TempDir(), "shared.db"))
+}
+
+func replicasNeedTheKey(t *testing.T, database string) {
+	t.Helper()
 	f, s, replica := newForge(t, forgetest.NewGitLab), newServer(t, ""), newServer(t, "")
-	database := filepath.Join(t.TempDir(), "shared.db")
 	s.source.Set["database"], replica.source.Set["database"] = database, database
 	link := s.link()
 	serve := func() error { return app.Serve(t.Context(), app.ServeOptions{Source: replica.source, Output: replica}) }
