@@ -6,6 +6,9 @@
 #
 # A secret is a literal value, file:/path (relative to this file) or env:NAME. Secrets
 # are never printed.
+#
+# Without a forge, the server starts its setup page, which supplies the forge,
+# externalUrl, repositories and pages.token. See install.md.
 
 # Address to serve HTTP on. Any but a loopback address requires pages.token or sign-in.
 listen: 127.0.0.1:8080

@@ -22,11 +22,11 @@ import (
 // environment variable Fields names.
 type Config struct {
 	Listen         string          `yaml:"listen" help:"Address to serve HTTP on."`
-	ExternalURL    string          `yaml:"externalUrl" help:"Public URL of this server, without a trailing slash. Required. Notes and statuses link to it."`
-	StateDir       string          `yaml:"stateDir" help:"Directory for the database, clones, worktrees and plans. Nothing else may write there."`
+	ExternalURL    string          `yaml:"externalUrl" help:"Public URL of this server, without a trailing slash. Required, here or on the setup page. Notes and statuses link to it."`
+	StateDir       string          `yaml:"stateDir" help:"Directory for the database, clones, worktrees and plans. Nothing else may write there. If the default is not writable, chant uses ~/.local/state/chant."`
 	Database       string          `yaml:"database" help:"Path of an SQLite database, or the postgres:// URL of a PostgreSQL database, without its password. Empty: chant.db in the state directory."`
 	DBPassword     Secret          `yaml:"databasePassword" help:"Password of the PostgreSQL database's user."`
-	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name or host/owner/name. Required. Webhooks of other repositories are ignored."`
+	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name or host/owner/name. Required, here or on the setup page. Webhooks of other repositories are ignored."`
 	DefaultEnv     string          `yaml:"defaultEnv" help:"Environment of a repository that declares none."`
 	GitHub         Forge           `yaml:"github" help:"The connection to GitHub."`
 	GitLab         Forge           `yaml:"gitlab" help:"The connection to GitLab."`
@@ -38,7 +38,7 @@ type Config struct {
 	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
 	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`
 	Workers        int             `yaml:"workers" help:"Maximum number of concurrent plans, and separately of concurrent applies."`
-	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path. none if every environment runs in CI."`
+	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path. none if every environment runs in CI. By default, tofu is used if terraform is not on PATH."`
 	Deliveries     Deliveries      `yaml:"deliveries" help:"Storage of webhook deliveries."`
 	Pages          Pages           `yaml:"pages" help:"The web interface."`
 	Reports        Reports         `yaml:"reports" help:"Progress reports from external runs, such as CI jobs."`

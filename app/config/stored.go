@@ -142,10 +142,10 @@ func setStored(v reflect.Value, text string) error {
 // suppliedBySetup reports whether the setup page will resolve a mistake.
 func (c *Config) suppliedBySetup(err error) bool {
 	key, _, _ := strings.Cut(err.Error(), ": ")
-	switch {
-	case key == "externalUrl":
+	switch key {
+	case "externalUrl":
 		return c.ExternalURL == ""
-	case key == "pages.token":
+	case "pages.token":
 		return c.Pages.Token.IsZero()
 	}
 	// Repository names mean nothing until the forge is known. Setup checks them before it saves.
