@@ -167,6 +167,13 @@ func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 	connect("write:repository", "write:issue", "write:user", "read:organization")
 	b.WaitText("Sign in to chant")
 	b.Look("setup-done")
+	b.Follow("a.primary")
+	b.Follow("a.primary") // sign in through the OAuth application that setup created
+	b.Fill("#user_name", "alice")
+	b.Fill("#password", "secret-secret")
+	b.Follow("form button.primary")
+	b.Follow("#authorize-app")
+	b.WaitText("Sign out")
 	b.Open(link)
 	b.WaitText("Setup is closed")
 
