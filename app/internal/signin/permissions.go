@@ -10,6 +10,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/forgejo"
+	"github.com/chant-bot/chant/forges/gitlab"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -37,6 +39,16 @@ type answer struct {
 type codeReader interface {
 	CanReadCode(ctx context.Context, repo engine.Repo, login string) (bool, error)
 }
+
+// reviewerLister is a forge on which some readers have no permission of their own.
+type reviewerLister interface {
+	CanReview(ctx context.Context, repo engine.Repo, login string) (bool, error)
+}
+
+var (
+	_ codeReader     = (*gitlab.Conn)(nil)
+	_ reviewerLister = (*forgejo.Conn)(nil)
+)
 
 // Of returns a user's permission, at most PermissionAge old. An account has none on another forge.
 func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (forges.Permission, error) {
@@ -73,6 +85,12 @@ func (p *Permissions) ask(ctx context.Context, repo engine.Repo, login string) (
 		if can, err := reader.CanReadCode(ctx, repo, login); !can {
 			return forges.NoAccess, err
 		}
+	}
+	if lister, ok := forge.(reviewerLister); ok && err == nil && permission == forges.NoAccess {
+		if can, err := lister.CanReview(ctx, repo, login); !can {
+			return forges.NoAccess, err
+		}
+		return forges.Read, nil
 	}
 	return permission, err
 }

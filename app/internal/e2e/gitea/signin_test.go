@@ -54,7 +54,7 @@ func TestPagesInABrowser(t *testing.T) {
 	sha := w.merges(p, "squash")
 	w.green(sha)
 	w.status(p.head, "chant/apply", "pending", "not covered")
-	u.retryStillWaits()
+	u.openLatestRun()
 	u.approveFromPage(p)
 	u.cancelApply(p)
 
@@ -65,12 +65,6 @@ func TestPagesInABrowser(t *testing.T) {
 	u.retryStillWaits() // the cancelled resource is tainted, so the plan is a new one
 	u.approveFromPage(p)
 	w.status(p.head, "chant/apply", "success", "applied")
-	w.settings["drift"] = object{"interval": "1h"}
-	w.stop()
-	w.serve(never) // checks at once; the session survives
-	giteatest.Eventually(t, "the drift check", func() bool { u.Open(u.pages); return strings.Contains(u.Text(), "in sync") })
-	u.shows(sha[:12], "No open pull requests")
-	u.Look("overview-applied")
 	u.Open(u.pages + "/audit")
 	u.shows("button cancel", "button retry", ":alice", "refused")
 	u.Look("audit")
@@ -80,12 +74,26 @@ func TestPagesInABrowser(t *testing.T) {
 	u.Follow(".account button")
 	u.shows("Sign in with")
 	w.as(giteatest.Admin, "DELETE", "collaborators/alice", nil, nil)
-	w.stop()
-	w.serve(never) // forgets the permission, which otherwise takes a minute
-	u.Open(u.pages + "/runs/1")
+	u.joinTeam("issues", object{"repo.issues": "write"})
 	u.Follow("a.primary")
 	u.WaitText("does not have read access")
 	u.Look("no-access")
+	w.settings["drift"] = object{"interval": "1h"}
+	u.joinTeam("readers", object{"repo.code": "read", "repo.pulls": "read"})
+	u.shows("Apply of acme/infra") // the session has survived a restart
+	giteatest.Eventually(t, "the drift check", func() bool { u.Open(u.pages); return strings.Contains(u.Text(), "in sync") })
+	u.shows(sha[:12], "No open pull requests")
+	u.Look("overview-applied")
+}
+
+// joinTeam adds alice to a team with a permission per unit, and opens a run.
+func (u pagesUser) joinTeam(name string, units object) {
+	var team struct{ ID int }
+	u.Do(u.t, giteatest.Admin, "POST", "orgs/acme/teams", object{"name": name, "units_map": units, "includes_all_repositories": true}, &team)
+	u.Do(u.t, giteatest.Admin, "PUT", fmt.Sprintf("teams/%d/members/alice", team.ID), nil, nil)
+	u.stop()
+	u.serve(never) // forgets the permission, which otherwise takes a minute
+	u.Open(u.pages + "/runs/1")
 }
 
 // serveWithSignIn restarts the server with an OAuth application, and returns its address.
