@@ -119,7 +119,7 @@ func TestANewHeadTakesNothingFromTheOldOne(t *testing.T) {
 	w.await("a note of the new head alone", func() bool {
 		note, err := w.Repo.CommentWith(pr.Number, "<!-- chant-pr:prod -->")
 		return err == nil && strings.Contains(note.Body, "Head `"+second[:12]) && !strings.Contains(note.Body, line) &&
-			strings.Contains(note.Body, "+ input: \"10.1.0.0/16\"") && !strings.Contains(note.Body, "serves")
+			strings.Contains(note.Body, "+     input: \"10.1.0.0/16\"") && !strings.Contains(note.Body, "serves")
 	})
 	if n := w.approvals("pr-1"); n != 0 {
 		t.Errorf("%d approvals on the ledger", n)
