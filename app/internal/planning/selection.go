@@ -88,7 +88,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 			}
 		}
 		for _, c := range in.Project.Components {
-			if _, changed := slices.BinarySearch(files, c.File); changed && !c.Plain || s.stepTouched(c, files) {
+			if _, changed := slices.BinarySearch(files, c.File); !c.Plain && changed || s.stepTouched(c, files) {
 				ch.Components = append(ch.Components, c.Name)
 			}
 		}
