@@ -93,11 +93,12 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 	}
 	for _, branch := range branches {
 		bound, _, err := site.BoundNow(ctx, branch)
-		if errors.Is(err, usecase.ErrGone) {
+		switch {
+		case errors.Is(err, usecase.ErrGone):
 			continue
-		} else if usecase.ForPeople(err) != nil {
+		case usecase.ForPeople(err) != nil:
 			return nil //nolint:nilerr // the branch's status reports an invalid declaration
-		} else if err != nil {
+		case err != nil:
 			return w.later(err)
 		}
 		for _, at := range bound.Places(branch, w.Stage.DefaultEnv) {
