@@ -106,7 +106,7 @@ credentials:
         AWS_REGION: eu-central-1
         AWS_SECRET_ACCESS_KEY: file:/etc/chant/network-read.key
 
-# Sandbox for repository code. auto uses the first available of bwrap, systemd and user.
+# Sandbox for repository code. auto uses the first available of bwrap and user.
 # none disables the sandbox and adds a warning to every note.
 isolation: auto
 
