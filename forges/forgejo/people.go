@@ -53,6 +53,13 @@ func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (
 	if err != nil {
 		return forges.NoAccess, err
 	}
+	if !writes(level.Permission) {
+		if member, err := c.writesThroughTeam(ctx, repo, login); member {
+			return forges.Write, nil
+		} else if err != nil && !refused(err) {
+			return forges.NoAccess, err
+		}
+	}
 	switch level.Permission {
 	case gitea.AccessModeOwner, gitea.AccessModeAdmin:
 		return forges.Admin, nil
@@ -73,7 +80,7 @@ func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, e
 	}
 	r := request{
 		fmt.Sprintf("reading whether %s is in @%s/%s", login, org, team),
-		"membership of the team or ownership of the organisation, with the scope read:organization",
+		needsTeam,
 	}
 	teams, err := list(ctx, c, r, func(client *gitea.Client, at gitea.ListOptions) ([]*gitea.Team, *gitea.Response, error) {
 		return client.ListOrgTeams(org, gitea.ListTeamsOptions{ListOptions: at})

@@ -104,7 +104,8 @@ type Team struct {
 	Org, Slug string
 
 	f       *Forge
-	members map[int64]string // account id to "active" or "pending"
+	members map[int64]string  // account id to "active" or "pending"
+	units   map[string]string // nil unless the team has a permission per unit
 }
 
 // Team returns a team, made when new.

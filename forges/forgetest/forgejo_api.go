@@ -72,6 +72,9 @@ func (d forgejo) peopleRoutes() []route {
 		{method: "GET", path: "/users/search", needs: "user", handle: d.userSearch},
 		{method: "GET", path: "/git/commits/{sha}", repo: true, needs: "repository", handle: d.singleCommit},
 		{method: "GET", path: "/orgs/{org}/teams", needs: "organization", handle: d.orgTeams},
+		{method: "GET", path: "/teams", repo: true, needs: "repository", handle: d.repoTeams},
+		{method: "GET", path: "/assignees", repo: true, needs: "repository", handle: d.assignees},
+		{method: "GET", path: "/teams/{team}/members", needs: "organization", handle: d.teamMembers},
 		{method: "GET", path: "/teams/{team}/members/{login}", needs: "organization", handle: d.teamMember},
 	}
 }
@@ -86,9 +89,9 @@ func (d forgejo) permission(c *call) (int, any, *APIError) {
 	if u == nil {
 		return 0, nil, notFound()
 	}
-	role := map[string]string{"triage": "read", "maintain": "write"}[c.repo.roleOf(u)]
+	role := map[string]string{"triage": "read", "maintain": "write"}[d.reportedRole(c.repo, u)]
 	if role == "" {
-		role = c.repo.roleOf(u)
+		role = d.reportedRole(c.repo, u)
 	}
 	if u == c.repo.owner {
 		role = "owner"
@@ -127,8 +130,19 @@ func (d forgejo) orgTeams(c *call) (int, any, *APIError) {
 	}), nil
 }
 
-// teamMember is told to members of the team and to owners.
 func (d forgejo) teamMember(c *call) (int, any, *APIError) {
+	t, err := d.visibleTeam(c)
+	if err != nil {
+		return 0, nil, err
+	}
+	if u := d.accounts[lower(c.params["login"])]; u != nil && t.members[u.ID] == "active" {
+		return http.StatusOK, d.renderUser(u), nil
+	}
+	return 0, nil, notFound()
+}
+
+// visibleTeam finds the team of a request. Only its members and the owners may see it.
+func (d forgejo) visibleTeam(c *call) (*Team, *APIError) {
 	for _, t := range d.teams {
 		if strconv.FormatInt(t.ID, 10) != c.params["team"] {
 			continue
@@ -137,14 +151,10 @@ func (d forgejo) teamMember(c *call) (int, any, *APIError) {
 		owner := owners != nil && owners.members[c.grant.user.ID] == "active"
 		switch {
 		case t.members[c.grant.user.ID] == "active" || owner:
+			return t, nil
 		case d.inOrg(c, t.Org):
-			return 0, nil, denied("Must be a team member")
-		default:
-			return 0, nil, notFound()
-		}
-		if u := d.accounts[lower(c.params["login"])]; u != nil && t.members[u.ID] == "active" {
-			return http.StatusOK, d.renderUser(u), nil
+			return nil, denied("Must be a team member")
 		}
 	}
-	return 0, nil, notFound()
+	return nil, notFound()
 }

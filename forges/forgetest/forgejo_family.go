@@ -19,12 +19,14 @@ type family struct {
 	skipped string
 	// flow: a pull request says how it was made.
 	flow bool
+	// lowestUnit: a team's overall level is the lowest of its units, instead of none.
+	lowestUnit bool
 }
 
 func forgejo11() family {
 	return family{
 		headers: []string{"Forgejo", "Gitea", "Gogs", "GitHub"}, actions: "forgejo-actions",
-		moved: http.StatusTemporaryRedirect, fullTags: true, skipped: "success", flow: true,
+		moved: http.StatusTemporaryRedirect, fullTags: true, skipped: "success", flow: true, lowestUnit: true,
 	}
 }
 

@@ -134,6 +134,11 @@ func (r *Repo) SetTeamPermission(t *Team, role string) {
 // roleOf is the highest role of an account. The owner and web-flow's like are
 // not special cases anywhere else.
 func (r *Repo) roleOf(u *User) string {
+	return r.roleWith(u, func(t *Team) string { return r.teamAccess[t] })
+}
+
+// roleWith is roleOf, with a function that gives each team's role.
+func (r *Repo) roleWith(u *User, granted func(*Team) string) string {
 	if u == r.owner {
 		return "admin"
 	}
@@ -150,9 +155,9 @@ func (r *Repo) roleOf(u *User) string {
 	if named := r.access[u.ID]; named != "" && role == "none" && named != "none" {
 		role = named // a custom role
 	}
-	for team, granted := range r.teamAccess {
+	for team := range r.teamAccess {
 		if team.members[u.ID] == "active" {
-			raise(granted)
+			raise(granted(team))
 		}
 	}
 	return role

@@ -87,6 +87,7 @@ func (r *repository) run(ctx context.Context) {
 	r.add("repository", access)
 	if r.inspector != nil {
 		r.add("permissions", r.permissions(ctx)...)
+		r.add("teams", r.teams(ctx)...)
 	}
 	if access.status != OK {
 		r.add("other checks", unchecked("they need the repository's default branch"))

@@ -1,0 +1,95 @@
+//go:build e2e
+
+package gitea_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/forgejo"
+	"github.com/chant-bot/chant/forges/forgejo/giteatest"
+)
+
+// team makes a team with a permission per unit and one new user, and returns the path of its members.
+func (w *world) team(name, member string, units object) string {
+	w.t.Helper()
+	var made struct{ ID int }
+	w.AddUser(w.t, member)
+	w.Do(w.t, giteatest.Admin, "POST", "orgs/acme/teams", object{"name": name, "units_map": units, "includes_all_repositories": true}, &made)
+	members := fmt.Sprintf("teams/%d/members/", made.ID)
+	w.Do(w.t, giteatest.Admin, "PUT", members+member, nil, nil)
+	return members
+}
+
+func TestOnlyTeamsThatWriteCodeApprove(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "state"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	w := newWorld(t, dir, map[string]string{
+		"chant.workspace.json": `{"name": "w", "schema": 1, "ci": {"green": {"branch": "main", "phases": {"check": ["lint"]}, "require": ["check"]}}}`,
+		"chant.config.json":    `{"lexicons": ["terraform"], "terraform": {"roots": {"a": {"dir": "a"}}}}`,
+		"a/main.tf":            fmt.Sprintf("terraform {\n  backend \"local\" { path = %q }\n}\n", filepath.Join(dir, "state", "a.tfstate")),
+		"a.component.yaml":     "name: a\ndependsOn: []\ndeploy: [{phase: Apply, steps: [{kind: terraform-apply, root: a}]}]\n",
+	})
+	w.token = w.Token(t, "chant", "write:repository", "write:issue", "read:user", "read:organization")
+	repo := engine.Repo{Instance: engine.Instance{Kind: engine.Forgejo, Host: "gitea.test"}, Owner: "acme", Name: "infra"}
+	conn := must(forgejo.New(forgejo.Config{Instance: repo.Instance, APIURL: w.URL + "/api/v1/", Token: w.token}))(t)
+	repo, _, err := conn.Repository(t.Context(), repo)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect := func(writers map[string]bool, hidden ...string) {
+		t.Helper()
+		for login, want := range writers {
+			if got := must(conn.Permission(t.Context(), repo, login))(t); (got == forges.Write) != want {
+				t.Fatalf("%s has the permission %s", login, got)
+			}
+		}
+		if got := must(conn.TeamProblems(t.Context(), repo))(t); !slices.Equal(got.Hidden, hidden) || len(got.Overrated) > 0 {
+			t.Fatalf("problems: %+v, want hidden teams %v", got, hidden)
+		}
+	}
+
+	// While every team writes, chant need not be in the organisation.
+	writers := w.team("writers", "carol", object{"repo.code": "write", "repo.pulls": "write", "repo.issues": "read"})
+	w.AddUser(t, "guest")
+	w.AddUser(t, "stranger")
+	w.as(giteatest.Admin, "PUT", "collaborators/guest", object{"permission": "read"}, nil)
+	for _, private := range []bool{false, true} {
+		w.Do(t, giteatest.Admin, "PATCH", "repos/acme/infra", object{"private": private}, nil)
+		expect(map[string]bool{"carol": true, "guest": false, "stranger": false})
+	}
+
+	w.team("readers", "dave", object{"repo.code": "read", "repo.pulls": "read"})
+	w.team("triage", "erin", object{"repo.issues": "write", "repo.pulls": "write"})
+	w.team("support", "frank", object{"repo.issues": "write", "repo.pulls": "read"})
+	expect(map[string]bool{"carol": false, "dave": false, "erin": false, "frank": false}, "writers")
+	w.Do(t, giteatest.Admin, "PUT", writers+"chant", nil, nil)
+	expect(map[string]bool{"carol": true, "dave": false, "erin": false, "frank": false})
+
+	w.serve(never)
+	p := w.propose("add", "Add a resource", map[string]string{"a/new.tf": `resource "terraform_data" "added" {}`})
+	line := w.line(p, p.op())
+	for _, user := range []string{"dave", "erin", "frank"} {
+		var made comment
+		w.as(user, "POST", fmt.Sprintf("issues/%d/comments", p.number), object{"body": line}, &made)
+		var reactions []struct{ Content string }
+		giteatest.Eventually(t, "a reaction to "+user, func() bool {
+			w.as("alice", "GET", fmt.Sprintf("issues/comments/%d/reactions", made.ID), nil, &reactions)
+			return slices.ContainsFunc(reactions, func(r struct{ Content string }) bool { return r.Content != "eyes" })
+		})
+		if note := w.note(p).Body; strings.Contains(note, "Approved by ") || !slices.Contains(reactions, struct{ Content string }{"confused"}) {
+			t.Fatalf("%s got the reactions %v, and the note is: %s", user, reactions, note)
+		}
+	}
+	w.says("carol", p, line)
+	w.noted(p, "Approved by ")
+}
