@@ -70,7 +70,7 @@ func TestOnlyTeamsThatWriteCodeApprove(t *testing.T) {
 
 	w.team("readers", "dave", object{"repo.code": "read", "repo.pulls": "read"})
 	w.team("triage", "erin", object{"repo.issues": "write", "repo.pulls": "write"})
-	w.team("support", "frank", object{"repo.issues": "write", "repo.pulls": "read"})
+	w.team("support", "frank", object{"repo.issues": "write"}) // cannot even comment on a pull request
 	expect(map[string]bool{"carol": false, "dave": false, "erin": false, "frank": false}, "writers")
 	w.Do(t, giteatest.Admin, "PUT", writers+"chant", nil, nil)
 	expect(map[string]bool{"carol": true, "dave": false, "erin": false, "frank": false})
@@ -78,7 +78,7 @@ func TestOnlyTeamsThatWriteCodeApprove(t *testing.T) {
 	w.serve(never)
 	p := w.propose("add", "Add a resource", map[string]string{"a/new.tf": `resource "terraform_data" "added" {}`})
 	line := w.line(p, p.op())
-	for _, user := range []string{"dave", "erin", "frank"} {
+	for _, user := range []string{"dave", "erin"} {
 		var made comment
 		w.as(user, "POST", fmt.Sprintf("issues/%d/comments", p.number), object{"body": line}, &made)
 		var reactions []struct{ Content string }
