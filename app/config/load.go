@@ -53,6 +53,10 @@ func load(src Source, server *ServerSource) (*Config, error) {
 	env := variables(src.Environ)
 	errs := slices.Concat(c.overlay(src.Set, env), c.resolve(filepath.Dir(src.Path), env), c.strangers(env))
 	c.adaptDefaults(env, Default())
+	if server != nil && server.Stored != nil && len(errs) > 0 && !slices.ContainsFunc(c.Forges(), isComplete) {
+		// The forge may be in the stored settings, and a mistake may hide where those are.
+		return nil, &Invalid{What: what, Err: errors.Join(errs...)}
+	}
 	if server != nil && server.Stored != nil && len(errs) == 0 {
 		values, err := server.Stored(&c)
 		if err == nil {
@@ -115,7 +119,7 @@ func decode(text []byte, c *Config) error {
 }
 
 var (
-	unknownField = regexp.MustCompile(`^(line \d+): field (.+) not found in type config\.(\w+)$`)
+	unknownField = regexp.MustCompile(`^(line \d+): field (.+) not found in type (.+)$`)
 	inLine       = regexp.MustCompile(`(?s)^(line \d+): (.*)$`)
 	unlikeKind   = regexp.MustCompile(`(?s)^cannot unmarshal .* into (\S+)$`)
 	quotedValue  = regexp.MustCompile("(?s)`.*`")
@@ -142,7 +146,11 @@ func plain(err error, file []byte) error {
 			wrong = slices.Delete(wrong, i, i+1)
 		}
 		if m := unknownField.FindStringSubmatch(text); m != nil {
-			text = fmt.Sprintf("%s: unknown key %q; known here: %s", m[1], m[2], strings.Join(keysOf(m[3]), ", "))
+			top, section := reflect.TypeFor[Config](), m[3]
+			if section == reflect.TypeFor[document]().String() {
+				section = top.String()
+			}
+			text = fmt.Sprintf("%s: unknown key %q; known here: %s", m[1], m[2], strings.Join(keysOf(top, section), ", "))
 		} else if m := inLine.FindStringSubmatch(text); m != nil {
 			text = m[1] + ": " + key + inOurWords(m[2])
 		}
@@ -173,19 +181,20 @@ func kindName(goType string) string {
 	return "keys with values"
 }
 
-// keysOf lists the keys of one of our structs by its Go name.
-func keysOf(name string) []string {
-	if name == reflect.TypeFor[document]().Name() {
-		name = "Config"
+// keysOf lists the keys of the struct with this Go name, which is t or a part of it.
+func keysOf(t reflect.Type, name string) (keys []string) {
+	if kind := t.Kind(); kind == reflect.Slice || kind == reflect.Map || kind == reflect.Pointer {
+		return keysOf(t.Elem(), name)
+	} else if kind != reflect.Struct {
+		return nil
 	}
-	var keys []string
-	for _, t := range []any{Config{}, Forge{}, OtherForges{}, Credentials{}, CredentialsSet{}, Deliveries{}, Pages{}, Reports{}, Logs{}, Timeouts{}} {
-		if t := reflect.TypeOf(t); t.Name() == name {
-			for f := range t.Fields() {
-				if key := f.Tag.Get("yaml"); key != "" {
-					keys = append(keys, key)
-				}
-			}
+	for f := range t.Fields() {
+		switch key := f.Tag.Get("yaml"); {
+		case key == "":
+		case t.String() == name:
+			keys = append(keys, key)
+		case keys == nil:
+			keys = keysOf(f.Type, name)
 		}
 	}
 	return keys

@@ -84,6 +84,8 @@ func (c *Config) forgeOf(key string) *Forge {
 	return nil
 }
 
+func isComplete(f Connection) bool { return len(f.WebhookSecrets) > 0 }
+
 // addStored fills in the settings that no other source gives. A forge that another source
 // configures completely takes none, so that the credentials of two servers are never mixed.
 func (c *Config) addStored(values map[string]string) error {
@@ -91,7 +93,7 @@ func (c *Config) addStored(values map[string]string) error {
 	given := c.givenKeys()
 	complete := map[*Forge]bool{}
 	for _, f := range c.Forges() {
-		complete[f.Forge] = len(f.WebhookSecrets) > 0
+		complete[f.Forge] = isComplete(f)
 	}
 	var overridden []string
 	var from *Forge

@@ -67,3 +67,27 @@ func TestDefaultsAdaptToTheMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestAMistakeDoesNotBlameStoredSettings(t *testing.T) {
+	t.Parallel()
+	for _, variable := range []string{"CHANT_DRIFT_INTERVALL=1h", "CHANT_DRIFT_INTERVAL=soon", "CHANT_DATABASE_PASSWORD=env:NOT_SET"} {
+		_, err := LoadServer(ServerSource{
+			Source: Source{Environ: []string{variable}},
+			Stored: func(*Config) (map[string]string, error) { return map[string]string{"gitlab.token": "stored"}, nil },
+		})
+		if err == nil || strings.Contains(err.Error(), "\n") || strings.Contains(err.Error(), "forge") {
+			t.Errorf("%s: want that mistake alone, got %v", variable, err)
+		}
+	}
+}
+
+func TestAServerWithItsOwnForgeIsToldEveryMistake(t *testing.T) {
+	t.Parallel()
+	_, err := LoadServer(ServerSource{
+		Source: Source{Environ: []string{"CHANT_DRIFT_INTERVALL=1h", "CHANT_GITLAB_TOKEN=t", "CHANT_GITLAB_WEBHOOK_SECRETS=s", "CHANT_EXTERNAL_URL=ftp://a"}},
+		Stored: func(*Config) (map[string]string, error) { return map[string]string{}, nil },
+	})
+	if err == nil || !strings.Contains(err.Error(), "CHANT_DRIFT_INTERVALL") || !strings.Contains(err.Error(), "externalUrl") {
+		t.Error(err)
+	}
+}
