@@ -23,6 +23,9 @@ type connectView struct {
 	WebURL, Organisation, ClientID, Callback string
 }
 
+// forgejoScopes goes with every refusal, because the forge reveals missing scopes one request at a time.
+const forgejoScopes = "chant needs a token with all of the scopes write:repository, write:issue, write:user and read:organization"
+
 var forgeNames = map[engine.ForgeKind]string{engine.GitHub: "GitHub", engine.GitLab: "GitLab", engine.Forgejo: "Forgejo or Gitea"}
 
 func (p *Pages) connectForm(r *http.Request, v *session) (view, error) {
@@ -78,6 +81,9 @@ func takeToken(r *http.Request, v *session, f Forge) error {
 		return err
 	}
 	if _, err := conn.Installed(r.Context()); err != nil {
+		if _, denied := errors.AsType[*forges.Forbidden](err); denied && f.Kind == engine.Forgejo {
+			return errors.New("the token may not list repositories; " + forgejoScopes)
+		}
 		return fmt.Errorf("%w; check the token, and that the URL is the forge's home page", err)
 	}
 	f.WebhookSecret = rand.Text()

@@ -152,6 +152,9 @@ func prepare(ctx context.Context, s *Settings, c *config.Config) (notes []string
 		repos, notes = append(repos, repo), append(notes, optional...)
 	}
 	if len(errs) > 0 {
+		if s.Forge.Kind == engine.Forgejo {
+			errs = append(errs, errors.New(forgejoScopes))
+		}
 		return nil, errors.Join(errs...)
 	}
 	if s.Forge.AppID != 0 {
