@@ -105,7 +105,7 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 	if len(r.Files) == 0 {
 		h.sayf("Nothing to add.")
 	} else if !dryRun {
-		h.sayf("Next: get these files onto %s, then open a pull request that changes a root.", r.Branch)
+		h.sayf("Next: open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
 	}
 }
 

@@ -137,7 +137,7 @@ func (a *atlantis) importProject(n *project.Node, dir string) error {
 		a.lose(p.shown, why)
 		return nil
 	}
-	if !a.parses(d) {
+	if !a.parses(d.path, d.Problem) {
 		return nil
 	}
 	for _, f := range n.Fields {

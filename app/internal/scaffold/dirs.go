@@ -1,6 +1,8 @@
 package scaffold
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"regexp"
@@ -11,7 +13,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-const unitFile = "terragrunt.hcl"
+const (
+	unitFile        = "terragrunt.hcl"
+	declaresNothing = "declares no resource, module or output"
+)
 
 // directory holds Terraform or Terragrunt configuration.
 type directory struct {
@@ -67,9 +72,17 @@ func (s *scanner) scanDirs() error {
 		}
 		s.markUsed(d)
 	}
+	maps.DeleteFunc(s.dirs, func(_ string, d *directory) bool { return s.onlySettings(d) })
 	s.indexFamilies()
 	s.indexLooseFiles()
 	return nil
+}
+
+// onlySettings reports whether a directory's .tf files are backend files rather than configuration.
+func (s *scanner) onlySettings(d *directory) bool {
+	return d.Unit == nil && !d.Declares && !slices.ContainsFunc(s.filesIn(d.path), func(file string) bool {
+		return path.Dir(file) == d.path && tfscan.IsConfig(file) && !s.tree.OnlySettings(file)
+	})
 }
 
 func (s *scanner) markUsed(user *directory) {
@@ -94,10 +107,45 @@ func matchesDir(globs []string, dir string) bool {
 	return slices.ContainsFunc(globs, func(glob string) bool { return project.MatchGlob(path.Join(glob, "**"), dir) })
 }
 
+// checkGlobs refuses a flag that would have no effect, which is usually mistyped.
+func (s *scanner) checkGlobs() error {
+	var errs []error
+	for _, glob := range s.Include {
+		if !slices.ContainsFunc(s.sortedDirs(), func(d *directory) bool { return matchesDir([]string{glob}, d.path) }) {
+			errs = append(errs, fmt.Errorf("--include %q matches no directory with Terraform or Terragrunt files", glob))
+		}
+	}
+	for _, glob := range s.Exclude {
+		matches := func(file string) bool { return matchesDir([]string{glob}, path.Dir(file)) }
+		if !slices.Contains(s.existing.exclude, glob) && !slices.ContainsFunc(s.Survey.Files, matches) {
+			errs = append(errs, fmt.Errorf("--exclude %q matches no directory", glob))
+		}
+	}
+	if len(errs) > 0 {
+		return fmt.Errorf("%w\nnothing was written; give paths from the top of the repository, to directories that git does not ignore", errors.Join(errs...))
+	}
+	return nil
+}
+
+func (s *scanner) matchesExclude(dir string) bool {
+	return matchesDir(s.Exclude, dir) || matchesDir(s.existing.exclude, dir) && !matchesDir(s.Include, dir)
+}
+
+// keepExcludedAsDeclared adds no root to an excluded directory, and names those that it has already.
+func (s *scanner) keepExcludedAsDeclared() {
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return !r.Declared && s.matchesExclude(r.Dir) })
+	roots := s.existing.project.Roots
+	for _, name := range slices.Sorted(maps.Keys(roots)) {
+		if s.matchesExclude(roots[name].Dir) {
+			s.warn("still-declared", "These roots match an exclusion but stay declared, so chant still plans and applies them. To drop them, delete their entries from "+s.existing.configFile+".", name)
+		}
+	}
+}
+
 // excluded says why a directory must not be declared, whatever it holds.
 func (s *scanner) excluded(dir string) string {
 	switch {
-	case matchesDir(s.Exclude, dir), matchesDir(s.existing.exclude, dir) && !matchesDir(s.Include, dir):
+	case s.matchesExclude(dir) && s.existing.byDir[dir] == nil:
 		return "excluded"
 	case strings.ContainsAny(dir, `:\`) || strings.ContainsFunc(dir, func(r rune) bool { return r < ' ' }):
 		return "its name has a character that a root's dir cannot have"
@@ -142,7 +190,7 @@ func (s *scanner) notRoot(d *directory) string {
 	case d.Problem != "":
 		return ""
 	case !d.Declares:
-		return "declares no resource, module or output"
+		return declaresNothing
 	case d.Backend == "" && !d.Configures && len(d.Unset) > 0 && len(s.loose[d.path]) == 0:
 		return "module: it needs variables, and has no backend or provider block"
 	}

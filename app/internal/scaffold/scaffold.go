@@ -118,7 +118,7 @@ func Infer(o Options) (*Result, error) {
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}
 	s.tree = tfscan.NewTree(s.fsys)
-	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.findRoots} {
+	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.checkGlobs, s.findRoots} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -128,6 +128,7 @@ func Infer(o Options) (*Result, error) {
 	}
 	s.assignEnvs()
 	s.matchDeclared()
+	s.keepExcludedAsDeclared()
 	s.assignNames()
 	s.link()
 	s.readChecks()
@@ -149,6 +150,12 @@ func (s *scanner) chooseBranch() error {
 	if s.result.Branch = cmp.Or(s.Branch, declared, s.Survey.Branch); s.result.Branch == "" {
 		return errors.New("git does not tell the default branch; name it with --branch")
 	}
+	if known := s.Survey.Branches; s.Branch != "" && s.Branch != declared && s.Branch != s.Survey.Branch && !slices.Contains(known, s.Branch) {
+		if len(known) > 0 {
+			return fmt.Errorf("--branch %q: this checkout has no such branch; correct the name, or fetch or create the branch", s.Branch)
+		}
+		s.warn("branch", "This checkout has no branches, so --branch could not be checked.", s.Branch)
+	}
 	if s.Branch+declared == "" && s.Survey.BranchGuessed {
 		s.warn("branch", "The checked-out branch is taken as the default branch. If it is not, run again with --force --branch NAME.", s.result.Branch)
 	}
@@ -167,9 +174,14 @@ func (s *scanner) findRoots() error {
 		case imported.dirs[d.path]:
 		case why != "":
 			s.skip(d.path, why)
+			for _, file := range s.loose[d.path] {
+				if why == declaresNothing && varFile.MatchString(file) {
+					s.warnUnused(file)
+				}
+			}
 		case !matchesDir(s.Include, d.path) && imported.leavesOut(d.path):
 			s.skip(d.path, "not a project of atlantis.yaml")
-		case s.parses(d):
+		case s.parses(d.path, d.Problem):
 			roots, err := s.variants(d)
 			if err != nil {
 				return err
@@ -177,14 +189,16 @@ func (s *scanner) findRoots() error {
 			s.result.Roots = append(s.result.Roots, roots...)
 		}
 	}
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return !s.parses(r.Dir, r.outline.VarProblem) })
 	return nil
 }
 
-func (s *scanner) parses(d *directory) bool {
-	if d.Problem != "" && !slices.Contains(s.result.Unparsed, Finding{d.path, d.Problem}) {
-		s.result.Unparsed = append(s.result.Unparsed, Finding{d.path, d.Problem})
+// parses reports a directory's problem, if it has one.
+func (s *scanner) parses(dir, problem string) bool {
+	if problem != "" && !slices.Contains(s.result.Unparsed, Finding{dir, problem}) {
+		s.result.Unparsed = append(s.result.Unparsed, Finding{dir, problem})
 	}
-	return d.Problem == ""
+	return problem == ""
 }
 
 func (s *scanner) skip(dir, why string) {
@@ -195,7 +209,11 @@ func (s *scanner) skip(dir, why string) {
 func (s *scanner) warn(code, message string, about ...string) {
 	all := s.result.Warnings
 	if i := slices.IndexFunc(all, func(w Warning) bool { return w.Message == message }); i >= 0 {
-		all[i].About = slices.Compact(append(all[i].About, about...))
+		for _, name := range about {
+			if !slices.Contains(all[i].About, name) {
+				all[i].About = append(all[i].About, name)
+			}
+		}
 		return
 	}
 	s.result.Warnings = append(s.result.Warnings, Warning{code, message, about})

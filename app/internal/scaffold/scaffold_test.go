@@ -32,7 +32,7 @@ func write(t *testing.T, dir, name, text string) {
 // run infers and writes the declaration of a directory.
 func run(t *testing.T, o Options) (*Result, error) {
 	t.Helper()
-	o.Survey = git.Survey{Branch: "main", Remote: "git@github.com:acme/Infra.git"}
+	o.Survey = git.Survey{Branch: "main", Branches: []string{"main", "release"}, Remote: "git@github.com:acme/Infra.git"}
 	if err := fs.WalkDir(os.DirFS(o.Dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			o.Survey.Files = append(o.Survey.Files, name)
@@ -155,7 +155,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 func TestIncludeAndExcludeLast(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	for _, name := range []string{"a", "old/b", "new/c", "examples/d"} {
+	for _, name := range []string{"a", "old/b", "new/c", "later/modules/e", "examples/d"} {
 		write(t, dir, name+"/main.tf", plainCode)
 	}
 	for _, o := range []Options{{Exclude: []string{"old", "new"}, Include: []string{"examples"}}, {Exclude: []string{"later"}}, {}} {
@@ -163,6 +163,47 @@ func TestIncludeAndExcludeLast(t *testing.T) {
 		r, err := run(t, o)
 		if err != nil || len(r.Roots) != 2 || r.Roots[1].Dir != "examples/d" {
 			t.Fatalf("%+v: %v, %+v", o, err, r)
+		}
+	}
+}
+
+func TestFlagsThatNameNothingAreRefused(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write(t, dir, "a/main.tf", plainCode)
+	write(t, dir, "docs/a.md", "")
+	for want, o := range map[string]Options{
+		`--branch "mian"`:       {Branch: "mian"},
+		`--include "docs"`:      {Include: []string{"a", "docs"}},
+		`--exclude "b*"`:        {Exclude: []string{"docs", "b*"}},
+		`--exclude "a/main.tf"`: {Exclude: []string{"a/main.tf"}},
+	} {
+		o.Dir = dir
+		if _, err := run(t, o); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+	if r, err := run(t, Options{Dir: dir, Branch: "release"}); err != nil || r.Branch != "release" || len(r.Files) != 2 {
+		t.Errorf("%v, %+v", err, r)
+	}
+}
+
+func TestAnExcludedRootStaysDeclared(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write(t, dir, "a/main.tf", plainCode)
+	write(t, dir, "a/dev.tfvars", "")
+	if _, err := run(t, Options{Dir: dir}); err != nil {
+		t.Fatal(err)
+	}
+	write(t, dir, "a/prod.tfvars", "")
+	for _, exclude := range [][]string{{"a"}, nil} {
+		r, err := run(t, Options{Dir: dir, Exclude: exclude})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(r.Skipped) > 0 || len(r.Roots) != 1 || !r.Roots[0].Declared || !strings.Contains(describe(r), `warning still-declared ["dev-a"]`) {
+			t.Errorf("%q: %d roots\n%s", exclude, len(r.Roots), describe(r))
 		}
 	}
 }

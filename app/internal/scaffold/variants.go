@@ -33,7 +33,8 @@ func (s *scanner) indexLooseFiles() {
 	s.loose = map[string][]string{}
 	for _, file := range s.Survey.Files {
 		dir, name := path.Dir(file), path.Base(file)
-		if !looseFile.MatchString(name) || sampleFile.MatchString(name) || cacheDir.MatchString(file) || name == unitFile ||
+		settings := looseFile.MatchString(name) || tfscan.IsConfig(file) && s.dirs[dir] == nil
+		if !settings || sampleFile.MatchString(name) || cacheDir.MatchString(file) || name == unitFile ||
 			s.dirs[dir] != nil && autoFile.MatchString(name) || strings.ContainsAny(file, `:\`) {
 			continue
 		}
@@ -106,6 +107,9 @@ func (s *scanner) isBackendFile(d *directory, file string) bool {
 	if varFile.MatchString(file) && !strings.Contains(relative(d.path, file), "backend") {
 		return false
 	}
+	if strings.Contains(path.Base(file), "backend") && s.tree.SyntaxError(file) != "" {
+		return true // addFile reports the error
+	}
 	keys := strings.Fields("bucket key prefix path container_name storage_account_name address conn_str schema_name secret_suffix organization")
 	return slices.ContainsFunc(s.tree.Assigned(file), func(name string) bool { return slices.Contains(keys, name) })
 }
@@ -133,6 +137,9 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 	case !varFile.MatchString(file):
 		return
 	case !own && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(d.Variables, name) }):
+		if s.tree.SyntaxError(file) != "" {
+			s.warnUnused(file)
+		}
 		return
 	default:
 		sets.vars[label] = append(sets.vars[label], relative(d.path, file))
@@ -161,7 +168,7 @@ func (sets fileSets) labels(s *scanner, d *directory) []string {
 			return false
 		}
 		for _, file := range sets.vars[label] {
-			s.warn("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" if they are needed.`, path.Join(d.path, file))
+			s.warnUnused(path.Join(d.path, file))
 		}
 		return true
 	})

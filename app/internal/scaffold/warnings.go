@@ -6,6 +6,8 @@ import (
 	"strings"
 )
 
+const partialBackend = `The backend of these roots does not say where the state is. Set "backendConfig" to what you pass to init.`
+
 // warnAboutRoots says what would stop the first plan or apply of the new roots.
 func (s *scanner) warnAboutRoots() {
 	owners, providers := map[stateID]*Root{}, map[string][]string{}
@@ -20,8 +22,11 @@ func (s *scanner) warnAboutRoots() {
 			s.warn("local-state", "These roots store their state in the checkout, which chant discards after each run. Give them a remote backend.", r.Name)
 		case first != nil:
 			s.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
-		case !o.State.Resolved() && !r.Terragrunt && o.Backend != "remote":
-			s.warn("partial-backend", `The backend of these roots does not say where the state is. Set "backendConfig" to what you pass to init.`, r.Name)
+		case r.Terragrunt:
+		case len(o.BackendLacks) > 0:
+			s.warn("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
+		case !o.State.Resolved() && o.Backend != "remote":
+			s.warn("partial-backend", partialBackend, r.Name)
 		}
 		if r.assumed {
 			s.warn("assumed-workspace", `These roots share a directory and a backend, so each got a workspace named after its var file. If their states are separated in another way, correct "workspace" and "backendConfig": a wrong one plans against an empty state.`, r.Name)
@@ -42,6 +47,14 @@ func (s *scanner) warnAboutRoots() {
 			s.warn("credentials", "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
 		}
 	}
+}
+
+func (s *scanner) warnUnused(file string) {
+	if problem := s.tree.SyntaxError(file); problem != "" {
+		s.warn("unused-var-file", "No root uses these var files, which do not parse. Correct them and run again.", problem)
+		return
+	}
+	s.warn("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" if they are needed.`, file)
 }
 
 // needsCredentials lists the providers and the backend of a root that talk to a service.

@@ -25,6 +25,8 @@ type module struct {
 
 	values   map[string]value
 	children map[string][]*module
+
+	unparsedVars []string // var files of the root module
 }
 
 func (s *scan) newModule(dir string) *module {
@@ -57,6 +59,7 @@ func (s *scan) rootModule() *module {
 		body, ok := s.tree.parse(file)
 		if !ok {
 			s.inputs.addUnparsed(file)
+			m.unparsedVars = append(m.unparsedVars, file)
 			continue
 		}
 		args, _ := argumentsOf(body)

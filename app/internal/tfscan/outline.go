@@ -1,6 +1,7 @@
 package tfscan
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/hashicorp/hcl/v2/json"
 )
 
 // Outline is a scan of a directory that may or may not be a root. Its lists are sorted.
@@ -18,10 +20,14 @@ type Outline struct {
 
 	// Problem names the first of its own files that does not parse.
 	Problem string
+	// VarProblem names the first of its var files that does not parse.
+	VarProblem string
 	// Modules are the local modules that it calls at any depth, and a unit's local source.
 	Modules []string
 	// Backend is the type of its backend block.
 	Backend string
+	// BackendLacks are the required settings that the backend does not have.
+	BackendLacks []string
 	// Configures says that it has a provider block.
 	Configures bool
 	// Declares says that it has a resource, data source, module or output.
@@ -54,8 +60,13 @@ func (t *Tree) Outline(req Request) (*Outline, error) {
 	for _, file := range own {
 		o.Problem = cmp.Or(o.Problem, t.syntaxError(file))
 	}
+	if len(top.unparsedVars) > 0 {
+		o.VarProblem = t.syntaxError(top.unparsedVars[0])
+	}
 	if top.config.backend != nil {
-		o.Backend, _ = top.keys(top.unwrap(top.eval(nil, top.config.backend))).certain()
+		declared := top.unwrap(top.eval(nil, top.config.backend))
+		o.Backend, _ = top.keys(declared).certain()
+		o.BackendLacks = settings{module: top, config: top.elements(declared), overrides: req.Root.BackendConfig}.lacks(o.Backend)
 	}
 	for _, m := range s.modules {
 		if m != top {
@@ -72,11 +83,47 @@ func (t *Tree) Outline(req Request) (*Outline, error) {
 	return o, t.err
 }
 
+// lacks lists the required settings that are missing or empty. It leaves out those that
+// usually come from the environment, such as the region of s3 and the conn_str of pg.
+func (s settings) lacks(backend string) []string {
+	required := map[string]string{
+		"s3": "bucket key", "gcs": "bucket", "oss": "bucket", "cos": "bucket", "oci": "bucket namespace",
+		"azurerm": "storage_account_name container_name key", "consul": "path", "kubernetes": "secret_suffix",
+	}
+	return slices.DeleteFunc(strings.Fields(required[backend]), func(name string) bool {
+		return !slices.Equal(likely(s.get(name, ""), ""), []string{""})
+	})
+}
+
+// SyntaxError returns the file, line and kind of a file's first syntax error, or "".
+func (t *Tree) SyntaxError(file string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if _, ok := t.parse(file); ok {
+		return ""
+	}
+	return t.syntaxError(file)
+}
+
+// OnlySettings reports whether a file has arguments and no blocks, as a backend file does.
+func (t *Tree) OnlySettings(file string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	body, ok := t.parse(file)
+	native, isNative := body.(*hclsyntax.Body)
+	return ok && isNative && len(native.Blocks) == 0 && len(native.Attributes) > 0
+}
+
 func (t *Tree) syntaxError(file string) string {
 	if _, ok := t.parse(file); ok && path.Base(file) == unitName {
 		return ""
 	}
-	if _, diags := hclsyntax.ParseConfig(t.text(file), file, hcl.InitialPos); !strings.HasSuffix(file, ".json") && len(diags) > 0 && diags[0].Subject != nil {
+	src := bytes.TrimPrefix(t.text(file), []byte("\ufeff"))
+	_, diags := hclsyntax.ParseConfig(src, file, hcl.InitialPos)
+	if strings.HasSuffix(file, ".json") {
+		_, diags = json.Parse(src, file)
+	}
+	if len(diags) > 0 && diags[0].Subject != nil {
 		return fmt.Sprintf("%s:%d: %s", file, diags[0].Subject.Start.Line, diags[0].Summary)
 	}
 	return file + ": is not valid Terraform JSON"

@@ -19,6 +19,8 @@ type Survey struct {
 	Branch string
 	// BranchGuessed says that Branch is merely the one checked out.
 	BranchGuessed bool
+	// Branches are the local branches and the fetched ones of that remote. They are sorted.
+	Branches []string
 }
 
 // SurveyOf reads the checkout at dir. It changes nothing and contacts no remote.
@@ -53,6 +55,12 @@ func SurveyOf(ctx context.Context, dir string, environ []string) (Survey, error)
 	}
 	s.Remote = ask("config", "--get", "remote."+remote+".url")
 	remotes := "refs/remotes/" + remote + "/"
+	for ref := range strings.FieldsSeq(ask("for-each-ref", "--format=%(refname)", "refs/heads/", remotes)) {
+		if ref != remotes+"HEAD" {
+			s.Branches = append(s.Branches, strings.TrimPrefix(strings.TrimPrefix(ref, remotes), "refs/heads/"))
+		}
+	}
+	s.Branches = slices.Compact(slices.Sorted(slices.Values(s.Branches)))
 	if s.Branch = strings.TrimPrefix(ask("symbolic-ref", "-q", remotes+"HEAD"), remotes); s.Branch != "" {
 		return s, nil
 	}
