@@ -221,8 +221,13 @@ func (s *Settler) restViews(ctx context.Context, site *usecase.Site, change engi
 		return p.Env.InCI() || shown[p.Context(project.StagePlan)]
 	})
 	views := progressViews(rest, project.StagePlan, note.Success, note.Description(description))
-	for i := range views {
-		views[i].statuses = append(views[i].statuses, status{project.StageApply, note.Success, nothingToApply})
+	for i, at := range rest {
+		apply := nothingToApply
+		// The pull request that adds the declaration is planned under the names of its environments.
+		if !at.WithEnv && slices.ContainsFunc(plans, func(p KeptPlan) bool { return shown[project.Context(project.StagePlan, at.Member, p.Env, true)] }) {
+			views[i], apply = progressView(at, project.StagePlan, note.Success, "see the status of each environment"), "no apply before the merge"
+		}
+		views[i].statuses = append(views[i].statuses, status{project.StageApply, note.Success, apply})
 	}
 	return views, nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/usecase"
@@ -57,7 +58,12 @@ func (s *Settler) show(ctx context.Context, site *usecase.Site, change engine.Ch
 	}
 	var failed []error
 	var published []view
-	for _, v := range views {
+	for i, v := range views {
+		// A place can have a second name for its statuses, but it has one note and one state.
+		if slices.ContainsFunc(views[:i], func(first view) bool { return first.at.Env.Name == v.at.Env.Name && first.at.Member == v.at.Member }) {
+			failed = append(failed, s.sayStatuses(ctx, site, change, v))
+			continue
+		}
 		if err := s.showView(ctx, site, change, v, before); err != nil {
 			failed = append(failed, err)
 			continue
@@ -67,14 +73,16 @@ func (s *Settler) show(ctx context.Context, site *usecase.Site, change engine.Ch
 	return errors.Join(incomplete, errors.Join(failed...), s.saveStates(ctx, site.Repo, change, published, before))
 }
 
-func (s *Settler) showView(ctx context.Context, site *usecase.Site, change engine.Change, v view, before []PullState) error {
-	statuses := func() error {
-		var failed []error
-		for _, st := range v.statuses {
-			failed = append(failed, s.say(ctx, site, change.Head, st.stage, v.at, st.state, st.description, cmp.Or(v.note.RunURL, v.note.LogURL)))
-		}
-		return errors.Join(failed...)
+func (s *Settler) sayStatuses(ctx context.Context, site *usecase.Site, change engine.Change, v view) error {
+	var failed []error
+	for _, st := range v.statuses {
+		failed = append(failed, s.say(ctx, site, change.Head, st.stage, v.at, st.state, st.description, cmp.Or(v.note.RunURL, v.note.LogURL)))
 	}
+	return errors.Join(failed...)
+}
+
+func (s *Settler) showView(ctx context.Context, site *usecase.Site, change engine.Change, v view, before []PullState) error {
+	statuses := func() error { return s.sayStatuses(ctx, site, change, v) }
 	if v.at.Env.InCI() {
 		return errors.Join(s.updateJobNote(ctx, site, change, v), statuses())
 	}
