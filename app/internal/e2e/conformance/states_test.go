@@ -98,7 +98,7 @@ func walkStates(w *world) {
 	waiting := w.merges(next, "merge")
 	w.green(waiting)
 	v.agree(apply, "pending", "not covered", "waits for 1 approval at "+greenOp(waiting))
-	if home := w.pageAt("/"); !strings.Contains(home, `data-label="applied"><code title="`+sha) {
+	if home := w.pageAt("/"); !regexp.MustCompile(`data-label="applied"><a href="/runs/\d+"><code title="` + sha).MatchString(home) {
 		w.t.Errorf("the first page does not show %s as applied:\n%s", sha, home)
 	}
 	resume = w.pause("plan")

@@ -118,7 +118,7 @@ func (w *world) planDigest(pr interface{ Head() string }, member string) string 
 	return ""
 }
 
-var coverRow = regexp.MustCompile("(?m)^\\| +\\d+ \\| `([^`]+)` \\|.*\\| ([^|]*) \\|$")
+var coverRow = regexp.MustCompile("(?m)^\\| (?:\\d+ \\| )?`([^`]+)` \\|.*\\| ([^|]*) \\|$")
 
 // covers is what a note of an apply says of each member's coverage.
 func covers(note string) map[string]string {
