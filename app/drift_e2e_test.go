@@ -87,6 +87,7 @@ func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
 	w.awaitDriftedRoots("1")
 	line := w.awaitCorrection(merge, "pr-apply-drift-1")
 	w.holds("app", "service", "listens in 10.0.0.0/16")
+	w.await("the gate on the overview", func() bool { return strings.Contains(w.body("/"), "This plan corrects drift") })
 	must(t)(w.Forge.As(w.Alice).CommitComment(w.Repo, merge, line))
 	w.awaitStatus(merge, "chant/apply", "success", "drift correction: ")
 	w.holds("app", "service", "serves 10.0.0.0/16")

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -103,6 +104,9 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 		lines, malformed := gate.ParseFile(data)
 		all.Malformed += malformed
 		for _, r := range gate.Waiting(lines, h.Now()) {
+			if overtaken(snap, prefix, member, r) {
+				continue
+			}
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
@@ -122,6 +126,23 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 		}
 	}
 	return nil
+}
+
+// overtaken reports whether an apply or a drift correction has finished since a green commit's gate
+// began to wait. With an unreadable record the gate stays listed.
+func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool {
+	if _, _, ofPull := project.PullOf(r.Op); ofPull || !project.OfChange(r.Op) {
+		return false
+	}
+	_, applied, err := repository.ReadProgress(snap, prefix, r.Environment)
+	if err != nil || applied == nil {
+		return false
+	}
+	if r.Op != project.OpGreen(applied.Commit, member) {
+		return applied.Timestamp > r.Timestamp
+	}
+	corrections, err := repository.ReadCorrections(snap, prefix, r.Environment, applied.Commit)
+	return err == nil && project.DriftOf(r.Gate) <= len(corrections)
 }
 
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit

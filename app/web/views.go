@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Frame is what every page has around it.
@@ -181,6 +182,9 @@ type Gate struct {
 	PlanURL            string // "" where the page is about that plan
 	Pull               Link   // the open pull request that waits at it
 }
+
+// Drift reports whether the gate belongs to a drift correction.
+func (g Gate) Drift() bool { return project.DriftOf(g.Name) > 0 }
 
 // Round is a set of members held back because what they read moved.
 type Round struct {

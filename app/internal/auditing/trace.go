@@ -167,6 +167,9 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 // inferGates finds gates that a record may not name: those that an earlier attempt passed, and all of
 // them if the first release wrote it.
 func (t *tracer) inferGates() ([]record.Gate, error) {
+	if t.record.Correction > 0 { // it has one attempt's plan and gates
+		return nil, nil
+	}
 	var gates []record.Gate
 	green := project.OpGreen(t.record.Commit, t.member)
 	ops := []string{green, applying.PromoteOp}
