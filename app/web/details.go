@@ -20,7 +20,7 @@ func (p *Plan) Fill(doc *changeset.Document, details map[string]report.Details) 
 		p.Failed = p.Failed || m.Status == changeset.Failed
 		all.Entries = append(all.Entries, detailEntries(m.Member, details[m.Member])...)
 	}
-	p.Members, p.Found, p.Total = PlanOf(&all, p.Query)
+	p.Members, p.Found, p.Total = planOf(&all, changes.PartialsOf(doc, details), p.Query)
 	if p.Query == "" {
 		p.fillShared(doc)
 	}

@@ -171,6 +171,10 @@ const maxChanges = 1000
 // case, and of the members only those with one. It returns how many changes match
 // and how many there are; the first 1000 that match are in members.
 func PlanOf(doc *changeset.Document, query string) (members []PlanMember, found, total int) {
+	return planOf(doc, changes.Partials{}, query)
+}
+
+func planOf(doc *changeset.Document, partials changes.Partials, query string) (members []PlanMember, found, total int) {
 	if doc == nil {
 		return nil, 0, 0
 	}
@@ -204,7 +208,7 @@ func PlanOf(doc *changeset.Document, query string) (members []PlanMember, found,
 		if found++; found > maxChanges {
 			continue
 		}
-		members[i].Changes = append(members[i].Changes, changeOf(e))
+		members[i].Changes = append(members[i].Changes, changeOf(e, partials))
 	}
 	if query != "" {
 		members = keepFound(members)
@@ -212,10 +216,10 @@ func PlanOf(doc *changeset.Document, query string) (members []PlanMember, found,
 	return members, found, total
 }
 
-func changeOf(e changeset.Entry) Change {
+func changeOf(e changeset.Entry, partials changes.Partials) Change {
 	c := Change{Action: string(e.Action), Symbol: changes.Symbol(e), Name: changes.Name(e), Import: e.Importing}
 	for _, a := range e.Attributes {
-		c.Lines = append(c.Lines, changes.Attribute(a)...)
+		c.Lines = append(c.Lines, partials.Attribute(e, a)...)
 	}
 	return c
 }

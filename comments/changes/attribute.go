@@ -6,6 +6,7 @@ import (
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // Op says what a line of a difference stands for.
@@ -37,7 +38,9 @@ const (
 // Attribute shows what happens to one attribute. Strings of several lines, and
 // JSON inside strings, are compared line by line, so that only what changed is
 // marked as changed.
-func Attribute(a changeset.Attribute) []Line {
+func Attribute(a changeset.Attribute) []Line { return attributeLines(a, terraform.PartialValue{}) }
+
+func attributeLines(a changeset.Attribute, partial terraform.PartialValue) []Line {
 	suffix := ""
 	if a.ForcesReplacement {
 		suffix = "  (forces replacement)"
@@ -53,6 +56,9 @@ func Attribute(a changeset.Attribute) []Line {
 	before, after := readable(a.Before), readable(a.After)
 	if a.Unknown {
 		after = []string{knownLater}
+		if !partial.After.IsNull() {
+			after = pretty(partial.After, partial.Unknown)
+		}
 	}
 	if len(before) <= 1 && len(after) <= 1 {
 		return scalar(a.Path, before, after, suffix)
@@ -86,7 +92,7 @@ func readable(v digest.Value) []string {
 	}
 	text, isString := v.Text()
 	if !isString {
-		return pretty(v)
+		return pretty(v, digest.Value{})
 	}
 	if inner := embedded(text); len(inner) > 1 || len(inner) == 1 && strings.Contains(inner[0], redact.Mark) {
 		return inner
@@ -109,52 +115,53 @@ func embedded(text string) []string {
 	if err != nil {
 		return nil
 	}
-	return pretty(v)
+	return pretty(v, digest.Value{})
 }
 
 const oneLine = 60
 
 // pretty prints a value with secrets hidden: short ones on one line, longer ones
 // indented, keys in order. Every element ends in a comma, so that adding one
-// changes no other line.
-func pretty(v digest.Value) []string {
-	if s := compact(v); len(s) <= oneLine {
+// changes no other line. unknown has true at the leaves that are known after apply.
+func pretty(v, unknown digest.Value) []string {
+	if s := compact(v, unknown); len(s) <= oneLine {
 		return []string{s}
 	}
 	var p printer
-	p.value("", v, "")
+	p.value("", v, unknown, "")
 	return p.lines
 }
 
 type printer struct{ lines []string }
 
-func (p *printer) value(prefix string, v digest.Value, suffix string) {
+func (p *printer) value(prefix string, v, unknown digest.Value, suffix string) {
 	indent := prefix[:len(prefix)-len(strings.TrimLeft(prefix, " "))]
 	switch {
 	case v.Kind() == digest.Object && v.Len() > 0:
 		p.lines = append(p.lines, prefix+"{")
 		for _, k := range v.Keys() {
 			member := v.Get(k)
-			if hides(v, k) {
+			if hides(v, unknown, k) {
 				member = digest.StringOf(redact.Mark)
 			}
-			p.value(indent+"  "+quoteJSON(k)+": ", member, ",")
+			p.value(indent+"  "+quoteJSON(k)+": ", member, unknown.Get(k), ",")
 		}
 		p.lines = append(p.lines, indent+"}"+suffix)
 	case v.Kind() == digest.Array && v.Len() > 0:
 		p.lines = append(p.lines, prefix+"[")
 		for i := range v.Len() {
-			p.value(indent+"  ", v.At(i), ",")
+			p.value(indent+"  ", v.At(i), unknown.At(i), ",")
 		}
 		p.lines = append(p.lines, indent+"]"+suffix)
 	default:
-		p.lines = append(p.lines, prefix+compact(v)+suffix)
+		p.lines = append(p.lines, prefix+compact(v, unknown)+suffix)
 	}
 }
 
 // hides reports whether a member of an object stands under a secret name: its
-// own, or the one that a list of name and value pairs gives beside it.
-func hides(object digest.Value, key string) bool {
+// own, or the one that a list of name and value pairs gives beside it. A name that
+// is not known yet may be secret.
+func hides(object, unknown digest.Value, key string) bool {
 	if object.Get(key).IsNull() {
 		return false
 	}
@@ -165,21 +172,29 @@ func hides(object digest.Value, key string) bool {
 		return false
 	}
 	for _, label := range []string{"name", "Name", "key", "Key"} {
-		if name, ok := object.Get(label).Text(); ok && redact.SecretName(name) {
+		if name, ok := object.Get(label).Text(); ok && redact.SecretName(name) || isTrue(unknown.Get(label)) {
 			return true
 		}
 	}
 	return false
 }
 
+func isTrue(v digest.Value) bool {
+	b, _ := v.Bool()
+	return b
+}
+
 // compact prints a value on one line, secrets hidden.
-func compact(v digest.Value) string {
+func compact(v, unknown digest.Value) string {
+	if isTrue(unknown) {
+		return knownLater
+	}
 	switch v.Kind() {
 	case digest.Object:
 		parts := make([]string, 0, v.Len())
 		for _, k := range v.Keys() {
-			value := compact(v.Get(k))
-			if hides(v, k) {
+			value := compact(v.Get(k), unknown.Get(k))
+			if hides(v, unknown, k) {
 				value = quoteJSON(redact.Mark)
 			}
 			parts = append(parts, quoteJSON(k)+": "+value)
@@ -188,7 +203,7 @@ func compact(v digest.Value) string {
 	case digest.Array:
 		parts := make([]string, 0, v.Len())
 		for i := range v.Len() {
-			parts = append(parts, compact(v.At(i)))
+			parts = append(parts, compact(v.At(i), unknown.At(i)))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case digest.String:

@@ -128,6 +128,7 @@ func changesBesideResources(r report.Report) bool {
 // outputValues shows each member's output changes as line differences.
 func outputValues(title string, details map[string]report.Details) foldedPart {
 	members := slices.DeleteFunc(slices.Sorted(maps.Keys(details)), func(m string) bool { return len(details[m].Outputs) == 0 })
+	partials := changes.PartialsOf(nil, details)
 	return foldedPart{
 		summary: title + plural(len(members), "member"),
 		noun:    "output list",
@@ -135,7 +136,7 @@ func outputValues(title string, details map[string]report.Details) foldedPart {
 		block: func(i int) string {
 			var lines []string
 			for _, o := range details[members[i]].Outputs {
-				for _, l := range changes.Attribute(o.Attribute()) {
+				for _, l := range partials.Output(members[i], o) {
 					lines = append(lines, l.String())
 				}
 			}

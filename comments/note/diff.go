@@ -40,18 +40,19 @@ func diffOf(doc *changeset.Document, details map[string]report.Details, budget i
 		}
 		entries[e.Member] = append(entries[e.Member], e)
 	}
+	partials := changes.PartialsOf(doc, details)
 	for _, values := range []bool{true, false} {
 		lines := map[string][]string{}
 		for member, list := range entries {
 			for _, e := range list {
-				lines[member] = append(lines[member], entryLines(e, values)...)
+				lines[member] = append(lines[member], entryLines(e, partials, values)...)
 			}
 		}
 		for member, d := range details {
 			if values && len(d.Outputs) > 0 {
 				lines[member] = append(lines[member], "  outputs")
 				for _, o := range d.Outputs {
-					lines[member] = append(lines[member], indented(o.Attribute())...)
+					lines[member] = append(lines[member], indented(partials.Output(member, o))...)
 				}
 			}
 		}
@@ -73,7 +74,7 @@ func diffOf(doc *changeset.Document, details map[string]report.Details, budget i
 	return diff{}
 }
 
-func entryLines(e changeset.Entry, values bool) []string {
+func entryLines(e changeset.Entry, partials changes.Partials, values bool) []string {
 	if !values {
 		return []string{changes.Title(e)}
 	}
@@ -82,10 +83,10 @@ func entryLines(e changeset.Entry, values bool) []string {
 	lines := []string{changes.Title(bare)}
 	var computed []string // a new resource has dozens
 	for _, a := range e.Attributes {
-		if e.Action == changeset.Create && a.Unknown && !a.Sensitive {
+		if e.Action == changeset.Create && a.Unknown && !a.Sensitive && !partials.Has(e, a) {
 			computed = append(computed, a.Path)
 		} else {
-			lines = append(lines, indented(a)...)
+			lines = append(lines, indented(partials.Attribute(e, a))...)
 		}
 	}
 	for names := range slices.Chunk(computed, 6) {
@@ -94,8 +95,8 @@ func entryLines(e changeset.Entry, values bool) []string {
 	return lines
 }
 
-func indented(a changeset.Attribute) (lines []string) {
-	for _, l := range changes.Attribute(a) {
+func indented(attribute []changes.Line) (lines []string) {
+	for _, l := range attribute {
 		l.Text = "    " + l.Text
 		lines = append(lines, l.String())
 	}

@@ -74,7 +74,7 @@ func foldedParts(in Input, alike shared, open diff) []foldedPart {
 			shown = diffOf(a.Document, a.Details, askedRoom)
 		}
 		parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", a.Document)},
-			outputValues("Outputs of "+what+", ", a.Details), attributes("Attributes of "+what+", ", a.Document))...)
+			outputValues("Outputs of "+what+", ", a.Details), attributes("Attributes of "+what+", ", a.Document, a.Details))...)
 	}
 	doc := in.Report.ChangeSet
 	var list []foldedPart
@@ -83,7 +83,7 @@ func foldedParts(in Input, alike shared, open diff) []foldedPart {
 	} else {
 		list = []foldedPart{whatChanges("What changes, ", doc)}
 	}
-	parts = append(parts, open.rest(list, outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc))...)
+	parts = append(parts, open.rest(list, outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc, in.Report.Details))...)
 	return append(parts, fallbacks(in), earlier(in))
 }
 
@@ -141,7 +141,8 @@ func whatChanges(title string, doc *changeset.Document) foldedPart {
 }
 
 // attributes shows each change that writes attributes, as line differences.
-func attributes(title string, doc *changeset.Document) foldedPart {
+func attributes(title string, doc *changeset.Document, details map[string]report.Details) foldedPart {
+	partials := changes.PartialsOf(doc, details)
 	var entries []changeset.Entry
 	if doc != nil {
 		for _, e := range doc.Entries {
@@ -157,7 +158,7 @@ func attributes(title string, doc *changeset.Document) foldedPart {
 		block: func(i int) string {
 			var lines []string
 			for _, a := range entries[i].Attributes {
-				for _, l := range changes.Attribute(a) {
+				for _, l := range partials.Attribute(entries[i], a) {
 					lines = append(lines, l.String())
 				}
 			}

@@ -10,6 +10,7 @@ type Details struct {
 	Outputs      []OutputChange `json:"outputs,omitempty"`
 	Moved        []Move         `json:"moved,omitempty"`
 	FailedChecks []FailedCheck  `json:"failedChecks,omitempty"`
+	Partial      []PartialValue `json:"partial,omitempty"`
 	// Volatile is the root's list of that name. Unmatched are its patterns that match nothing.
 	Volatile  []string `json:"volatile,omitempty"`
 	Unmatched []string `json:"unmatchedVolatile,omitempty"`
@@ -45,6 +46,7 @@ type FailedCheck struct {
 // DetailsOf reads the details of a plan. Pass the plan as it may be shown, after Volatile and Hide.
 func DetailsOf(plan digest.Value, volatile []string) Details {
 	d := Details{Outputs: outputChanges(plan), FailedChecks: failedChecks(plan), Volatile: volatile, Unmatched: unmatched(plan, volatile)}
+	d.Partial = partialValues(plan, d.Outputs)
 	changes := plan.Get("resource_changes")
 	for i := range changes.Len() {
 		resource := changes.At(i)

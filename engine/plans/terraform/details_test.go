@@ -81,3 +81,14 @@ func wantDetails(t *testing.T, plan digest.Value, want string) {
 		t.Errorf("got  %s, %v\nwant %s", got, err, want)
 	}
 }
+
+func TestPartialValues(t *testing.T) {
+	t.Parallel()
+	plan := planFrom(t, `{"resource_changes":[
+		{"address":"a.b","change":{"actions":["create"],"after":{"known":{"k":1},"tags":{"At":"now","Team":"x"}},"after_unknown":{"id":true,"known":{}}}},
+		{"address":"data.a.b","change":{"actions":["read"],"after":{"block":{"k":1}},"after_unknown":{"block":{"id":true}}}}]}`)
+	wantDetails(t, plan, `{}`)
+	wantDetails(t, Volatile(plan, []string{"a.b.tags"}), `{}`)
+	wantDetails(t, Volatile(plan, []string{"a.b.tags.At"}),
+		`{"partial":[{"address":"a.b","path":"tags","after":{"At":null,"Team":"x"},"unknown":{"At":true}}]}`)
+}

@@ -1,0 +1,56 @@
+package changes
+
+import (
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Partials adds their known parts to the values that a document calls unknown. The zero value adds none.
+type Partials struct {
+	values map[attributeKey]terraform.PartialValue
+}
+
+type attributeKey struct{ member, address, path string }
+
+// PartialsOf indexes the partial values of a document's members. doc may be nil.
+func PartialsOf(doc *changeset.Document, details map[string]report.Details) Partials {
+	values := map[attributeKey]terraform.PartialValue{}
+	for member, d := range details {
+		for _, v := range d.Partial {
+			values[attributeKey{member, v.Address, v.Path}] = v
+		}
+	}
+	if doc == nil || len(values) == 0 {
+		return Partials{values}
+	}
+	// The total of several runs can change a resource twice, and has the details of only one run.
+	seen := map[attributeKey]bool{}
+	for _, e := range doc.Entries {
+		for _, a := range e.Attributes {
+			k := attributeKey{e.Member, e.Address, a.Path}
+			if seen[k] {
+				delete(values, k)
+			} else if _, ok := values[k]; ok {
+				seen[k] = true
+			}
+		}
+	}
+	return Partials{values}
+}
+
+// Has reports whether a part of an unknown attribute is known.
+func (p Partials) Has(e changeset.Entry, a changeset.Attribute) bool {
+	_, ok := p.values[attributeKey{e.Member, e.Address, a.Path}]
+	return ok
+}
+
+// Attribute is like the function Attribute, with the known parts of an unknown value.
+func (p Partials) Attribute(e changeset.Entry, a changeset.Attribute) []Line {
+	return attributeLines(a, p.values[attributeKey{e.Member, e.Address, a.Path}])
+}
+
+// Output shows what happens to an output of a member.
+func (p Partials) Output(member string, o terraform.OutputChange) []Line {
+	return p.Attribute(changeset.Entry{Member: member, Address: "output." + o.Name}, o.Attribute())
+}

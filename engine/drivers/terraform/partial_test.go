@@ -1,0 +1,57 @@
+package terraform
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+func TestNoSecretReachesAPartialValue(t *testing.T) {
+	t.Parallel()
+	const (
+		secret = "correct-horse-battery"
+		source = `,{"address":"terraform_data.s","type":"terraform_data","change":{"actions":["no-op"],
+			"after":{"input":"` + secret + `"},"after_sensitive":{"input":true}}}`
+	)
+	for name, tt := range map[string]struct {
+		marks, outputMarks, more string
+		readsSecrets, shown      bool
+	}{
+		"not secret":        {shown: true},
+		"marked leaf":       {marks: `,"after_sensitive":{"block":[{"v":true}]}`, outputMarks: `,"after_sensitive":{"v":true}`},
+		"marked sibling":    {marks: `,"after_sensitive":{"block":[{"id":true}]}`, outputMarks: `,"after_sensitive":{"id":true}`},
+		"marked before":     {marks: `,"before_sensitive":{"block":true}`, outputMarks: `,"before_sensitive":true`},
+		"marked whole":      {marks: `,"after_sensitive":true`, outputMarks: `,"after_sensitive":true`},
+		"copied unmarked":   {more: source},
+		"reader of secrets": {readsSecrets: true},
+	} {
+		plan, err := digest.Decode([]byte(`{"resource_changes":[{"address":"a.b","change":{"actions":["update"],
+			"after":{"block":[{"v":"` + secret + `"}]},"after_unknown":{"block":[{"id":true}]}` + tt.marks + `}}` + tt.more + `],
+			"output_changes":{"o":{"actions":["update"],"after":{"v":"` + secret + `"},"after_unknown":{"id":true}` + tt.outputMarks + `}}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var p engine.Planned
+		if tt.readsSecrets {
+			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
+		}
+		alone, err := new(Driver).describe(p, plan)
+		if err != nil {
+			t.Fatal(err)
+		}
+		grouped, err := new(member).describe(new(Driver), plan, &engine.PlannedGroup{}, tt.readsSecrets)
+		if err != nil {
+			t.Fatal(err)
+		}
+		details, err := json.Marshal([]any{alone.Details, grouped.Details})
+		if n := strings.Count(string(details), secret); err != nil || n != map[bool]int{true: 4}[tt.shown] {
+			t.Errorf("%s: the value is there %d times in %s, %v", name, n, details, err)
+		}
+		if part, err := json.Marshal(alone.Part); err != nil || strings.Contains(string(part), secret) {
+			t.Errorf("%s: the document has the value: %s, %v", name, part, err)
+		}
+	}
+}
