@@ -55,3 +55,20 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		}
 	}
 }
+
+func TestPartialValuesOfARealPlan(t *testing.T) {
+	t.Parallel()
+	const credential = "a-credential-of-the-environment"
+	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `
+variable "given" {}
+resource "terraform_data" "a" {}
+resource "terraform_data" "b" { input = { id = terraform_data.a.id, status = "Enabled", v = var.given } }
+resource "terraform_data" "c" { input = { id = terraform_data.a.id, v = sensitive("swordfish") } }
+`})
+	s.target.Credentials = []string{"TF_VAR_given=" + credential}
+	got, err := json.Marshal(s.plan(s.driver()).Details.Partial)
+	const want = `[{"address":"terraform_data.b","path":"input","after":{"id":null,"status":"Enabled","v":"***"},"unknown":{"id":true}}]`
+	if err != nil || string(got) != want {
+		t.Errorf("got  %s, %v\nwant %s", got, err, want)
+	}
+}
