@@ -139,13 +139,14 @@ func (h *Host) printDrift(env string, result drift.Result) {
 
 // printChanges prints a member's changes with their attributes.
 func (h *Host) printChanges(r report.Report, member string) {
+	partials := changes.PartialsOf(r.ChangeSet, r.Details)
 	for _, e := range r.ChangeSet.EntriesOf(member) {
 		if !changes.Changing(e) {
 			continue
 		}
 		h.sayf("  %s", changes.Title(e))
 		for _, attribute := range e.Attributes {
-			for _, line := range changes.Attribute(attribute) {
+			for _, line := range partials.Attribute(e, attribute) {
 				h.sayf("      %s", line)
 			}
 		}
