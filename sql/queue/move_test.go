@@ -62,6 +62,9 @@ func installed(t *testing.T, d *store.DB) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := store.NewSessions(d).Add(ctx, "hash", store.Session{Instance: repo.Instance, Login: "alice", Expires: at.Add(time.Hour)}, at); err != nil {
+		t.Fatal(err)
+	}
 	execute(t, d, `UPDATE river_job SET state = 'completed', finalized_at = datetime('now') WHERE id = 2`)
 }
 
