@@ -8,13 +8,12 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	osexec "os/exec"
 	"testing"
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/browsertest"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -41,7 +40,7 @@ func TestABrowserFollowsARunToItsEnd(t *testing.T) {
 		proxy.ServeHTTP(w, r)
 	}))
 	t.Cleanup(front.Close)
-	browse(t, front.URL+page)
+	browsertest.Start(t).Open(front.URL + page)
 	await(t, "the page", fetched)
 	await(t, "the stream of its events", followed)
 
@@ -85,7 +84,7 @@ func TestABrowserLooksAgainAtARunThatWaitsForAPerson(t *testing.T) {
 		}
 	}))
 	t.Cleanup(front.Close)
-	browse(t, front.URL+page)
+	browsertest.Start(t).Open(front.URL + page)
 	await(t, "the page", fetched)
 	await(t, "the page again", fetched)
 	f.journal = facts.New(f.db, time.Now).NewJournal(engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 7}, "prod", "")
@@ -96,19 +95,6 @@ func TestABrowserLooksAgainAtARunThatWaitsForAPerson(t *testing.T) {
 		t.Error("the browser looks again at a run that went on in another")
 	case <-time.After(2 * lookAgain * time.Second):
 	}
-}
-
-// browse opens a page in a browser without a window, until the test ends.
-func browse(t *testing.T, url string) {
-	t.Helper()
-	binary := testenv.Program(t, "chromium")
-	cmd := osexec.CommandContext(t.Context(), binary, "--headless", "--no-sandbox", "--disable-gpu",
-		"--disable-background-networking", "--remote-debugging-port=0", "--user-data-dir="+t.TempDir(), url)
-	cmd.WaitDelay = time.Second // its children hold what it writes to
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 }
 
 func await(t *testing.T, what string, happened <-chan bool) {
