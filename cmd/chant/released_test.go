@@ -12,9 +12,15 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/sql/sqltest"
+)
+
+const (
+	database14 = "testdata/released/chant.db.gz"
+	database17 = "testdata/released/ec6d493/chant.db.gz"
 )
 
 func noError(t *testing.T, err error) {
@@ -24,9 +30,9 @@ func noError(t *testing.T, err error) {
 	}
 }
 
-func releasedDatabase(t *testing.T) string {
+func releasedDatabase(t *testing.T, file string) string {
 	t.Helper()
-	packed, err := os.ReadFile("testdata/released/chant.db.gz")
+	packed, err := os.ReadFile(file)
 	noError(t, err)
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	noError(t, err)
@@ -56,16 +62,26 @@ func column[T any](t *testing.T, db *sql.DB, query string) (values []T) {
 
 func TestReleasedDatabaseOpensWhole(t *testing.T) {
 	t.Parallel()
-	upgraded := releasedDatabase(t)
+	for schema, file := range map[int]string{14: database14, 17: database17} {
+		t.Run(fmt.Sprint("schema ", schema), func(t *testing.T) {
+			t.Parallel()
+			opensWhole(t, file, schema)
+		})
+	}
+}
+
+func opensWhole(t *testing.T, file string, schema int) {
+	t.Helper()
+	upgraded := releasedDatabase(t, file)
 	f := facts.New(sqltest.OpenAt(t, upgraded), time.Now)
-	old, err := sql.Open("sqlite", releasedDatabase(t))
+	old, err := sql.Open("sqlite", releasedDatabase(t, file))
 	noError(t, err)
 	defer old.Close()
 	old.SetMaxOpenConns(1) // ATTACH applies to one connection
 	_, err = old.Exec("ATTACH ? AS upgraded", upgraded)
 	noError(t, err)
-	if schema := column[int](t, old, "SELECT max(version_id) FROM goose_db_version")[0]; schema != 14 {
-		t.Fatalf("the fixture has schema %d, want 14", schema)
+	if got := column[int](t, old, "SELECT max(version_id) FROM goose_db_version")[0]; got != schema {
+		t.Fatalf("the fixture has schema %d, want %d", got, schema)
 	}
 	for _, table := range column[string](t, old, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'") {
 		columns := column[string](t, old, `SELECT group_concat('[' || name || ']') FROM pragma_table_info('`+table+`', 'main')`)[0]
@@ -87,6 +103,33 @@ func TestReleasedDatabaseOpensWhole(t *testing.T) {
 		noError(t, err)
 		testenv.ReadWhole(t, row.State, run.Apply)
 	}
+}
+
+func TestReleasedPlanOfOpenPullRequestIsFound(t *testing.T) {
+	t.Parallel()
+	f := facts.New(sqltest.OpenAt(t, releasedDatabase(t, database17)), time.Now)
+	old, err := sql.Open("sqlite", releasedDatabase(t, database17))
+	noError(t, err)
+	defer old.Close()
+	var (
+		repo                     = engine.Repo{Instance: engine.Instance{Kind: engine.GitHub}}
+		number                   int
+		head, env, digest, shown string
+	)
+	const query = `SELECT replace(instance, 'github:', ''), forge_id, number, head, env, digest, CAST(sources AS TEXT) -> 'shown'
+		FROM plans JOIN repos ON repos.key = plans.repo_key JOIN subjects s ON s.kind = 'pull' AND s.name = number
+		WHERE s.open ORDER BY plans.id DESC`
+	noError(t, old.QueryRow(query).Scan(&repo.Instance.Host, &repo.ID, &number, &head, &env, &digest, &shown))
+
+	plan, found, err := f.PullPlan(t.Context(), repo, number, head, env, "")
+	noError(t, err)
+	if !found {
+		t.Fatalf("found no plan of #%d", number)
+	}
+	if got := fmt.Sprint(plan.Document.Digest); got != digest {
+		t.Errorf("the plan has digest %s, want %s", got, digest)
+	}
+	testenv.ReadWhole(t, []byte(shown), plan.Shown)
 }
 
 func TestReleasedChangeSetOpensWhole(t *testing.T) {

@@ -30,13 +30,15 @@ func TestReleasedSurfaceStillExists(t *testing.T) {
 		}
 		return
 	}
-	released, err := os.ReadFile("testdata/released/surface.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.SplitSeq(strings.TrimSpace(string(released)), "\n") {
-		if !slices.Contains(now, line) {
-			t.Errorf("%q was released and no longer exists", line)
+	for _, file := range []string{"testdata/released/surface.txt", "testdata/released/ec6d493/surface.txt"} {
+		released, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.SplitSeq(strings.TrimSpace(string(released)), "\n") {
+			if !slices.Contains(now, line) {
+				t.Errorf("%s: %q was released and no longer exists", file, line)
+			}
 		}
 	}
 }
