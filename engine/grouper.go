@@ -114,9 +114,10 @@ type PlannedMember struct {
 	State digest.Digest `json:"state"`
 	// Place names where that state is, as Planned.State does.
 	Place string `json:"-"`
-	// Details and Warnings are as Planned's.
-	Details  terraform.Details `json:"-"`
-	Warnings []string          `json:"-"`
+	// Details, Evidence and Warnings are as Planned's.
+	Evidence *terraform.Evidence `json:"-"`
+	Details  terraform.Details   `json:"-"`
+	Warnings []string            `json:"-"`
 }
 
 // PlannedChange is one resource change of a plan.

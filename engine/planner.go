@@ -64,6 +64,14 @@ type Target struct {
 	// PlainUnit says that a Terragrunt unit has no hooks, arguments or error rules, so its
 	// plan needs no second run of Terragrunt.
 	PlainUnit bool `json:"-"`
+	// RemoteUnit is set for a Terragrunt unit whose module is not in the checkout.
+	RemoteUnit *RemoteUnit `json:"-"`
+}
+
+// RemoteUnit describes what Terragrunt downloads for a unit.
+type RemoteUnit struct {
+	Source    string
+	Generated []string // the files that it writes into the download
 }
 
 // Planned is one member's plan, saved.
@@ -93,6 +101,8 @@ type Planned struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Details are what a reviewer approves besides resource changes.
 	Details terraform.Details `json:"details,omitzero"`
+	// Evidence is nil for a kind whose document shows everything.
+	Evidence *terraform.Evidence `json:"evidence,omitempty"`
 }
 
 // Output is one output value standing now.

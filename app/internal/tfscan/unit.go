@@ -23,6 +23,9 @@ type Unit struct {
 	Binary string
 	// Remote says that the module is not in the checkout, so its outputs are not known.
 	Remote bool
+	// Source is the address of a remote module, and Generated has the paths of generate blocks.
+	Source    string
+	Generated []string
 	// Empty says that the unit certainly declares no resource.
 	Empty bool
 	// Plain says that Terragrunt only prepares a directory and an environment for its plan.
@@ -72,6 +75,9 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 		}
 		for _, t := range field(m.elements(m.setting("generate")), "contents") {
 			generated.addGenerated(t.text)
+		}
+		for _, t := range field(m.elements(m.setting("generate")), "path") {
+			unit.Generated = append(unit.Generated, path.Clean(t.text))
 		}
 		state = lastSet(state, m.setting("remote_state"))
 		if binary, _ := m.setting("terraform_binary").certain(); path.Base(binary) == "terraform" || path.Base(binary) == "tofu" {
@@ -165,7 +171,7 @@ func (u *unitScan) sources(unit *Unit, source value) []*module {
 		switch {
 		case t.kind == nullTerm:
 		case remoteSource.MatchString(t.text):
-			unit.Remote = true
+			unit.Remote, unit.Source = true, t.text
 		case !t.known():
 			unit.Remote = true
 			known := t.text[:strings.IndexAny(t.text+wild, markers)]

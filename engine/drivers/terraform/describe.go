@@ -9,7 +9,7 @@ import (
 )
 
 // describe fills in what the plan JSON says.
-func (d *Driver) describe(p engine.Planned, plan digest.Value) (engine.Planned, error) {
+func (d *Driver) describe(p engine.Planned, plan digest.Value, downloads []plans.Download) (engine.Planned, error) {
 	t := p.Target
 	scope := t.Root.Estate
 	if scope == "" {
@@ -30,6 +30,9 @@ func (d *Driver) describe(p engine.Planned, plan digest.Value) (engine.Planned, 
 	p.Part.Member.PlanDigest = &planDigest // also of what is not shown
 	p.Moves = plans.Moves(shown)
 	p.Details = plans.DetailsOf(shown, t.Root.Volatile)
+	if p.Evidence = plans.EvidenceOf(plan, shown, t.Root.Volatile, downloads); !p.NoChanges {
+		p.Warnings = unpinnedWarnings(p.Evidence)
+	}
 	if p.Code, err = plans.Code(plan); err != nil {
 		return engine.Planned{}, engine.Tell(fmt.Errorf("reading the plan of root %s: %w", t.Root.Name, err))
 	}

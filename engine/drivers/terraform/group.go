@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -78,6 +79,8 @@ type member struct {
 	id   string // of its module call
 	w    *workdir
 	hold *hold
+
+	downloads []plans.Download
 }
 
 var groupName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)

@@ -243,6 +243,12 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	if err != nil {
 		return nil, err
 	}
+	for _, m := range grp.members {
+		if m.downloads, err = w.downloadedModules(m.id + "."); err != nil {
+			return nil, fmt.Errorf("reading the modules of root %s: %w", m.Target.Member, err)
+		}
+		m.downloads = append(m.downloads, m.w.installedProviders()...)
+	}
 	made, err := w.plan(ctx, planFile, grp.sink)
 	if err != nil {
 		return whole(report.FallbackPlan, err)
@@ -286,7 +292,7 @@ func (grp *group) describe(p *engine.PlannedGroup, plan digest.Value, all []*sur
 		if planned.State, err = stateDigest(all[i].state); err != nil {
 			return err
 		}
-		planned.Warnings = grp.warningsOf(m)
+		planned.Warnings = append(grp.warningsOf(m), planned.Warnings...)
 		planned.Place = all[i].place
 		p.Members = append(p.Members, planned)
 	}
@@ -322,6 +328,9 @@ func (m *member) describe(d *Driver, plan digest.Value, p *engine.PlannedGroup, 
 	planned.Part.Member.PlanDigest = &p.Digest
 	planned.Moves = plans.Moves(shown)
 	planned.Details = plans.DetailsOf(shown, m.Target.Root.Volatile)
+	if planned.Evidence = plans.EvidenceOf(plan, shown, m.Target.Root.Volatile, m.downloads); !planned.NoChanges {
+		planned.Warnings = unpinnedWarnings(planned.Evidence)
+	}
 	if planned.Code, err = plans.Code(plan); err != nil {
 		return planned, err
 	}

@@ -51,6 +51,7 @@ func (w *workdir) runInit(ctx context.Context, sink engine.Sink) error {
 	settings, err := w.backendConfig()
 	if err == nil && w.pins == nil {
 		w.pins, err = w.readLock()
+		w.committed = maps.Clone(w.pins)
 	}
 	if err == nil {
 		err = w.fillCache(ctx, sink)

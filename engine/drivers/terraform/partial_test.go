@@ -38,7 +38,7 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if tt.readsSecrets {
 			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
 		}
-		alone, err := new(Driver).describe(p, plan)
+		alone, err := new(Driver).describe(p, plan, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -39,6 +39,10 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	if err := w.unpushed(ctx); err != nil {
 		return engine.Planned{}, err
 	}
+	downloads, err := w.downloads()
+	if err != nil {
+		return engine.Planned{}, err
+	}
 	if w.newWorkspace {
 		defer func() { _ = w.tree.Remove(filepath.Join(w.rel, emptyBackendFile)) }()
 		if err := w.useEmptyState(ctx); err != nil {
@@ -54,7 +58,7 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 		return engine.Planned{}, err
 	}
 	p.File, p.Hash, p.NoChanges = made.file, made.hash, made.noChanges
-	if p, err = w.d.describe(p, made.json); err != nil {
+	if p, err = w.d.describe(p, made.json, downloads); err != nil {
 		return engine.Planned{}, err
 	}
 	if err := w.checkLive(p.Part); err != nil {

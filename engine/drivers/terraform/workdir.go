@@ -39,6 +39,7 @@ type workdir struct {
 	readable     []string // files that the environment names
 	fixed        *fixedPath
 	pins         providers.Lock // the selected providers with their checksums; nil before init
+	committed    providers.Lock // the repository's lock file
 	lockText     []byte         // the working copy of the lock file
 	stepVars     string         // text of the step's variable file
 	warnings     []warning

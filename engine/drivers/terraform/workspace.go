@@ -87,7 +87,7 @@ func (w *workdir) planInNewWorkspace(ctx context.Context, approved digest.Digest
 	if err != nil {
 		return err
 	}
-	p, err := w.d.describe(engine.Planned{Target: w.t, File: made.file, Hash: made.hash}, made.json)
+	p, err := w.d.describe(engine.Planned{Target: w.t, File: made.file, Hash: made.hash}, made.json, nil)
 	if err != nil {
 		return err
 	}

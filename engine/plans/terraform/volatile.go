@@ -62,6 +62,9 @@ func unmatched(plan digest.Value, patterns []string) []string {
 type volatileMatcher struct{ paths *regexp.Regexp }
 
 func compileVolatile(patterns []string) volatileMatcher {
+	if len(patterns) == 0 {
+		return volatileMatcher{}
+	}
 	forms := make([]string, len(patterns))
 	wildcards := strings.NewReplacer(`\\`, `\\`, `\*`, ".*", `\?`, ".")
 	for i, pattern := range patterns {
@@ -74,10 +77,23 @@ var instanceKeys = regexp.MustCompile(indexForm)
 
 // resource returns the marked change of a resource.
 func (m volatileMatcher) resource(resource digest.Value) (digest.Value, bool) {
-	address, change := textOf(resource, "address"), resource.Get("change")
-	names := slices.Compact([]string{address, instanceKeys.ReplaceAllString(address, "")})
-	v, found := m.inside(names, plannedValueOf(change))
+	change := resource.Get("change")
+	v, found := m.inside(spellings(textOf(resource, "address")), plannedValueOf(change))
 	return v.into(change), found
+}
+
+// without returns a resource's values without their volatile parts.
+func (m volatileMatcher) without(address string, values digest.Value) digest.Value {
+	if m.paths == nil {
+		return values
+	}
+	v, _ := m.inside(spellings(address), plannedValue{after: values})
+	return v.after
+}
+
+// spellings are an address with and without its instance keys.
+func spellings(address string) []string {
+	return slices.Compact([]string{address, instanceKeys.ReplaceAllString(address, "")})
 }
 
 func (m volatileMatcher) output(name string, change digest.Value) (digest.Value, bool) {

@@ -1,0 +1,170 @@
+package terraform
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// Evidence is what comparing two plans needs and the change-set document lacks. It is stored
+// with an approval, and holds no sensitive value.
+type Evidence struct {
+	Resources []ResourceEvidence `json:"resources,omitempty"`
+	Outputs   []ValueEvidence    `json:"outputs,omitempty"` // those that change
+	Downloads []Download         `json:"downloads,omitempty"`
+}
+
+// ResourceEvidence adds to the document's entry with the same address and deposed key.
+type ResourceEvidence struct {
+	Address string `json:"address"`
+	Deposed string `json:"deposed,omitempty"`
+	// Object identifies the existing object: its ID, or a hash if it has none that may be shown.
+	Object string `json:"object,omitempty"`
+	// Values are the attributes with unknown or volatile parts, and those that a replacement does
+	// not change.
+	Values []ValueEvidence `json:"values,omitempty"`
+}
+
+// ValueEvidence is a top-level attribute or an output.
+type ValueEvidence struct {
+	Path string `json:"path"`
+	// Before is set for an output. For a volatile attribute, it is the old value without its
+	// volatile parts.
+	Before digest.Value `json:"before,omitzero"`
+	// After has null wherever Unknown, a tree of the same shape, has true.
+	After     digest.Value `json:"after,omitzero"`
+	Unknown   digest.Value `json:"unknown,omitzero"`
+	Sensitive bool         `json:"sensitive,omitempty"`
+	Volatile  bool         `json:"volatile,omitempty"`
+}
+
+// HashPrefix starts a text that replaces a value which is not stored.
+const HashPrefix = "sha256:"
+
+func hashOf(text string) string { return fmt.Sprintf("%s%x", HashPrefix, sha256.Sum256([]byte(text))) }
+
+// EvidenceOf reads the evidence of a plan, after Volatile. shown is the same plan with the marks
+// that Hide or HideWhere added.
+func EvidenceOf(plan, shown digest.Value, volatile []string, downloads []Download) *Evidence {
+	e := &Evidence{Downloads: markPinned(plan, downloads)}
+	match := compileVolatile(volatile)
+	for i, resource := range items(shown.Get("resource_changes")) {
+		r := resourceEvidence(resource, marksOf(plan.Get("resource_changes").At(i).Get("change")), match)
+		if r.Object != "" || len(r.Values) > 0 {
+			e.Resources = append(e.Resources, r)
+		}
+	}
+	for _, o := range outputChanges(shown) {
+		v := ValueEvidence{Path: o.Name, Before: o.Before, After: o.After, Sensitive: o.Sensitive}
+		if o.Unknown && !o.Sensitive {
+			v.setPlanned(plannedValueOf(shown.Get("output_changes").Get(o.Name)))
+		}
+		e.Outputs = append(e.Outputs, v)
+	}
+	return e
+}
+
+func (v *ValueEvidence) setPlanned(p plannedValue) {
+	if v.Unknown = p.unknown; p.unknown.Kind() != digest.Bool {
+		v.After = knownParts(p.after, p.unknown)
+	}
+}
+
+// resourceEvidence takes the planner's own marks too, because an ID that only chant hides can be hashed.
+func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher) ResourceEvidence {
+	r := ResourceEvidence{Address: textOf(resource, "address"), Deposed: textOf(resource, "deposed")}
+	change := resource.Get("change")
+	action, createFirst, _ := actionOf(change.Get("actions")) // Part reports an unknown action
+	if action == changeset.Read || action == changeset.NoOp && change.Get("importing").IsNull() {
+		return r
+	}
+	before := change.Get("before")
+	stable := volatile.without(r.Address, before)
+	if !before.IsNull() {
+		r.Object = objectOf(r.Address, stable, own, marksOf(change))
+	}
+	written := attributes(action, change)
+	for _, a := range written {
+		v := ValueEvidence{Path: a.Path}
+		if !a.Unknown || a.Sensitive {
+			continue
+		}
+		v.setPlanned(plannedValue{change.Get("after").Get(a.Path), change.Get("after_unknown").Get(a.Path)})
+		if v.Volatile = !digest.Equal(stable.Get(a.Path), before.Get(a.Path)); v.Volatile {
+			v.Before = stable.Get(a.Path)
+		}
+		if v.Volatile || !v.After.IsAbsent() {
+			r.Values = append(r.Values, v)
+		}
+	}
+	if action == changeset.Replace && !createFirst { // only a create remains if the apply stops half way
+		for _, a := range attributes(changeset.Create, change) {
+			if !slices.ContainsFunc(written, func(w changeset.Attribute) bool { return w.Path == a.Path }) {
+				r.Values = append(r.Values, ValueEvidence{Path: a.Path, After: a.After, Sensitive: a.Sensitive})
+			}
+		}
+	}
+	return r
+}
+
+func objectOf(address string, before digest.Value, own, shown marks) string {
+	switch id := textOf(before, "id"); {
+	case id == "" || own.hide("id"):
+	case shown.hide("id"):
+		return hashOf(address + " " + id)
+	default:
+		return id
+	}
+	values := map[string]digest.Value{}
+	for _, key := range before.Keys() {
+		if !own.hide(key) && !before.Get(key).IsNull() {
+			values[key] = before.Get(key)
+		}
+	}
+	return hashOf(digest.ObjectOf(values).String())
+}
+
+// Masked returns the evidence with a hash in place of each text that is secret under its key.
+func (e *Evidence) Masked(secret func(key, text string) bool) *Evidence {
+	if e == nil {
+		return nil
+	}
+	mask := func(values []ValueEvidence) []ValueEvidence {
+		values = slices.Clone(values)
+		for i, v := range values {
+			values[i].Before, values[i].After = masked(v.Path, v.Before, secret), masked(v.Path, v.After, secret)
+		}
+		return values
+	}
+	out := &Evidence{Outputs: mask(e.Outputs), Downloads: e.Downloads}
+	for _, r := range e.Resources {
+		if r.Values = mask(r.Values); secret("id", r.Object) {
+			r.Object = hashOf(r.Object)
+		}
+		out.Resources = append(out.Resources, r)
+	}
+	return out
+}
+
+func masked(key string, v digest.Value, secret func(key, text string) bool) digest.Value {
+	switch text, isText := v.Text(); {
+	case isText && secret(key, text):
+		return digest.StringOf(hashOf(text))
+	case v.Kind() == digest.Object:
+		fields := map[string]digest.Value{}
+		for i, name := range v.Keys() {
+			fields[name] = masked(name, v.At(i), secret)
+		}
+		return digest.ObjectOf(fields)
+	case v.Kind() == digest.Array:
+		list := items(v)
+		for i := range list {
+			list[i] = masked(key, list[i], secret)
+		}
+		return digest.ArrayOf(list...)
+	}
+	return v
+}
