@@ -112,10 +112,9 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		return nil, err
 	}
 	ex.Session.Progress("applying " + plan.title)
-	// The driver may wait a long time for a worker, and the lease can be lost meanwhile.
 	var lost error
 	stepCtx, step := runctl.Begin(ctx, runctl.Apply, plan.name)
-	ends, err := plan.apply(stepCtx, func() error { lost = ex.Lease.Live(); return lost }, func(line string) {
+	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx); return lost }, func(line string) {
 		step.Line(line)
 		ex.Session.Progress(plan.prefix + ": " + line)
 	})

@@ -37,6 +37,9 @@ type Task struct {
 type Authorizer struct {
 	// Check runs before each batch of steps. A reason halts the run.
 	Check func(ctx context.Context) (reason string, err error)
+	// Approved runs just before a step changes anything, which may be long after Check. A reason
+	// halts the run. No other Approved, GatesOpen or Save runs at the same time.
+	Approved func(ctx context.Context) (reason string, err error)
 	// GatesOpen checks the component gates in front of a step. A closed gate holds the step.
 	// No other GatesOpen or Save runs at the same time.
 	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
@@ -92,7 +95,11 @@ func (ex *Executor) Run(ctx context.Context) error {
 			}
 		}
 		var errs parallel.Errors
-		parallel.Each(ex.Session.Parallel(), units, func(unit []string) { errs.Add(ex.runUnit(ctx, unit)) })
+		parallel.Each(ex.Session.Parallel(), units, func(unit []string) {
+			if err := ex.runUnit(ctx, unit); !errors.Is(err, errHalted) {
+				errs.Add(err)
+			}
+		})
 		if err := errs.First(); err != nil {
 			return err
 		}
@@ -106,6 +113,23 @@ func Interrupted(ctx context.Context) error { return cmp.Or(runctl.Cancelled(ctx
 // notStartedError is a failure before the driver changed anything. The step may start again.
 type notStartedError struct{ error }
 
+// errHalted stops a step that has not begun. State has the reason.
+var errHalted = errors.New("the run is halted")
+
+// ready is called by a driver just before it applies, which may be after a long wait for a worker.
+func (ex *Executor) ready(ctx context.Context) error {
+	if err := ex.Lease.Live(); err != nil || ex.Approved == nil {
+		return err
+	}
+	ex.mu.Lock()
+	defer ex.mu.Unlock()
+	reason, err := ex.Approved(ctx)
+	if ex.State.Halt(reason); ex.State.Halted != "" {
+		return errHalted
+	}
+	return err
+}
+
 // runUnit takes one step, or the steps of one group, from pending to its end.
 func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	if err := Interrupted(ctx); err != nil {
@@ -118,7 +142,7 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	if err := ex.Lease.Live(); err != nil {
 		return err
 	}
-	if err := ex.update(ctx, func() error { return ex.State.Start(unit[0]) }); err != nil {
+	if err := ex.advance(ctx, func() error { return ex.State.Start(unit[0]) }); err != nil {
 		return err
 	}
 	var ends map[string]stepEnd
@@ -129,7 +153,7 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 		}
 	}
 	if cause, ok := errors.AsType[notStartedError](problem); ok {
-		return errors.Join(cause.error, ex.update(ctx, func() error { return ex.State.NotStarted(unit[0]) }))
+		return cmp.Or(ex.update(ctx, func() error { return ex.State.NotStarted(unit[0]) }), cause.error)
 	}
 	if problem != nil {
 		ends = sameEnd(unit, run.Outcome{Error: ex.Session.Words(ctx, problem)})
@@ -148,17 +172,17 @@ func (ex *Executor) hold(ctx context.Context, unit []string) (held bool, err err
 			return false, InputChanged(name, moved[0])
 		case len(moved) > 0:
 			ex.Session.Progress(name + " is held: an input moved")
-			return true, ex.update(ctx, func() error { return ex.State.Hold(name, moved) })
+			return true, ex.advance(ctx, func() error { return ex.State.Hold(name, moved) })
 		case ex.Tasks[name].previewed():
 			ex.Session.Progress(name + " is held: its preview is checked with the real inputs")
-			return true, ex.update(ctx, func() error { return ex.State.Hold(name, nil) })
+			return true, ex.advance(ctx, func() error { return ex.State.Hold(name, nil) })
 		}
 	}
 	for _, name := range unit {
 		if open, err := ex.gatesOpen(ctx, name); err != nil {
 			return false, err
 		} else if !open {
-			return true, ex.update(ctx, func() error { return ex.holdAtGate(name) })
+			return true, ex.advance(ctx, func() error { return ex.holdAtGate(name) })
 		}
 	}
 	return false, nil
@@ -219,6 +243,16 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 			err = errors.Join(err, ex.State.Settle(name, end.Outcome))
 		}
 		return err
+	})
+}
+
+// advance is update for a pending step, which another step may have halted meanwhile.
+func (ex *Executor) advance(ctx context.Context, change func() error) error {
+	return ex.update(ctx, func() error {
+		if ex.State.Halted != "" {
+			return errHalted
+		}
+		return change()
 	})
 }
 
