@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/commenting"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
@@ -52,6 +53,9 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 		in.Other = commenting.Retrying(func() { asked = true })
 	}
 	mark, due, err := in.Green(ctx)
+	if err == nil && asked {
+		err = applying.EndHold(ctx, c.site, where.member, where.env)
+	}
 	if err != nil || !due && !asked {
 		return err
 	}

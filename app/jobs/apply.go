@@ -15,6 +15,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/logs"
@@ -153,6 +154,11 @@ func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs
 	}
 	if err := w.Settler.Ready(ctx, in, a.asked() || len(in.Correct) > 0); err != nil {
 		return nil, nil, err
+	}
+	if a.asked() {
+		if err := applying.EndHold(ctx, site, a.Member, a.Env); err != nil {
+			return nil, nil, err
+		}
 	}
 	in.Found = func(commit string) error {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)

@@ -98,6 +98,13 @@ func (s *Settler) runDue(ctx context.Context, site *usecase.Site, run KeptRun) (
 		}
 		return s.gateOpened(ctx, site, run.Apply)
 	case report.PlanFailed:
+		snap, err := site.Snapshot(ctx)
+		if err != nil {
+			return false, err
+		}
+		if planned, err := run.Apply.Relinked(snap); err != nil || planned { // the planner works again
+			return planned, err
+		}
 		return s.groupsEnded(ctx, site, run.Apply.Prefix, run.Apply)
 	}
 	return false, nil

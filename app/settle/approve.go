@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/command"
@@ -114,7 +115,7 @@ func (c *Commander) pullGates(ctx context.Context, site *usecase.Site, change en
 func (s *Settler) pullGate(ctx context.Context, site *usecase.Site, change engine.Change, policy usecase.Policy, plan KeptPlan) (g gateAt, err error) {
 	g = gateAt{policy: policy, prefix: project.LedgerPrefix(plan.Member), report: plan.Report, document: plan.Document, shown: plan.Shown, pageURL: s.planURL(plan.ID)}
 	if policy.ReviewRules {
-		g.rule, err = site.ReviewRule(ctx, change, plan.Report.Base)
+		g.rule, err = recording.PullRule(ctx, change, plan.Report.Base, plan.question(site, change, policy, nil))
 	}
 	return g, err
 }

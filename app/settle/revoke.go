@@ -157,6 +157,9 @@ func (c *Commander) runGates(ctx context.Context, site *usecase.Site, snap *ledg
 		for _, g := range gates {
 			out = append(out, gateOf(p.Member, run.Apply.Op, g.Gate, p.Env.Name))
 		}
+		for _, g := range run.Apply.Earlier {
+			out = append(out, gateOf(p.Member, g.Op, g.Gate, p.Env.Name))
+		}
 	}
 	return out, nil
 }

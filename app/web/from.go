@@ -87,6 +87,8 @@ func covered(r report.Report, m report.Member) []string {
 			return []string{"not covered: " + c.Reason}
 		case c.Status == report.NothingDue:
 			return []string{"nothing to apply"}
+		case c.By != nil && c.By.Op != "":
+			return []string{"covered by the approval at " + c.By.Op}
 		case c.By != nil:
 			return []string{fmt.Sprintf("covered by #%d", c.By.PR)}
 		}

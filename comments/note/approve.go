@@ -22,7 +22,7 @@ func ApproveLine(op, gate string, d digest.Digest) string {
 // waits; false for nothing, and where no approval would count.
 func AskedFor(in Input) (op, gate string, d digest.Digest, ok bool) {
 	r := in.Report
-	if in.Progress != "" || in.Ask.shut() != "" {
+	if in.Progress != "" || in.whyNobody() != "" {
 		return "", "", d, false
 	}
 	if needsApproval(in) {
@@ -53,7 +53,7 @@ func approveBlock(in Input) string {
 	var b strings.Builder
 	if needsApproval(in) && !r.Digest.IsZero() {
 		b.WriteString(in.toApprove(exactly, ApproveLine(r.Op, r.Gate, r.Digest)))
-		if in.Ask.shut() == "" {
+		if in.whyNobody() == "" {
 			b.WriteString(CoversNothing(holesOf(r)))
 		}
 		if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 {
@@ -64,7 +64,7 @@ func approveBlock(in Input) string {
 		b.WriteString(approvedLine(r))
 		b.WriteString(approvalLimits(r))
 	}
-	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.Ask.shut() == "" {
+	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.whyNobody() == "" {
 		b.WriteString("\n" + follows(in) + "\n")
 	}
 	if b.Len() > 0 {
@@ -90,7 +90,7 @@ const exactly = "exactly this plan"
 
 // toApprove is the line to copy, who may and what follows; nothing where nobody can.
 func (in Input) toApprove(what, line string) string {
-	if in.Progress != "" || in.Ask.shut() != "" {
+	if in.Progress != "" || in.whyNobody() != "" {
 		return ""
 	}
 	then := ""
@@ -99,6 +99,9 @@ func (in Input) toApprove(what, line string) string {
 	}
 	if so := in.Report.Approval.Partial; len(so) > 0 {
 		then = " So far: " + nameList(people(so), 10) + "." + then
+	}
+	if in.Report.Green != nil && len(in.Ask.Excluded) > 1 {
+		then += " " + report.WithoutOutsider
 	}
 	if in.Ask.SignFlags != "" {
 		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
@@ -122,21 +125,38 @@ func (in Input) placeholder() string {
 	return in.Forge.Principal("<you>")
 }
 
-// shut says why no approval can open the gate as things are, and what makes it one
-// that opens; "" where somebody can.
-func (a Ask) shut() string {
+// whyNobody says why no approval can open the gate, and what to do; "" if someone can approve.
+func (in Input) whyNobody() string {
+	a := in.Ask
 	if len(a.Unenforced) > 0 {
 		return "Nothing can be approved here, because this version does not enforce: " + nameList(a.Unenforced, 20) + ". Use a version that does, or remove it from the declaration on the base branch."
 	}
-	for _, who := range a.Approvers {
-		if strings.Contains(who, "/") || !slices.Contains(a.Excluded, who) { // of a team nobody is looked up
-			return ""
+	const addOne = "Add an approver to the declaration on the base branch"
+	only := "No one can approve this: only " + nameList(handles(a.Approvers), 10) + " may approve"
+	if a.MinApprovals > 1 {
+		only += fmt.Sprintf(", %d of them must", a.MinApprovals)
+	}
+	switch {
+	case !a.tooFew(nil):
+	case in.Report.Green != nil:
+		return only + ", and authors cannot. " + addOne + ". " + report.WithoutOutsider
+	default:
+		return only + ", and authors cannot. " + addOne + "."
+	}
+	for _, m := range in.Report.Approval.Includes {
+		if a.tooFew(m.Authors) {
+			return only + ", and the authors of this pull request and of " + mergeName(m) + " cannot. " + addOne +
+				", have one of those authors open this change instead, or get " + mergeName(m) + " applied or reverted first."
 		}
 	}
-	if len(a.Approvers) == 0 {
-		return ""
-	}
-	return "No one can approve this: only " + nameList(handles(a.Approvers), 10) + " may approve, and authors cannot. Add an approver to the declaration on the base branch."
+	return ""
+}
+
+// tooFew reports whether the listed approvers lack a quorum without the authors and some others.
+func (a Ask) tooFew(others []string) bool {
+	left := slices.DeleteFunc(slices.Clone(a.Approvers), func(who string) bool { return slices.Contains(a.Excluded, who) || slices.Contains(others, who) })
+	hasTeam := slices.ContainsFunc(left, func(who string) bool { return strings.Contains(who, "/") }) // whose members are not looked up
+	return len(a.Approvers) > 0 && !hasTeam && len(left) < max(1, a.MinApprovals)
 }
 
 // needs says who may approve and who may not.

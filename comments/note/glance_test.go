@@ -29,13 +29,13 @@ func TestWhatNobodyCanApproveHasNoLineToCopy(t *testing.T) {
 			}
 			for _, limit := range []int{1000, 65_536} {
 				got := Render(in, limit)
-				if strings.Contains(got, "chant approve") || strings.Count(got, in.local().Ask.shut()) != 1 || !strings.Contains(got, "cannot be approved yet") || strings.Contains(got, "Nothing was applied") {
+				if strings.Contains(got, "chant approve") || strings.Count(got, in.local().whyNobody()) != 1 || !strings.Contains(got, "cannot be approved yet") || strings.Contains(got, "Nothing was applied") {
 					t.Errorf("%s, limit %d: there is a line, or why there is none is not said once:\n%s", name, limit, got)
 				}
 			}
 		}
 	}
-	if why := (Ask{Approvers: []string{"github:dana", "org/platform"}, Excluded: []string{"github:dana"}}).shut(); why != "" {
+	if why := (Input{Ask: Ask{Approvers: []string{"github:dana", "org/platform"}, Excluded: []string{"github:dana"}}}).whyNobody(); why != "" {
 		t.Errorf("a team may approve, and the note says that nobody can: %s", why)
 	}
 }

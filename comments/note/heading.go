@@ -141,7 +141,7 @@ func waitsAt(in Input) string {
 
 // wanted says how many approvals are missing, and from whom.
 func wanted(in Input) string {
-	if in.Ask.shut() != "" {
+	if in.whyNobody() != "" {
 		return "cannot be approved yet"
 	}
 	n := max(1, missing(in))
@@ -368,8 +368,9 @@ func notices(in Input) []string {
 	if g := r.Green; g != nil && r.Stage == report.Apply {
 		out = append(out, coverage(r), carries(g))
 	}
+	out = append(out, includes(r.Approval.Includes)...)
 	if _, later := waitingAt(r); later || needsApproval(in) {
-		if why := in.Ask.shut(); why != "" {
+		if why := in.whyNobody(); why != "" {
 			out = append(out, why)
 		}
 	}
@@ -406,33 +407,6 @@ func coverage(r report.Report) string {
 		s += fmt.Sprintf(", %d approved at %s", len(later.names[name]), name)
 	}
 	return s + "."
-}
-
-func carries(g *report.Green) string {
-	const shown = 20
-	var parts []string
-	for _, m := range g.Merges[:min(len(g.Merges), shown)] {
-		name := sha(m.Commit)
-		if m.PR != nil {
-			name = prName(*m.PR)
-		}
-		switch {
-		case m.PR == nil:
-			name += " (no pull request)"
-		case m.Approved == nil:
-			name += " (not approved)"
-		default:
-			name += " (approved by " + nameList(people(m.ApprovedBy), 3) + ")"
-		}
-		parts = append(parts, name)
-	}
-	if rest := len(g.Merges) - shown; rest > 0 {
-		parts = append(parts, fmt.Sprintf("and %d more", rest))
-	}
-	if len(parts) == 0 {
-		return "Includes no merges since the last apply."
-	}
-	return "Includes " + strings.Join(parts, ", ") + "."
 }
 
 // errorBlocks shows why members failed: unfolded, the first few in full.

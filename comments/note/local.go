@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // local is the note with people named as on its own forge: "alice", where the ledger
@@ -22,15 +23,20 @@ func (in Input) local() Input {
 	for i := range r.Waves {
 		r.Waves[i].ApprovedBy = in.here(r.Waves[i].ApprovedBy)
 	}
-	if r.Green != nil {
+	if r.Approval.Includes = in.mergesHere(r.Approval.Includes); r.Green != nil {
 		green := *r.Green
-		green.Merges = slices.Clone(green.Merges)
-		for i := range green.Merges {
-			green.Merges[i].ApprovedBy = in.here(green.Merges[i].ApprovedBy)
-		}
+		green.Merges = in.mergesHere(green.Merges)
 		r.Green = &green
 	}
 	return in
+}
+
+func (in Input) mergesHere(merges []report.Merge) []report.Merge {
+	merges = slices.Clone(merges)
+	for i, m := range merges {
+		merges[i].ApprovedBy, merges[i].Authors = in.here(m.ApprovedBy), in.here(m.Authors)
+	}
+	return merges
 }
 
 func (in Input) here(principals []string) []string { return here(in.Forge, principals) }

@@ -149,7 +149,7 @@ func Short(in Input, limit int) string {
 	r := in.Report
 	approve := ""
 	if what, line := shortApproveLine(in); line != "" {
-		approve = "\n" + cmp.Or(in.toApprove(what, line), in.Ask.shut()+"\n")
+		approve = "\n" + cmp.Or(in.toApprove(what, line), in.whyNobody()+"\n")
 	}
 	for _, body := range []string{
 		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in, true) + linkLine(in) + approve,

@@ -259,6 +259,8 @@ func coverRemark(r report.Report, c report.Cover) string {
 		return Inline(r.Op) + ", " + nameList(people(r.Approval.ApprovedBy), 3)
 	case c.By == nil:
 		return "covered"
+	case c.By.Op != "":
+		return Inline(c.By.Op)
 	}
 	for _, m := range r.Green.Merges {
 		if m.PR != nil && *m.PR == c.By.PR && len(m.ApprovedBy) > 0 {

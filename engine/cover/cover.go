@@ -1,172 +1,208 @@
-// Package cover decides whether an approval given for one plan covers another
-// plan of the same member, and which merge's approval covers which member of a
-// green commit. It compares plans and what they were made from; whether an
-// approval stands is the gate's to say.
+// Package cover decides whether approved plans cover a fresh one. A member is covered if it has
+// approved code, approved effects and eligible approvers. [Decide] is the rule, and the other
+// functions call it. Whether an approval is valid is decided by package gate.
 package cover
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// Side is one plan of every member, and what it was made from.
-type Side struct {
-	Doc *changeset.Document
-	// Sources is per member the hash of everything its plan was made from. A
-	// member that is missing, or "", equals no source.
-	Sources map[string]string
-	// SourcesV1 is Sources in version 1 of the hash, for approvals that were recorded with
-	// it. Only the fresh side needs it.
-	SourcesV1 map[string]string
-	// Code is per member what its plan executes. A member that is missing is
-	// taken to run anything; planners that run no code of the repository give
-	// the zero value.
-	Code map[string]terraform.RunsCode
-}
-
-// Status says whether a member may apply without an approval of its own.
-type Status string
-
-// The verdicts on a member.
-const (
-	Covered     Status = "covered"
-	Uncovered   Status = "uncovered"
-	NothingToDo Status = "nothing"
-)
-
-// Verdict is one member's coverage.
-type Verdict struct {
-	Member string
-	Status Status
-	By     *Merge // the merge whose approval covers it; nil unless Covered by one
-	Reason string // why it is uncovered, for people; empty otherwise
-}
-
-// Report is the coverage of every member of a plan, in the plan's order.
-type Report struct{ Members []Verdict }
-
-// Uncovered are the members that need an approval of their own.
-func (r Report) Uncovered() []Verdict {
-	var out []Verdict
-	for _, v := range r.Members {
-		if v.Status == Uncovered {
-			out = append(out, v)
-		}
-	}
-	return out
-}
-
-// Complete reports that every member is covered or has nothing to do.
-func (r Report) Complete() bool { return len(r.Uncovered()) == 0 }
-
-// Merge is one merge of the applied range whose plan was approved.
+// Merge is an approved plan: that of a merged pull request, or one that waited at a gate.
 type Merge struct {
-	PR       int
+	PR       int // 0 at a gate
 	Commit   string
 	Op, Gate string
-	Digest   digest.Digest // the approved document
-	// Revoked: the approval no longer stands. The merge covers nothing and still
-	// hides older approvals of the members it planned, so that taking back an
-	// approval never covers more.
+	Digest   digest.Digest // what was approved
+	// Revoked reports that the approval is not valid, and Invalid says why. It covers nothing, and
+	// still hides older approvals, so that a revocation never covers more.
 	Revoked bool
+	Invalid string
 	// LostReliance is the op that approved other code in the merge's sources, if that
 	// approval is no longer valid. Revoked is then set too.
 	LostReliance string
+	// AtGate marks the plan of an earlier green commit's gate. It hides no other approval.
+	AtGate bool
+	// History explains, by member, a source that is not the approved one.
+	History map[string]History
+	// Held says by member why an apply was stopped after this approval was given.
+	Held map[string]string
+	// Includes are the merges in this plan that have no valid approval of their own. Each needs
+	// Quorum of the Approvers, and at least one, not to be among its authors.
+	Includes  []Included
+	Approvers []string
+	Quorum    int
 	Side
 }
 
-// ByMerges checks each member of the fresh plan against the newest merge whose
-// approved document planned it. merges are newest first and hold only those that
-// were recorded approved. nothing names the members of which the planner itself
-// says that there is nothing to apply; see Nothing.
-func ByMerges(merges []Merge, fresh Side, nothing map[string]bool) Report {
+// Included is an unapplied merge that is part of a later plan.
+type Included struct {
+	Name    string // such as #20
+	Authors []string
+	Members []string // those whose inputs it changed; nil means any
+}
+
+// Changed reports whether the merge changed a member.
+func (i Included) Changed(member string) bool {
+	return i.Members == nil || slices.Contains(i.Members, member)
+}
+
+// Name identifies the approval in messages.
+func (m *Merge) Name() string {
+	if m.PR > 0 {
+		return fmt.Sprintf("#%d", m.PR)
+	}
+	return m.Op + " " + m.Gate
+}
+
+// Decide returns a verdict for each member of the fresh plan. approved is newest first. nothing
+// marks the members whose planner reports nothing to apply; see [Nothing].
+//
+// A member is compared with the newest merge that planned changes for it. A newer plan without
+// changes only approves its code.
+func Decide(approved []Merge, fresh Side, nothing map[string]bool) Report {
+	plans, unreadable := byMember(approved)
 	var report Report
-	newest, unread := newestOf(merges)
 	for _, m := range fresh.Doc.Members {
-		v := Verdict{Member: m.Member, Status: Uncovered}
-		by, planned := newest[m.Member]
-		switch {
-		case Nothing(fresh.Doc, m.Member, nothing[m.Member]):
-			v.Status = NothingToDo
-		case planned:
-			v.Status, v.By, v.Reason = byMerge(by, fresh, m.Member)
-		case unread != nil: // whether it planned the member cannot be told
-			v.Reason = fmt.Sprintf("the plan approved in #%d cannot be read", unread.PR)
-		default:
-			v.Reason = "no approved merge since the last apply planned it"
+		v := Verdict{Status: NothingToDo}
+		if !Nothing(fresh.Doc, m.Member, nothing[m.Member]) {
+			v = decideMember(plans[m.Member], unreadable, fresh.plan(m.Member))
 		}
+		v.Member = m.Member
 		report.Members = append(report.Members, v)
 	}
 	return report
 }
 
-// newestOf is per member the newest merge that planned it, as far back as the merges
-// can be read; unread is the first that cannot.
-func newestOf(merges []Merge) (newest map[string]*Merge, unread *Merge) {
-	newest = make(map[string]*Merge)
-	for i := range merges {
-		m := &merges[i]
-		if m.Doc == nil {
-			return newest, m
+// byMember lists each member's approvals, up to the first merge whose plan cannot be read.
+func byMember(approved []Merge) (plans map[string][]*Merge, unreadable *Merge) {
+	plans = map[string][]*Merge{}
+	for i := range approved {
+		m := &approved[i]
+		if m.Doc == nil && !m.AtGate {
+			return plans, m
 		}
-		for k := range m.Doc.Members {
-			name := m.Doc.Members[k].Member
-			if newest[name] == nil {
-				newest[name] = m
-			}
+		for _, planned := range cmp.Or(m.Doc, &changeset.Document{}).Members {
+			plans[planned.Member] = append(plans[planned.Member], m)
 		}
 	}
-	return newest, nil
+	return plans, nil
 }
 
-func byMerge(m *Merge, fresh Side, member string) (Status, *Merge, string) {
-	if m.LostReliance != "" {
-		return Uncovered, nil, LostRelianceReason(m.PR, m.LostReliance)
+func decideMember(approved []*Merge, unreadable *Merge, now memberPlan) Verdict {
+	var newest Verdict
+	var code *Merge // has no changes, and approves the fresh code
+	for _, m := range approved {
+		then := m.plan(now.Member.Member)
+		v := m.judge(then, now, code)
+		if v.Status == Covered || !m.AtGate && !then.idle() {
+			return v
+		}
+		if newest.Status == "" {
+			newest = v
+		}
+		if code == nil && then.idle() && m.objection(now.Member.Member).Status == "" && m.approvesSource(then, now) {
+			code = m
+		}
 	}
-	if m.Revoked {
-		return Uncovered, nil, fmt.Sprintf("the approval of #%d, which planned it last, was revoked", m.PR)
+	if unreadable != nil {
+		return refuse(CodeUnreadable, "the plan approved in "+unreadable.Name()+" cannot be read")
 	}
-	if ok, reason := PlanCoveredBy(m.Side, fresh, member); !ok {
-		return Uncovered, nil, reason
-	}
-	return Covered, m, ""
+	return cmp.Or(newest, refuse(CodeNotApproved, "no approved merge since the last apply planned it"))
 }
 
-// UnderApproval checks each member of a plan whose own digest was approved while
-// shown names the sources shown with it (SourcesHash; "" when the approval does
-// not say). Under other sources an equal digest alone covers only what it tells
-// completely (sources).
+// judge compares a member with one approval. code, if not nil, is a newer approval of its source.
+func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
+	if v := m.objection(now.Member.Member); v.Status != "" {
+		return v
+	}
+	if reason := notComparable(then.Member, now.Member); reason != "" {
+		return refuse(CodeIncomplete, reason)
+	}
+	if m.approvesSource(then, now) && m.otherDownload(then, now, nil) == "" {
+		code = nil
+	}
+	if reason := m.otherCode(then, now, code); reason != "" {
+		return refuse(CodeOtherCode, reason)
+	}
+	reason := otherEffects(then, now, nil)
+	behind := reason != "" && otherEffects(then, now, m.History[now.Member.Member].pending(now.Member.Member)) == ""
+	if reason != "" && !behind {
+		return refuse(CodeOtherEffects, reason)
+	}
+	return Verdict{Status: Covered, By: m, CodeBy: code, Behind: behind}
+}
+
+// objection returns why the approval cannot be used for a member, or the zero Verdict.
+func (m *Merge) objection(member string) Verdict {
+	switch {
+	case m.LostReliance != "":
+		return refuse(CodeInvalid, LostRelianceReason(m.PR, m.LostReliance))
+	case m.Revoked:
+		return refuse(CodeInvalid, "the approval of "+m.Name()+" does not count: "+cmp.Or(m.Invalid, "it was revoked"))
+	case m.Held[member] != "":
+		return refuse(CodeHeld, m.Held[member])
+	}
+	for _, other := range m.Includes {
+		outsiders := slices.DeleteFunc(slices.Clone(m.Approvers), func(approver string) bool {
+			return slices.ContainsFunc(other.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
+		})
+		if other.Changed(member) && len(outsiders) < max(1, m.Quorum) {
+			return refuse(CodeAuthor, fmt.Sprintf("the plan includes %s, which has no valid approval and needs one from someone who did not write it (%s did)", other.Name, strings.Join(other.Authors, ", ")))
+		}
+	}
+	return Verdict{}
+}
+
+// ByMerges is Decide.
+func ByMerges(merges []Merge, fresh Side, nothing map[string]bool) Report {
+	return Decide(merges, fresh, nothing)
+}
+
+// UnderApproval is Decide for a plan whose own digest was approved. shown is the approval's
+// hash of sources, or "" if it names none.
 func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {
 	approved := fresh
-	if shown != "" && shown == SourcesHash(fresh.SourcesV1) {
-		approved.Sources = fresh.SourcesV1
-		return ByApproved(approved, fresh, nothing)
-	}
-	if shown == "" || shown != SourcesHash(fresh.Sources) {
-		approved.Sources = nil
+	if !fresh.Has(shown) {
+		approved.Sources = map[string]string{}
+		for member := range fresh.Sources {
+			approved.Sources[member] = shown // "" is unknown, and any other text differs
+		}
 	}
 	return ByApproved(approved, fresh, nothing)
 }
 
-// ByApproved checks each member of a plan against one approved document.
+// ByApproved is Decide for one valid approval that is not a merge's.
 func ByApproved(approved, fresh Side, nothing map[string]bool) Report {
-	var report Report
-	for _, m := range fresh.Doc.Members {
-		v := Verdict{Member: m.Member, Status: NothingToDo}
-		if !Nothing(fresh.Doc, m.Member, nothing[m.Member]) {
-			ok, reason := PlanCoveredBy(approved, fresh, m.Member)
-			v.Status, v.Reason = Uncovered, reason
-			if ok {
-				v.Status = Covered
-			}
+	return decideOne(Merge{Side: approved}, fresh, nothing)
+}
+
+func decideOne(approved Merge, fresh Side, nothing map[string]bool) Report {
+	report := Decide([]Merge{approved}, fresh, nothing)
+	for i := range report.Members {
+		v := &report.Members[i]
+		if v.By = nil; v.Code == CodeNotApproved {
+			v.Reason = "the approved plan does not have it"
 		}
-		report.Members = append(report.Members, v)
 	}
 	return report
+}
+
+// PlanCoveredBy is ByApproved for one member. A member that the fresh plan lacks is covered.
+func PlanCoveredBy(approved, fresh Side, member string) (ok bool, reason string) {
+	m, there := fresh.Doc.Member(member)
+	if !there {
+		return true, ""
+	}
+	only := *fresh.Doc
+	only.Members, fresh.Doc = []changeset.Member{m}, &only
+	v := ByApproved(approved, fresh, nil).Members[0]
+	return v.Status == Covered, v.Reason
 }
 
 // Nothing reports that there is nothing to apply for a member. The planner's own
@@ -187,21 +223,4 @@ func Nothing(doc *changeset.Document, member string, plannerSaysNothing bool) bo
 // no-ops, and those too when they import.
 func changes(e changeset.Entry) bool {
 	return e.Importing || e.Action != changeset.Read && e.Action != changeset.NoOp
-}
-
-// SourcesHash is the hash of a sources map that a resolution carries, "" for an
-// empty map, which equals no other.
-func SourcesHash(sources map[string]string) string {
-	if len(sources) == 0 {
-		return ""
-	}
-	fields := make(map[string]digest.Value, len(sources))
-	for member, source := range sources {
-		fields[member] = digest.StringOf(source)
-	}
-	d, err := digest.Of("chant-sources", digest.ObjectOf(fields))
-	if err != nil {
-		return "" // only numbers can fail, and there are none
-	}
-	return d.String()
 }

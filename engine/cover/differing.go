@@ -2,13 +2,15 @@ package cover
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Differing names the attributes that two plans of the same changes set to different values, and
-// suggests the volatile setting. It returns "" if there are none.
+// Differing names the attributes that two plans of the same changes set to different values. It
+// returns "" if there are none.
 func Differing(approved, fresh []changeset.Entry) string {
 	type key struct{ member, address, deposed, path string }
 	then := map[key]changeset.Attribute{}
@@ -33,15 +35,19 @@ func Differing(approved, fresh []changeset.Entry) string {
 	if len(names) > most {
 		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
 	}
-	return "values differ in " + strings.Join(names, ", ") + VolatileAdvice
+	return "values differ in " + strings.Join(names, ", ")
 }
 
 // VolatileAdvice ends a sentence that names values which differ from the approved ones.
 const VolatileAdvice = "; if one differs in every plan, list it in the root's `volatile`"
 
-func withDiffering(reason string, then, now changeset.Part) string {
-	if reason == "" {
-		return ""
+var timeOfDay = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d`)
+
+// adviceFor suggests volatile only for values that differ by a timestamp, because the setting lets
+// any value through.
+func adviceFor(then, now digest.Value) string {
+	if timeOfDay.ReplaceAllString(then.String(), "") == timeOfDay.ReplaceAllString(now.String(), "") && !digest.Equal(then, now) {
+		return VolatileAdvice
 	}
-	return strings.TrimSuffix(reason+"; "+Differing(then.Entries, now.Entries), "; ")
+	return ""
 }

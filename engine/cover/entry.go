@@ -1,73 +1,140 @@
 package cover
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// uncoveredEntry is rule 7 over all entries of a member under an equal source:
-// the reason why the first uncovered one is not covered.
-func uncoveredEntry(approved, fresh []changeset.Entry) string {
-	type key struct{ address, deposed string }
-	known := make(map[key]changeset.Entry, len(approved))
-	for _, e := range approved {
-		known[key{e.Address, e.Deposed}] = e
+// change is an entry with its evidence.
+type change struct {
+	changeset.Entry
+
+	object string
+	values []terraform.ValueEvidence
+	// hasEvidence is that of the whole plan: an entry whose document shows everything has no values.
+	hasEvidence, attempted bool
+}
+
+type address struct{ resource, deposed string }
+
+func (p memberPlan) changes() map[address]change {
+	all := make(map[address]change, len(p.Entries))
+	for _, e := range p.Entries {
+		all[address{e.Address, e.Deposed}] = change{Entry: e, object: e.ID, hasEvidence: p.evidence != nil, attempted: p.attempted}
 	}
-	for _, now := range fresh {
-		if !changes(now) {
-			continue
+	for _, r := range cmp.Or(p.evidence, &terraform.Evidence{}).Resources {
+		if c, found := all[address{r.Address, r.Deposed}]; found {
+			c.object, c.values = r.Object, r.Values
+			all[address{r.Address, r.Deposed}] = c
 		}
-		then, found := known[key{now.Address, now.Deposed}]
-		if !found && now.Action == changeset.Delete && now.Deposed != "" {
-			// A replacement that stopped half way left the old object deposed.
-			then, found = known[key{now.Address, ""}]
-		}
-		if !found {
-			return fmt.Sprintf("`%s`: %s was not in the approved plan", now.Address, now.Action)
-		}
-		if reason := uncoveredChange(then, now); reason != "" {
-			return fmt.Sprintf("`%s`: %s", now.Address, reason)
+	}
+	return all
+}
+
+// uncoveredEntry returns why the first change that none of the plans covers differs from the first
+// plan's, or "".
+func uncoveredEntry(approved []memberPlan, fresh memberPlan) string {
+	var shown []map[address]change
+	for _, p := range approved {
+		shown = append(shown, p.changes())
+	}
+	all := fresh.changes()
+	for _, e := range fresh.Entries {
+		now := all[address{e.Address, e.Deposed}]
+		now.Entry = e
+		if changes(e) && !slices.ContainsFunc(shown, func(s map[address]change) bool { return now.notAmong(s) == "" }) {
+			return fmt.Sprintf("`%s`: %s", e.Address, now.notAmong(shown[0]))
 		}
 	}
 	return ""
 }
 
+func (c change) notAmong(approved map[address]change) string {
+	then, found := approved[address{c.Address, c.Deposed}]
+	if !found && c.Action == changeset.Delete { // a replacement that stops half way deposes the old object
+		then, found = approved[address{c.Address, ""}]
+	}
+	if !found {
+		return string(c.Action) + " was not in the approved plan"
+	}
+	return uncoveredChange(then, c)
+}
+
+// remainder reports whether a change is what a started replacement leaves to do: the create after
+// its destroy, or the destroy of the deposed object after its create.
+func remainder(then, now change) bool {
+	if then.Action != changeset.Replace || !then.attempted {
+		return false
+	}
+	if createsFirst := then.Disruption == "replace"; createsFirst {
+		return now.Action == changeset.Delete && now.Deposed != ""
+	}
+	return now.Action == changeset.Create
+}
+
 // uncoveredChange compares one change with the approved one at its address.
-func uncoveredChange(then, now changeset.Entry) string {
-	half := then.Action == changeset.Replace && (now.Action == changeset.Create || now.Action == changeset.Delete)
+func uncoveredChange(then, now change) string {
+	half := remainder(then, now)
 	switch {
 	case then.Type != now.Type || then.Lexicon != now.Lexicon || then.Planner != now.Planner:
 		return fmt.Sprintf("it is %s of %s now, and was %s of %s when approved", now.Type, now.Planner, then.Type, then.Planner)
 	case then.Action != now.Action && !half:
 		return fmt.Sprintf("%s now, %s was approved", now.Action, then.Action)
+	case then.Deposed != now.Deposed && !half:
+		return "the delete of a deposed object was not in the approved plan"
 	case now.Importing && !then.Importing:
 		return "an import was not in the approved plan"
 	case !half && rank(now.Disruption) > rank(then.Disruption):
-		return fmt.Sprintf("the %s is %s now, %s was approved", now.Action, shownDisruption(now), shownDisruption(then))
+		return fmt.Sprintf("the %s is %s now, %s was approved", now.Action, shownDisruption(now.Entry), shownDisruption(then.Entry))
 	case now.Region != then.Region && now.Region != "" && then.Region != "":
 		return fmt.Sprintf("in region %s now, %s was approved", now.Region, then.Region)
 	case now.Scope != then.Scope:
 		return fmt.Sprintf("in %q now, %q was approved", now.Scope, then.Scope)
-	case now.ID != then.ID && now.ID != "" && then.ID != "": // another object would be changed or lost
-		return fmt.Sprintf("it is %q now, %q was approved", now.ID, then.ID)
 	}
-	written := make(map[string]changeset.Attribute, len(then.Attributes))
-	for _, a := range then.Attributes {
-		written[a.Path] = a
-	}
-	for _, a := range now.Attributes {
-		approved, found := written[a.Path]
-		if !found {
-			if half && now.Action == changeset.Create {
-				continue // a create writes every attribute, also those the replacement keeps
-			}
-			return fmt.Sprintf("`%s` was not written by the approved plan", a.Path)
+	return cmp.Or(otherObject(then, now), uncoveredAttributes(then, now, half))
+}
+
+// lacksEvidence ends the reason for a difference that an earlier release's approval cannot rule out.
+const lacksEvidence = ", because an earlier version of chant stored the approval"
+
+func otherObject(then, now change) string {
+	approved := then.object
+	if approved == "" && now.hasEvidence && !then.hasEvidence {
+		// The document has the ID of a replaced object, and the old values of an updated one.
+		approved, _ = then.attribute("id").before.Text()
+		if approved == "" && now.object != "" && (now.Action != changeset.Update && now.Action != changeset.Replace || now.Importing) {
+			return "it is not known which object was approved" + lacksEvidence
 		}
-		if reason := uncoveredAttribute(approved, a, !half); reason != "" {
+	}
+	if approved != "" && now.object != "" && approved != now.object {
+		return fmt.Sprintf("the object is %s now, %s was approved", shownObject(now.object), shownObject(approved))
+	}
+	return ""
+}
+
+func uncoveredAttributes(then, now change, half bool) string {
+	for _, a := range now.Attributes {
+		approved, fresh := then.attribute(a.Path), now.attribute(a.Path)
+		switch {
+		case !approved.written && (!half || approved.path == ""):
+			return fmt.Sprintf("`%s` is %s now, and the approved plan did not write it", a.Path, fresh)
+		case now.hasEvidence && !then.hasEvidence && approved.after.isUnknown() && fresh.after.hasParts():
+			return fmt.Sprintf("it is not known which parts of `%s` were shown%s", a.Path, lacksEvidence)
+		}
+		if reason := uncoveredAttribute(approved, fresh, !half); reason != "" {
 			return reason
+		}
+	}
+	if now.Action != changeset.Create {
+		return "" // an attribute that is left out retains its value, which is fewer changes
+	}
+	for _, path := range then.paths() {
+		if approved := then.attribute(path); !now.attribute(path).written && !approved.sensitive && !approved.after.covers(value{}) {
+			return fmt.Sprintf("`%s` is not set now, %s was approved", path, approved)
 		}
 	}
 	return ""
@@ -95,48 +162,4 @@ func shownDisruption(e changeset.Entry) string {
 		return "not disruptive"
 	}
 	return e.Disruption
-}
-
-// uncoveredAttribute compares one written attribute. compareBefore: the change
-// starts from a value, which must be the one the approver saw; the half of a
-// replacement that is left does not.
-func uncoveredAttribute(then, now changeset.Attribute, compareBefore bool) string {
-	switch {
-	case now.Sensitive && !then.Sensitive:
-		return fmt.Sprintf("`%s` is sensitive now, but was not when approved", now.Path)
-	case now.Sensitive:
-		return ""
-	case then.Sensitive:
-		return fmt.Sprintf("`%s` was sensitive when it was approved, so its value was not seen", now.Path)
-	case compareBefore && !equalOrNull(then.Before, now.Before):
-		return fmt.Sprintf("`%s` has changed: it is %s now, and was %s when approved", now.Path, shown(now.Before), shown(then.Before))
-	case then.Unknown:
-		return ""
-	case now.Unknown:
-		return fmt.Sprintf("`%s` is known only after apply, and %s was approved", now.Path, shown(then.After))
-	case !equalOrNull(then.After, now.After):
-		return fmt.Sprintf("`%s` is %s now, %s was approved", now.Path, shown(now.After), shown(then.After))
-	}
-	return ""
-}
-
-// equalOrNull is exact equality in which null and absent are alike.
-func equalOrNull(a, b digest.Value) bool {
-	return a.IsNull() && b.IsNull() || digest.Equal(a, b)
-}
-
-// shown is a value as a reason quotes it: JSON, cut to what a table can hold.
-func shown(v digest.Value) string {
-	if v.IsNull() {
-		return "not set"
-	}
-	text, err := v.MarshalJSON()
-	if err != nil {
-		return "a value that cannot be shown"
-	}
-	const most = 60
-	if runes := []rune(string(text)); len(runes) > most {
-		return strings.TrimSpace(string(runes[:most])) + "..."
-	}
-	return string(text)
 }

@@ -90,13 +90,12 @@ func effects(approved, fresh changeset.SideEffect) func(a, f *changeset.Part) {
 	}
 }
 
-// soundness: PR 1 approved at digest D; PR 2 changes a provisioner's command, the
-// expression behind an unknown value, or a provider's region, and merges
-// unapproved: terraform's plan digest is still D.
-func TestSourceChangedUnderAnEqualDigest(t *testing.T) {
+// A digest does not show a provisioner's command, the expression behind an unknown value, or a
+// provider's region.
+func TestAnEqualDigestWithoutSources(t *testing.T) {
 	t.Parallel()
 	plain := []changeset.Entry{entry("a.x", changeset.Update, write("n", "1", "2"))}
-	moved := func(_, f *Side) { f.Sources = map[string]string{net: "source-2"} }
+	moved := func(a, _ *Side) { a.Sources = nil }
 	code := func(c terraform.RunsCode) func(a, f *Side) {
 		return func(a, f *Side) {
 			moved(a, f)
@@ -105,6 +104,7 @@ func TestSourceChangedUnderAnEqualDigest(t *testing.T) {
 	}
 	provisioner := terraform.RunsCode{Provisioners: []terraform.Provisioner{{Address: "a.x", Type: "local-exec"}}}
 	cases := []coverCase{
+		{name: "another source is not covered, whatever the plan shows", approved: plain, fresh: plain, equal: true, sides: func(_, f *Side) { f.Sources[net] = "source-2" }, why: "sources differ"},
 		{name: "a plan that tells everything is covered by an equal digest", approved: plain, fresh: plain, equal: true, sides: moved},
 		{name: "a provisioner may run another command", approved: plain, fresh: plain, equal: true, sides: code(provisioner), why: "provisioner"},
 		{name: "a provisioner that was approved may have run another command", approved: plain, fresh: plain, equal: true, sides: func(a, f *Side) {
@@ -147,7 +147,7 @@ func TestASubsetIsCoveredOnlyUnderAnEqualSource(t *testing.T) {
 	}
 	runCases(t, []coverCase{
 		{name: "fewer changes than approved, equal source", approved: both, fresh: both[:1]},
-		{name: "fewer changes than approved, another source", approved: both, fresh: both[:1], sides: func(_, f *Side) { f.Sources[net] = "source-2" }, why: "not exactly the approved"},
+		{name: "fewer changes than approved, another source", approved: both, fresh: both[:1], sides: func(_, f *Side) { f.Sources[net] = "source-2" }, why: "sources differ"},
 	})
 }
 
@@ -161,18 +161,18 @@ func TestNumbersTheDigestRounds(t *testing.T) {
 		return func(a, f *changeset.Part) { a.Inexact, f.Inexact = then, now }
 	}
 	hidden := inexact("", true)
-	otherSource := func(_, f *Side) { f.Sources[net] = "source-2" }
+	otherSource := func(a, _ *Side) { a.Sources = nil }
 	secretly := []changeset.Entry{entry("a.x", changeset.Update, secret("n"))}
 	runCases(t, []coverCase{
 		{name: "equal numbers are equal", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740993", false))},
-		{name: "equal numbers are equal under another source too", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740993", false)), sides: otherSource},
+		{name: "equal numbers are equal without a source too", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740993", false)), sides: otherSource},
 		{name: "numbers that share a double are not equal", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), inexact("9007199254740992.5", false)), why: "by less than the digest"},
 		{name: "a number that is exact now is not the one approved", approved: same, fresh: same, equal: true, change: set(inexact("9007199254740993", false), nil), why: "too large"},
 		{name: "a number that was exact is not the one of now", approved: same, fresh: same, equal: true, change: set(nil, inexact("9007199254740993", false)), why: "by less than the digest"},
 		{name: "a hidden number is covered by the rule for sensitive values under an equal source", approved: secretly, fresh: secretly, equal: true, change: set(hidden, hidden)},
 		{name: "a hidden number in a value shown is not covered by an equal digest", approved: same, fresh: []changeset.Entry{entry("a.x", changeset.Update, write("n", "1", "3"))}, equal: true, change: set(hidden, hidden), why: "`n`"},
-		{name: "a hidden number is not covered under another source", approved: same, fresh: same, equal: true, change: set(hidden, hidden), sides: otherSource, why: "not exactly the approved"},
-		{name: "one hidden number among others is not covered under another source", approved: same, fresh: same, equal: true, change: set(slices.Concat(hidden, inexact("9007199254740993", false)), slices.Concat(hidden, inexact("9007199254740993", false))), sides: otherSource, why: "not exactly the approved"},
+		{name: "a hidden number is not covered without a source", approved: same, fresh: same, equal: true, change: set(hidden, hidden), sides: otherSource, why: "not exactly the approved"},
+		{name: "one hidden number among others is not covered without a source", approved: same, fresh: same, equal: true, change: set(slices.Concat(hidden, inexact("9007199254740993", false)), slices.Concat(hidden, inexact("9007199254740993", false))), sides: otherSource, why: "not exactly the approved"},
 		{name: "attributes compare exactly where digests differ", approved: []changeset.Entry{entry("a.x", changeset.Create, changeset.Attribute{Path: "n", After: number(t, "9007199254740993")})}, fresh: []changeset.Entry{entry("a.x", changeset.Create, changeset.Attribute{Path: "n", After: number(t, "9007199254740992")})}, why: "`n`"},
 		{name: "a number spelled otherwise is the same number", approved: []changeset.Entry{entry("a.x", changeset.Create, changeset.Attribute{Path: "n", After: number(t, "1.0")})}, fresh: []changeset.Entry{entry("a.x", changeset.Create, changeset.Attribute{Path: "n", After: number(t, "1")})}},
 	})

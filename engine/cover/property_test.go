@@ -163,20 +163,11 @@ func TestNoKnownValueIsCoveredThatNobodySaw(t *testing.T) {
 	})
 }
 
-// openlyUnknown: the approver saw that the value was not known yet, or approved
-// a replacement of which this is the create that is left and which keeps it.
+// openlyUnknown reports whether the approver saw that the value was not known yet.
 func openlyUnknown(approved *changeset.Document, e changeset.Entry, path string) bool {
-	for _, then := range approved.Entries {
-		if then.Address != e.Address {
-			continue
-		}
-		i := slices.IndexFunc(then.Attributes, func(a changeset.Attribute) bool { return a.Path == path })
-		if i < 0 {
-			return then.Action == changeset.Replace && e.Action == changeset.Create
-		}
-		return then.Attributes[i].Unknown
-	}
-	return false
+	return slices.ContainsFunc(approved.Entries, func(then changeset.Entry) bool {
+		return then.Address == e.Address && slices.ContainsFunc(then.Attributes, func(a changeset.Attribute) bool { return a.Path == path && a.Unknown })
+	})
 }
 
 func anyMerges(t *rapid.T) []Merge {
@@ -184,6 +175,7 @@ func anyMerges(t *rapid.T) []Merge {
 	for i := range merges {
 		members := rapid.SampledFrom([][]string{{net}, {"app"}, {net, "app"}}).Draw(t, "members")
 		merges[i] = Merge{PR: len(merges) - i, Revoked: rapid.IntRange(0, 3).Draw(t, "revoked") == 0, Side: anySide(t, members...)}
+		merges[i].AtGate = rapid.IntRange(0, 3).Draw(t, "at a gate") == 0
 	}
 	return merges
 }
@@ -205,26 +197,18 @@ func TestMoreRevocationsNeverCover(t *testing.T) {
 	})
 }
 
-// A merge that did not plan a member, or is older than the newest that did,
-// decides nothing about it. More than that cannot hold: a newer merge that
-// planned the member takes the place of the older one, covered or not.
-func TestOnlyTheNewestMergeThatPlannedAMemberDecides(t *testing.T) {
+// Merges that are older than the newest one with changes for a member decide nothing about it.
+func TestTheNewestMergeWithChangesHidesOlderOnes(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		merges, fresh := anyMerges(t), anySide(t, net, "app")
-		for _, v := range ByMerges(merges, fresh, nil).Members {
-			newest := slices.IndexFunc(merges, func(m Merge) bool {
-				_, planned := m.Doc.Member(v.Member)
-				return planned
-			})
-			var alone []Merge
-			if newest >= 0 {
-				alone = merges[newest : newest+1]
+		for i, v := range Decide(merges, fresh, nil).Members {
+			newest := slices.IndexFunc(merges, func(m Merge) bool { return !m.AtGate && slices.ContainsFunc(m.Doc.EntriesOf(v.Member), changes) })
+			if newest < 0 {
+				continue
 			}
-			for _, again := range ByMerges(alone, fresh, nil).Members {
-				if again.Member == v.Member && again.Status != v.Status {
-					t.Fatalf("%s is %s by all merges and %s by the newest that planned it", v.Member, v.Status, again.Status)
-				}
+			if again := Decide(merges[:newest+1], fresh, nil).Members[i]; again.Status != v.Status {
+				t.Fatalf("%s is %s by all merges and %s without the older ones", v.Member, v.Status, again.Status)
 			}
 		}
 	})

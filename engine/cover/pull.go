@@ -2,11 +2,10 @@ package cover
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // History explains why a member's source is not the one that was approved.
@@ -23,6 +22,8 @@ type Other struct {
 	// Approved is the plan of a valid approval of this code for the member and environment,
 	// or nil. Having had nothing to apply is no approval.
 	Approved *changeset.Document
+	// Evidence is the member's in that plan, if it has any.
+	Evidence *terraform.Evidence
 	// Pending reports that the change was not applied when the later plan began, which may include it.
 	Pending bool
 }
@@ -32,12 +33,38 @@ func (h History) AllApproved() bool {
 	return h.OwnChangesApproved && !slices.ContainsFunc(h.Others, func(o Other) bool { return o.Approved == nil })
 }
 
+// downloads returns the modules and providers that the other approvals had. One without evidence
+// approves those that its code pins.
+func (h History) downloads(now memberPlan) (all []terraform.Download) {
+	for _, o := range h.Others {
+		if o.Evidence != nil {
+			all = append(all, o.Evidence.Downloads...)
+		} else {
+			all = append(all, slices.DeleteFunc(slices.Clone(now.downloads()), func(d terraform.Download) bool { return !d.Pinned })...)
+		}
+	}
+	return all
+}
+
+// pending returns the approved plans of the changes that apply before this one.
+func (h History) pending(member string) (plans []memberPlan) {
+	for _, o := range h.Others {
+		if o.Pending && o.Approved != nil {
+			part, _ := partOf(o.Approved, member)
+			plans = append(plans, memberPlan{Part: part, evidence: o.Evidence})
+		}
+	}
+	return plans
+}
+
 // Pull is how an approval of a pull request relates to a later plan of it.
 type Pull struct {
 	Report
 
 	// Sources are those of the later plan that count as approved, by member.
 	Sources map[string]string
+	// Downloads are those of the later plan that only other approvals had, by member.
+	Downloads map[string][]terraform.Download
 	// Behind lists the members that are covered only once pending changes have been applied.
 	Behind []string
 }
@@ -50,69 +77,40 @@ func (p Pull) coversAny() bool {
 	return slices.ContainsFunc(p.Members, func(v Verdict) bool { return v.Status == Covered })
 }
 
-// ByPull compares a later plan of a pull request with the approved one. Members that wait for
-// a value get no verdict, because a round decides them.
+// ByPull is ForPull for an approval that includes no other merge.
 func ByPull(approved, fresh Side, nothing map[string]bool, history map[string]History) Pull {
-	p := Pull{Sources: map[string]string{}}
-	for _, m := range fresh.Doc.Members {
-		if _, planned := approved.Doc.Member(m.Member); planned && (sameSource(approved, fresh, m.Member) || history[m.Member].AllApproved()) {
-			p.Sources[m.Member] = fresh.Sources[m.Member]
+	return ForPull(Merge{Side: approved, History: history}, fresh, nothing)
+}
+
+// ForPull is Decide for a later plan of an approved pull request. Members that wait for a value get
+// no verdict, because a round decides them.
+func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {
+	p := Pull{Sources: map[string]string{}, Downloads: map[string][]terraform.Download{}}
+	for _, v := range decideOne(approved, fresh, nothing).Members {
+		then, now := approved.plan(v.Member), fresh.plan(v.Member)
+		if then.Member.Member != "" && approved.approvesSource(then, now) {
+			p.Sources[v.Member] = now.source
+			for _, d := range approved.History[v.Member].downloads(now) {
+				if slices.Contains(now.downloads(), d) && !slices.Contains(slices.Concat(then.downloads(), p.Downloads[v.Member]), d) {
+					p.Downloads[v.Member] = append(p.Downloads[v.Member], d)
+				}
+			}
 		}
-	}
-	approved = approved.WithSources(p.Sources)
-	for _, m := range fresh.Doc.Members {
-		if m.ReadsUnknown() {
-			continue
+		if v.Behind {
+			p.Behind = append(p.Behind, v.Member)
 		}
-		v := Verdict{Member: m.Member, Status: Covered}
-		switch ok, reason := PlanCoveredBy(approved, fresh, m.Member); {
-		case ok:
-		case Nothing(fresh.Doc, m.Member, nothing[m.Member]):
-			v.Status = NothingToDo
-		case coveredBehind(approved.Doc, fresh.Doc, m.Member, history[m.Member]):
-			p.Behind = append(p.Behind, m.Member)
-		default:
-			v.Status, v.Reason = Uncovered, reason
+		if !now.Member.ReadsUnknown() {
+			p.Members = append(p.Members, v)
 		}
-		p.Members = append(p.Members, v)
 	}
 	return p
-}
-
-// coveredBehind reports whether a plan is covered apart from what pending changes will apply.
-func coveredBehind(approved, fresh *changeset.Document, member string, h History) bool {
-	then, planned := partOf(approved, member)
-	now, _ := partOf(fresh, member)
-	if !planned || !h.AllApproved() || notComparable(then.Member, now.Member) != "" {
-		return false
-	}
-	all := len(now.Entries)
-	for _, o := range h.Others {
-		theirs := map[string][]changeset.Entry{}
-		for _, e := range o.Approved.EntriesOf(member) {
-			theirs[e.Address] = append(theirs[e.Address], e)
-		}
-		now.Entries = slices.DeleteFunc(slices.Clone(now.Entries), func(e changeset.Entry) bool {
-			return o.Pending && changes(e) && uncoveredEntry(theirs[e.Address], []changeset.Entry{e}) == ""
-		})
-	}
-	return len(now.Entries) < all && ofOneSource(then, now) == ""
-}
-
-// WithSources returns the side as if some members had been planned from other sources.
-func (s Side) WithSources(sources map[string]string) Side {
-	merged := make(map[string]string, len(s.Sources))
-	maps.Copy(merged, s.Sources)
-	maps.Copy(merged, sources)
-	s.Sources = merged
-	return s
 }
 
 // OtherSources lists the members of both plans whose sources differ.
 func OtherSources(approved, fresh Side) []string {
 	var names []string
 	for _, m := range fresh.Doc.Members {
-		if _, planned := approved.Doc.Member(m.Member); planned && !sameSource(approved, fresh, m.Member) {
+		if _, planned := approved.Doc.Member(m.Member); planned && !sameSource(approved.plan(m.Member), fresh.plan(m.Member)) {
 			names = append(names, m.Member)
 		}
 	}
@@ -132,6 +130,3 @@ func Shows(doc *changeset.Document, member string) bool {
 func LostRelianceReason(pr int, op string) string {
 	return fmt.Sprintf("#%d was approved without the code of %s, whose own approval is no longer valid", pr, op)
 }
-
-// BySource reports whether a member is uncovered because its source is not the approved one.
-func (v Verdict) BySource() bool { return strings.HasPrefix(v.Reason, otherSourceNote) }

@@ -89,7 +89,7 @@ func (s PlanShape) Covers(plan changeset.Part) (ok bool, reason string) {
 	if reason := notComparable(s.Member, plan.Member); reason != "" {
 		return false, reason
 	}
-	if reason := ofOneSource(s.Part, plan); reason != "" {
+	if reason := otherEffects(memberPlan{Part: s.Part}, memberPlan{Part: plan}, nil); reason != "" {
 		return false, reason
 	}
 	type key struct{ address, deposed string }

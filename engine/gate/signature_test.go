@@ -53,12 +53,12 @@ func TestOneKeyIsOnePerson(t *testing.T) {
 	}
 }
 
-func TestASignedApprovalIsNotWaivedForAPlanThatHidesNothing(t *testing.T) {
+func TestASignedApprovalMustNameItsSources(t *testing.T) {
 	t.Parallel()
 	q, f := signedGate(t)
 	f.Lines[0] = f.Lines[0].WithSignature("", "a")
-	f.Plan.Sources, f.Plan.Code = map[string]string{"net": "two"}, map[string]terraform.RunsCode{"net": {}}
-	if v := Decide(q, f); v.Code != CodeOtherSources {
+	f.Lines[0].Sources, f.Plan.Code = "", map[string]terraform.RunsCode{"net": {}}
+	if v := Decide(q, f); v.Code != CodeNoSources {
 		t.Errorf("signed: %+v", v.Reason)
 	}
 	if q.Rule = (project.ApprovalRule{}); !Decide(q, f).Open {

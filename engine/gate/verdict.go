@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/cover"
@@ -183,18 +184,27 @@ func (v *Verdict) compare(q Query, f Facts) (reason Reason) {
 	case !d.Satisfied:
 		reason = q.otherDigest(*v.Basis)
 	case f.Pull != nil:
-		reason = otherSources(*v.Basis)
+		reason = firstReason(includesOwnChange(f.Pull.Report), otherSources(*v.Basis))
 	case f.Plan != nil:
 		v.Cover, reason = q.checkPlan(*f.Plan, *v.Basis)
 	}
 	return reason
 }
 
+// includesOwnChange explains a plan that lacks only an approver who wrote none of it.
+func includesOwnChange(r cover.Report) Reason {
+	uncovered := r.Uncovered()
+	if len(uncovered) == 0 || slices.ContainsFunc(uncovered, func(v cover.Verdict) bool { return v.Code != cover.CodeAuthor }) {
+		return Reason{}
+	}
+	return Reason{Code: CodeAuthor, Message: uncovered[0].Reason}
+}
+
 // checkPlan is Plan.Check. A signed approval is only for the sources that it names, even if the digest
 // shows everything.
 func (q Query) checkPlan(p Plan, approval Record) (cover.Report, Reason) {
 	report, reason := p.Check(approval)
-	if reason.Code == "" && q.Rule.Signed() && approval.Sources != cover.SourcesHash(p.Sources) {
+	if reason.Code == "" && q.Rule.Signed() && !p.Has(approval.Sources) {
 		reason = otherSources(approval)
 	}
 	return report, reason

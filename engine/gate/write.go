@@ -73,7 +73,7 @@ type Act struct {
 type Approval struct {
 	Act
 	Digest          digest.Digest
-	Sources         string // cover.SourcesHash of the plan shown
+	Sources         string // cover.Side.Hash of the plan shown
 	Head, Base      string // the commits that a pull request was planned from
 	Agent           bool   // mcp and acp are agents whatever this says
 	Roles           []string

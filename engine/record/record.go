@@ -56,6 +56,15 @@ type Merge struct {
 	ReliesOn        []Reliance        `json:"reliesOn,omitempty"`
 	// Uncovered says by member why the pull request's approval did not count.
 	Uncovered map[string]Uncovered `json:"uncovered,omitempty"`
+	// Evidence is the hash of the approved sources and evidence, if the plan has any. Downloads
+	// are the modules and providers that only the approvals in ReliesOn had.
+	Evidence  string                          `json:"evidence,omitempty"`
+	Downloads map[string][]terraform.Download `json:"downloads,omitempty"`
+	// Changed lists the members whose inputs the commit changed. It is empty if that is not known.
+	Changed []string `json:"changed,omitempty"`
+	// Provisional reports that a plan failed for a reason that may be temporary. The record is
+	// replaced if a later try succeeds.
+	Provisional bool `json:"provisional,omitempty"`
 }
 
 // Direct reports that no pull request is known to have added the commit.
@@ -133,6 +142,17 @@ type Attempt struct {
 	// Started are the commits of earlier attempts that did not finish either, oldest
 	// first (Unfinished).
 	Started []string `json:"started,omitempty"`
+	// ApprovedBy are the approvers of what this attempt and those before it have applied.
+	ApprovedBy []string `json:"approvedBy,omitempty"`
+	// Hold is set if the attempt was cancelled.
+	Hold *Hold `json:"hold,omitempty"`
+}
+
+// Hold stops the approvals given before it from applying some members at a newer commit.
+type Hold struct {
+	Members   []string `json:"members"`
+	Reason    string   `json:"reason"`
+	Timestamp string   `json:"timestamp"`
 }
 
 // JSON is the record as stored: 2 spaces, final LF, no null lists.

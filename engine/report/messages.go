@@ -103,6 +103,10 @@ func NotAReviewerMessage(refusals []gate.Refusal) string {
 // NeedsEligibleApprover is the next step where an approval does not count.
 const NeedsEligibleApprover = "An eligible approver must approve the same plan."
 
+// WithoutOutsider is the way out of a green commit's gate if everyone who may approve is an author.
+const WithoutOutsider = "If no one else can approve, open a pull request that changes the same roots, even by a comment, " +
+	"and have its plan approved; or revert the change."
+
 // SomebodyElse is the earlier wording of NeedsEligibleApprover.
 //
 // Deprecated: Use NeedsEligibleApprover.

@@ -6,6 +6,7 @@ package report
 
 import (
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/graph"
@@ -116,6 +117,8 @@ type Approval struct {
 	// Code says why the gate is closed, and Rejected why each of its approvals does not count.
 	Code     gate.Code        `json:"reasonCode,omitempty"`
 	Rejected []gate.Rejection `json:"rejected,omitempty"`
+	// Includes are the unapplied merges that a pull request's plan includes, newest first.
+	Includes []Merge `json:"includes,omitempty"`
 }
 
 // MemberStatus is how one member ended.
@@ -185,6 +188,10 @@ type Merge struct {
 	PR         *int           `json:"pr"`       // null when no pull request merged it
 	Approved   *digest.Digest `json:"approved"` // null when no approval stands for it
 	ApprovedBy []string       `json:"approvedBy,omitempty"`
+	// Invalid says why an approval that was recorded with the merge no longer counts.
+	Invalid string `json:"invalid,omitempty"`
+	// Authors is set under the review rule, if the merge needs an approver who is not one of them.
+	Authors []string `json:"authors,omitempty"`
 }
 
 // CoverStatus says whether a member may apply without an approval of its own.
@@ -204,12 +211,14 @@ type Cover struct {
 	By     *CoverBy    `json:"by,omitempty"`
 	Reason string      `json:"reason,omitempty"` // why not, for people
 	Diff   string      `json:"diff,omitempty"`   // link to the changes that Reason names
+	Code   cover.Code  `json:"reasonCode,omitempty"`
 }
 
 // CoverBy names the approval that covers a member.
 type CoverBy struct {
-	PR     int           `json:"pr"`
+	PR     int           `json:"pr"` // 0 for the gate of an earlier green commit
 	Digest digest.Digest `json:"digest"`
+	Op     string        `json:"op,omitempty"` // of that gate
 }
 
 // WaveStatus is how a wave or round stands.

@@ -83,7 +83,7 @@ func (r Record) Accept(p Plan, ledger Approved) (covered cover.Report, reason st
 	}
 	switch r.Apply().Via {
 	case record.ViaMerges:
-		covered = cover.ByMerges(ledger.Merges, p.Side, nothing)
+		covered = cover.Decide(ledger.Merges, p.Side, nothing)
 	case record.ViaRelease:
 		covered = byGates(ledger.Gates, p, nothing)
 	default:

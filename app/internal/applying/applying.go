@@ -74,6 +74,13 @@ type Apply struct {
 	Tried  []string       `json:"tried,omitempty"` // see PlanInput
 	Report report.Report  `json:"report"`
 	Merges []record.Merge `json:"merges,omitempty"` // of the range, newest first
+	// Unfinished is the previous attempt, if it did not finish.
+	Unfinished *record.Attempt `json:"unfinished,omitempty"`
+	// EarlierApprovals counts the approvals at the gates of the range's earlier commits.
+	EarlierApprovals int `json:"earlierApprovals,omitempty"`
+	// Approvers has the approvers of each key in a pass's Covering. Earlier has those keys that are gates.
+	Approvers map[string][]string `json:"approvers,omitempty"`
+	Earlier   []record.Gate       `json:"earlier,omitempty"`
 	// Before has the results of earlier applies of the same commit.
 	Before Before `json:"before"`
 	// ComponentGates are the components' own gates that were checked, each with the plans behind
@@ -166,6 +173,9 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 		return nil, nil, err
 	}
 	if err := storeBase(ctx, in, t); err != nil {
+		return nil, nil, err
+	}
+	if a.Unfinished, err = unfinishedAttempt(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
 	session, err := planTarget(ctx, st, in, t, a)

@@ -128,11 +128,11 @@ func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (b
 	p := &Pass{Set: set, Asked: &at, Component: g.Component.Name}
 	a.ComponentGates = append(slices.DeleteFunc(a.ComponentGates, func(old *Pass) bool { return old.Asked.Gate == at.Gate }), p)
 	slices.SortFunc(a.ComponentGates, func(x, y *Pass) int { return strings.Compare(x.Asked.Gate, y.Asked.Gate) })
-	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, at, set)
+	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, at, set.Document)
 	if err != nil {
 		return false, err
 	}
-	q.Plan = gatePlan(set)
+	q.Plan, q.Attempted = gatePlan(set), a.attempted()
 	answer, err := q.AtStep(declared).AskFor(ctx, members)
 	if answer.Warning != "" {
 		a.Warnings = lists.Union(a.Warnings, []string{answer.Warning})

@@ -2,6 +2,8 @@ package applying
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -30,7 +32,7 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if taken || err != nil {
 		return err
 	}
-	covered := cover.ByMerges(merges, a.Set.Side(), a.Set.Nothing())
+	covered := cover.Decide(merges, a.Set.Side(), a.Set.NotRun())
 	if a.byComponents() {
 		covered = a.allowed(a.Set)
 	}
@@ -69,7 +71,7 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 		a.allow(record.ViaRelease, nil)
 		return nil
 	}
-	a.allow(record.ViaMerges, coveringOf(covered))
+	a.allow(record.ViaMerges, a.rely(covered))
 	return nil
 }
 
@@ -86,23 +88,39 @@ func allNothing(r cover.Report) bool {
 func coverRows(r cover.Report) []report.Cover {
 	rows := make([]report.Cover, 0, len(r.Members))
 	for _, v := range r.Members {
-		row := report.Cover{Member: v.Member, Status: report.CoverStatus(v.Status), Reason: v.Reason}
+		row := report.Cover{Member: v.Member, Status: report.CoverStatus(v.Status), Code: v.Code, Reason: v.Reason}
 		if v.By != nil {
 			row.By = &report.CoverBy{PR: v.By.PR, Digest: v.By.Digest}
+			if v.By.AtGate {
+				row.By.Op = v.By.Op
+			}
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-func coveringOf(r cover.Report) map[string][]string {
-	out := map[string][]string{}
+// rely notes the approvals that cover members, and returns them as Pass.Covering.
+func (a *Apply) rely(r cover.Report) map[string][]string {
+	covering := map[string][]string{}
+	if a.Approvers == nil {
+		a.Approvers = map[string][]string{}
+	}
 	for _, v := range r.Members {
-		if v.By != nil {
-			out[v.By.Commit] = append(out[v.By.Commit], v.Member)
+		for _, by := range []*cover.Merge{v.By, v.CodeBy} {
+			if by == nil {
+				continue
+			}
+			key := keyOf(by)
+			covering[key] = append(covering[key], v.Member)
+			if m := a.mergeAt(by.Commit); !by.AtGate && m != nil {
+				a.Approvers[key] = m.Approval.ApprovedBy
+			} else if a.Approvers[key] == nil {
+				a.Approvers[key], a.Earlier = by.Approvers, append(a.Earlier, record.Gate{Op: by.Op, Gate: by.Gate, Digest: by.Digest, Sources: by.Hash()})
+			}
 		}
 	}
-	return out
+	return covering
 }
 
 // allow records what authorises the apply.
@@ -116,5 +134,8 @@ func (a *Apply) allow(via string, covering map[string][]string) {
 		if len(covering[m.Commit]) > 0 {
 			a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, m.Approval.ApprovedBy)
 		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(covering)) {
+		a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, a.Approvers[key])
 	}
 }

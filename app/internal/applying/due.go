@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -14,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // ErrNotDue means that an apply with IfDue had no reason to run.
@@ -27,15 +29,17 @@ func Due(snap *ledger.Snapshot, t Target, member string) (record.Mark, bool, err
 		return mark, false, nil
 	}
 	env := t.Policy.Env.Name
-	_, merges, mergesErr := MergesOf(snap, t)
+	rows, merges, mergesErr := MergesOf(snap, t)
+	earlier, earlierErr := (&Apply{Policy: t.Policy, Prefix: t.Prefix, Member: member, Report: report.Report{Green: &report.Green{Merges: rows}}}).countEarlier(snap)
 	lines, linesErr := gating.GateLines(snap, t.Prefix, project.OpGreen(t.Commit, member))
 	attempt, _, attemptErr := repository.ReadProgress(snap, t.Prefix, env)
 	last, markErr := repository.ReadMark(snap, t.Prefix, env)
-	if err := errors.Join(mergesErr, linesErr, attemptErr, markErr); err != nil {
+	if err := errors.Join(mergesErr, earlierErr, linesErr, attemptErr, markErr); err != nil {
 		return mark, false, err
 	}
+	mark.Approvals = earlier
 	for _, m := range merges {
-		if m.Approved != nil {
+		if m.Approved != nil && !m.Provisional {
 			mark.Approvals++
 		}
 	}
@@ -90,13 +94,15 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 	return nil, fmt.Errorf("%w: %s", ErrNotDue, cmp.Or(t.Refusal, "the apply of "+project.Short(t.Commit)+" failed or is waiting, and there is no new approval"))
 }
 
-// recordMissing records the branch if the commit has no merge record, since no approval would cover it.
+// recordMissing records the branch if the commit has no merge record or one is provisional, since an
+// approval would be missing.
 func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	if m, err := repository.ReadMerge(snap, t.Prefix, in.Env, t.Commit); err != nil || m != nil {
+	_, merges, err := MergesOf(snap, t)
+	if err != nil || len(merges) > 0 && merges[0].Commit == t.Commit && !slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Provisional }) {
 		return err
 	}
 	defer repository.SetSnapshot(in.Site, nil)

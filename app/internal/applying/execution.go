@@ -30,6 +30,7 @@ type execution struct {
 	apply   *Apply
 	pass    *Pass             // the current one
 	session *planning.Session // open for applying
+	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
 	lease   *lease.Lease
 	line    []git.Commit
 }
@@ -40,6 +41,9 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 	if _, ex.line, err = in.Site.History(ctx, a.Branch); err == nil {
 		ex.session, err = session.Open(ctx, stage.ForApply)
 	}
+	if err == nil {
+		ex.reader, err = session.Open(ctx, stage.ForPlan)
+	}
 	return ex, err
 }
 
@@ -47,12 +51,12 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 func (ex *execution) executor() (*executor.Executor, error) {
 	a := ex.apply
 	return &executor.Executor{
-		Authorizer: executor.Authorizer{Check: ex.checkAuthority, GatesOpen: ex.gatesOpen},
-		Session:    ex.session, Outputs: ex.session.Outputs(), Lease: ex.lease, Rounds: true,
+		Authorizer: executor.Authorizer{Check: ex.checkAuthority, Approved: ex.checkLedger, GatesOpen: ex.gatesOpen},
+		Session:    ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
-	}, ex.session.ResetWorktrees(ex.pass.Set.Trees)
+	}, errors.Join(ex.session.ResetWorktrees(ex.pass.Set.Trees), ex.reader.ResetWorktrees(""))
 }
 
 // execute applies the saved plans and records the result.
@@ -113,6 +117,7 @@ func (ex *execution) claim(ctx context.Context) error {
 			Env: a.Policy.Env.Name, Commit: a.State.Commit, Base: a.State.Base,
 			Digest: a.State.Digest, Token: a.Token, StartedAt: gate.Timestamp(ex.Now()),
 			Rounds: a.heldForRounds(), Started: record.Unfinished(a.State.Commit, repository.SHAs(ex.line), attempt, applied),
+			ApprovedBy: a.earlierApprovers(),
 		}
 		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: mine.JSON()}}, nil
 	})
@@ -128,6 +133,11 @@ func (ex *execution) checkAuthority(ctx context.Context) (string, error) {
 	if reason, err := ex.stillGreen(ctx); err != nil || reason != "" {
 		return reason, err
 	}
+	return ex.checkLedger(ctx)
+}
+
+// checkLedger rereads the attempt record and the approvals, before a wave and before each step.
+func (ex *execution) checkLedger(ctx context.Context) (string, error) {
 	snap, err := ex.in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
 		return "", err

@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -27,7 +26,7 @@ import (
 func (ex *execution) finish(ctx context.Context) error {
 	a := ex.apply
 	ctx = context.WithoutCancel(ctx)
-	if err := ex.storeRounds(ctx); err != nil {
+	if err := ex.storeAttempt(ctx); err != nil {
 		return err
 	}
 	open, err := ex.lastGates(ctx)
@@ -113,7 +112,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		done.Digest = *approved
 	}
 	if via != record.ViaNothing {
-		done.Sources, done.Gates = cover.SourcesHash(a.Set.Sources), a.passedGates()
+		done.Sources, done.Gates = a.Set.Side().Hash(), a.passedGates()
 	}
 	written, err := site.Ledger.Update(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, done.Env)
@@ -166,6 +165,9 @@ func (a *Apply) passedGates() (gates []record.Gate) {
 	}
 	for _, g := range slices.Concat(a.mainGates(), a.Opened()) {
 		add(record.Gate{Op: a.opOf(g), Gate: g.Gate, Digest: g.Digest, Sources: g.Sources})
+	}
+	for _, g := range a.Earlier {
+		add(g)
 	}
 	for _, r := range a.Report.Rounds {
 		if len(r.ApprovedBy) > 0 {

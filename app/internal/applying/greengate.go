@@ -16,7 +16,7 @@ import (
 
 // decideGate decides the green commit's own gate for the whole plan.
 func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
-	q, err := questionAt(ctx, st, in.Site, a, Opened{Gate: t.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set)
+	q, err := questionAt(ctx, st, in.Site, a, Opened{Gate: t.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set.Document)
 	if err != nil {
 		return err
 	}
@@ -77,6 +77,9 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 		if message = report.NotCoveredMessage(op, gateName, now, covered, sign); a.Correction != nil {
 			message = a.driftMessage(covered, sign)
 		}
+	}
+	if out.Code == gate.CodeAuthor {
+		message += " " + report.WithoutOutsider
 	}
 	if out.Code == gate.CodeRevoked {
 		message = "At this gate, " + out.Message + ". " + message

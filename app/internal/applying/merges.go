@@ -2,6 +2,7 @@ package applying
 
 import (
 	"context"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -22,42 +23,47 @@ func invalidDependency(ctx context.Context, st *stage.Stage, site *repository.Si
 	return "", nil
 }
 
-// Relinked reports whether a commit that the apply took for a direct push has since been
-// recorded with its pull request.
+// Relinked reports whether a merge record has been completed since the apply read it: a direct push
+// has got its pull request, or a provisional record is final.
 func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
 	for _, then := range a.Merges {
 		now, err := repository.ReadMerge(snap, a.Prefix, then.Env, then.Commit)
-		if err != nil || now != nil && then.Direct() && !now.Direct() {
+		if err != nil || now != nil && (then.Direct() && !now.Direct() || then.Provisional && !now.Provisional) {
 			return err == nil, err
 		}
 	}
 	return false, nil
 }
 
-// readMerges loads the approved merges, newest first, and checks that each approval is still valid.
-// The report lists all merges.
+// readMerges loads the approved plans of the range, newest first. The report lists all merges.
 func readMerges(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, t Target, a *Apply) ([]cover.Merge, error) {
 	var err error
 	if a.Report.Green.Merges, a.Merges, err = MergesOf(snap, t); err != nil {
 		return nil, err
 	}
-	return coverMerges(ctx, st, site, snap, a)
+	if a.EarlierApprovals, err = a.countEarlier(snap); err != nil {
+		return nil, err
+	}
+	plans, err := approvedPlans(ctx, st, site, snap, a)
+	for _, p := range plans {
+		if m := a.mergeAt(p.Commit); p.Revoked && !p.AtGate && p.LostReliance == "" {
+			a.Report.Green.Merges[a.position(p.Commit)] = recording.RowOf(*m, false, p.Invalid)
+		}
+	}
+	return plans, err
 }
 
-// coverMerges returns the apply's approved merges.
-func coverMerges(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]cover.Merge, error) {
-	var out []cover.Merge
-	for _, m := range a.Merges {
-		if m.Approved == nil {
-			continue
-		}
-		merge, err := coverMerge(ctx, st, site, snap, a, m)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, merge)
+// mergeAt returns the record of a commit of the range, or nil.
+func (a *Apply) mergeAt(commit string) *record.Merge {
+	if i := slices.IndexFunc(a.Merges, func(m record.Merge) bool { return m.Commit == commit }); i >= 0 {
+		return &a.Merges[i]
 	}
-	return out, nil
+	return nil
+}
+
+// position counts the commits of the range that are newer than one. It is -1 outside the range.
+func (a *Apply) position(commit string) int {
+	return slices.IndexFunc(a.Report.Green.Merges, func(m report.Merge) bool { return m.Commit == commit })
 }
 
 // MergesOf returns the commits of the range, newest first, and their merge records.
@@ -78,22 +84,4 @@ func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []re
 		rows = append(rows, row)
 	}
 	return rows, merges, nil
-}
-
-func coverMerge(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, m record.Merge) (cover.Merge, error) {
-	valid, err := recording.MergeApprovalValid(ctx, site, snap, a.Prefix, a.Policy, m)
-	if err != nil {
-		return cover.Merge{}, err
-	}
-	side, err := recording.MergeSide(snap, a.Prefix, a.Policy, m)
-	if err != nil {
-		return cover.Merge{}, err
-	}
-	lost, err := invalidDependency(ctx, st, site, snap, a, m)
-	if err != nil {
-		return cover.Merge{}, err
-	}
-	return cover.Merge{
-		PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: !valid || lost != "", LostReliance: lost, Side: side,
-	}, nil
 }

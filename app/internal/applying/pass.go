@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/planning"
-	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/cover"
@@ -22,7 +21,7 @@ import (
 type Pass struct {
 	Set   *planning.PlanSet `json:"set,omitempty"`
 	State run.State         `json:"state"`
-	// Covering maps merge commits to the members they cover, and Gates lists the opened gates. All
+	// Covering maps approved plans, by keyOf, to the members they cover, and Gates lists the opened gates. All
 	// these approvals must stay valid.
 	Covering map[string][]string `json:"covering,omitempty"`
 	Gates    []Opened            `json:"gates,omitempty"`
@@ -131,22 +130,16 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
 		}
 	}
-	for _, m := range a.Merges {
-		if !counts(m.Commit) {
-			continue
-		}
-		valid, err := recording.MergeApprovalValid(ctx, site, snap, a.Prefix, a.Policy, m)
-		if err != nil {
-			return "", err
-		}
-		if !valid {
-			return fmt.Sprintf("the approval of #%d is no longer valid", *m.PR), nil
-		}
-		if lost, err := invalidDependency(ctx, st, site, snap, a, m); err != nil || lost != "" {
-			return cover.LostRelianceReason(*m.PR, lost), err
+	plans, err := approvals{Stage: st, site: site, snap: snap, apply: a, only: counts}.read(ctx)
+	for _, p := range plans {
+		switch {
+		case p.LostReliance != "":
+			return cover.LostRelianceReason(p.PR, p.LostReliance), nil
+		case p.Revoked:
+			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
 		}
 	}
-	return "", nil
+	return "", err
 }
 
 // Opened returns the opened gates of all passes.

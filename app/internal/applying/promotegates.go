@@ -60,7 +60,7 @@ func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (
 		answer, err = r.gates.Composition(ctx, g.Component, declared, r.Sources[name])
 	} else if members := guarded(g, set); len(members) > 0 {
 		q := r.gates.Question(name, declared.Name, set.Document.Digest, "").AtStep(declared)
-		q.Plan = gatePlan(set)
+		q.Plan, q.Attempted = gatePlan(set), ex.apply.attempted()
 		answer, err = q.AskFor(ctx, members)
 	}
 	switch {

@@ -7,10 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -189,23 +186,4 @@ func (a *Apply) heldForRounds() map[string]int {
 		return m == nil || m.Status == run.Applied || m.Status == run.NoChanges
 	})
 	return pending
-}
-
-// storeRounds writes each round's members to the attempt record. Otherwise the next promote would
-// apply them ungated.
-func (ex *execution) storeRounds(ctx context.Context) error {
-	a := ex.apply
-	if !a.byComponents() {
-		return nil
-	}
-	pending := a.heldForRounds()
-	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		attempt, _, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
-		if err != nil || attempt == nil || attempt.Token != a.Token || maps.Equal(attempt.Rounds, pending) {
-			return nil, err
-		}
-		attempt.Rounds = pending
-		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: attempt.JSON()}}, nil
-	})
-	return repository.Pushed(written, err)
 }

@@ -187,6 +187,9 @@ func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 		a.Report.Resumed = &report.Resumed{Applied: r.Completed}
 		progress = fmt.Sprintf("resuming: already applied %s; the rest applies under the original approvals", strings.Join(r.Completed, ", "))
 	}
+	if a.Unfinished != nil && a.Unfinished.ApprovedBy == nil { // an earlier release, or a crash, stored none
+		a.Unfinished.ApprovedBy = r.Apply().ApprovedBy
+	}
 	a.Report.Green.Cover = coverRows(covered)
 	if allNothing(covered) && !a.endsAtGate() {
 		return nothingToApply(ctx, st, in, t, a)
@@ -198,7 +201,7 @@ func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
 		return err
 	}
-	a.allow(r.Apply().Via, coveringOf(covered))
+	a.allow(r.Apply().Via, a.rely(covered))
 	if a.State.Via == record.ViaGate {
 		a.State.Digest = r.Apply().Digest
 		a.Gates = []Opened{{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}}

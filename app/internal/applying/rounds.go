@@ -212,25 +212,19 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 		if side.Doc == nil {
 			side.Doc = &changeset.Document{} // nothing is approved
 		}
-		return cover.ByApproved(side, set.Side(), set.Nothing()), under, nil
+		return cover.ByApproved(side, set.Side(), set.NotRun()), under, nil
 	}
-	merges, err := coverMerges(ctx, ex.Stage, ex.in.Site, snap, a)
+	merges, err := approvedPlans(ctx, ex.Stage, ex.in.Site, snap, a)
 	if err != nil {
 		return cover.Report{}, nil, err
 	}
-	return cover.ByMerges(merges, set.Side(), set.Nothing()), nil, nil
+	return cover.Decide(merges, set.Side(), set.NotRun()), nil, nil
 }
 
 // coveredPass returns a pass that earlier approvals cover.
 func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, gates []Opened) (*Pass, error) {
-	p := &Pass{Set: set, Gates: gates, Covering: map[string][]string{}}
-	for commit, members := range coveringOf(covered) {
-		for _, m := range members {
-			if set.Members[m] != nil {
-				p.Covering[commit] = append(p.Covering[commit], m)
-			}
-		}
-	}
+	covered.Members = slices.DeleteFunc(slices.Clone(covered.Members), func(v cover.Verdict) bool { return set.Members[v.Member] == nil })
+	p := &Pass{Set: set, Gates: gates, Covering: ex.apply.rely(covered)}
 	var err error
 	p.State, err = ex.apply.newState(set, set.Document.Digest)
 	p.State.Via = ex.apply.State.Via
@@ -279,7 +273,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 		return err
 	}
 	p.Asked, p.Moved = &at, moved
-	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, *p.Asked, p.Set)
+	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, *p.Asked, p.Set.Document)
 	if err != nil {
 		return err
 	}
@@ -348,7 +342,7 @@ func (a *Apply) endRounds() {
 
 // approvers returns everyone whose approval the apply used, including at rounds and waves.
 func (a *Apply) approvers() []string {
-	out := slices.Clone(a.Report.Approval.ApprovedBy)
+	out := lists.Union(lists.Union(slices.Clone(a.Report.Approval.ApprovedBy), a.usedApprovers()), a.earlierApprovers())
 	for _, r := range a.Report.Rounds {
 		out = lists.Union(out, r.ApprovedBy)
 	}

@@ -36,6 +36,9 @@ func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Sit
 }
 
 func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
+	if v.Code == cover.CodeHeld || v.Code == cover.CodeAuthor {
+		return record.Uncovered{Reason: v.Reason}, nil
+	}
 	for i, m := range a.Merges {
 		if why, ok := m.Uncovered[v.Member]; ok && m.PR != nil {
 			why.Reason = fmt.Sprintf("the approval of #%d did not cover its merge: %s", *m.PR, why.Reason)
@@ -45,7 +48,7 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 			continue
 		}
 		if !v.BySource() {
-			if slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
+			if v.Code == cover.CodeOtherEffects && slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
 				v.Reason += "; this commit combines several pull requests on the member, and only the newest, " + m.Op + ", is compared with it"
 			}
 			break
@@ -57,5 +60,5 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 		files, err := revs.Changed(ctx, now, v.Member, m.Commit, a.Report.Head)
 		return recording.WithCause(v.Reason, recording.ChangedFiles(files, "after the merge of "+m.Op, m.Commit, a.Report.Head)), err
 	}
-	return record.Uncovered{Reason: v.Reason}, nil
+	return recording.WithCause(v.Reason, record.Uncovered{}), nil
 }

@@ -21,18 +21,24 @@ import (
 // Ask reports whether the approval of a gate's digest is still valid. It compares the
 // sources that opened the gate, because set may be a later plan than the approved one.
 func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g Opened, set *planning.PlanSet) (gate.Verdict, error) {
-	q, err := questionAt(ctx, st, site, a, g, set)
+	q, err := questionAt(ctx, st, site, a, g, set.Document)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
 	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Sources})
 }
 
-// CanResume reports whether a gate that the apply waits at is now open. It must use the same
-// question and plan as the apply, or the server would start applies that only wait again.
+// CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new
+// approval. It must use the same question and plan as the apply, or the server would start applies
+// that only wait again.
 func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
+	if a.Release == nil && a.Report.Green != nil {
+		if n, err := a.countEarlier(snap); err != nil || n != a.EarlierApprovals {
+			return err == nil, err
+		}
+	}
 	for at, p := range a.AllWaiting() {
-		q, err := questionAt(ctx, st, site, a, at, p.Set)
+		q, err := questionAt(ctx, st, site, a, at, p.Set.Document)
 		if err != nil {
 			return false, err
 		}
@@ -60,11 +66,12 @@ func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 		return v, approved, err
 	}
 	approved, err = gating.SideUnder(a.ruleAt(g), snap, a.Prefix, *v.Basis)
+	approved.Attempted = a.attempted()
 	return v, approved, err
 }
 
 // questionAt returns the query and the approvers for one of the apply's gates.
-func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, g Opened, set *planning.PlanSet) (gating.Question, error) {
+func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, g Opened, doc *changeset.Document) (gating.Question, error) {
 	if a.Release != nil {
 		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, ""), nil
 	}
@@ -75,7 +82,7 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
 		}
 	}
-	rule, err := RuleAt(ctx, site, a, g.Gate, set.Document)
+	rule, err := RuleAt(ctx, site, a, g.Gate, doc)
 	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -41,12 +40,12 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 	if err != nil {
 		return p, err
 	}
-	sources := cover.SourcesHash(in.Shown.Sources)
+	shown := in.Shown.Side(in.Document)
 	if a.Sources != "" && len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Sources == a.Sources }) {
 		return p, failure.Refusef("no plan with this digest and these sources has waited at %s %s; copy --sources from the line that the run printed", a.Op, a.Gate)
 	}
-	same := cmp.Or(a.Sources, sources) == sources && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
-		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Sources == sources }))
+	same := (a.Sources == "" || shown.Has(a.Sources)) && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
+		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return shown.Has(w.Sources) }))
 	switch reported := in.Document != nil && in.Document.Verify() && gating.BindsDocument(in.Document, a.Digest); {
 	case reported && same:
 		p.approval, p.document = in.Shown.Bind(a), in.Document

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -63,7 +64,11 @@ func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int
 	if err != nil {
 		return nil, err
 	}
-	return site.ReviewRule(ctx, change, base)
+	q := recording.PullQuestion{Site: site, Policy: gating.PolicyOf(in.Declaration, env), Member: in.Member, Number: number}
+	if in.Document != nil && gating.BindsDocument(in.Document, in.Approval.Digest) {
+		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
+	}
+	return recording.PullRule(ctx, change, base, q)
 }
 
 // greenRuleOf returns the review rule that the apply uses at a gate of a green commit.

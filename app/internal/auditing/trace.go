@@ -30,6 +30,8 @@ type tracer struct {
 	approvals []Approval
 	// problems says by op why a merge's approval was not valid.
 	problems map[string]gate.Reason
+	// earlier are the plans approved at the gates of earlier commits of the range.
+	earlier []cover.Merge
 }
 
 func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
@@ -93,7 +95,9 @@ func (t *tracer) check() error {
 		return err
 	}
 	for _, who := range t.record.ApprovedBy {
-		if !t.approvedAnywhere(who) {
+		if found, err := t.approvedAnywhere(who, merges); err != nil {
+			return err
+		} else if !found {
 			t.fail(string(gate.CodeNotApproved), "its record names "+who+" as an approver, but the ledger has no such approval")
 		}
 	}
@@ -105,11 +109,28 @@ func (t *tracer) opensApply(a Approval) bool {
 	return digest.Same(a.Digest, t.record.Digest) && (a.Op == project.OpGreen(t.record.Commit, t.member) || a.Op == applying.PromoteOp)
 }
 
-// approvedAnywhere also accepts an approver whom a later one replaced at the same gate.
-func (t *tracer) approvedAnywhere(who string) bool {
-	return slices.ContainsFunc(t.approvals, func(a Approval) bool {
-		return slices.ContainsFunc(t.gates[a.Op].approvals[a.Digest.Hex()], func(r gate.Record) bool { return r.ResolvedBy == who })
-	})
+// approvedAnywhere also accepts an approver whom a later one replaced at the same gate, and one under
+// whose approval an unfinished attempt applied a part of the range.
+func (t *tracer) approvedAnywhere(who string, merges []record.Merge) (bool, error) {
+	var ops []string
+	for _, a := range t.approvals {
+		ops = append(ops, a.Op)
+	}
+	for _, commit := range t.applied() {
+		ops = append(ops, project.OpGreen(commit, t.member))
+	}
+	for _, m := range merges {
+		if m.Approved != nil {
+			ops = append(ops, m.Op)
+		}
+	}
+	for _, op := range ops {
+		file, err := t.gateFile(op)
+		if err != nil || slices.ContainsFunc(file.all, func(r gate.Record) bool { return r.ResolvedBy == who }) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // readMerges returns the merge records of the applied range, newest first.
@@ -140,6 +161,12 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 	}
 	gated = map[string]bool{}
 	for i, g := range slices.Concat(inferred, t.record.Gates) {
+		if at := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); at > 0 {
+			if err := t.checkEarlierGate(g, t.applied()[at], merges); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		if project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.member) {
 			t.fail(codeUncovered, "its record names "+g.Op+", which is not a gate of this commit")
 			continue
@@ -162,6 +189,26 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 		}
 	}
 	return gated, nil
+}
+
+// checkEarlierGate verifies an approval at the gate of an overtaken commit, for the coverage test.
+func (t *tracer) checkEarlierGate(g record.Gate, commit string, merges []record.Merge) error {
+	var authors []string
+	for _, m := range merges {
+		if t.index[m.Commit] >= t.index[commit] {
+			authors = append(authors, m.Authors...)
+		}
+	}
+	q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, Rule: t.policy.Rule(g.Op, g.Gate)}
+	v, err := t.decide(q, gate.Facts{Sources: g.Sources}, authors)
+	if err != nil || !v.Open {
+		t.fail(string(v.Code), g.Op+" "+g.Gate+": "+v.Message)
+		return err
+	}
+	t.count(q, v)
+	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
+	t.earlier = append(t.earlier, cover.Merge{AtGate: true, Commit: commit, Op: g.Op, Gate: g.Gate, Digest: g.Digest, Side: side})
+	return err
 }
 
 // inferGates finds gates that a record may not name: those that an earlier attempt passed, and all of
@@ -272,7 +319,12 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 			plan.Sources = plan.WithSources(m.Sources).Sources
 		}
 	}
-	for _, v := range cover.ByMerges(approved, plan, nil).Members {
+	approved = slices.Concat(t.earlier, approved)
+	slices.SortStableFunc(approved, func(a, b cover.Merge) int { return t.index[a.Commit] - t.index[b.Commit] })
+	for i := range approved {
+		approved[i].Attempted = true // the ledger has only the last attempt
+	}
+	for _, v := range cover.Decide(approved, plan, nil).Members {
 		m, _ := plan.Doc.Member(v.Member)
 		if v.By == nil && !gated[v.Member] && !m.ReadsUnknown() && !m.Provisional && !cover.Nothing(plan.Doc, v.Member, true) {
 			t.uncovered(v, approved)

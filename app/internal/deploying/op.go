@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -94,9 +95,10 @@ type opStep struct {
 	job   *job             // of a terraformApply
 
 	// These are set by a step that plans a member.
-	part    changeset.Part
-	source  string
-	nothing bool
+	part     changeset.Part
+	source   string
+	evidence *terraform.Evidence
+	nothing  bool
 
 	document *changeset.Document // that a step composed or a gate binds
 	answer   gating.GateAnswer

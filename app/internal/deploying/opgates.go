@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -49,11 +50,14 @@ func (r *opRun) gatesOpen(ctx context.Context, ref planning.StepRef) (bool, erro
 func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	s := r.steps[index]
 	// Without Side.Code, an approval never covers a plan of other sources.
-	side, nothing, holes := cover.Side{Sources: map[string]string{}}, map[string]bool{}, map[string][]string{}
+	side, nothing, holes := cover.Side{Sources: map[string]string{}, Evidence: map[string]*terraform.Evidence{}}, map[string]bool{}, map[string][]string{}
 	due := false
 	for _, i := range r.op.Parts(index) {
 		p := r.steps[i]
 		side.Sources[p.Member], nothing[p.Member], due = p.source, p.nothing, due || !p.nothing
+		if p.evidence != nil {
+			side.Evidence[p.Member] = p.evidence
+		}
 		for _, h := range p.part.Member.Holes {
 			if h.Type == changeset.InputHole {
 				holes[p.Member] = append(holes[p.Member], h.Address)
@@ -91,7 +95,7 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	case answer.Approved && !s.answer.Approved:
 		r.session.Progress(fmt.Sprintf("%s is approved by %s", s.Gate.Name, strings.Join(answer.ApprovedBy, ", ")))
 	case !answer.Approved && r.result.Gate == nil:
-		r.result.Gate, r.result.Waiting, r.result.Shown = &answer, s.document, gating.Shown{Sources: side.Sources}
+		r.result.Gate, r.result.Waiting, r.result.Shown = &answer, s.document, gating.ShownOf(side)
 	}
 	s.answer = answer
 	return answer.Approved, nil

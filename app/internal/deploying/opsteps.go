@@ -49,6 +49,7 @@ func (r *opRun) planRoot(ctx context.Context, s *opStep) error {
 		}
 	}
 	doc := set.Document
+	s.evidence = set.Side().Evidence[s.Member]
 	part := changeset.Part{Member: doc.Members[0], Entries: doc.Entries, SideEffects: doc.SideEffects, Inexact: doc.Inexact}
 	return r.planned(s, part, set.Sources[s.Member], set.Nothing()[s.Member])
 }

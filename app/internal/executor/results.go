@@ -98,7 +98,7 @@ type WavePlan struct {
 // NewWavePlan returns what the gate of a wave binds.
 func NewWavePlan(set *planning.PlanSet) (*WavePlan, error) {
 	d, err := changeset.WaveDigest(set.Document.Members)
-	return &WavePlan{Document: set.Document, Digest: d, shown: gating.Shown{Sources: set.Sources, Code: set.Side().Code}}, err
+	return &WavePlan{Document: set.Document, Digest: d, shown: gating.ShownOf(set.Side())}, err
 }
 
 // Shown is what an approver of the wave sees beside the document.

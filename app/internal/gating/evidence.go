@@ -14,17 +14,31 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Shown is what an approver saw besides the document: each member's source and the code that its plan
-// runs. The ledger stores it under the sources' hash, so approvals survive the loss of the database.
+// Shown is what an approver saw besides the document, by member. The ledger stores it under its hash,
+// so approvals survive the loss of the database.
 type Shown struct {
-	Sources map[string]string             `json:"sources"`
-	Code    map[string]terraform.RunsCode `json:"code"`
+	Sources  map[string]string              `json:"sources"`
+	Code     map[string]terraform.RunsCode  `json:"code"`
+	Evidence map[string]*terraform.Evidence `json:"evidence,omitempty"`
 	// SourcesV1 lets a stored plan be compared with an older approval. It is not written
 	// to the ledger.
 	SourcesV1 map[string]string `json:"sourcesV1,omitempty"`
 	// Origin is set for a pull request. The approval's line stores its commits.
 	Origin *Origin `json:"origin,omitempty"`
 }
+
+// ShownOf is the inverse of Side.
+func ShownOf(s cover.Side) Shown {
+	return Shown{Sources: s.Sources, SourcesV1: s.SourcesV1, Code: s.Code, Evidence: s.Evidence}
+}
+
+// Side returns the plan that doc and s describe together.
+func (s Shown) Side(doc *changeset.Document) cover.Side {
+	return cover.Side{Doc: doc, Sources: s.Sources, SourcesV1: s.SourcesV1, Code: s.Code, Evidence: s.Evidence}
+}
+
+// Hash is what an approval carries beside the digest. It is "" without sources.
+func (s Shown) Hash() string { return s.Side(nil).Hash() }
 
 // Bind returns an approval with the commits that the plan was made from.
 func (s Shown) Bind(a gate.Approval) gate.Approval {
@@ -57,7 +71,7 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, erro
 	if err := json.Unmarshal(data, &s); err != nil {
 		return Shown{}, false, nil //nolint:nilerr // invalid content counts as missing
 	}
-	if cover.SourcesHash(s.Sources) != hash {
+	if s.Hash() != hash {
 		return Shown{}, false, nil
 	}
 	return s, true, nil
@@ -66,7 +80,7 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, erro
 // ApprovalFiles returns the files to store with an approval of doc, and the sources' hash. A document
 // that seems to contain a secret is omitted, so its approval covers no merge.
 func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.File, string, error) {
-	hash := cover.SourcesHash(s.Sources)
+	hash := s.Hash()
 	path, err := evidencePath(prefix, hash)
 	if err != nil {
 		return nil, "", err
@@ -93,4 +107,6 @@ type Origin struct {
 	// Engines has each member's planner version. Nothing marks the members with nothing to apply.
 	Engines map[string]string `json:"engines"`
 	Nothing map[string]bool   `json:"nothing"`
+	// Changed lists the members whose own inputs changed.
+	Changed []string `json:"changed,omitempty"`
 }

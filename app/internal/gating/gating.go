@@ -126,20 +126,19 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	if sourcesHash == "" {
 		return side, nil
 	}
-	shown, found, err := readEvidence(snap, prefix, sourcesHash)
-	if err != nil || !found {
-		return side, err
-	}
-	side.Sources, side.Code = shown.Sources, shown.Code
-	return side, nil
+	shown, _, err := readEvidence(snap, prefix, sourcesHash)
+	return shown.Side(doc), err
 }
 
-// SideUnder is ApprovedSide for an approval under a rule. What a plan runs is stored unsigned, so a
-// signed approval gets none of it and covers only its own sources.
+// SideUnder loads the plan of an approval at any gate. Under a rule that requires signatures, it
+// leaves out what the signature does not bind.
 func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, approval gate.Record) (cover.Side, error) {
-	side, err := ApprovedSide(snap, prefix, approval.PlanDigest, approval.Sources)
+	shown, _, err := readEvidence(snap, prefix, approval.Sources)
+	side := shown.Side(ApprovedDocument(snap, prefix, approval))
 	if rule.Signed() {
-		side.Code = nil
+		if side.Code = nil; side.Doc != nil && !digest.Same(side.Doc.Digest, approval.PlanDigest) {
+			side.Doc = &changeset.Document{Members: side.Doc.Members} // a round's digest binds no entries
+		}
 	}
 	return side, err
 }

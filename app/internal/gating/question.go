@@ -49,6 +49,8 @@ type Question struct {
 	Description string
 	// Plan is nil if the digest alone decides.
 	Plan *gate.Plan
+	// Attempted reports that an apply of this commit has started before, and did not finish.
+	Attempted bool
 }
 
 // About names the plan that the digest is of. An approval then has to match its sources.
@@ -75,12 +77,12 @@ func SignFlags(rule project.ApprovalRule, plan *gate.Plan) string {
 	case plan == nil:
 		return report.SignFlags("")
 	}
-	return report.SignFlags(cover.SourcesHash(plan.Sources))
+	return report.SignFlags(plan.Hash())
 }
 
 // PullSignFlags is SignFlags for the plan of a pull request.
 func PullSignFlags(p Policy, s Shown) string {
-	return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate), &gate.Plan{Side: cover.Side{Sources: s.Sources}})
+	return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate), &gate.Plan{Side: s.Side(nil)})
 }
 
 // Outcome is a verdict on the current ledger.
@@ -105,7 +107,7 @@ func (q Question) DecideOrWait(ctx context.Context) (Outcome, error) {
 		v := gate.Decide(q.Query, facts)
 		out = Outcome{Verdict: v, Pending: v.ByDigest.Standing}
 		if v.Code == gate.CodeOtherDigest && q.Plan != nil {
-			out.Difference = explainMismatch(snap, prefix, *v.Basis, q.Plan.Doc)
+			out.Difference = explainMismatch(snap, prefix, v, *q.Plan)
 		}
 		files, err := waitingFiles(snap, prefix, q.Query, v, q.Plan)
 		if err != nil || !v.ByDigest.NeedsPending {
@@ -177,6 +179,7 @@ func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer,
 	if err != nil || side.Doc == nil {
 		return answer, err
 	}
+	side.Attempted = q.Attempted
 	for _, m := range members {
 		if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {
 			return answer, nil

@@ -7,7 +7,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -52,12 +51,11 @@ func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Ver
 	if plan == nil || len(plan.Sources) == 0 {
 		return nil, nil
 	}
-	hash := cover.SourcesHash(plan.Sources)
 	known, err := WaitingPlans(snap, prefix, q)
-	if err != nil || v.ByDigest.Satisfied && v.Basis.Sources == hash || slices.ContainsFunc(known, func(p WaitingPlan) bool { return p.Sources == hash }) {
+	if err != nil || v.ByDigest.Satisfied && plan.Has(v.Basis.Sources) || slices.ContainsFunc(known, func(p WaitingPlan) bool { return plan.Has(p.Sources) }) {
 		return nil, err
 	}
-	files, _, err := ApprovalFiles(prefix, plan.Doc, Shown{Sources: plan.Sources, Code: plan.Code})
+	files, hash, err := ApprovalFiles(prefix, plan.Doc, ShownOf(plan.Side))
 	if err != nil {
 		return nil, err
 	}

@@ -41,3 +41,6 @@ func isRedacted(part any) bool {
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(part) == nil && redact.Text(text.String()) != text.String()
 }
+
+// LooksSecret reports whether redaction would hide a text under its key.
+func LooksSecret(key, text string) bool { return isRedacted(map[string]string{key: text}) }

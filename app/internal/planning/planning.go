@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -214,6 +215,7 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 	for _, m := range members {
 		unit := m.Unit()
 		unit.Group = m.planned.Group
+		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret)
 		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
 		set.Units, parts = append(set.Units, unit), append(parts, m.part)
 		set.DependsOn[m.Component.Name] = m.Component.Dependencies()

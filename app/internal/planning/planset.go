@@ -77,8 +77,11 @@ type PlannedMember struct {
 // Side converts the set for the coverage check.
 func (p *PlanSet) Side() cover.Side {
 	side := cover.Side{Doc: p.Document, Sources: p.Sources, SourcesV1: p.SourcesV1, Code: map[string]terraform.RunsCode{}}
+	side.Evidence = map[string]*terraform.Evidence{}
 	for name, m := range p.Members {
-		side.Code[name] = m.Planned.Code
+		if side.Code[name] = m.Planned.Code; m.Planned.Evidence != nil {
+			side.Evidence[name] = m.Planned.Evidence
+		}
 	}
 	return side
 }
@@ -92,10 +95,25 @@ func (p *PlanSet) Nothing() map[string]bool {
 	return out
 }
 
+// NotRun is Nothing without the members whose group has changes. A group's apply runs the code of
+// all its members, so that code needs an approval.
+func (p *PlanSet) NotRun() map[string]bool {
+	nothing := p.Nothing()
+	for _, g := range p.Groups {
+		if slices.ContainsFunc(g.Members, func(name string) bool { return p.Members[name] != nil && !nothing[name] }) {
+			for _, name := range g.Members {
+				delete(nothing, name)
+			}
+		}
+	}
+	return nothing
+}
+
 // Shown is what a reviewer of this plan is shown beside the document.
 func (p *PlanSet) Shown() gating.Shown {
-	side := p.Side()
-	return gating.Shown{Sources: side.Sources, SourcesV1: side.SourcesV1, Code: side.Code, Origin: p.origin}
+	shown := gating.ShownOf(p.Side())
+	shown.Origin = p.origin
+	return shown
 }
 
 // NothingDue reports that every member is planned and has nothing to apply.

@@ -21,8 +21,11 @@ import (
 func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
 	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing()}
 	for name, m := range p.Members {
-		p.origin.Engines[name] = m.Planned.Engine
+		if p.origin.Engines[name] = m.Planned.Engine; slices.Contains(p.Selection.Changed, m.Component) {
+			p.origin.Changed = append(p.origin.Changed, name)
+		}
 	}
+	slices.Sort(p.origin.Changed)
 }
 
 // OriginOf is empty for a plan that an earlier release stored.
@@ -123,4 +126,13 @@ func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to 
 		files = lists.Union(files, declarations)
 	}
 	return files, err
+}
+
+// Unread returns those of some files that were no input of a member at a commit.
+func (r *Revisions) Unread(ctx context.Context, commit, member string, files []string) ([]string, error) {
+	then, err := r.At(ctx, commit)
+	if err != nil || then.inputs[member] == nil {
+		return files, err
+	}
+	return slices.DeleteFunc(lists.Without(files, then.inputs[member].Among(files)), then.declares), nil
 }

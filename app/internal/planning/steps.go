@@ -151,6 +151,9 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 	}
 	if unit := in.scope.unitOf(name); unit != nil {
 		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
+		if unit.Source != "" {
+			target.RemoteUnit = &engine.RemoteUnit{Source: unit.Source, Generated: unit.Generated}
+		}
 	}
 	return target, in.scope.refuseRoot(name)
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/commenting"
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/greentag"
@@ -150,6 +151,9 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	in := p.Input
 	in.Gate, in.RequireReview, in.Other = options.Gate, options.RequireReview, commenting.Retrying(func() { rerun = true })
 	mark, due, err := in.Green(ctx)
+	if err == nil && rerun {
+		err = applying.EndHold(ctx, p.Site, p.Member, p.Env)
+	}
 	if err != nil || mark.Commit == "" {
 		return err
 	}

@@ -4,17 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -33,6 +30,7 @@ type tracer struct {
 	nowCommit, replayedCommit string
 	since                     []baseChange // newest first
 	valid                     map[record.Reliance]bool
+	merges                    map[string]gate.Verdict // by commit
 }
 
 // baseChange is a merge or a push on the base branch.
@@ -54,6 +52,7 @@ func (t *tracer) load(ctx context.Context) error {
 		return nil
 	}
 	t.revs, t.valid = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Member, t.Plan.Shown), map[record.Reliance]bool{}
+	t.merges = map[string]gate.Verdict{}
 	origin, base := planning.OriginOf(t.Plan.Shown), t.approval.Base
 	then, err := t.Site.PlannedCommit(ctx, t.Number, base, t.approval.Head)
 	if err != nil || then == "" {
@@ -131,7 +130,7 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 	tr.OwnChangesApproved = true
 	var unapproved []string
 	var from, to string
-	for _, change := range slices.Backward(t.since) {
+	for i, change := range slices.Backward(t.since) {
 		files, err := t.revs.Changed(ctx, t.now, member, change.from, change.to)
 		if err != nil {
 			return tr, err
@@ -139,13 +138,13 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 		if len(files) == 0 {
 			continue
 		}
-		doc, reliance, err := t.approvalOf(ctx, change, member)
+		side, reliesOn, err := t.approvalOf(ctx, i, member, files)
 		if err != nil {
 			return tr, err
 		}
 		pending := change.applied == nil || endOf(change.applied).After(planning.OriginOf(t.Plan.Shown).Started)
-		tr.Others, tr.reliesOn = append(tr.Others, cover.Other{Approved: doc, Pending: pending}), append(tr.reliesOn, reliance)
-		if doc == nil {
+		tr.Others = append(tr.Others, cover.Other{Approved: side.Doc, Evidence: side.Evidence[member], Pending: pending})
+		if tr.reliesOn = append(tr.reliesOn, reliesOn...); side.Doc == nil {
 			if unapproved, to = lists.Union(unapproved, files), change.to; from == "" {
 				from = change.from
 			}
@@ -153,105 +152,4 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 	}
 	tr.cause = ChangedFiles(unapproved, "on the base branch without a valid approval", from, to)
 	return tr, nil
-}
-
-// approvalOf finds a valid approval of what a change did to a member: that of its pull request,
-// or one given at a gate of the apply that included it. The document is nil if there is none.
-func (t *tracer) approvalOf(ctx context.Context, change baseChange, member string) (*changeset.Document, record.Reliance, error) {
-	m := change.merge
-	if m == nil {
-		return nil, record.Reliance{}, nil
-	}
-	var candidates []gate.Record
-	if m.Approved != nil && m.ApprovedSources[member] != "" {
-		candidates = append(candidates, gate.Record{Op: m.Op, Gate: m.Gate, PlanDigest: *m.Approved})
-	}
-	if change.applied != nil {
-		lines, err := gating.GateLines(t.snap, t.prefix(), project.OpGreen(change.applied.Commit, t.Member))
-		if err != nil {
-			return nil, record.Reliance{}, err
-		}
-		candidates = append(candidates, slices.DeleteFunc(lines, func(l gate.Record) bool {
-			// The approver of a drift correction may have written the code.
-			return !l.IsResolution() || l.PlanDigest.IsZero() || project.DriftOf(l.Gate) > 0
-		})...)
-	}
-	for _, c := range candidates {
-		doc := gating.ApprovedDocument(t.snap, t.prefix(), c)
-		if !cover.Shows(doc, member) || c.Op != m.Op && cover.Nothing(doc, member, true) {
-			continue
-		}
-		r := record.Reliance{Commit: m.Commit, Op: c.Op, Gate: c.Gate, Digest: c.PlanDigest}
-		if _, known := t.valid[r]; !known {
-			var err error
-			if t.valid[r], err = RelianceValid(ctx, t.Stage, t.Site, t.snap, t.prefix(), t.Policy, r); err != nil {
-				return nil, r, err
-			}
-		}
-		if t.valid[r] {
-			return doc, r, nil
-		}
-	}
-	return nil, record.Reliance{}, nil
-}
-
-// RelianceValid reports whether the approval of another commit's code is still valid.
-func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, r record.Reliance) (bool, error) {
-	m, err := repository.ReadMerge(snap, prefix, p.Env.Name, r.Commit)
-	if err != nil || m == nil {
-		return false, err
-	}
-	if m.Approved != nil && r.Op == m.Op {
-		return MergeApprovalValid(ctx, site, snap, prefix, p, *m)
-	}
-	var rule *gate.ReviewRule
-	if p.ReviewRules {
-		rule = repository.AuthorsRule(m.Authors)
-	}
-	q := gating.Query(st, p, r.Op, r.Digest)
-	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
-	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
-	return v.Open, err
-}
-
-// MergeApprovalValid reports whether the approval in a merge record is still valid.
-func MergeApprovalValid(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (bool, error) {
-	rule, err := gating.CurrentRule(ctx, site, p, m)
-	if err != nil {
-		return false, err
-	}
-	q, facts := MergeQuery(p, m)
-	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), facts)
-	if err != nil || !v.Open || !q.Rule.Signed() {
-		return v.Open, err
-	}
-	if v.Basis.Sources != facts.Sources {
-		return false, nil
-	}
-	return confirmMerge(ctx, site, m)
-}
-
-// MergeQuery returns what to ask the gate of an approved merge.
-func MergeQuery(p gating.Policy, m record.Merge) (gate.Query, gate.Facts) {
-	q := gate.Query{Op: m.Op, Gate: m.Gate, Env: p.Env.Name, Digest: *m.Approved, OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: mergeRule(p, m)}
-	return q, gate.Facts{MergedAt: m.Timestamp, Sources: cover.SourcesHash(m.Sources)}
-}
-
-// mergeRule does not use the record's op, which could name a gate without a rule.
-func mergeRule(p gating.Policy, m record.Merge) project.ApprovalRule {
-	return p.Rule(project.OpPull(*m.PR, ""), m.Gate)
-}
-
-// MergeSide loads the plan that an approved merge covers. Of the record, a signature vouches only
-// for Sources.
-func MergeSide(snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (cover.Side, error) {
-	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, "")
-	if err != nil || side.Doc == nil {
-		return side, err
-	}
-	if side.Sources = m.Sources; mergeRule(p, m).Signed() {
-		return side, nil
-	}
-	side.Code = m.Code
-	return side.WithSources(m.ApprovedSources), nil
 }

@@ -43,14 +43,14 @@ const (
 	linkWait = 3 * time.Second
 )
 
-// landings lists what is to be recorded, oldest first: new commits, and unapplied ones that
-// were recorded without the pull request that the forge now names.
+// landings lists what is to be recorded, oldest first: new commits, and unapplied ones whose record is
+// provisional or lacks the pull request that the forge now names.
 func (in RecordInput) landings(ctx context.Context, b repository.Bound, env project.Env) ([]landing, error) {
 	due, err := in.Unrecorded(ctx, b, env)
 	if err != nil {
 		return nil, err
 	}
-	unlinked, err := in.unlinked(ctx, b, env)
+	unlinked, provisional, err := in.incomplete(ctx, b, env)
 	if err != nil {
 		return nil, err
 	}
@@ -68,40 +68,46 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 			return nil, fmt.Errorf("recording %s in %s: %w", commit.SHA, env.Name, err)
 		}
 		all = slices.DeleteFunc(all, func(other landing) bool { return slices.Contains(repository.SHAs(l.rebased), other.commit.SHA) })
-		if l.merged || isNew {
+		if l.merged || isNew || provisional[commit.SHA] {
 			all = append(all, l)
 		}
 	}
 	return all, nil
 }
 
-// unlinked lists the unapplied commits that are recorded as direct pushes, oldest first.
-func (in RecordInput) unlinked(ctx context.Context, b repository.Bound, env project.Env) ([]git.Commit, error) {
+// incomplete lists the unapplied commits whose records are provisional or direct pushes, oldest first.
+func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env) (_ []git.Commit, provisional map[string]bool, _ error) {
 	snap, err := in.Site.Snapshot(ctx)
-	if err != nil || in.Site.Forge == nil {
-		return nil, err
+	if err != nil {
+		return nil, nil, err
 	}
 	line, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Max: relinkDepth})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	direct := map[string]bool{}
+	direct, provisional := map[string]bool{}, map[string]bool{}
 	for _, member := range repository.MembersOf(b) {
-		prefix := project.LedgerPrefix(member)
-		_, applied, err := repository.ReadProgress(snap, prefix, env.Name)
+		applied, err := LastApplied(snap, member, env.Name)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		for _, c := range repository.Between(line, in.Tip, cmp.Or(applied, &record.Apply{}).Commit) {
-			m, err := repository.ReadMerge(snap, prefix, env.Name, c.SHA)
-			if err != nil {
-				return nil, err
+		last := cmp.Or(applied, &record.Apply{}).Commit
+		if last != "" && !slices.Contains(repository.SHAs(line), last) {
+			if overtaken, _ := in.Site.Clone.IsAncestor(ctx, in.Tip, last); overtaken {
+				continue
 			}
-			direct[c.SHA] = direct[c.SHA] || m != nil && m.Direct()
+		}
+		for _, c := range repository.Between(line, in.Tip, last) {
+			m, err := repository.ReadMerge(snap, project.LedgerPrefix(member), env.Name, c.SHA)
+			if err != nil {
+				return nil, nil, err
+			}
+			direct[c.SHA] = direct[c.SHA] || m != nil && m.Direct() && in.Site.Forge != nil
+			provisional[c.SHA] = provisional[c.SHA] || m != nil && m.Provisional
 		}
 	}
 	slices.Reverse(line)
-	return slices.DeleteFunc(line, func(c git.Commit) bool { return !direct[c.SHA] }), nil
+	return slices.DeleteFunc(line, func(c git.Commit) bool { return !direct[c.SHA] && !provisional[c.SHA] }), provisional, nil
 }
 
 // RecordedAsDirect reports whether a commit has a readable record that names no pull request.

@@ -11,10 +11,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -42,14 +44,14 @@ type pullVerdict struct {
 	query    gate.Query
 	facts    gate.Facts
 	approved cover.Side
+	stored   bool // the ledger has approved
+	includes []report.Merge
 	reliesOn []record.Reliance
 	// uncovered says by member why the approval does not count.
 	uncovered map[string]record.Uncovered
 }
 
-func (p StoredPlan) side() cover.Side {
-	return cover.Side{Doc: p.Document, Sources: p.Shown.Sources, SourcesV1: p.Shown.SourcesV1, Code: p.Shown.Code}
-}
+func (p StoredPlan) side() cover.Side { return p.Shown.Side(p.Document) }
 
 func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Member) }
 
@@ -69,14 +71,18 @@ func (v *pullVerdict) decide(comparison cover.Pull) {
 
 func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (pullVerdict, error) {
 	v, err := newestApproval(ctx, st, snap, q)
-	if err != nil || v.Basis == nil || v.Basis.PlanDigest.IsZero() {
+	if err != nil {
+		return v, err
+	}
+	approval := cover.Merge{History: map[string]cover.History{}, Quorum: v.query.Rule.MinApprovals}
+	if v.includes, approval.Includes, err = q.included(ctx, snap); err != nil || v.Basis == nil || v.Basis.PlanDigest.IsZero() {
 		return v, err
 	}
 	t := &tracer{Stage: st, PullQuestion: q, snap: snap, approval: *v.Basis}
-	if v.approved, err = t.approvedPlan(ctx); err != nil || v.approved.Doc == nil {
+	if v.approved, v.stored, err = t.approvedPlan(ctx); err != nil || v.approved.Doc == nil {
 		return v, err
 	}
-	traces, history := map[string]trace{}, map[string]cover.History{}
+	traces := map[string]trace{}
 	if v.query.Rule.Signed() {
 		v.approved.Code = nil // see gating.SideUnder
 	}
@@ -88,9 +94,16 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		if traces[name], err = t.trace(ctx, name, v.approved.Sources[name]); err != nil {
 			return v, fmt.Errorf("comparing the sources of %s with the approved ones: %w", name, err)
 		}
-		history[name] = traces[name].History
+		approval.History[name] = traces[name].History
 	}
-	v.decide(cover.ByPull(v.approved, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing, history))
+	approval.Side, approval.Approvers = v.approved, v.approvers()
+	comparison := cover.ForPull(approval, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing)
+	// A member that fails to plan takes no approval from the others. The apply decides it.
+	comparison.Members = slices.DeleteFunc(comparison.Members, func(c cover.Verdict) bool {
+		m, _ := q.Plan.Document.Member(c.Member)
+		return m.Status == changeset.Failed
+	})
+	v.decide(comparison)
 	for _, name := range slices.Sorted(maps.Keys(v.facts.Pull.Sources)) {
 		for _, r := range traces[name].reliesOn {
 			if !slices.Contains(v.reliesOn, r) {
@@ -105,43 +118,60 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	return v, nil
 }
 
-// approvedPlan loads the plan that was approved. An approval that names only a head gets the
-// document of a plan with its digest, and the sources that this head has.
-func (t *tracer) approvedPlan(ctx context.Context) (cover.Side, error) {
-	side, err := gating.ApprovedSide(t.snap, t.prefix(), t.approval.PlanDigest, t.approval.Sources)
-	if t.isPlanOf(t.approval) && side.Sources == nil { // approved with --sources, which stores no plan
-		return t.Plan.side(), err
+// approvers returns everyone who validly approved what the basis did.
+func (v *pullVerdict) approvers() []string {
+	q, facts := v.query, v.facts
+	q.Digest, facts.Pull = v.Basis.PlanDigest, nil
+	return gate.Names(gate.Decide(q, facts).Counted)
+}
+
+// approvedPlan loads the plan that was approved. If the ledger lacks it, it takes a plan with the
+// approved digest and hash, or without a hash, with the sources of the approved head.
+func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool, err error) {
+	a := t.approval
+	side, err = gating.ApprovedSide(t.snap, t.prefix(), a.PlanDigest, a.Sources)
+	if err != nil || side.Sources != nil || a.Sources+a.Head == "" || a.HeadOnly() && t.Policy.Rule(a.Op, a.Gate).Signed() {
+		return side, true, err
 	}
-	if err != nil || !t.approval.HeadOnly() || t.Policy.Rule(t.approval.Op, t.approval.Gate).Signed() {
-		return side, err
-	}
-	for _, plan := range []StoredPlan{t.Plan, t.reproduced} {
-		if plan.Document != nil && digest.Same(plan.Document.Digest, t.approval.PlanDigest) && gating.Withheld(plan.Document) == "" {
-			side.Doc, side.Code = plan.Document, maps.Clone(plan.Shown.Code)
-			if origin := planning.OriginOf(plan.Shown); origin.Head == t.approval.Head && origin.Base == t.approval.Base {
-				return plan.side(), nil
+	for _, plan := range []StoredPlan{t.reproduced, t.Plan} {
+		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || gating.Withheld(plan.Document) != "" {
+			continue
+		}
+		found := plan.side()
+		if origin := planning.OriginOf(plan.Shown); !found.Has(a.Sources) && (origin.Head != a.Head || origin.Base != a.Base) {
+			if found, err = t.atApprovedHead(ctx, found); err != nil {
+				return side, false, err
 			}
 		}
+		switch {
+		case a.HeadOnly() && found.Sources != nil:
+			return found.WithDownloads(onlyPinned), false, nil
+		case a.Sources != "" && a.Sources == found.Hash():
+			return found, false, nil
+		case found.Has(a.Sources): // an earlier release's hash, which names no evidence
+			found.Evidence = nil
+			return found, false, nil
+		}
+		side.Doc = plan.Document
 	}
+	return side, false, nil
+}
+
+// onlyPinned drops the downloads that the approved commit does not determine.
+func onlyPinned(_ string, all []terraform.Download) []terraform.Download {
+	return slices.DeleteFunc(slices.Clone(all), func(d terraform.Download) bool { return !d.Pinned })
+}
+
+// atApprovedHead gives a plan the sources that the approved head has, or none.
+func (t *tracer) atApprovedHead(ctx context.Context, plan cover.Side) (cover.Side, error) {
+	side := cover.Side{Doc: plan.Doc, Evidence: plan.Evidence}
 	if err := t.load(ctx); err != nil {
 		return side, err
 	}
 	if len(t.then.Sources) > 0 && t.sameVars(ctx) {
 		side.Sources = t.then.Sources
 	}
-	for name := range side.Code {
-		if side.Sources[name] != t.Plan.Shown.Sources[name] {
-			delete(side.Code, name) // what other sources run is not known
-		}
-	}
 	return side, nil
-}
-
-// isPlanOf reports whether an approval names the digest and sources of the question's plan, and the
-// ledger may store it.
-func (q PullQuestion) isPlanOf(approval gate.Record) bool {
-	return approval.Sources != "" && approval.Sources == cover.SourcesHash(q.Plan.Shown.Sources) &&
-		digest.Same(q.Plan.Document.Digest, approval.PlanDigest) && gating.Withheld(q.Plan.Document) == ""
 }
 
 // addsUp reports whether a new approval of the question's plan would count together with an earlier one.
@@ -150,7 +180,7 @@ func (q PullQuestion) addsUp(approval gate.Record) bool {
 		origin := planning.OriginOf(q.Plan.Shown)
 		return approval.Head == origin.Head && approval.Base == origin.Base
 	}
-	return approval.Sources == cover.SourcesHash(q.Plan.Shown.Sources)
+	return approval.Sources == q.Plan.Shown.Hash()
 }
 
 // sameVars reports whether the approved plan's base declares the environment's current vars.
@@ -169,21 +199,27 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	if err != nil {
 		return report.Approval{Status: report.Pending}, err
 	}
+	a := v.approval(ctx, q)
+	a.Includes = v.includes
+	return a, nil
+}
+
+func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Approval {
 	a := report.ApprovalOf(v.Verdict)
 	switch {
-	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
-		return a, nil
+	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]), v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
+		return a
 	case v.Open:
 		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
 			a.Approved = &v.Basis.PlanDigest
 		}
-		return a, nil
+		return a
 	case v.ByDigest.Satisfied && gating.Withheld(q.Plan.Document) != "":
 		// Approving again cannot help, and blockMerge must be able to open.
 		v.facts.Pull = nil
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))
 		a.NotStored = true
-		return a, nil
+		return a
 	}
 	a = a.ChangedSince(cmp.Or(v.Basis, v.ByDigest.Mismatch))
 	if a.Partial = nil; v.Code == gate.CodeTooFew {
@@ -193,7 +229,12 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	links := DiffLinks{Site: q.Site}
 	for _, name := range slices.Sorted(maps.Keys(v.uncovered)) {
 		u := v.uncovered[name]
-		a.Uncovered = append(a.Uncovered, report.Cover{Member: name, Status: report.Uncovered, Reason: u.Reason, Diff: links.To(ctx, u)})
+		a.Uncovered = append(a.Uncovered, report.Cover{Member: name, Status: report.Uncovered, Code: v.codeOf(name), Reason: u.Reason, Diff: links.To(ctx, u)})
 	}
-	return a, nil
+	return a
+}
+
+func (v *pullVerdict) codeOf(member string) cover.Code {
+	all := v.facts.Pull.Members
+	return all[slices.IndexFunc(all, func(c cover.Verdict) bool { return c.Member == member })].Code
 }

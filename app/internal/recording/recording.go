@@ -69,14 +69,14 @@ type RecordInput struct {
 	Since string
 	// ServerOnly skips the environments that run in CI.
 	ServerOnly bool
-	// LastTry records a planner failure even if it may be temporary. See Unplanned.
+	// LastTry makes the record of a planner failure final even if it may be temporary. See Unplanned.
 	LastTry  bool
 	Progress func(line string) // nil for none
 }
 
 // Record writes the missing merge records of a branch's first-parent commits, oldest first, for every
 // environment and project. It returns the records written, even with an error. After an *Unplanned
-// error, the rest can be recorded later.
+// error, the caller should try again.
 func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merge, error) {
 	if err := in.Site.FetchTip(ctx, in.Branch, in.Tip); err != nil {
 		return nil, err
@@ -110,24 +110,25 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	return written, unplanned
 }
 
-// recordAll records one environment's commits in order, each once its plan result is certain.
+// recordAll records one environment's commits in order.
 func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, due []landing) ([]record.Merge, error) {
 	var written []record.Merge
-	var pending backlog
+	var unplanned error
 	for _, l := range due {
-		next, err := planCommit(ctx, st, in, b, p, l)
+		r, err := planCommit(ctx, st, in, b, p, l)
+		var records []record.Merge
+		if err == nil {
+			records, err = r.write(ctx)
+		}
 		if err != nil {
 			return written, fmt.Errorf("recording %s in %s: %w", l.commit.SHA, p.Env.Name, err)
 		}
-		for _, r := range pending.add(next, in.LastTry) {
-			records, err := r.write(ctx)
-			if err != nil {
-				return written, fmt.Errorf("recording %s in %s: %w", r.commit.SHA, p.Env.Name, err)
-			}
-			written = append(written, records...)
+		written = append(written, records...)
+		if i := slices.IndexFunc(r.drafts, r.provisional); i >= 0 && l.commit.SHA == in.Tip {
+			unplanned = &Unplanned{Commit: l.commit.SHA, Message: r.drafts[i].message}
 		}
 	}
-	return written, pending.unplanned()
+	return written, unplanned
 }
 
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
@@ -186,8 +187,7 @@ type draftRecord struct {
 	message string // why there is no plan
 	// reproduced is the approved plan, where it had to be made again.
 	reproduced StoredPlan
-	// planned are the members that planned. uncertain are those whose failure may be temporary.
-	planned, uncertain []string
+	uncertain  bool // a member's failure may be temporary
 }
 
 // plan plans the commit in its own projects and in those of the branch's tip. An invalid commit is
@@ -269,23 +269,19 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 	return d, err
 }
 
-// outcomes sorts members into planned and uncertain, and stores the first failure's message. A failure
-// of this host is an error. A user error makes the failure certain.
+// outcomes stores the first failure's message. A failure of this host is an error. A user error makes
+// the failure certain.
 func (d *draftRecord) outcomes(set *planning.PlanSet) error {
-	var uncertain []string
 	userError := false
 	for _, name := range slices.Sorted(maps.Keys(set.Members)) {
 		m := set.Members[name]
 		switch {
-		case m.Error == "" && len(m.Unknown) == 0:
-			d.planned = append(d.planned, name)
-			continue
 		case m.Error == "":
-			continue // a hole was not given to the planner
+			continue
 		case isHostFailure(m.Cause):
 			return fmt.Errorf("planning %s: %w", name, m.Cause)
 		case failure.ForUser(m.Cause) == nil:
-			uncertain = append(uncertain, name)
+			d.uncertain = true
 		default:
 			userError = true
 		}
@@ -293,9 +289,7 @@ func (d *draftRecord) outcomes(set *planning.PlanSet) error {
 			d.message = notPlannedDraft("", name+": "+m.Error).message
 		}
 	}
-	if !userError {
-		d.uncertain = uncertain
-	}
+	d.uncertain = d.uncertain && !userError
 	return nil
 }
 

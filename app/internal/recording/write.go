@@ -17,7 +17,7 @@ import (
 )
 
 // write decides each project's approval on the current ledger and stores all records in one
-// write. Only the record of a direct push is ever replaced, by that of its pull request.
+// write. Only a provisional record is ever replaced, and that of a direct push by its pull request's.
 func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 	var out []record.Merge
 	written, err := r.in.Site.Ledger.Update(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
@@ -28,7 +28,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			if err != nil {
 				return nil, err
 			}
-			if earlier != nil && (!earlier.Direct() || !r.merged) {
+			if earlier != nil && (!earlier.Direct() || !r.merged) && (!earlier.Provisional || r.provisional(d)) {
 				continue
 			}
 			m, supplied, err := r.record(ctx, snap, d, earlier)
@@ -56,6 +56,8 @@ func (r *recording) files(m record.Merge) []ledger.File {
 	return files
 }
 
+func (r *recording) provisional(d draftRecord) bool { return d.uncertain && !r.in.LastTry }
+
 func (r *recording) question(d draftRecord) PullQuestion {
 	return PullQuestion{
 		Site: r.in.Site, Policy: r.policy, Member: d.member, Number: r.change.Number,
@@ -69,6 +71,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.member,
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
+		Changed: planning.OriginOf(d.plan.Shown).Changed, Provisional: r.provisional(d),
 	}
 	if d.plan.Document != nil {
 		m.Digest = d.plan.Document.Digest
@@ -105,14 +108,14 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
 	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
-	if q.isPlanOf(*v.Basis) { // an approval with --sources stored no plan
-		files, _, err := gating.ApprovalFiles(q.prefix(), d.plan.Document, d.plan.Shown)
-		return m, files, err
+	if m.Downloads = v.facts.Pull.Downloads; len(v.approved.Evidence) > 0 {
+		m.Evidence = v.approved.Hash()
 	}
-	if !v.Basis.HeadOnly() {
+	if v.stored {
 		return m, nil, nil
 	}
-	return m, []ledger.File{{Path: record.DocumentPath(q.prefix(), *m.Approved), Content: v.approved.Doc.JSON()}}, nil
+	files, _, err := gating.ApprovalFiles(q.prefix(), v.approved.Doc, gating.ShownOf(v.approved))
+	return m, files, err
 }
 
 // reproduce plans the approved head again, if its approval stored no plan and the merge has
@@ -127,7 +130,11 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	q.Who = nil // checked when the record is written
 	v, err := newestApproval(ctx, r.Stage, snap, q)
 	// Any other head has code that was never merged, and must not run in this job.
-	if a := v.Basis; err != nil || a == nil || v.ByDigest.Satisfied || !a.HeadOnly() || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+	if a := v.Basis; err != nil || a == nil || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+		return StoredPlan{}, err
+	}
+	t := &tracer{Stage: r.Stage, PullQuestion: q, snap: snap, approval: *v.Basis}
+	if side, stored, err := t.approvedPlan(ctx); err != nil || stored || side.Sources != nil {
 		return StoredPlan{}, err
 	}
 	if onBranch, _ := site.Clone.IsAncestor(ctx, v.Basis.Base, r.base()); !onBranch {

@@ -1,0 +1,199 @@
+package applying
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// approvals reads the approved plans of an apply's range: those of its merges, and those at the gates
+// of its earlier green commits.
+type approvals struct {
+	*stage.Stage
+
+	site  *repository.Site
+	snap  *ledger.Snapshot
+	apply *Apply
+	// only limits the plans to some keys, and leaves out their documents. It is nil for all.
+	only func(key string) bool
+}
+
+// keyOf identifies an approved plan in Pass.Covering.
+func keyOf(m *cover.Merge) string {
+	if m.AtGate {
+		return m.Op + " " + m.Gate + " " + m.Digest.String()
+	}
+	return m.Commit
+}
+
+// approvedPlans returns the input of the coverage test, newest first.
+func approvedPlans(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]cover.Merge, error) {
+	return approvals{Stage: st, site: site, snap: snap, apply: a}.read(ctx)
+}
+
+func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {
+	var unapproved []cover.Included
+	for i, row := range slices.Backward(r.apply.Report.Green.Merges) {
+		if m := r.apply.mergeAt(row.Commit); m != nil {
+			valid := m.Approved != nil
+			if valid && (r.only == nil || r.only(m.Commit)) {
+				plan, err := r.ofMerge(ctx, *m)
+				if err != nil {
+					return nil, err
+				}
+				plan.Includes, valid = slices.Clip(unapproved), !plan.Revoked || plan.LostReliance != ""
+				plans = append(plans, plan)
+			}
+			if r.apply.Policy.ReviewRules {
+				unapproved = append(unapproved, recording.Unapproved(*m, valid)...)
+			}
+		}
+		if i > 0 { // the commit's own gates are decided by their digests
+			atGates, err := r.atGates(ctx, i)
+			if err != nil {
+				return nil, err
+			}
+			plans = append(plans, atGates...)
+		}
+	}
+	slices.Reverse(plans)
+	return plans, nil
+}
+
+func (r approvals) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, error) {
+	a := r.apply
+	v, err := recording.CheckMerge(ctx, r.site, r.snap, a.Prefix, a.Policy, m)
+	if err != nil {
+		return cover.Merge{}, err
+	}
+	plan := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}
+	if r.only == nil {
+		if plan.Side, err = recording.MergeSide(r.snap, a.Prefix, a.Policy, m); err != nil {
+			return plan, err
+		}
+	}
+	a.complete(&plan, v)
+	if v.Open {
+		plan.LostReliance, err = invalidDependency(ctx, r.Stage, r.site, r.snap, a, m)
+		plan.Revoked = plan.LostReliance != ""
+	}
+	return plan, err
+}
+
+// complete adds a gate's verdict, and what earlier attempts did, to an approved plan.
+func (a *Apply) complete(plan *cover.Merge, v gate.Verdict) {
+	plan.Revoked, plan.Invalid = !v.Open, v.Message
+	plan.Approvers, plan.Quorum = gate.Names(v.Counted), a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
+	if a.Unfinished == nil {
+		return
+	}
+	attempted := a.position(a.Unfinished.Commit)
+	plan.Attempted = attempted >= 0 && attempted <= a.position(plan.Commit)
+	if hold := a.Unfinished.Hold; hold != nil && v.Open && v.Basis.Timestamp <= hold.Timestamp {
+		plan.Held = map[string]string{}
+		for _, member := range hold.Members {
+			plan.Held[member] = "its apply was " + hold.Reason + "; comment `chant apply`, or approve this plan"
+		}
+	}
+}
+
+// earlierLines returns the approvals at the main gate and the rounds of the commit at a position.
+func (a *Apply) earlierLines(snap *ledger.Snapshot, position int) ([]gate.Record, error) {
+	env := a.Policy.Env
+	lines, err := gating.GateLines(snap, a.Prefix, project.OpGreen(a.Report.Green.Merges[position].Commit, a.Member))
+	return slices.DeleteFunc(lines, func(l gate.Record) bool {
+		return !l.IsResolution() || l.PlanDigest.IsZero() || l.Environment != env.Name || l.Gate != env.Gate && project.RoundOf(env.Gate, l.Gate) == 0
+	}), err
+}
+
+// countEarlier counts the approvals at the gates of earlier green commits, to notice a new one.
+func (a *Apply) countEarlier(snap *ledger.Snapshot) (n int, err error) {
+	for i := 1; i < len(a.Report.Green.Merges); i++ {
+		lines, err := a.earlierLines(snap, i)
+		if err != nil {
+			return 0, err
+		}
+		n += len(lines)
+	}
+	return n, nil
+}
+
+// atGates returns the plans approved at the gates of an earlier commit, oldest first.
+func (r approvals) atGates(ctx context.Context, position int) (plans []cover.Merge, err error) {
+	a := r.apply
+	lines, err := a.earlierLines(r.snap, position)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range lines {
+		plan := cover.Merge{AtGate: true, Commit: a.Report.Green.Merges[position].Commit, Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest}
+		if key := keyOf(&plan); r.only != nil && !r.only(key) || slices.ContainsFunc(plans, func(p cover.Merge) bool { return keyOf(&p) == key }) {
+			continue
+		}
+		v, err := r.checkGate(ctx, position, l)
+		if err == nil && v.Open && r.only == nil {
+			plan.Side, err = gating.SideUnder(a.Policy.Rule(l.Op, l.Gate), r.snap, a.Prefix, *v.Basis)
+		}
+		if err != nil {
+			return nil, err
+		}
+		a.complete(&plan, v)
+		plans = append(plans, plan)
+	}
+	return plans, nil
+}
+
+// checkGate decides an earlier commit's gate as the apply of that commit would.
+func (r approvals) checkGate(ctx context.Context, position int, approval gate.Record) (gate.Verdict, error) {
+	then, green := *r.apply, *r.apply.Report.Green
+	green.Merges = green.Merges[position:]
+	then.Op, then.Report.Green, then.ComponentGates = approval.Op, &green, nil
+	then.Merges = slices.DeleteFunc(slices.Clone(then.Merges), func(m record.Merge) bool { return then.position(m.Commit) < 0 })
+	at := Opened{Gate: approval.Gate, Digest: approval.PlanDigest}
+	q, err := questionAt(ctx, r.Stage, r.site, &then, at, gating.ApprovedDocument(r.snap, then.Prefix, approval))
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	v, err := gating.Decide(ctx, r.snap, then.Prefix, q.Query, q.Approvers, gate.Facts{})
+	if err != nil || !v.Open {
+		return v, err
+	}
+	by, err := r.revokedAfter(position, *v.Basis)
+	if by != "" {
+		v = gate.Verdict{Reason: gate.Reason{Code: gate.CodeRevoked, Message: "the approval was revoked by " + by}}
+	}
+	return v, err
+}
+
+// revokedAfter names someone who has since revoked a pull request in an approved plan, or a newer
+// commit. People revoke there, because they no longer see the overtaken gate.
+func (r approvals) revokedAfter(position int, approval gate.Record) (string, error) {
+	a := r.apply
+	for i, row := range a.Report.Green.Merges {
+		op := project.OpGreen(row.Commit, a.Member)
+		if i >= position && row.PR != nil {
+			op = project.OpPull(*row.PR, a.Member)
+		} else if i >= position {
+			continue
+		}
+		lines, err := gating.GateLines(r.snap, a.Prefix, op)
+		if err != nil {
+			return "", err
+		}
+		for _, l := range lines {
+			if l.RevokedBy != "" && (l.Environment == "" || l.Environment == approval.Environment) && l.Timestamp > approval.Timestamp {
+				return l.RevokedBy, nil
+			}
+		}
+	}
+	return "", nil
+}

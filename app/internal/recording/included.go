@@ -1,0 +1,114 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
+// approval in its record.
+func Unapproved(m record.Merge, valid bool) []cover.Included {
+	in := cover.Included{Name: project.Short(m.Commit), Authors: repository.AuthorsRule(m.Authors).Authors, Members: m.Changed}
+	if m.PR != nil {
+		in.Name = fmt.Sprintf("#%d", *m.PR)
+	}
+	if valid {
+		in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool { return m.ApprovedSources[member] != "" })
+	}
+	if m.Status == string(report.Nothing) || valid && len(in.Members) == 0 {
+		return nil
+	}
+	return []cover.Included{in}
+}
+
+// included lists the unapplied merges that changed a member which the question's plan changes, newest
+// first. Under the review rule, it also returns those that need an approver who did not write them.
+func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows []report.Merge, unapproved []cover.Included, err error) {
+	origin := planning.OriginOf(q.Plan.Shown)
+	applied, err := LastApplied(snap, q.Member, q.Policy.Env.Name)
+	byMerges := q.Policy.Env.ApplyOnMerge || applied != nil && applied.Via != record.ViaRelease
+	if err != nil || !byMerges || origin.Base == "" || applied != nil && applied.Commit == origin.Base {
+		return nil, nil, err
+	}
+	walk := git.Walk{Max: FirstContact}
+	if applied != nil {
+		walk = git.Walk{Max: SearchDepth, Stop: applied.Commit}
+	}
+	line, err := q.Site.Clone.FirstParents(ctx, origin.Base, walk)
+	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
+		return nil, nil, nil
+	} else if err != nil {
+		return nil, nil, err
+	}
+	planned := func(in cover.Included) bool {
+		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool { return in.Changed(m.Member) && !origin.Nothing[m.Member] })
+	}
+	for _, c := range line {
+		m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, c.SHA)
+		if err != nil {
+			return nil, nil, err
+		}
+		if m == nil || !slices.ContainsFunc(Unapproved(*m, false), planned) {
+			continue
+		}
+		row := report.Merge{Commit: m.Commit, PR: m.PR}
+		if m.Approved != nil {
+			v, err := CheckMerge(ctx, q.Site, snap, q.prefix(), q.Policy, *m)
+			if err != nil && !errors.Is(err, errNoForge) {
+				return nil, nil, err
+			}
+			row = RowOf(*m, v.Open || err != nil, v.Message)
+		}
+		if in := Unapproved(*m, row.Approved != nil); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
+			unapproved, row.Authors = append(unapproved, in...), in[0].Authors
+		}
+		rows = append(rows, row)
+	}
+	return rows, unapproved, nil
+}
+
+// RowOf describes an approved merge, given whether its approval is valid and why not.
+func RowOf(m record.Merge, valid bool, why string) report.Merge {
+	if !valid {
+		return report.Merge{Commit: m.Commit, PR: m.PR, Invalid: why}
+	}
+	return report.Merge{Commit: m.Commit, PR: m.PR, Approved: m.Approved, ApprovedBy: m.Approval.ApprovedBy}
+}
+
+// PullRule returns the review rule for a new approval of a pull request's plan. It counts as authors
+// those who wrote every unapproved merge that the plan includes, because their approval cannot help.
+func PullRule(ctx context.Context, change engine.Change, base string, q PullQuestion) (*gate.ReviewRule, error) {
+	rule, err := q.Site.ReviewRule(ctx, change, base)
+	if err != nil || q.Plan.Document == nil {
+		return rule, err
+	}
+	snap, err := q.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_, unapproved, err := q.included(ctx, snap)
+	if err != nil || len(unapproved) == 0 {
+		return rule, err
+	}
+	barred, wider := unapproved[0].Authors, *rule
+	for _, in := range unapproved {
+		barred = lists.Without(barred, lists.Without(barred, in.Authors))
+	}
+	wider.Authors = slices.Concat(rule.Authors, barred)
+	return &wider, nil
+}

@@ -1,0 +1,176 @@
+package cover
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// attribute is a top-level attribute or an output, from the document and the evidence together.
+type attribute struct {
+	path      string       // "" if neither has it
+	before    digest.Value // without volatile parts
+	after     value
+	sensitive bool
+	written   bool // otherwise a replacement retains the value
+}
+
+func (c change) attribute(path string) (a attribute) {
+	if i := slices.IndexFunc(c.Attributes, func(a changeset.Attribute) bool { return a.Path == path }); i >= 0 {
+		shown := c.Attributes[i]
+		a = attribute{path: path, before: shown.Before, after: value{known: shown.After}, sensitive: shown.Sensitive, written: true}
+		if shown.Unknown {
+			a.after.unknown = digest.BoolOf(true)
+		}
+	}
+	if i := slices.IndexFunc(c.values, func(v terraform.ValueEvidence) bool { return v.Path == path }); i >= 0 {
+		v := c.values[i]
+		if a.path, a.after, a.sensitive = path, (value{v.After, v.Unknown}), v.Sensitive; v.Volatile {
+			a.before = withoutEmpty(v.Before)
+		}
+	}
+	return a
+}
+
+// withoutEmpty treats an object that had only volatile keys as not set.
+func withoutEmpty(v digest.Value) digest.Value {
+	if v.Kind() == digest.Object && v.Len() == 0 {
+		return digest.Value{}
+	}
+	return v
+}
+
+func (c change) paths() (paths []string) {
+	for _, a := range c.Attributes {
+		paths = append(paths, a.Path)
+	}
+	for _, v := range c.values {
+		paths = append(paths, v.Path)
+	}
+	return paths
+}
+
+// String is the new value, for a reason.
+func (a attribute) String() string {
+	if a.sensitive {
+		return "sensitive"
+	}
+	return a.after.String()
+}
+
+// uncoveredAttribute compares an attribute as a whole, so that two changes to it never add up
+// unseen. The rest of a replacement has no old value to compare.
+func uncoveredAttribute(then, now attribute, compareBefore bool) string {
+	switch {
+	case now.sensitive || then.sensitive:
+		return otherSensitivity(then, now)
+	case compareBefore && !equalOrNull(then.before, now.before):
+		return fmt.Sprintf("`%s` has changed: it goes from %s to %s now, and from %s to %s in the approved plan", now.path, shown(now.before), now, shown(then.before), then)
+	case !then.after.covers(now.after):
+		return otherValue(now.path, then.after, now.after)
+	}
+	return ""
+}
+
+// otherSensitivity lets a sensitive value match another, because the code behind it is approved.
+func otherSensitivity(then, now attribute) string {
+	switch {
+	case now.sensitive && !then.sensitive:
+		return fmt.Sprintf("`%s` is sensitive now, but was not when approved", now.path)
+	case then.sensitive && !now.sensitive:
+		return fmt.Sprintf("`%s` was sensitive when it was approved, so its value was not seen", now.path)
+	}
+	return ""
+}
+
+// otherValue names the first part of two values that differs.
+func otherValue(path string, then, now value) string {
+	if then.sameShape(now) {
+		for _, key := range now.keysWith(then) {
+			if a, b := then.part(key), now.part(key); !a.covers(b) {
+				return otherValue(path+"."+key, a, b)
+			}
+		}
+	}
+	return fmt.Sprintf("`%s` is %s now, %s was approved", path, now, then) + adviceFor(then.known, now.known)
+}
+
+// uncoveredOutput returns the first changed part of an output that none of the plans showed, or "".
+func uncoveredOutput(approved []memberPlan, fresh memberPlan) string {
+	for _, o := range fresh.outputs() {
+		now := outputOf(o)
+		var shown []value
+		reason := fmt.Sprintf("`%s` is %s now, and the approved plan did not change it", now.path, now)
+		if approved[0].evidence == nil {
+			reason = fmt.Sprintf("it is not known which value of `%s` was shown%s", now.path, lacksEvidence)
+		}
+		for _, p := range approved {
+			for _, other := range p.outputs() {
+				if then := outputOf(other); then.path == now.path && then.sensitive == now.sensitive {
+					shown = append(shown, then.after)
+				} else if then.path == now.path {
+					reason = otherSensitivity(then, now)
+				}
+			}
+		}
+		if len(shown) > 0 {
+			reason = unshownPart(now.path, shown, value{known: now.before}, now.after)
+		}
+		if reason != "" {
+			return reason
+		}
+	}
+	return ""
+}
+
+func outputOf(o terraform.ValueEvidence) attribute {
+	return attribute{path: "output." + o.Path, before: o.Before, after: value{o.After, o.Unknown}, sensitive: o.Sensitive}
+}
+
+// unshownPart compares only the parts that change, because one output often collects the values of
+// many resources.
+func unshownPart(path string, shown []value, before, now value) string {
+	if before.covers(now) || slices.ContainsFunc(shown, func(then value) bool { return then.covers(now) }) {
+		return ""
+	}
+	if !now.hasParts() || now.known.Kind() != before.known.Kind() {
+		return otherValue(path, shown[0], now)
+	}
+	for _, key := range now.keysWith(before) {
+		parts := make([]value, len(shown))
+		for i, then := range shown {
+			parts[i] = then.part(key)
+		}
+		if reason := unshownPart(path+"."+key, parts, before.part(key), now.part(key)); reason != "" {
+			return reason
+		}
+	}
+	return ""
+}
+
+func shownObject(object string) string {
+	if strings.HasPrefix(object, terraform.HashPrefix) {
+		return fmt.Sprintf("%.19s", object)
+	}
+	return shown(digest.StringOf(object))
+}
+
+// shown is a value as a reason quotes it: JSON, cut to what a table can hold.
+func shown(v digest.Value) string {
+	if v.IsNull() {
+		return "not set"
+	}
+	text, err := v.MarshalJSON()
+	if err != nil {
+		return "a value that cannot be shown"
+	}
+	const most = 60
+	if runes := []rune(string(text)); len(runes) > most {
+		return strings.TrimSpace(string(runes[:most])) + "..."
+	}
+	return string(text)
+}

@@ -1,0 +1,127 @@
+package cover
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// otherCode returns why the fresh code is not approved, or "". newer, if not nil, approves its source.
+func (m *Merge) otherCode(then, now memberPlan, newer *Merge) string {
+	switch {
+	case newer != nil || m.approvesSource(then, now):
+		return m.otherDownload(then, now, newer)
+	case then.source != "":
+		return "its sources differ from the approved ones"
+	}
+	if reason := unseenCode(then, now); reason != "" {
+		return "the approval does not name its sources, and " + reason
+	}
+	return ""
+}
+
+// approvesSource reports whether the fresh files and settings are the approved ones, or differ from
+// them by approved changes only.
+func (m *Merge) approvesSource(then, now memberPlan) bool {
+	return sameSource(then, now) || m.History[now.Member.Member].AllApproved()
+}
+
+func sameSource(then, now memberPlan) bool {
+	return then.source != "" && (then.source == now.source || then.source == now.sourceV1)
+}
+
+// otherDownload names a module or provider that no approved plan had. An approval from before
+// downloads were recorded is compared by its own hash alone.
+func (m *Merge) otherDownload(then, now memberPlan, newer *Merge) string {
+	if then.evidence == nil {
+		return ""
+	}
+	member := now.Member.Member
+	approved := slices.Concat(then.downloads(), m.History[member].downloads(now))
+	if newer != nil {
+		approved = append(approved, newer.plan(member).downloads()...)
+	}
+	for _, d := range now.downloads() {
+		if slices.ContainsFunc(approved, func(a terraform.Download) bool { return a.Name == d.Name && a.Content == d.Content }) {
+			continue
+		}
+		if i := slices.IndexFunc(approved, func(a terraform.Download) bool { return a.Name == d.Name }); i >= 0 {
+			return fmt.Sprintf("the download of `%s` is %.19s now, %.19s was approved", d.Name, d.Content, approved[i].Content)
+		}
+		return fmt.Sprintf("the approval does not name the download of `%s`; approve with the whole line that the plan printed", d.Name)
+	}
+	return ""
+}
+
+// unseenCode decides for an approval that names no source. It covers only an identical plan that
+// shows everything it does.
+func unseenCode(then, now memberPlan) string {
+	switch exact, _ := exactlyEqual(then.Inexact, now.Inexact); {
+	case !exact || !sameDigest(then, now):
+		return "the plan is not exactly the approved one"
+	case then.code == nil || now.code == nil:
+		return "what the plan runs is not known"
+	}
+	if reason := runsCode(*then.code, *now.code); reason != "" {
+		return reason
+	}
+	if reason := hidesSomething(then.Part); reason != "" {
+		return reason
+	}
+	return hidesSomething(now.Part)
+}
+
+// runsCode names the first thing both plans run that no digest tells.
+func runsCode(then, now terraform.RunsCode) string {
+	for _, code := range []terraform.RunsCode{then, now} {
+		switch {
+		case len(code.Provisioners) > 0:
+			return fmt.Sprintf("`%s` runs a provisioner", code.Provisioners[0].Address)
+		case len(code.External) > 0:
+			return fmt.Sprintf("`%s` runs a program", code.External[0])
+		case code.HasDeferredReads:
+			return "data is read during apply"
+		}
+	}
+	switch {
+	case !digest.Same(then.ProviderConfig, now.ProviderConfig):
+		return "its provider configuration differs"
+	case !now.ProviderConfig.IsZero():
+		// The digest is over what is written. A region that comes from a variable
+		// or a local is written alike and points elsewhere.
+		return "its provider configuration may evaluate to something else"
+	}
+	return ""
+}
+
+// hidesSomething names the first thing about a plan that its digest does not
+// tell: a value not known or not shown, a read left to the apply, an action
+// whose configuration the document does not hold, a hole, a failed plan.
+func hidesSomething(p changeset.Part) string {
+	switch {
+	case p.Member.Status != changeset.Planned:
+		return "it failed to plan when it was approved"
+	case len(p.Member.Holes) > 0:
+		return fmt.Sprintf("the plan says nothing about `%s`", p.Member.Holes[0].Address)
+	}
+	for _, e := range p.Entries {
+		if e.Action == changeset.Read {
+			return fmt.Sprintf("`%s` is read during apply", e.Address)
+		}
+		for _, a := range e.Attributes {
+			switch {
+			case a.Unknown:
+				return fmt.Sprintf("`%s` of `%s` is known only after apply", a.Path, e.Address)
+			case a.Sensitive:
+				return fmt.Sprintf("`%s` of `%s` is sensitive", a.Path, e.Address)
+			}
+		}
+	}
+	if len(p.SideEffects) > 0 {
+		return fmt.Sprintf("`%s` runs an action", p.SideEffects[0].Address)
+	}
+	return ""
+}

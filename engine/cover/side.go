@@ -1,0 +1,142 @@
+package cover
+
+import (
+	"encoding/json"
+	"maps"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// Side is one plan of every member, and what it was made from. The maps are by member.
+type Side struct {
+	Doc *changeset.Document
+	// Sources hash the files and settings. A member that is missing, or "", equals no source.
+	Sources map[string]string
+	// SourcesV1 is Sources in version 1 of the hash, for approvals that were recorded with
+	// it. Only the fresh side needs it.
+	SourcesV1 map[string]string
+	// Evidence is missing for a kind whose document shows everything, and in approvals that
+	// earlier releases stored.
+	Evidence map[string]*terraform.Evidence
+	// Code is what a plan executes. It decides only for an approval that names no source. A member
+	// that is missing may run anything.
+	Code map[string]terraform.RunsCode
+	// Attempted reports that an apply has started under this approval and has not finished.
+	Attempted bool
+}
+
+// Hash identifies the sources and the evidence. An approval carries it beside the plan's digest.
+// Without evidence it is SourcesHash.
+func (s Side) Hash() string {
+	sources := SourcesHash(s.Sources)
+	if sources == "" || len(s.Evidence) == 0 {
+		return sources
+	}
+	text, err := json.Marshal(s.Evidence)
+	if err != nil {
+		return ""
+	}
+	evidence, err := digest.Decode(text)
+	if err != nil {
+		return ""
+	}
+	return hashOf("chant-sources-3", map[string]digest.Value{"sources": digest.StringOf(sources), "evidence": evidence})
+}
+
+// Has reports whether an approval's hash is the side's, in any version.
+func (s Side) Has(hash string) bool {
+	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1))
+}
+
+// SourcesHash is the hash of sources alone, or "" if there are none.
+func SourcesHash(sources map[string]string) string {
+	if len(sources) == 0 {
+		return ""
+	}
+	fields := make(map[string]digest.Value, len(sources))
+	for member, source := range sources {
+		fields[member] = digest.StringOf(source)
+	}
+	return hashOf("chant-sources", fields)
+}
+
+// hashOf fails only for a number that a plan's digest has already refused. "" matches no approval.
+func hashOf(kind string, fields map[string]digest.Value) string {
+	d, err := digest.Of(kind, digest.ObjectOf(fields))
+	if err != nil {
+		return ""
+	}
+	return d.String()
+}
+
+// WithSources returns the side as if some members had been planned from other sources.
+func (s Side) WithSources(sources map[string]string) Side {
+	merged := make(map[string]string, len(s.Sources))
+	maps.Copy(merged, s.Sources)
+	maps.Copy(merged, sources)
+	s.Sources = merged
+	return s
+}
+
+// WithDownloads returns the side with each member's downloads replaced.
+func (s Side) WithDownloads(replace func(member string, own []terraform.Download) []terraform.Download) Side {
+	s.Evidence = maps.Clone(s.Evidence)
+	for member, e := range s.Evidence {
+		if e != nil {
+			s.Evidence[member] = &terraform.Evidence{Resources: e.Resources, Outputs: e.Outputs, Downloads: replace(member, e.Downloads)}
+		}
+	}
+	return s
+}
+
+// memberPlan is what a side says about one member.
+type memberPlan struct {
+	changeset.Part
+
+	source, sourceV1 string
+	evidence         *terraform.Evidence
+	code             *terraform.RunsCode
+	attempted        bool
+}
+
+func (s Side) plan(member string) memberPlan {
+	p := memberPlan{source: s.Sources[member], sourceV1: s.SourcesV1[member], evidence: s.Evidence[member], attempted: s.Attempted}
+	p.Part, _ = partOf(s.Doc, member)
+	if code, known := s.Code[member]; known {
+		p.code = &code
+	}
+	return p
+}
+
+// partOf is what a document says about one member.
+func partOf(doc *changeset.Document, member string) (part changeset.Part, there bool) {
+	m, there := doc.Member(member)
+	if !there {
+		return changeset.Part{}, false
+	}
+	return changeset.Part{
+		Member: m, Entries: doc.EntriesOf(member), SideEffects: doc.SideEffectsOf(member), Inexact: doc.InexactOf(member),
+	}, true
+}
+
+// idle reports that the plan is complete and shows no change.
+func (p memberPlan) idle() bool {
+	doc := changeset.Document{Members: []changeset.Member{p.Member}, Entries: p.Entries, SideEffects: p.SideEffects}
+	return Nothing(&doc, p.Member.Member, len(p.outputs()) == 0)
+}
+
+func (p memberPlan) outputs() []terraform.ValueEvidence {
+	if p.evidence == nil {
+		return nil
+	}
+	return p.evidence.Outputs
+}
+
+func (p memberPlan) downloads() []terraform.Download {
+	if p.evidence == nil {
+		return nil
+	}
+	return p.evidence.Downloads
+}

@@ -1,0 +1,155 @@
+package cover
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// value is a planned value. unknown has the same shape, down to true at each unknown leaf.
+type value struct{ known, unknown digest.Value }
+
+func (v value) isUnknown() bool {
+	is, _ := v.unknown.Bool()
+	return is
+}
+
+func (v value) hasParts() bool {
+	return v.known.Kind() == digest.Object || v.known.Kind() == digest.Array
+}
+
+func (v value) String() string {
+	if v.isUnknown() {
+		return "known only after apply"
+	}
+	return shown(v.known)
+}
+
+// part is the value under an object's key or a list's index. A part of an unknown value is unknown.
+func (v value) part(key string) value {
+	if v.isUnknown() {
+		return v
+	}
+	if i, err := strconv.Atoi(key); err == nil && v.known.Kind() == digest.Array {
+		return v.at(i)
+	}
+	return value{v.known.Get(key), v.unknown.Get(key)}
+}
+
+func (v value) at(i int) value { return value{v.known.At(i), v.unknown.At(i)} }
+
+// keysWith lists the keys or indexes that either value has.
+func (v value) keysWith(other value) []string {
+	keys := slices.Concat(v.known.Keys(), other.known.Keys())
+	slices.Sort(keys)
+	if v.known.Kind() == digest.Array {
+		for i := range max(v.known.Len(), other.known.Len()) {
+			keys = append(keys, strconv.Itoa(i))
+		}
+	}
+	return slices.Compact(keys)
+}
+
+func (v value) sameShape(other value) bool {
+	kind := v.known.Kind()
+	return kind == other.known.Kind() && (kind == digest.Object || kind == digest.Array && v.known.Len() == other.known.Len())
+}
+
+func countUnknown(tree digest.Value) (n int) {
+	if is, _ := tree.Bool(); is {
+		return 1
+	}
+	for i := range tree.Len() {
+		n += countUnknown(tree.At(i))
+	}
+	return n
+}
+
+// covers reports whether now is the same value, apart from the leaves that v does not know.
+func (v value) covers(now value) bool {
+	switch {
+	case v.isUnknown():
+		return true
+	case countUnknown(v.unknown) == 0:
+		return countUnknown(now.unknown) == 0 && equalOrNull(v.known, now.known)
+	case !v.sameShape(now):
+		return false
+	}
+	differs := func(key string) bool { return !v.part(key).covers(now.part(key)) }
+	return !slices.ContainsFunc(v.keysWith(now), differs) || v.known.Kind() == digest.Array && v.coversAsSet(now)
+}
+
+// coversAsSet matches elements one to one. A plan does not say which lists are sets, so it accepts
+// only what a set can do: an element moves when its unknown parts become known, and the other
+// elements stay in order.
+func (v value) coversAsSet(now value) bool {
+	if countUnknown(now.unknown) >= countUnknown(v.unknown) || !mayBeSet(now) {
+		return false
+	}
+	taken, next := make([]bool, now.known.Len()), 0
+	var open []value
+	for i := range v.known.Len() {
+		element := v.at(i)
+		if countUnknown(element.unknown) > 0 {
+			open = append(open, element)
+			continue
+		}
+		for next < len(taken) && !element.covers(now.at(next)) {
+			next++
+		}
+		if next == len(taken) {
+			return false
+		}
+		taken[next] = true
+		next++
+	}
+	var rest []value
+	for i, used := range taken {
+		if !used {
+			rest = append(rest, now.at(i))
+		}
+	}
+	return matchAll(open, rest)
+}
+
+// mayBeSet rules out strings that are not in the order in which Terraform prints a set.
+func mayBeSet(list value) bool {
+	var texts []string
+	for i := range list.known.Len() {
+		if text, ok := list.known.At(i).Text(); ok {
+			texts = append(texts, text)
+		}
+	}
+	return slices.IsSorted(texts)
+}
+
+// matchAll reports whether each approved element covers a fresh one of its own, by augmenting paths.
+func matchAll(approved, fresh []value) bool {
+	owner := map[int]int{}
+	var assign func(i int, tried []bool) bool
+	assign = func(i int, tried []bool) bool {
+		for k, element := range fresh {
+			if tried[k] || !approved[i].covers(element) {
+				continue
+			}
+			tried[k] = true
+			if other, owned := owner[k]; !owned || assign(other, tried) {
+				owner[k] = i
+				return true
+			}
+		}
+		return false
+	}
+	for i := range approved {
+		if !assign(i, make([]bool, len(fresh))) {
+			return false
+		}
+	}
+	return true
+}
+
+// equalOrNull is exact equality in which null and absent are alike.
+func equalOrNull(a, b digest.Value) bool {
+	return a.IsNull() && b.IsNull() || digest.Equal(a, b)
+}
