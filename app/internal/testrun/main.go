@@ -28,8 +28,10 @@ func main() {
 
 func runSuite(ctx context.Context, r *report, suite string, patterns []string) error {
 	runs, err := plan(ctx, suite, patterns)
+	cache := cacheFlag(suite)
 	for _, run := range runs {
 		if len(run.packages) > 0 {
+			run.flags = append(run.flags, cache)
 			err = errors.Join(err, run.execute(ctx, r))
 		}
 	}
@@ -40,9 +42,8 @@ func runSuite(ctx context.Context, r *report, suite string, patterns []string) e
 type goTest struct{ env, flags, packages []string }
 
 func (g goTest) execute(ctx context.Context, r *report) error {
-	// No cached results: the cache does not notice a program being installed or upgraded.
-	// make vet covers every package once.
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"test", "-json", "-count=1", "-vet=off", "-timeout=30m"}, g.flags, g.packages)...)
+	// make lint vets every package once.
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"test", "-json", "-vet=off", "-timeout=30m"}, g.flags, g.packages)...)
 	cmd.Env, cmd.Stderr = append(cmd.Environ(), g.env...), os.Stderr
 	if g.env != nil {
 		fmt.Fprintln(r.out, "with", strings.Join(g.env, " "))

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -42,6 +43,49 @@ func TestSuites(t *testing.T) {
 		}
 		if ok, inCI := r.finish(false), r.finish(true); ok != tc.ok || inCI != tc.okInCI || !strings.Contains(out.String(), tc.want) {
 			t.Errorf("%+v: got %v, in CI %v:\n%s", tc, ok, inCI, &out)
+		}
+	}
+}
+
+func TestCachedResultsFollowProgramsAndSettings(t *testing.T) {
+	bin := t.TempDir()
+	t.Setenv("PATH", os.Getenv("PATH")+string(filepath.ListSeparator)+bin)
+	t.Setenv("CI", "")
+	t.Chdir(t.TempDir())
+	err := os.CopyFS(".", fstest.MapFS{
+		"go.mod":    {Data: []byte("module example.test\ngo 1.26\n")},
+		"a_test.go": {Data: []byte("package p\nimport \"testing\"\nfunc TestA(t *testing.T) { t.Skip(`x is missing`) }\n")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	install := func(text string) {
+		if err := os.WriteFile(filepath.Join(bin, "x"), []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		name   string
+		change func()
+		cached bool
+	}{
+		{"first run", func() {}, false},
+		{"no change", func() {}, true},
+		{"new program", func() { install("1") }, false},
+		{"upgraded program", func() { install("1.1") }, false},
+		{"new seed", func() { t.Setenv("RAPID_SEED", os.Getenv("RAPID_SEED")+"1") }, false},
+		{"CI", func() { t.Setenv("CI", "true") }, false},
+		{"CI again", func() {}, false},
+	} {
+		step.change()
+		var out strings.Builder
+		r := newReport(&out)
+		if err := runSuite(t.Context(), r, "test", []string{"."}); err != nil {
+			t.Fatal(err)
+		}
+		r.finish(false)
+		if strings.Contains(out.String(), "(cached)") != step.cached || !strings.Contains(out.String(), "SKIPPED: x is missing") {
+			t.Errorf("%s: want the skip, and cached to be %v:\n%s", step.name, step.cached, &out)
 		}
 	}
 }

@@ -58,6 +58,10 @@ func (m *Mirror) build(ctx context.Context) error {
 	binary := filepath.Join(m.dir, filepath.FromSlash(Source), Version, runtime.GOOS+"_"+runtime.GOARCH, "terraform-provider-probe_v"+Version)
 	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", binary, ".")
 	build.Dir = filepath.Join(strings.TrimSpace(string(source)), "testdata", "provider")
+	// Listing the sources makes go test discard a cached result when one changes.
+	if _, err := os.ReadDir(build.Dir); err != nil {
+		return err
+	}
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("building the test provider: %w: %s", err, out)
 	}
