@@ -65,7 +65,7 @@ func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error
 	case "test":
 		return []goTest{{packages: slices.DeleteFunc(paths, slow.MatchString)}}, nil
 	case "race":
-		return []goTest{{env: []string{"CGO_ENABLED=1"}, flags: []string{"-race"}, packages: slices.DeleteFunc(paths, unraced.MatchString)}}, nil
+		return []goTest{race(paths)}, nil
 	case "soak":
 		return []goTest{{flags: []string{"-tags=soak", "-timeout=3h"}, packages: patterns}}, nil
 	case "e2e":
@@ -76,6 +76,18 @@ func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error
 		return planE2E(plain, tagged)
 	}
 	return nil, fmt.Errorf("unknown suite %q; use test, race, e2e or soak", suite)
+}
+
+// race runs the packages that are worth it under the race detector.
+func race(paths []string) goTest {
+	// SQLite's translated C keeps its data outside Go's heap, where the detector sees nothing,
+	// and runs four times slower if instrumented. Its Go driver stays instrumented.
+	const off = "-race=false -d=checkptr=0"
+	return goTest{
+		env:      []string{"CGO_ENABLED=1"},
+		flags:    []string{"-race", "-gcflags=modernc.org/sqlite/lib=" + off, "-gcflags=modernc.org/libc/...=" + off},
+		packages: slices.DeleteFunc(slices.Clone(paths), unraced.MatchString),
+	}
 }
 
 // planE2E runs what the test suite does not: the tests in files that the tag adds,
