@@ -57,7 +57,7 @@ tools: ## Install every test program that is missing into .cache/tools
 	$(INSTALL) $(E2E_PROGRAMS)
 
 .PHONY: test
-test: ## Run the fast tests (PKG=./sql/... selects packages)
+test: ## Run the fast tests (PKG=./sql/... selects packages, RACE=1 adds the race detector)
 	$(INSTALL) $(TEST_PROGRAMS)
 	$(SUITE) test $(PKG)
 
@@ -77,7 +77,7 @@ soak: ## Run the mutants, and long random tests with a new seed (SEED=N repeats 
 	RAPID_SEED=$(or $(SEED),$(shell date +%s)) RAPID_CHECKS=1000 $(SUITE) soak $(PKG)
 
 .PHONY: check
-check: format vet lint race ## Format, vet, lint and race tests
+check: format lint race ## Format, lint and race tests
 
 .PHONY: format
 format: ## Fail on files gofmt would change
@@ -85,12 +85,13 @@ format: ## Fail on files gofmt would change
 	if [ -n "$$unformatted" ]; then printf 'run gofmt -w on:\n%s\n' "$$unformatted"; exit 1; fi
 
 .PHONY: vet
-vet: ## go vet
+vet: ## go vet alone; lint includes it
 	$(GO) vet -tags e2e,soak ./...
 
 .PHONY: lint
 lint: ## golangci-lint with every linter but those .golangci.yml gives a reason for
 	GOGC=200 $(TOOL) golangci-lint run --allow-parallel-runners ./...
+	$(GO) vet ./sql/db # golangci-lint vets everything but this generated package
 
 .PHONY: race
 race: ## Tests under the race detector, where it is affordable

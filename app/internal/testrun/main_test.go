@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -12,6 +13,7 @@ func TestSuites(t *testing.T) {
 	file := func(tag, name, body string) *fstest.MapFile {
 		return &fstest.MapFile{Data: []byte("//go:build " + tag + "\n\npackage p\nimport \"testing\"\nfunc " + name + "(t *testing.T) {" + body + "}\n")}
 	}
+	t.Setenv("RACE", "")
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
 		"go.mod":             {Data: []byte("module example.test\ngo 1.26\n")},
@@ -47,10 +49,21 @@ func TestSuites(t *testing.T) {
 	}
 }
 
+func TestRaceRunsEachPackageOnce(t *testing.T) {
+	t.Setenv("RACE", "1")
+	const engine = "github.com/chant-bot/chant/engine/"
+	runs, err := plan(t.Context(), "test", []string{engine + "gate", engine + "model"})
+	if err != nil || len(runs) != 2 || !slices.Contains(runs[0].flags, "-race") ||
+		!slices.Equal(runs[0].packages, []string{engine + "gate"}) || !slices.Equal(runs[1].packages, []string{engine + "model"}) {
+		t.Errorf("got %v, %v", runs, err)
+	}
+}
+
 func TestCachedResultsFollowProgramsAndSettings(t *testing.T) {
 	bin := t.TempDir()
 	t.Setenv("PATH", os.Getenv("PATH")+string(filepath.ListSeparator)+bin)
 	t.Setenv("CI", "")
+	t.Setenv("RACE", "")
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
 		"go.mod":    {Data: []byte("module example.test\ngo 1.26\n")},

@@ -63,7 +63,12 @@ func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error
 	}
 	switch suite {
 	case "test":
-		return []goTest{{packages: slices.DeleteFunc(paths, slow.MatchString)}}, nil
+		paths = slices.DeleteFunc(paths, slow.MatchString)
+		if os.Getenv("RACE") != "1" {
+			return []goTest{{packages: paths}}, nil
+		}
+		raced := race(paths)
+		return []goTest{raced, {packages: slices.DeleteFunc(paths, func(path string) bool { return !unraced.MatchString(path) })}}, nil
 	case "race":
 		return []goTest{race(paths)}, nil
 	case "soak":
