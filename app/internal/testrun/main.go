@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -43,7 +44,9 @@ type goTest struct{ env, flags, packages []string }
 
 func (g goTest) execute(ctx context.Context, r *report) error {
 	// make lint vets every package once.
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"test", "-json", "-vet=off", "-timeout=30m"}, g.flags, g.packages)...)
+	// One more package than there are cores uses the time that tests spend waiting.
+	common := []string{"test", "-json", "-vet=off", "-timeout=30m", fmt.Sprint("-p=", runtime.GOMAXPROCS(0)+1)}
+	cmd := exec.CommandContext(ctx, "go", slices.Concat(common, g.flags, g.packages)...)
 	cmd.Env, cmd.Stderr = append(cmd.Environ(), g.env...), os.Stderr
 	if g.env != nil {
 		fmt.Fprintln(r.out, "with", strings.Join(g.env, " "))

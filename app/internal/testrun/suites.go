@@ -18,6 +18,8 @@ var (
 	slow = regexp.MustCompile(`/app/internal/e2e/(soundness|conformance)$`)
 	// unraced packages spend their time in other processes or on one goroutine.
 	unraced = regexp.MustCompile(`/(cmd/chant|app/internal/(bench|mutants|e2e/(conformance|soundness))|engine/(model|drivers/terraform))$`)
+	// long packages start first, so that no core is idle while the last one ends.
+	long = regexp.MustCompile(`/(app|app/cli|cmd/chant|engine/drivers/terraform|app/internal/(mutants|e2e/\w+))$`)
 
 	testFunc = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^( ]*)\(`)
 )
@@ -36,6 +38,7 @@ func (p goPackage) testFilesNotIn(other goPackage) []string {
 	})
 }
 
+// list returns the packages in the order in which to test them.
 func list(ctx context.Context, tag string, patterns []string) ([]goPackage, error) {
 	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-tags=" + tag, "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles"}, patterns...)...) //nolint:gosec // the patterns come from the developer
 	cmd.Stderr = os.Stderr
@@ -49,7 +52,15 @@ func list(ctx context.Context, tag string, patterns []string) ([]goPackage, erro
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
-	return all, nil
+	first := slices.DeleteFunc(slices.Clone(all), func(p goPackage) bool { return !long.MatchString(p.ImportPath) })
+	return append(first, slices.DeleteFunc(all, func(p goPackage) bool { return long.MatchString(p.ImportPath) })...), nil
+}
+
+func importPaths(packages []goPackage) (paths []string) {
+	for _, p := range packages {
+		paths = append(paths, p.ImportPath)
+	}
+	return paths
 }
 
 func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error) {
@@ -57,10 +68,7 @@ func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error
 	if err != nil {
 		return nil, err
 	}
-	var paths []string
-	for _, p := range plain {
-		paths = append(paths, p.ImportPath)
-	}
+	paths := importPaths(plain)
 	switch suite {
 	case "test":
 		paths = slices.DeleteFunc(paths, slow.MatchString)
@@ -72,7 +80,8 @@ func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error
 	case "race":
 		return []goTest{race(paths)}, nil
 	case "soak":
-		return []goTest{{flags: []string{"-tags=soak", "-timeout=3h"}, packages: patterns}}, nil
+		tagged, err := list(ctx, "soak", patterns)
+		return []goTest{{flags: []string{"-tags=soak", "-timeout=3h"}, packages: importPaths(tagged)}}, err
 	case "e2e":
 		tagged, err := list(ctx, "e2e", patterns)
 		if err != nil {
@@ -102,17 +111,17 @@ func planE2E(plain, tagged []goPackage) ([]goTest, error) {
 	for _, p := range plain {
 		untagged[p.ImportPath] = p
 	}
-	var partial, whole, withTofu, names []string
+	var paths, withTofu, names []string
 	_, noTerraform := exec.LookPath("terraform")
 	for _, p := range tagged {
 		if strings.HasSuffix(p.ImportPath, "/engine/drivers/terraform") && noTerraform == nil {
 			withTofu = append(withTofu, p.ImportPath)
 		}
-		if slow.MatchString(p.ImportPath) || len(untagged[p.ImportPath].testFilesNotIn(p)) > 0 {
-			whole = append(whole, p.ImportPath)
-			continue
+		tested := untagged[p.ImportPath]
+		if slow.MatchString(p.ImportPath) || len(tested.testFilesNotIn(p)) > 0 {
+			tested = goPackage{}
 		}
-		for _, file := range p.testFilesNotIn(untagged[p.ImportPath]) {
+		for _, file := range p.testFilesNotIn(tested) {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))
 			if err != nil {
 				return nil, err
@@ -120,12 +129,11 @@ func planE2E(plain, tagged []goPackage) ([]goTest, error) {
 			for _, match := range testFunc.FindAllSubmatch(source, -1) {
 				names = append(names, string(match[1]))
 			}
-			partial = append(partial, p.ImportPath)
+			paths = append(paths, p.ImportPath)
 		}
 	}
 	return []goTest{
-		{flags: []string{"-tags=e2e", "-run=^(" + strings.Join(names, "|") + ")$"}, packages: slices.Compact(partial)},
-		{flags: []string{"-tags=e2e"}, packages: whole},
+		{flags: []string{"-tags=e2e", "-run=^(" + strings.Join(names, "|") + ")$"}, packages: slices.Compact(paths)},
 		{env: []string{"TEST_PLANNER=tofu"}, flags: []string{"-tags=e2e"}, packages: withTofu},
 	}, nil
 }
