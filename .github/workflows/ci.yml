@@ -15,8 +15,12 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        targets: [format lint verify, tools test, tools e2e]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     # The tests need root, Debian's Chromium, and namespaces for the sandbox.
     container:
       image: golang:1.26-trixie
@@ -34,7 +38,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.targets }}
 
   dist:
     runs-on: ubuntu-24.04
