@@ -7,6 +7,10 @@ SHELL := bash
 
 GO ?= go
 TOOL = $(GO) tool -modfile=tools.mod
+# sqlc runs for a second, so it is built for compile speed: without cgo, and optimised only
+# where it runs its WebAssembly parser.
+SQLC = CGO_ENABLED=0 GOGC=400 $(GO) run -modfile=tools.mod -gcflags='all=-N -l -dwarf=false' -gcflags=std= \
+	-gcflags=github.com/tetratelabs/...= github.com/sqlc-dev/sqlc/cmd/sqlc
 
 export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
@@ -104,7 +108,7 @@ race: ## Tests under the race detector, where it is affordable
 verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with the last release
 	$(INSTALL) helm actionlint
 	actionlint .github/workflows/*.yml
-	$(TOOL) sqlc diff -f sql/sqlc.yaml
+	$(SQLC) diff -f sql/sqlc.yaml
 	$(GO) mod tidy -diff
 	.ci/goldens
 	.ci/chart
@@ -112,7 +116,7 @@ verify: ## Check the workflows, that generated files are current, and that the G
 
 .PHONY: generate
 generate: ## Write sql/db anew from sql/queries
-	$(TOOL) sqlc generate -f sql/sqlc.yaml
+	$(SQLC) generate -f sql/sqlc.yaml
 
 .PHONY: goldens
 goldens: ## Write the golden files anew; look at the diff before you commit it

@@ -21,7 +21,7 @@ import (
 func TestTheDemosEndWell(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	program := filepath.Join(t.TempDir(), "chant")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/chant-bot/chant/cmd/chant")
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, "github.com/chant-bot/chant/cmd/chant")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

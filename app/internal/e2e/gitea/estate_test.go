@@ -104,7 +104,7 @@ func (w *world) serveProgram(aws *testenv.Moto, mirror string) {
 	t := w.t
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "chant")
-	giteatest.Output(t, exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../../cmd/chant"))
+	giteatest.Output(t, exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, "../../../../cmd/chant"))
 	keys := func(name string) object {
 		return object{"file": writeFile(t, w.dir, name+".env", strings.Join(aws.Env(), "\n"))}
 	}

@@ -56,7 +56,7 @@ func (m *Mirror) build(ctx context.Context) error {
 		return err
 	}
 	binary := filepath.Join(m.dir, filepath.FromSlash(Source), Version, runtime.GOOS+"_"+runtime.GOARCH, "terraform-provider-probe_v"+Version)
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", binary, ".")
+	build := exec.CommandContext(ctx, "go", "build", "-ldflags=-s -w", "-o", binary, ".")
 	build.Dir = filepath.Join(strings.TrimSpace(string(source)), "testdata", "provider")
 	// Listing the sources makes go test discard a cached result when one changes.
 	if _, err := os.ReadDir(build.Dir); err != nil {
