@@ -63,6 +63,7 @@ func TestCachedResultsFollowProgramsAndSettings(t *testing.T) {
 	bin := t.TempDir()
 	t.Setenv("PATH", os.Getenv("PATH")+string(filepath.ListSeparator)+bin)
 	t.Setenv("CI", "")
+	t.Setenv("GOFLAGS", "")
 	t.Setenv("RACE", "")
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
