@@ -5,13 +5,22 @@ package mutants
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
+
+// TestMain runs more mutants than there are cores, since some die by an idle timeout.
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", strconv.Itoa(runtime.GOMAXPROCS(0)+2)) // the command line is parsed later
+	m.Run()
+}
 
 func TestEveryMutantDies(t *testing.T) {
 	t.Parallel()
@@ -25,7 +34,8 @@ func TestEveryMutantDies(t *testing.T) {
 
 func (m mutant) dies(t *testing.T) {
 	t.Helper()
-	args := []string{"test", "-overlay", m.overlay(t), "-count=1", "-failfast", "-vet=off", "-ldflags=-s -w"}
+	// Compiling the mutant and its importers takes longer than most killers, so it is not optimised.
+	args := []string{"test", "-overlay", m.overlay(t), "-count=1", "-failfast", "-vet=off", "-ldflags=-s -w", "-gcflags=./...=-N -l -dwarf=false"}
 	if m.run != "" {
 		args = append(args, "-run", m.run)
 	}
