@@ -330,23 +330,20 @@ func TestAPlanThatFailsForAMomentIsNotRecordedAsFailed(t *testing.T) {
 	}
 	w.edit("roots/app/main.tf", "listens in", "serves")
 	tip := must(t)(w.Repo.Head("main")).(string)
-	w.await("a failed try", func() bool { return w.logged(`a merge is not recorded yet`) > 0 })
+	w.await("a failed try", func() bool { return w.logged(`a merge failed to plan and is tried again`) > 0 })
 	if err := os.Remove(state); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Rename(state+".away", state); err != nil {
 		t.Fatal(err)
 	}
-	w.awaitRecord(tip)
-	rec := must(t)(w.Repo.ReadFile("chant/lifecycle", "_merges/prod/"+tip[:2]+"/"+tip+".json")).(string)
-	if !strings.Contains(rec, `"status": "planned"`) {
-		t.Errorf("recorded as %s", rec)
-	}
+	w.await("the final record", func() bool {
+		rec, _ := w.Repo.ReadFile("chant/lifecycle", "_merges/prod/"+tip[:2]+"/"+tip+".json")
+		return strings.Contains(rec, `"status": "planned"`) && !strings.Contains(rec, "provisional")
+	})
 }
 
-// What the planner says of a merge counts against it only when a newer commit
-// shows that the planner works; until then no approval is lost to it.
-func TestAMergeThatDoesNotPlanIsToldAndRecordedWhenANewerOnePlans(t *testing.T) {
+func TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	defer w.serve()()
@@ -355,20 +352,7 @@ func TestAMergeThatDoesNotPlanIsToldAndRecordedWhenANewerOnePlans(t *testing.T) 
 	w.edit("roots/app/main.tf", "listens in", "${nothing.here}")
 	broken := must(t)(w.Repo.Head("main")).(string)
 	w.awaitStatus(broken, "chant/apply", "failure", "retrying until")
-	if all := strings.Join(w.records(), " "); strings.Contains(all, broken) {
-		t.Fatalf("recorded while nobody knows why it does not plan: %s", all)
-	}
-	// It goes green meanwhile, and is not applied: no approval could be found.
-	w.green(broken)
-	w.await("the tag", func() bool {
-		tags, _ := w.Repo.Tags()
-		return strings.Contains(fmt.Sprint(tags), "ci/green/"+broken)
-	})
-	settled := w.logged(`job done.*kind=settle.*branch.*main`)
-	w.await("the branch to settle", func() bool { return w.logged(`job done.*kind=settle.*branch.*main`) > settled })
-	if n := w.logged(`kind=apply `); n != 0 {
-		t.Errorf("%d apply jobs ran", n)
-	}
+	w.awaitRecord(must(t)(w.Repo.Commit("main", map[string]string{"x.txt": "2"}, w.Alice)).(string))
 	mended := must(t)(w.Repo.Commit("main", map[string]string{"roots/app/main.tf": text}, w.Alice)).(string)
 	w.awaitRecord(mended)
 	rec := must(t)(w.Repo.ReadFile("chant/lifecycle", "_merges/prod/"+broken[:2]+"/"+broken+".json")).(string)

@@ -264,10 +264,10 @@ func doubtWait(tried time.Duration) time.Duration {
 	return min(max(time.Second, tried), 5*time.Minute)
 }
 
-// doubted keeps what was recorded, says what was not, and tries that again.
+// doubted reconciles what was recorded, shows the failure, and tries again.
 func (w *recordWorker) doubted(ctx context.Context, site *usecase.Site, job *river.Job[RecordArgs], records []record.Merge, u *usecase.Unplanned) error {
 	tried := w.Stage.Now().Sub(job.CreatedAt)
-	w.Log.WarnContext(ctx, "a merge is not recorded yet", "commit", u.Commit, "why", u.Message, "tried", tried)
+	w.Log.WarnContext(ctx, "a merge failed to plan and is tried again", "commit", u.Commit, "why", u.Message, "tried", tried)
 	if len(records) > 0 {
 		if err := w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.recorded(ctx, tx, job.Args, records) }); err != nil {
 			return err

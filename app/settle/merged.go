@@ -426,11 +426,18 @@ func (s *Settler) settleRecords(ctx context.Context, site *usecase.Site, branch,
 	if len(held) > 0 {
 		return held, s.Next.QueueRecord(ctx, site.Repo, branch, tip)
 	}
-	return held, errors.Join(s.troubleOver(ctx, site, branch, places, ""), s.raiseOpenPulls(ctx, site, branch, tip, places))
+	snap, err := site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	retried := ""
+	if slices.ContainsFunc(places, func(at usecase.StatusPlace) bool { return recording.IsProvisional(snap, at, tip) }) {
+		retried = tip
+	}
+	return held, errors.Join(s.troubleOver(ctx, site, branch, places, retried), s.raiseOpenPulls(ctx, site, branch, tip, places))
 }
 
-// Unplanned says on a merge that it is not recorded yet, why, and how long that
-// is tried. Only the oldest one is told of: the one before it is recorded.
+// Unplanned shows on a merge why it failed to plan, and until when it is tried again.
 func (s *Settler) Unplanned(ctx context.Context, site *usecase.Site, branch string, u *usecase.Unplanned, until time.Time) error {
 	b, _, err := site.BoundNow(ctx, branch)
 	if err != nil {
@@ -464,6 +471,9 @@ func (s *Settler) showFailedRecords(ctx context.Context, site *usecase.Site, tip
 	}
 	for _, at := range places {
 		for _, c := range line {
+			if c.SHA == tip && recording.IsProvisional(snap, at, tip) {
+				continue // Unplanned shows it, unless the next try succeeds
+			}
 			if err := s.showFailedRecord(ctx, site, snap, at, c.SHA); err != nil {
 				return err
 			}

@@ -116,6 +116,12 @@ func RecordedAsDirect(snap *ledger.Snapshot, at repository.StatusPlace, sha stri
 	return err == nil && m != nil && m.Direct()
 }
 
+// IsProvisional reports whether a commit has a readable record that is provisional.
+func IsProvisional(snap *ledger.Snapshot, at repository.StatusPlace, sha string) bool {
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, sha)
+	return err == nil && m != nil && m.Provisional
+}
+
 // mergedBy finds the pull request whose merge made a commit. Repository, base branch and
 // commit must all match.
 func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engine.Change, bool, error) {
