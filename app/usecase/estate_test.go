@@ -1,7 +1,9 @@
 package usecase
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -38,6 +41,7 @@ type estate struct {
 	forge   *memoryForge
 	tip     string
 	said    []string
+	cancel  *runctl.Signal // of the running apply
 }
 
 const (
@@ -50,8 +54,14 @@ const (
 type valuePlanner struct {
 	Driver
 
-	version     string
-	state, next map[string]string
+	version string
+	state   map[string]string
+	next    map[string]map[string]string // by root
+	// downloads are those of every plan. A root fails to plan while it is down.
+	downloads []terraform.Download
+	down      string
+	// before runs as a root's apply starts. Its error fails the apply.
+	before func(root string) error
 }
 
 // memoryForge has comments on pull request 1 only. Everyone but mallory may write.
@@ -64,15 +74,20 @@ type memoryForge struct {
 
 type noJournal struct{}
 
-func newEstate(t *testing.T) *estate {
+// newEstate has the root app with the values x, y and z, and a root with one value for each letter.
+func newEstate(t *testing.T, letters ...string) *estate {
 	t.Helper()
 	e := &estate{t: t, remote: gittest.Bare(t), forge: &memoryForge{pulls: map[int]*engine.Change{}}}
-	e.planner = &valuePlanner{version: "1.0", state: map[string]string{"x": "1", "y": "1", "z": "1"}}
+	e.planner = &valuePlanner{version: "1.0", state: map[string]string{"x": "1", "y": "1", "z": "1"}, next: map[string]map[string]string{}}
 	e.Stage = &Stage{Drivers: e.planner, Credentials: stagetest.NoCredentials{}, Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
 	e.base = stagetest.NewSite(t, e.remote)
 	e.base.Repo.Instance = engine.Instance{Kind: engine.GitHub, Host: "github.com"}
 	e.base.Forge, e.base.Leases = e.forge, lease.Open(e.base.Clone, "test:1:00000000", lease.SystemClock())
-	files := stagetest.Readers(t, "off", "app")
+	files := stagetest.Readers(t, "off", append(letters, "app")...)
+	for _, name := range letters {
+		files["roots/"+name+"/main.tf"], e.planner.state[name] = []byte("# "+name+" = 1\n"), "1"
+	}
+	files["scripts/run.sh"] = []byte("reviewed\n")
 	files["chant.workspace.json"], files["README.md"] = []byte(estateDeclaration), []byte("text\n")
 	files[estateTF] = []byte("# x = 1\n#\n#\n# y = 1\n#\n#\n# z = 1\n#\n#\n# runs reviewed\n")
 	e.tip = gittest.Write(t, e.remote, gittest.Commit{Branch: "main", Files: files})
@@ -109,7 +124,7 @@ func (e *estate) plan(number int) PullPlan {
 	e.check(site.FetchHead(e.t.Context(), number, head))
 	plans, _, err := e.PlanPull(e.t.Context(), PullInput{Site: site, Head: head, BaseTip: e.tip, BaseBranch: "main", Number: number, Dir: e.t.TempDir()})
 	e.check(err)
-	plans[0].Report.Approval, err = e.PullApproval(e.t.Context(), site, plans[0], nil)
+	plans[0].Report.Approval, err = e.PullApproval(e.t.Context(), site, plans[0], func() (engine.Change, error) { return *e.forge.pulls[number], nil })
 	e.check(err)
 	return plans[0]
 }
@@ -119,7 +134,7 @@ func (e *estate) tryApprove(op string, d digest.Digest, in HandApproval) (HandAp
 	in.Site = e.site()
 	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
 	e.check(err)
-	in.Approval.Op, in.Approval.Gate, in.Approval.By, in.Approval.Digest = op, "pr-apply", "github:alice", d
+	in.Approval.Op, in.Approval.Gate, in.Approval.By, in.Approval.Digest = op, "pr-apply", cmp.Or(in.Approval.By, "github:alice"), d
 	return e.ApproveByHand(e.t.Context(), in)
 }
 
@@ -157,14 +172,17 @@ func (e *estate) land(number int, commit string) record.Merge {
 	records, err := e.Record(e.t.Context(), RecordInput{
 		Site: e.site(), Branch: "main", Tip: e.tip, Plans: NoPlans{}, ReadComments: true, Progress: func(line string) { e.said = append(e.said, line) },
 	})
-	e.check(err)
+	if _, retry := errors.AsType[*Unplanned](err); !retry {
+		e.check(err)
+	}
 	return records[len(records)-1]
 }
 
 func (e *estate) applyAt(commit string) *Apply {
 	e.t.Helper()
 	e.git("update-ref", "refs/tags/ci/green/"+commit, commit)
-	a, err := e.Apply(e.t.Context(), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, ReadComments: true})
+	e.cancel = runctl.NewSignal(e.t.Context())
+	a, err := e.Apply(runctl.With(e.t.Context(), runctl.Options{Cancel: e.cancel}), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, ReadComments: true})
 	e.check(err)
 	return a
 }
@@ -186,25 +204,45 @@ func (*valuePlanner) Parallel() int                                      { retur
 func (*valuePlanner) Own(string, string, project.Root) ([]string, error) { return []string{"."}, nil }
 
 func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {
-	text, err := os.ReadFile(filepath.Join(t.Worktree, estateTF))
+	if t.Member == p.down {
+		return engine.Planned{}, engine.Tell(errors.New("the registry is down"))
+	}
+	text, err := os.ReadFile(filepath.Join(t.Worktree, t.Root.Dir, "main.tf"))
 	part := stagetest.PlannedPart(t.Member)
-	p.next = map[string]string{}
+	state, next := map[string]string{}, map[string]string{}
+	p.next[t.Member] = next
 	for _, m := range regexp.MustCompile(`# (\w) = (\d)`).FindAllStringSubmatch(string(text), -1) {
-		if p.next[m[1]] = m[2]; p.state[m[1]] != m[2] {
+		if state[m[1]], next[m[1]] = p.state[m[1]], m[2]; p.state[m[1]] != m[2] {
 			part.Entries = append(part.Entries, changeset.Entry{
 				Member: t.Member, Lexicon: "terraform", Planner: "terraform", Address: "a." + m[1], Type: "a", Action: changeset.Update,
 				Attributes: []changeset.Attribute{{Path: "value", Before: digest.StringOf(p.state[m[1]]), After: digest.StringOf(m[2])}},
 			})
 		}
 	}
-	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(p.state, p.next)))
+	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(state, next)))
 	code := terraform.RunsCode{Provisioners: []terraform.Provisioner{{Address: "a.x", Type: "local-exec"}}}
-	return engine.Planned{Part: part, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code}, err
+	return engine.Planned{Part: part, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}, err
 }
 
-func (p *valuePlanner) Apply(context.Context, engine.Planned, engine.Sink) (engine.Outcome, error) {
-	maps.Copy(p.state, p.next)
+func (p *valuePlanner) Apply(_ context.Context, plan engine.Planned, _ engine.Sink) (engine.Outcome, error) {
+	if err := plan.Target.Ready(); err != nil {
+		return engine.Outcome{}, err
+	}
+	if p.before != nil {
+		if err := p.before(plan.Target.Member); err != nil {
+			return engine.Outcome{}, engine.Tell(err)
+		}
+	}
+	maps.Copy(p.state, p.next[plan.Target.Member])
 	return engine.Outcome{}, nil
+}
+
+// Reviews has an approving review by everyone.
+func (*memoryForge) Reviews(context.Context, engine.Repo, int) (all []forges.ReviewVerdict, _ error) {
+	for _, login := range []string{"alice", "bob", "carol"} {
+		all = append(all, forges.ReviewVerdict{Author: engine.Actor{Login: login}, State: "APPROVED"})
+	}
+	return all, nil
 }
 
 func (f *memoryForge) Change(_ context.Context, _ engine.Repo, number int) (engine.Change, error) {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/gating"
-	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/stagetest"
@@ -38,7 +37,7 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := questionAt(t.Context(), st, &repository.Site{}, a, Opened{Gate: c.gate}, &planning.PlanSet{})
+		q, err := questionAt(t.Context(), st, &repository.Site{}, a, Opened{Gate: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,11 +28,11 @@ func TestARoundChecksTheSourcesOfAFormerHole(t *testing.T) {
 	opens := func(sources string) bool {
 		return a.Opens(round, gate.Decision{Satisfied: true, Record: &gate.Record{Sources: sources}})
 	}
-	if !opens("other") {
-		t.Fatal("a plan that hides nothing needs only its digest")
+	if !opens("") || opens("other") {
+		t.Fatal("a plan that hides nothing needs no sources, but must not have others")
 	}
 	set.Members["app"].Planned.Code.Provisioners = []terraform.Provisioner{{}}
-	if opens("other") || !opens(cover.SourcesHash(set.Sources)) {
+	if opens("") || !opens(cover.SourcesHash(set.Sources)) {
 		t.Error("with a provisioner, exactly the approved sources must open the round")
 	}
 }

@@ -49,7 +49,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	}
 	later, changed := gating.Question{Site: site, Query: q}, document("Tuesday")
 	later.Query.Digest, _ = changeset.WaveDigest(changed.Members)
-	if got, err := later.About(cover.Side{Doc: changed}, nil).Ask(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b.stamp`") {
+	if got, err := later.About(cover.Side{Doc: changed}, nil).Ask(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b`: `stamp` is \"Tuesday\" now, \"Monday\" was approved.") {
 		t.Errorf("the differing attribute is not named: %+v, %v", got, err)
 	}
 	if _, err := waitAndApprove(map[string]string{"app": "second"}); err == nil || !strings.Contains(err.Error(), "--from") {

@@ -36,7 +36,11 @@ func difference(approved cover.Side, now gate.Plan) string {
 	if approved.Doc == nil {
 		return "Compare the values in the two plans"
 	}
-	for _, v := range cover.ByApproved(approved.WithSources(now.Sources), now.Side, now.Nothing).Uncovered() {
+	same := map[string]string{} // so that only effects and downloads are compared
+	for _, m := range now.Doc.Members {
+		same[m.Member] = "same"
+	}
+	for _, v := range cover.ByApproved(approved.WithSources(same), now.WithSources(same), now.Nothing).Uncovered() {
 		if v.Code != cover.CodeIncomplete {
 			return "In " + v.Member + ", " + v.Reason
 		}

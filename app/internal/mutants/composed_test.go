@@ -118,7 +118,7 @@ var composed = []mutant{
 	},
 	{
 		name: "shape: what the plan does is not compared", function: "Covers",
-		old: "if reason := ofOneSource(s.Part, plan); reason != \"\" {", new: "if false {\n\t\tvar reason string", killers: "./engine/cover",
+		old: "memberPlan{Part: plan}, nil); reason != \"\"", new: "memberPlan{Part: plan}, nil); false", killers: "./engine/cover",
 	},
 	{
 		name: "shape: of another member", function: "Covers",

@@ -85,8 +85,8 @@ var gates = []mutant{
 // coverage breaks each clause of the coverage test.
 var coverage = []mutant{
 	{
-		name: "clause 2: a member the approved plan does not have", function: "PlanCoveredBy",
-		old: `return false, "the approved plan does not have it"`, new: `return true, ""`, killers: "./engine/cover",
+		name: "clause 2: a member the approved plan does not have", function: "decideMember",
+		old: "refuse(CodeNotApproved, \"no approved merge since the last apply planned it\")", new: "Verdict{Status: Covered}", killers: "./engine/cover",
 	},
 	{
 		name: "clause 3: a plan that failed", function: "notComparable",
@@ -113,12 +113,12 @@ var coverage = []mutant{
 		old: "for _, h := range now.Holes {\n\t\tif h.Type == changeset.InputHole {", new: "for _, h := range now.Holes {\n\t\tif false {", killers: "./engine/cover",
 	},
 	{
-		name: "the source is dropped", function: "PlanCoveredBy",
-		old: "if !sameSource(approved, fresh, member) {", new: "if false {", killers: "./engine/cover",
+		name: "the source is dropped", function: "approvesSource",
+		old: "return sameSource(then, now) ||", new: "return true || sameSource(then, now) ||", killers: "./engine/cover",
 	},
 	{
 		name: "an unknown source equals another", function: "sameSource",
-		old: `return then != "" && then == now`, new: "return then == now", killers: "./engine/cover",
+		old: "then.source != \"\" &&", new: "", killers: "./engine/cover",
 	},
 	{
 		name: "under another source a provisioner is passed over", function: "runsCode",
@@ -149,11 +149,11 @@ var coverage = []mutant{
 		old: "if len(p.SideEffects) > 0 {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "numbers the digest rounds are dropped", function: "PlanCoveredBy",
-		old: `if equal && reason != "" {`, new: `if false && reason != "" {`, killers: "./engine/cover",
+		name: "numbers the digest rounds are dropped", function: "otherEffects",
+		old: "exact || reason != \"\"", new: "exact", killers: "./engine/cover",
 	},
 	{
-		name: "clause 5: approved though it failed to plan", function: "ofOneSource",
+		name: "clause 5: approved though it failed to plan", function: "otherEffects",
 		old: "if then.Member.Status != changeset.Planned {", new: "if false {", killers: "./engine/cover",
 	},
 	{
@@ -161,8 +161,8 @@ var coverage = []mutant{
 		old: "if !known[h.Address] {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another address", function: "uncoveredEntry",
-		old: "return fmt.Sprintf(\"`%s`: %s was not in the approved plan\", now.Address, now.Action)", new: "continue", killers: "./engine/cover",
+		name: "clause 7: another address", function: "notAmong",
+		old: "return string(c.Action) + \" was not in the approved plan\"", new: "return \"\"", killers: "./engine/cover",
 	},
 	{
 		name: "clause 7: another action", function: "uncoveredChange",
@@ -181,44 +181,44 @@ var coverage = []mutant{
 		old: `case now.Region != then.Region && now.Region != "" && then.Region != "":`, new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: an attribute the approved plan did not write", function: "uncoveredChange",
-		old: "if half && now.Action == changeset.Create {", new: "if true {", killers: "./engine/cover",
+		name: "clause 7: an attribute the approved plan did not write", function: "uncoveredAttributes",
+		old: "case !approved.written && (!half || approved.path == \"\"):", new: "case !approved.written:\ncontinue\ncase false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: a value that was not seen", function: "uncoveredAttribute",
-		old: "case then.Sensitive:", new: "case false:", killers: "./engine/cover",
+		name: "clause 7: a value that was not seen", function: "otherSensitivity",
+		old: "case then.sensitive && !now.sensitive:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: a value that is sensitive now", function: "uncoveredAttribute",
-		old: "case now.Sensitive && !then.Sensitive:", new: "case false:", killers: "./engine/cover",
+		name: "clause 7: a value that is sensitive now", function: "otherSensitivity",
+		old: "case now.sensitive && !then.sensitive:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: known when approved, not known now", function: "uncoveredAttribute",
-		old: "case now.Unknown:", new: "case false:", killers: "./engine/cover",
+		name: "clause 7: known when approved, not known now", function: "covers",
+		old: "return countUnknown(now.unknown) == 0 &&", new: "return countUnknown(now.unknown) > 0 ||", killers: "./engine/cover",
 	},
 	{
 		name: "clause 7: another value", function: "uncoveredAttribute",
-		old: "case !equalOrNull(then.After, now.After):", new: "case false:", killers: "./engine/cover",
+		old: "case !then.after.covers(now.after):", new: "case false:", killers: "./engine/cover",
 	},
 	{
 		name: "the value before the change is dropped", function: "uncoveredAttribute",
-		old: "case compareBefore && !equalOrNull(then.Before, now.Before):", new: "case false:", killers: "./engine/cover",
+		old: "case compareBefore && !equalOrNull(then.before, now.before):", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "the id of what is changed is dropped", function: "uncoveredChange",
-		old: `case now.ID != then.ID && now.ID != "" && then.ID != "":`, new: "case false:", killers: "./engine/cover",
+		name: "the id of what is changed is dropped", function: "otherObject",
+		old: "&& approved != now.object {", new: "&& false {", killers: "./engine/cover",
 	},
 	{
 		name: "clause 3: another planner, or into another scope", function: "notComparable",
 		old: "case then.Planner != now.Planner || then.Lexicon != now.Lexicon || then.Scope != now.Scope:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 4: an equal digest under another source tells all", function: "otherSource",
-		old: "if !exactDigest {", new: "if false {", killers: "./engine/cover",
+		name: "clause 4: an equal digest under another source tells all", function: "unseenCode",
+		old: "case !exact || !sameDigest(then, now):", new: "case !exact:", killers: "./engine/cover",
 	},
 	{
-		name: "under another source what nobody looked at runs nothing", function: "otherSource",
-		old: "if !known || !knownNow {", new: "if false && !known && !knownNow {", killers: "./engine/cover",
+		name: "under another source what nobody looked at runs nothing", function: "unseenCode",
+		old: "return \"what the plan runs is not known\"", new: "return \"\"", killers: "./engine/cover",
 	},
 	{
 		name: "under another source a provider that is configured alike points to the same", function: "runsCode",
@@ -245,24 +245,24 @@ var coverage = []mutant{
 		old: "case now.Scope != then.Scope:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: the delete that is left writes what nobody approved", function: "uncoveredChange",
-		old: "if half && now.Action == changeset.Create {", new: "if half {", killers: "./engine/cover",
+		name: "a replacement writes what the approved one retained", function: "uncoveredAttributes",
+		old: "(!half || approved.path == \"\")", new: "approved.path == \"\"", killers: "./engine/cover",
 	},
 	{
 		name: "clause 8: a new action", function: "newSideEffect",
 		old: "if !known[key{s.Address, s.Type, s.Trigger, s.Event}] {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "a merge that was revoked hides nothing", function: "byMerge",
-		old: "if m.Revoked {", new: "if false {", killers: "./engine/cover",
+		name: "a merge that was revoked hides nothing", function: "objection",
+		old: "case m.Revoked:", new: "case false:", killers: "./engine/cover",
 	},
 	{
-		name: "the first merge that planned a member covers it", function: "newestOf",
-		old: "if newest[name] == nil {", new: "if true {", killers: "./engine/cover",
+		name: "the first merge that planned a member covers it", function: "decideMember",
+		old: "|| !m.AtGate && !then.idle() {", new: "{", killers: "./engine/cover",
 	},
 	{
-		name: "a merge that cannot be read is passed over", function: "newestOf",
-		old: "if m.Doc == nil {\n\t\t\treturn newest, m", new: "if m.Doc == nil {\n\t\t\tcontinue", killers: "./engine/cover",
+		name: "a merge that cannot be read is passed over", function: "byMember",
+		old: "if m.Doc == nil && !m.AtGate {", new: "if false {", killers: "./engine/cover",
 	},
 }
 
@@ -313,12 +313,12 @@ var played = []mutant{
 		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./engine/model",
 	},
 	{
-		name: "played: the source is dropped", function: "PlanCoveredBy",
-		old: "if !sameSource(approved, fresh, member) {", new: "if false {", killers: "./engine/model",
+		name: "played: the source is dropped", function: "approvesSource",
+		old: "return sameSource(then, now) ||", new: "return true || sameSource(then, now) ||", killers: "./engine/model",
 	},
 	{
 		name: "played: the value before the change is dropped", function: "uncoveredAttribute",
-		old: "case compareBefore && !equalOrNull(then.Before, now.Before):", new: "case false:", killers: "./engine/model",
+		old: "case compareBefore && !equalOrNull(then.before, now.before):", new: "case false:", killers: "./engine/model",
 	},
 	{
 		name: "played: a newer commit that was applied is dropped", function: "notNewer",
@@ -334,15 +334,15 @@ var played = []mutant{
 	},
 	{
 		name: "played: another value", function: "uncoveredAttribute",
-		old: "case !equalOrNull(then.After, now.After):", new: "case false:", killers: "./engine/model",
+		old: "case !then.after.covers(now.after):", new: "case false:", killers: "./engine/model",
 	},
 	{
 		name: "played: a step whose end nobody saw starts again", function: "Recover",
 		old: "m.Status, m.Ended = Unknown, s.tick()", new: "m.Status, m.Ended = Pending, s.tick()", killers: "./engine/model",
 	},
 	{
-		name: "played: a merge that was revoked hides nothing", function: "byMerge",
-		old: "if m.Revoked {", new: "if false {", killers: "./engine/model",
+		name: "played: a merge that was revoked hides nothing", function: "objection",
+		old: "case m.Revoked:", new: "case false:", killers: "./engine/model",
 	},
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 const unitConfig = "roots/net/terragrunt.hcl"
@@ -83,6 +84,36 @@ resource "terraform_data" "copy" {
 			}
 		})
 	}
+}
+
+func TestTheSourceOfAUnitIsEvidence(t *testing.T) {
+	t.Parallel()
+	repo, state := shortDir(t), shortDir(t)
+	source := "git::file://" + repo + "//net?ref=main"
+	var s *site
+	downloads := func() []plans.Download {
+		s = newUnit(t, map[string]string{"roots/net/README.md": shortDir(t), unitConfig: `terraform { source = "` + source + `" }
+remote_state {
+  backend = "local"
+  config  = { path = "` + state + `/net.tfstate" }
+}
+generate "unsigned" {
+  path              = "run.txt"
+  contents          = uuid()
+  if_exists         = "overwrite"
+  disable_signature = true
+}
+generate "signed" {
+  path      = "run.tf"
+  contents  = "# ${uuid()}"
+  if_exists = "overwrite"
+}`})
+		s.target.RemoteUnit = &engine.RemoteUnit{Source: source, Generated: []string{"run.txt"}}
+		return s.plan(s.driver(func(c *Config) { c.ReadOnly, c.Writable = []string{repo}, append(c.Writable, state) })).Evidence.Downloads
+	}
+	s = newSite(t, nil)
+	s.publish(repo, map[string]string{"net/main.tf": backend, "scripts/run.sh": "reviewed"})
+	s.checkMovingModule(repo, unitSource, downloads)
 }
 
 func TestAUnitWithAGitSourceAndS3(t *testing.T) {

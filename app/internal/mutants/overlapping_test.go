@@ -1,0 +1,38 @@
+//go:build e2e || soak
+
+package mutants
+
+const overlaps = "TestOnlyApprovedCodeApplies|TestAnOvertakenGateCounts|TestAuthorsCannotApproveThrough|TestAppliesThatStopPartWay"
+
+// overlapping break the rules that matter once merges overlap.
+var overlapping = []mutant{
+	{name: "a replacement covers a destroy", function: "remainder", old: `now.Action == changeset.Delete && now.Deposed != ""`, new: "now.Action == changeset.Delete", killers: "./engine/cover"},
+	{name: "half a replacement needs no attempt", function: "remainder", old: "|| !then.attempted", new: "", killers: "./engine/cover"},
+	{name: "an old approval covers the destroy of any object", function: "otherObject", old: `if approved == "" && now.object != "" &&`, new: "if false &&", killers: "./engine/cover"},
+	{name: "an old approval covers any known part", function: "uncoveredAttributes", old: "case now.hasEvidence && !then.hasEvidence &&", new: "case false &&", killers: "./engine/cover"},
+	{name: "a create may drop a value", function: "uncoveredAttributes", old: "if now.Action != changeset.Create {", new: "if true {", killers: "./engine/cover"},
+	{name: "one unknown leaf covers a whole attribute", function: "covers", old: "case v.isUnknown():", new: "case countUnknown(v.unknown) > 0:", killers: "./engine/cover"},
+	{name: "any list is a set", function: "coversAsSet", old: "countUnknown(now.unknown) >= countUnknown(v.unknown) ||", new: "", killers: "./engine/cover"},
+	{name: "unsorted strings are a set", function: "coversAsSet", old: "|| !mayBeSet(now)", new: "", killers: "./engine/cover"},
+	{name: "one approved element covers two", function: "matchAll", old: "!owned || assign(other, tried)", new: "!owned || other >= 0", killers: "./engine/cover"},
+	{name: "outputs are not compared", function: "otherEffects", old: "uncoveredOutput(approved, now),", new: "", killers: "./engine/cover"},
+	{name: "downloads are not compared", function: "otherDownload", old: " && a.Content == d.Content", new: "", killers: "./engine/cover"},
+	{name: "an old approval of other code approves unpinned modules", function: "downloads", old: "return !d.Pinned", new: "return false", killers: "./engine/cover"},
+	{name: "the hash leaves out the evidence", function: "Hash", old: `if sources == "" || len(s.Evidence) == 0 {`, new: "if true {", killers: "./engine/cover"},
+	{name: "a revoked plan without changes approves code", function: "decideMember", old: `m.objection(now.Member.Member).Status == "" &&`, new: "", killers: "./engine/cover"},
+	{name: "a plan without changes approves any code", function: "decideMember", old: " && m.approvesSource(then, now)", new: "", killers: "./engine/cover"},
+	{name: "a plan without changes hides older ones", function: "decideMember", old: "!m.AtGate && !then.idle()", new: "!m.AtGate", killers: "./engine/cover"},
+	{name: "a hold is ignored", function: "objection", old: `case m.Held[member] != "":`, new: "case false:", killers: "./engine/cover"},
+	{name: "an author approves an included merge", function: "objection", old: "len(outsiders) < max(1, m.Quorum)", new: "len(outsiders) < 0", killers: "./engine/cover"},
+	{name: "a late push rides on the approval", function: "pushedLate", old: "lists.Without(files, lists.Without(files, differing))", new: "lists.Without(differing, differing)", killers: "./app/usecase", run: overlaps},
+	{name: "a plan vouches for files that it did not read", function: "vouches", old: "if len(files) > 0 {", new: "if false {", killers: "./app/usecase", run: overlaps},
+	{name: "a head alone vouches for unpinned modules", function: "onlyPinned", old: "return !d.Pinned", new: "return false", killers: "./app/usecase", run: overlaps},
+	{name: "the apply ignores included merges", function: "read", old: "if r.apply.Policy.ReviewRules {", new: "if false {", killers: "./app/usecase", run: overlaps},
+	{name: "the record ignores included merges", function: "included", old: "q.Policy.ReviewRules && slices", new: "false && slices", killers: "./app/usecase", run: overlaps},
+	{name: "a revocation misses an overtaken gate", function: "revokedAfter", old: `if l.RevokedBy != "" &&`, new: "if false &&", killers: "./app/usecase", run: overlaps},
+	{name: "approvals are checked once for a wave", function: "ready", old: "err != nil || ex.Approved == nil", new: "err != nil || true", killers: "./app/usecase", run: overlaps},
+	{name: "a cancel holds nothing", function: "hold", old: "if cancelled == nil {", new: "if true {", killers: "./app/usecase", run: overlaps},
+	{name: "an attempt forgets its approvers", function: "earlierApprovers", old: "if a.Unfinished == nil {", new: "if true {", killers: "./app/usecase", run: overlaps},
+	{name: "a group runs the unapproved code of a member without changes", function: "NotRun", old: "delete(nothing, name)", new: "_ = name", killers: "./app/internal/planning", run: "TestAGroupRuns"},
+	{name: "a module's files are not hashed", function: "hashFiles", old: "strings.TrimPrefix(name, dir), content)", new: "strings.TrimPrefix(name, dir), content[:0])", killers: "./engine/drivers/terraform", run: "TestADownloadedModuleIsEvidence"},
+}
