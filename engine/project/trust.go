@@ -26,6 +26,9 @@ func Trusting(head, base *Declaration) *Declaration {
 	return &d
 }
 
+// HasEnvs reports whether x-bot.envs declares an environment. Otherwise there is only the default one.
+func (d *Declaration) HasEnvs() bool { return d.Bot != nil && len(d.Bot.Envs) > 0 }
+
 func orNothing(d *Declaration) *Declaration {
 	if d == nil {
 		return &Declaration{}

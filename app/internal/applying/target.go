@@ -23,7 +23,7 @@ type Target struct {
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
 	first        bool   // nothing was applied to the env yet
-	// absent is set with the error that no commit is green yet, or only the first.
+	// absent is set with the error that no commit is green yet, or only one that cannot be applied.
 	absent bool
 	// follows is the token of the previous attempt.
 	follows string
@@ -110,9 +110,14 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err := t.bind(in, st.DefaultEnv, declaration, atBase); err != nil {
 		return err
 	}
-	if !t.Done {
-		t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
+	var declared bool
+	if t.Policy, declared, err = gating.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
+		return err
 	}
+	if t.absent = !declared; t.absent {
+		return failure.Refusef("%s of %s does not declare environment %s in x-bot.envs; apply a newer green commit that does", declaration.File, project.Short(t.Commit), in.Env)
+	}
+	t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
 	return err
 }
 
@@ -132,7 +137,7 @@ func recheckGreen(ctx context.Context, site *repository.Site, commit string, d *
 	return "", nil
 }
 
-// bind reads the env's policy from the branch tip and the base of the applied
+// bind reads the env's rules from the branch tip and the base of the applied
 // range, the stricter of the two.
 func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Declaration) error {
 	d := tip
@@ -179,8 +184,11 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 		return gating.Policy{}, err
 	}
 	var t Target
-	err = t.bind(ApplyInput{Branch: a.Branch, Env: a.Policy.Env.Name}, st.DefaultEnv, d, atBase)
-	return a.Correction.rename(t.Policy), err
+	if err := t.bind(ApplyInput{Branch: a.Branch, Env: a.Policy.Env.Name}, st.DefaultEnv, d, atBase); err != nil {
+		return gating.Policy{}, err
+	}
+	p, _, err := gating.WithContents(ctx, site, t.Policy, a.Report.Head)
+	return a.Correction.rename(p), err
 }
 
 func notGreen(commit, branch string, counting green.Counting) string {

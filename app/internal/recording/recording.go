@@ -137,8 +137,12 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	if p.ReviewRules && in.Site.Forge == nil {
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
+	p, _, err := gating.WithContents(ctx, in.Site, p, l.commit.SHA) // as its apply will
+	if err != nil {
+		return nil, err
+	}
 	r := &recording{Stage: st, in: in, policy: p, landing: l}
-	err := r.readPeople(ctx)
+	err = r.readPeople(ctx)
 	if err == nil {
 		r.drafts, err = r.plan(ctx, b)
 	}
