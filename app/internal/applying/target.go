@@ -148,6 +148,13 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Decla
 		if env.Name != in.Env {
 			continue
 		}
+		if base != nil && !tip.HasEnvs() { // the default environment has taken the name of a deleted one
+			for _, old := range base.Envs(defaultEnv) {
+				if old.Name == env.Name {
+					env = project.StricterEnv(old, env)
+				}
+			}
+		}
 		if in.Gate != "" {
 			env.Gate = in.Gate
 		}

@@ -16,4 +16,36 @@ var environments = []mutant{
 		name: "environment: it applies a commit that does not declare it", function: "measure",
 		old: "t.absent = !declared;", new: "t.absent = !declared && t.Done;", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
 	},
+	{
+		name: "environment: a deleted one's rules are lost", function: "inherit",
+		old: "case len(lost) > 0:", new: "case len(lost) < 0:", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: a rename needs no approval", function: "inherit",
+		old: "s.move(c, root, former)", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: skipping a state makes it its owner", function: "dropOwned",
+		old: "Envs(s.env.Name), former)", new: `Envs(s.env.Name), "")`, killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: a held move does not stop the apply", function: "selectComponents",
+		old: "s.held != nil && in.KeepTrees", new: "s.held != nil && !in.KeepTrees", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: a new one had its components all along", function: "movesFrom",
+		old: "then[i].Components = []string{}", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: a disabled component moves without an approval", function: "movesFrom",
+		old: "len(gained) > 0 && c.Disabled:", new: "len(gained) < 0:", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: the default one drops the rules of its name", function: "bind",
+		old: "env = project.StricterEnv(old, env)", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+	},
+	{
+		name: "environment: any list of approvers is as strict", function: "LostRules",
+		old: "list != nil && within(list, old.Approvers)", new: "list != nil", killers: "./engine/project", run: "TestLostRules",
+	},
 }

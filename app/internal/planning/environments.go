@@ -35,7 +35,10 @@ func (s *scope) assignEnvironments(ctx context.Context, in PlanInput) error {
 			}
 		}
 	}
-	return s.findMoves(ctx, in)
+	if err := s.findMoves(ctx, in); err != nil {
+		return err
+	}
+	return s.findInherited(ctx, in)
 }
 
 func (s *scope) exclude(c *project.Component, why string) {
@@ -77,10 +80,12 @@ func (s *scanned) statesIn(env project.Env) map[stateID]*project.Component {
 	return states
 }
 
+func (s *scope) onBranch(env project.Env) bool { return env.Branch == s.env.Branch || env.Branch == "" }
+
 // compareWith finds the states that another environment applies too. On another branch,
 // the same component may have another backend.
 func (s *scope) compareWith(ctx context.Context, in PlanInput, other project.Env) error {
-	if other.Branch == s.env.Branch || other.Branch == "" {
+	if s.onBranch(other) {
 		s.findConflicts(other, s.scanned)
 		return nil
 	}
@@ -125,7 +130,7 @@ func (s *scope) findMoves(ctx context.Context, in PlanInput) error {
 		return err
 	}
 	for _, owner := range s.envs {
-		if owner.Branch != s.env.Branch && owner.Branch != "" {
+		if !s.onBranch(owner) {
 			continue
 		}
 		commit, files, err := in.sinceApplied(ctx, snap, owner.Name)
@@ -187,10 +192,13 @@ func (s *scope) placesState(file string) bool {
 }
 
 func (s *scope) movesFrom(owner project.Env, before *scanned) {
-	// Giving an environment its first list of components is not a move.
-	then := slices.Clone(s.envs)
+	then, was := slices.Clone(s.envs), before.checkout.Workspace.Declaration
 	for i, env := range then {
-		if old, _ := before.env(env.Name); old.Components != nil {
+		// Giving their first lists to environments that all had every component is not a move.
+		switch old, declared := before.env(env.Name); {
+		case !declared:
+			then[i].Components = []string{}
+		case old.Components != nil, was.HasEnvs() && len(was.Bot.Envs) == 1:
 			then[i] = old
 		}
 		if env.Name == owner.Name {
@@ -207,16 +215,25 @@ func (s *scope) movesFrom(owner project.Env, before *scanned) {
 			now := envsWith(s.envs, c.Name)
 			gained := lists.Without(now, envsWith(then, old.Name))
 			switch {
+			case owner.Name == s.env.Name && len(gained) > 0 && c.Disabled:
+				s.held = failure.Refusef(`%s: component %s has "enabled": false, so its move from environment %s cannot be planned and approved; enable it until the move has applied, or undo the move`, c.File, c.Name, owner.Name)
 			case owner.Name == s.env.Name && (len(gained) > 0 || !s.env.Has(c.Name)):
-				s.components[c.Name], s.moves[c.Name] = c, "["+strings.Join(now, ", ")+"]"
-				delete(s.skipped, c.Name)
-				s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and x-bot.envs[].components now gives component %s the environments %s; approving this plan approves the move", root, owner.Name, c.Name, s.moves[c.Name]))
+				s.move(c, root, owner.Name)
 			case slices.Contains(gained, s.env.Name):
 				s.skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.env.Name, owner.Name)
 				s.exclude(c, s.skipped[c.Name])
 			}
 		}
 	}
+}
+
+// move selects a component, so that this environment approves the move of its state.
+func (s *scope) move(c *project.Component, root, from string) {
+	s.components[c.Name], s.moves[c.Name] = c, "["+strings.Join(envsWith(s.envs, c.Name), ", ")+"]"
+	if !c.Disabled {
+		delete(s.skipped, c.Name)
+	}
+	s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and x-bot.envs[].components now gives component %s the environments %s; approving this plan approves the move", root, from, c.Name, s.moves[c.Name]))
 }
 
 // sharesState reports whether the state's old component still has it. Then c is a copy,

@@ -20,6 +20,9 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 		return graph.Selection{}, nil, err
 	}
 	s := in.scope
+	if s.held != nil && in.KeepTrees {
+		return graph.Selection{}, nil, s.held
+	}
 	reached, indirect := s.reach(changes)
 	changes.Components = append(changes.Components, indirect...)
 	selection, err := graph.SelectChanges(in.Project.Components, changes)
@@ -49,6 +52,9 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 		if reached[name] {
 			warnings = append(warnings, s.skipped[name])
 		}
+	}
+	if _, declared := s.scanned.env(s.env.Name); !declared && len(s.envs) > 0 {
+		warnings = append(warnings, fmt.Sprintf("x-bot.envs no longer has environment %s. Its states keep its approval rules until their move is approved; move them first, unless the environment that gets them has the same rules", s.env.Name))
 	}
 	for _, name := range s.removed {
 		warnings = append(warnings, fmt.Sprintf("no step deploys %s any more; what it deployed is not deleted", name))
