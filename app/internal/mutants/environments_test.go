@@ -48,4 +48,8 @@ var environments = []mutant{
 		name: "environment: any list of approvers is as strict", function: "LostRules",
 		old: "list != nil && within(list, old.Approvers)", new: "list != nil", killers: "./engine/project", run: "TestLostRules",
 	},
+	{
+		name: "environment: a change to a disabled component is not named", function: "reach",
+		old: "reached[name] = true", new: "reached[name] = !disabled[name]", killers: "./app/usecase", run: "TestADisabledComponentIsNamed",
+	},
 }

@@ -21,6 +21,9 @@ import (
 func (s *scope) assignEnvironments(ctx context.Context, in PlanInput) error {
 	for _, c := range s.project.Components {
 		if s.env.Has(c.Name) {
+			if c.Disabled {
+				s.skipped[c.Name] = fmt.Sprintf(`%s: component %s is disabled, so this change to it is neither planned nor applied; remove "enabled": false to plan it`, c.File, c.Name)
+			}
 			continue
 		}
 		s.exclude(c, fmt.Sprintf("component %s does not belong to environment %s; see x-bot.envs[].components", c.Name, s.env.Name))

@@ -156,11 +156,11 @@ func (s *scope) reach(changes graph.Changes) (reached map[string]bool, indirect 
 	for _, root := range changes.Roots {
 		queue = append(queue, claims[root])
 	}
-	queue = slices.DeleteFunc(queue, func(name string) bool { return name == "" || disabled[name] })
 	reached = map[string]bool{}
 	for _, name := range queue {
 		reached[name] = true
 	}
+	queue = slices.DeleteFunc(queue, func(name string) bool { return name == "" || disabled[name] })
 	for ; len(queue) > 0; queue = queue[1:] {
 		for _, name := range followers[queue[0]] {
 			if reached[name] {

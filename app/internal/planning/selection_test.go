@@ -64,6 +64,9 @@ var selectionCases = map[string]struct {
 	"a renamed root":          {change: layout{}.roots(`"x":{"dir":"a"},"b":{"dir":"b"}`).component("a", "x", ""), want: "[[a]]"},
 	"a rename to a new state": {change: layout{}.roots(`"x":{"dir":"a"},"b":{"dir":"b"}`).component("a", "x", "").state("a", "x"), says: `root "a" is no longer declared`},
 	"a deleted component":     {change: layout{"a.component.json": ""}, want: "[]", says: `root "a" has no component`},
+	"a disabled component":    {base: layout{}.component("a", "a", `"enabled":false,`), change: edits("a"), want: "[]", says: "component a is disabled"},
+	"a disabled dependent":    {base: layout{}.component("a", "a", `"enabled":false,"dependsOn":["b"],`), change: edits("b"), want: "[[b]]", says: "component a is disabled"},
+	"disabled and untouched":  {base: layout{}.component("a", "a", `"enabled":false,`), change: edits("b"), want: "[[b]]"},
 	"a field without effect":  {change: layout{}.component("a", "a", `"environments":[{"name":"x"}],`), want: "[[a]]", says: `"environments" has no effect`},
 
 	"a remote state reader":  {base: layout{}.reads("a", `"b"`), change: edits("b"), want: "[[b] [a]]"},
