@@ -106,6 +106,9 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *usecase.Stage, w
 	if errors.Is(err, drift.ErrNotApplied) {
 		return result, fmt.Errorf("%s: %w, so there is nothing to compare with; merge a change, or run chant components promote --release", where.env, err)
 	}
+	if result.Warning != "" {
+		h.warnf("%s", result.Warning)
+	}
 	return result, refusedIsFailed(err)
 }
 

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -166,7 +167,7 @@ func summarize(d *facts.Drift, result drift.Result) {
 	for _, m := range result.Unchecked() {
 		problems = append(problems, m.Member+": "+m.Reason)
 	}
-	d.Error = strings.Join(problems, "\n")
+	d.Error = cmp.Or(strings.Join(problems, "\n"), result.Warning)
 }
 
 // needsCorrection reports whether a check starts a correction. last is the environment's newest run, or nil.
@@ -175,7 +176,7 @@ func needsCorrection(d facts.Drift, last *usecase.Apply) bool {
 		return len(d.Roots) > 0
 	}
 	if len(d.Roots) == 0 {
-		return d.Error == "" // it finds no changes, which closes its gate
+		return d.Error == "" // it finds no changes, which ends the run
 	}
 	return last.Report.Status != report.Failed // a failed apply is never retried automatically
 }

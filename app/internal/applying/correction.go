@@ -98,16 +98,21 @@ func (a *Apply) driftMessage(covered cover.Report, sign bool) string {
 		strings.Join(names, ", "), report.CommandLine(a.Op, a.Policy.Env.Gate, a.Report.Digest, "", sign))
 }
 
-// correctionFiles returns the record that ends a correction. One without changes needs a record only to
-// close a gate that it has waited at.
 func (a *Apply) correctionFiles(snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {
 	done.Correction = a.Correction.Number
-	path := record.CorrectionPath(a.Prefix, done.Env, done.Commit, done.Correction)
+	return CorrectionFiles(snap, a.Member, done)
+}
+
+// CorrectionFiles returns the record that ends a correction. One without changes needs a record only to
+// close a gate that it has waited at.
+func CorrectionFiles(snap *ledger.Snapshot, member string, done record.Apply) ([]ledger.File, error) {
+	prefix := project.LedgerPrefix(member)
+	path := record.CorrectionPath(prefix, done.Env, done.Commit, done.Correction)
 	if _, found, err := snap.Read(path); err != nil || found {
 		return nil, err
 	}
 	if done.Via == record.ViaNothing {
-		lines, err := gating.GateLines(snap, a.Prefix, a.Op)
+		lines, err := gating.GateLines(snap, prefix, project.OpGreen(done.Commit, member))
 		if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool {
 			return l.Environment == done.Env && project.DriftOf(l.Gate) == done.Correction
 		}) {

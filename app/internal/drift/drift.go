@@ -2,11 +2,14 @@
 package drift
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
@@ -14,6 +17,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -60,6 +66,8 @@ type Result struct {
 	Members []Member
 	// Report has the plans.
 	Report report.Report
+	// Warning says why a check without drift could not end the open correction.
+	Warning string
 }
 
 // With returns the members that have a status.
@@ -83,8 +91,9 @@ func (r Result) Unchecked() []Member {
 	return slices.Concat(r.With(Failed), r.With(Unknown))
 }
 
-// Check plans every component at the last applied commit, with plan credentials. It writes nothing and
-// takes no lease, so it never delays an apply; instead it refuses a result that an apply overlapped.
+// Check plans every component at the last applied commit, with plan credentials. It plans without
+// the lease, so it never delays an apply; instead it refuses a result that an apply overlapped. If it finds
+// no drift, it ends the open correction.
 func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
 		return Result{}, err
@@ -115,7 +124,40 @@ func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 	for _, m := range result.Report.Members {
 		result.Members = append(result.Members, memberOf(m, nothing[m.Member]))
 	}
+	if len(result.With(InSync)) < len(result.Members) {
+		return result, nil
+	}
+	err = in.endCorrection(ctx, st, after)
+	if _, busy := errors.AsType[*lease.Held](err); busy || errors.Is(err, ErrOverlapped) {
+		return result, ErrOverlapped
+	}
+	if err != nil { // a check needs only read access
+		result.Warning = fmt.Sprintf("correction %d is still open, so its approval counts if the drift returns: %s. Run chant drift with write access to the repository", after.corrections+1, st.Words(ctx, err))
+	}
 	return result, nil
+}
+
+// endCorrection records the open correction, if there is one, as having nothing to apply. The lease
+// keeps that record from displacing the one that a running correction is about to write.
+func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) error {
+	end := func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		return applying.CorrectionFiles(snap, in.Member, record.Apply{
+			Env: in.Env, Commit: p.commit, Base: p.commit, Via: record.ViaNothing, Correction: p.corrections + 1, Timestamp: gate.Timestamp(st.Now()),
+		})
+	}
+	snap, err := in.Site.Ledger.Fetched(ctx)
+	if err != nil {
+		return err
+	}
+	if files, err := end(snap); err != nil || len(files) == 0 {
+		return err
+	}
+	return st.WithLease(ctx, in.Site, in.Env, in.Member, func(*lease.Lease) error {
+		if now, err := in.progress(ctx); err != nil || now != p {
+			return cmp.Or(err, ErrOverlapped)
+		}
+		return repository.Pushed(in.Site.Ledger.Update(ctx, "Apply record", end))
+	})
 }
 
 // progress is an environment's position on the ledger. Every apply changes it.

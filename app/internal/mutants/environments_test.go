@@ -52,4 +52,12 @@ var environments = []mutant{
 		name: "environment: a change to a disabled component is not named", function: "reach",
 		old: "reached[name] = true", new: "reached[name] = !disabled[name]", killers: "./app/usecase", run: "TestADisabledComponentIsNamed",
 	},
+	{
+		name: "drift: an approval outlives a check without drift", function: "endCorrection",
+		old: "len(files) == 0", new: "len(files) >= 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
+	},
+	{
+		name: "drift: a check that finds drift ends the correction", function: "Check",
+		old: "len(result.With(InSync)) < len(result.Members)", new: "len(result.Members) < 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
+	},
 }
