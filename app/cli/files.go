@@ -172,13 +172,17 @@ func (h *Host) summary(out outcome, dir string) {
 		h.sayUncovered(r.Green.Cover)
 	}
 	if !r.Digest.IsZero() {
-		h.sayf("digest %s", r.Digest)
+		shown := waitingDigest(r)
+		h.sayf("digest %s", shown)
 		if len(r.Approval.ApprovedBy) > 0 {
 			as := ""
 			if other := r.Approval.Approved; other != nil && r.Stage == report.Plan {
 				as = ", whose approval of " + other.String() + " covers it"
 			} else if other != nil {
 				as = ", as the rest of " + other.String()
+			}
+			if shown != r.Digest {
+				as = ", for the earlier plan " + r.Digest.String() + as
 			}
 			h.sayf("approved by %s%s", strings.Join(r.Approval.ApprovedBy, ", "), as)
 		}

@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -74,6 +76,24 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 			h.sayf("  to approve it: %s", changeLine(w.Op, w.Gate, w.Digest, waveDir(dir, w.Wave), ask.SignFlags))
 		}
 	}
+}
+
+// waitingDigest is the digest of the first approve line that an apply prints, or else the report's own.
+func waitingDigest(r report.Report) digest.Digest {
+	if r.Status == report.Refused { // at the main gate
+		return r.Digest
+	}
+	for _, round := range r.Rounds {
+		if round.Status == report.WaveWaiting {
+			return cmp.Or(round.Digest, r.Digest)
+		}
+	}
+	for _, w := range r.Waves {
+		if w.Status == report.WaveWaiting {
+			return cmp.Or(w.Digest, r.Digest)
+		}
+	}
+	return r.Digest
 }
 
 // waitingPasses are the gates of the rounds and waves that wait, unless no approval opens

@@ -3,6 +3,7 @@ package approving
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -140,6 +141,10 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	if a.Env == "" && pending != nil {
 		a.Env = pending.Environment
 	}
+	if pending == nil && a.Env == "" && project.BaseGate(a.Gate) != a.Gate &&
+		!slices.ContainsFunc(in.Declaration.Envs(""), func(e project.Env) bool { return e.Gate == a.Gate }) {
+		return a, failure.Refusef("no plan waits at %s %s; chant gates lists those that do", a.Op, a.Gate)
+	}
 	if a.Env == "" {
 		a.Env = in.onlyEnv()
 	}
@@ -149,19 +154,19 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	return a, nil
 }
 
-// onlyEnv is the env that alone declares the gate, "" when none or several do.
+// onlyEnv is the env that alone can have the gate, "" when none or several can. A wave gate may come
+// from a flag, so the only env has every round and wave.
 func (in HandApproval) onlyEnv() string {
-	only := ""
-	for _, e := range in.Declaration.Envs("") {
-		if e.Gate != in.Approval.Gate || e.Name == "" {
-			continue
-		}
-		if only != "" {
-			return ""
-		}
-		only = e.Name
+	name, envs := in.Approval.Gate, in.Declaration.Envs("")
+	if base := project.BaseGate(name); base == name || len(envs) > 1 {
+		envs = slices.DeleteFunc(envs, func(e project.Env) bool {
+			return e.Gate != name && (base == name || e.Gate != base && e.WaveGate != base)
+		})
 	}
-	return only
+	if len(envs) != 1 {
+		return ""
+	}
+	return envs[0].Name
 }
 
 // allowed refuses an approval that could not count. The gate checks again when it is decided.

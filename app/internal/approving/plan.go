@@ -82,7 +82,7 @@ func (in HandApproval) bind(ctx context.Context, p manualPlan, lines []gate.Reco
 	case waits == nil || waits.PlanDigest.IsZero():
 		return a, failure.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
 	}
-	return a, failure.Refusef("another plan waits at %s %s: %s. Review that one, and approve it if it is right", a.Op, a.Gate, waits.PlanDigest)
+	return a, &failure.Refusal{Message: anotherPlanWaits(waits)}
 }
 
 func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
@@ -177,6 +177,9 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	}
 	switch {
 	case len(ops) == 0:
+		if err := in.refuseOtherPlan(snap, env, since); err != nil {
+			return a, err
+		}
 		return a, failure.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
 	case len(ops) > 1 && len(sources) > 1:
 		return a, failure.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
