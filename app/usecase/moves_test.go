@@ -103,6 +103,10 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.check(e.approveAs("boss", e.applyIn("prod", report.Refused)))
 			e.applyIn("prod", report.Applied)
 		},
+		"the pull request that deletes it warns": func(e *estate) {
+			e.edit(1, workspaceFile, `"prod"`, `"live"`)
+			e.contains(strings.Join(e.plan(1).Report.Warnings, "\n"), "no longer has environment prod")
+		},
 		"shared before": func(e *estate) {
 			e.declare(dev, envWith("prod", "app", "boss"))
 			e.push("README.md", "text", "words")

@@ -123,6 +123,8 @@ type scope struct {
 	claims   map[string]string // the component of each root
 	// removed are the members other than roots that the change stops declaring.
 	removed []string
+	// deletesEnv says that the change stops declaring env.
+	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.
 	held error
 }

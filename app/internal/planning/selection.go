@@ -53,7 +53,7 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 			warnings = append(warnings, s.skipped[name])
 		}
 	}
-	if _, declared := s.scanned.env(s.env.Name); !declared && len(s.envs) > 0 {
+	if s.deletesEnv {
 		warnings = append(warnings, fmt.Sprintf("x-bot.envs no longer has environment %s. Its states keep its approval rules until their move is approved; move them first, unless the environment that gets them has the same rules", s.env.Name))
 	}
 	for _, name := range s.removed {
@@ -132,6 +132,8 @@ func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) erro
 	}
 	ch.Roots = append(ch.Roots, s.declared.project.RootsChangedSince(before.project)...)
 	if env, declared := before.env(s.env.Name); declared {
+		_, stays := s.scanned.env(env.Name)
+		s.deletesEnv = !stays && before.checkout.Workspace.Declaration.HasEnvs() && len(s.envs) > 0
 		for _, c := range s.project.Components {
 			if c.ChangedByEnv(env, s.env) {
 				ch.Components = append(ch.Components, c.Name)
