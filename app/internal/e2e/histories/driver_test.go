@@ -1,0 +1,268 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// A world is the forge, the states and the checkouts of one history. Jobs run in the checkout
+// "job", and people type in "laptop".
+type world struct {
+	*suite
+	machine
+
+	forge *forgetest.Forge
+	repo  *forgetest.Repo
+	token string
+	judge judge
+	log   strings.Builder
+
+	main    tree
+	module  int
+	pulls   map[string]*pull
+	reports int
+	green   string // the commit of the last apply job
+	exit    int    // of that job
+	settled bool   // nothing has happened since that job
+	waiting *offer // the last gate that waited
+}
+
+type pull struct {
+	*forgetest.Pull
+	proposal
+
+	base, head tree
+}
+
+// play returns the first fault of a history, or nil, and what chant printed.
+func (s *suite) play(t *testing.T, h history) (*fault, string) {
+	t.Helper()
+	w := &world{suite: s, machine: machine{t, t.TempDir()}, judge: judge{review: h.review}, pulls: map[string]*pull{}}
+	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
+	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
+	defer w.forge.Close()
+	w.start(h.review)
+	for _, step := range h.steps {
+		fmt.Fprintln(&w.log, "#", step)
+		if f := w.do(step); f != nil {
+			return f, w.log.String()
+		}
+	}
+	fmt.Fprintln(&w.log, "#", outsider, "approves whatever waits")
+	f := w.finish()
+	return f, w.log.String()
+}
+
+func (w *world) start(review bool) {
+	w.repo = forgetest.Must(w.forge.CreateRepo("acme", "infra"))
+	for _, who := range append([]string{outsider, "bot"}, authors...) {
+		w.repo.SetPermission(w.forge.User(who), "write")
+	}
+	w.repo.SetPermission(w.forge.User(reader), "read")
+	w.token = w.forge.Token(w.forge.User("bot"))
+	files := w.main.files(w.dir)
+	maps.Copy(files, declaration(w.dir, review))
+	forgetest.Must(w.repo.Commit("main", files, w.forge.User("bot")))
+	w.tagGreen()
+	w.wrapPlanner()
+	for _, dir := range []string{"job", "laptop"} {
+		w.must(".", "git", "clone", "-q", "--template=", w.repo.Dir(), dir)
+	}
+}
+
+func (w *world) do(s step) *fault {
+	p := w.pulls[s.pull]
+	open := p != nil && p.landed == 0
+	switch s.verb {
+	case push:
+		w.push(s)
+	case approve, approveBare:
+		if open {
+			return w.approvePull(s, p)
+		}
+	case revoke:
+		if p != nil {
+			w.revoke(fmt.Sprint("pr-", p.Number, " pr-apply"))
+		}
+	case merge, squash:
+		if open {
+			w.merge(s, p)
+		}
+	case pushMain:
+		if w.commit("main", s.who, w.main, s.edit) {
+			w.land(&proposal{author: s.who}, w.main.with(s.edit))
+		}
+	case approveGate:
+		if w.waiting != nil {
+			w.approve(w.waiting, s.who)
+		}
+	case revokeGate:
+		if w.waiting != nil {
+			w.revoke(w.waiting.gate)
+		}
+	case moveModule:
+		w.module, w.settled = s.version, false
+		w.must("module", "git", "branch", "-f", "main", fmt.Sprint("v", s.version))
+	case record:
+		if out, exit := w.run(w.job("main", "ci", "run", "record")); exit != 0 {
+			return &fault{failed, "the record job: " + out}
+		}
+	default:
+		return w.apply(s)
+	}
+	return nil
+}
+
+// commit reports whether the edit changed anything.
+func (w *world) commit(branch, who string, old, edit tree) bool {
+	files := old.with(edit).files(w.dir)
+	before := old.files(w.dir)
+	maps.DeleteFunc(files, func(path, text string) bool { return before[path] == text })
+	if len(files) > 0 {
+		// Without its own message, the same edit on two branches could be one commit.
+		by := w.forge.User(who)
+		forgetest.Must(w.repo.CommitAs(branch, files, by, by.Person(), by.Person(), "Change "+branch))
+	}
+	return len(files) > 0
+}
+
+func (w *world) push(s step) {
+	p := w.pulls[s.pull]
+	if p == nil {
+		p = &pull{proposal: proposal{author: s.who}, base: w.main, head: w.main}
+	}
+	if p.landed != 0 || !w.commit(s.pull, s.who, p.head, s.edit) {
+		return
+	}
+	p.head = p.head.with(s.edit)
+	if p.Pull == nil {
+		p.Pull = forgetest.Must(w.repo.OpenPullRequest(w.forge.User(s.who), s.pull, "main", s.pull))
+		w.pulls[s.pull] = p
+	}
+}
+
+// merged returns the result of merging a pull request, or nil if there is a conflict.
+func (w *world) merged(p *pull) tree {
+	edit := p.head.since(p.base)
+	for name, version := range edit {
+		if w.main[name] != p.base[name] && w.main[name] != version {
+			return nil
+		}
+	}
+	return w.main.with(edit)
+}
+
+func (w *world) merge(s step, p *pull) {
+	if next := w.merged(p); next != nil {
+		forgetest.Must(p.Merge(map[verb]string{merge: "merge", squash: "squash"}[s.verb], w.forge.User(s.who)))
+		w.forge.Advance(10 * time.Second) // until then, the forge does not link the commit to its pull request
+		w.land(&p.proposal, next)
+	}
+}
+
+func (w *world) land(p *proposal, next tree) {
+	names := slices.Collect(maps.Keys(next.since(w.main)))
+	w.judge.land(p, slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return next.reads(root, name) })
+	}))
+	w.main, w.settled = next, false
+}
+
+func (w *world) approvePull(s step, p *pull) *fault {
+	next := w.merged(p)
+	if next == nil {
+		return nil
+	}
+	report := w.newReport()
+	out, exit := w.run(w.job(s.pull, "components", "pr-plan", "--base", "origin/main", "--pr", fmt.Sprint(p.Number), "--output", report))
+	if exit != 0 {
+		return &fault{failed, "the plan job: " + out}
+	}
+	o := w.offered(out, report, next)
+	if o == nil {
+		return nil
+	}
+	o.pull = &p.proposal
+	if p.head["script"] != p.base["script"] { // approved even if no root runs it yet
+		o.code["job"] = append(o.code["job"], fmt.Sprint("script ", next["script"]))
+	}
+	if s.verb == approve {
+		o.args = append(o.args, "--from", report)
+	}
+	w.approve(o, s.who)
+	return nil
+}
+
+// approve reports whether chant accepted the command. The person first gives the reviews that the
+// review rule asks for: at a gate of an apply, on every merged pull request.
+func (w *world) approve(o *offer, who string) bool {
+	for _, p := range w.pulls {
+		if w.judge.review && p.author != who && (o.pull == &p.proposal || o.pull == nil && p.landed != 0) {
+			forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
+		}
+	}
+	ok := w.typed(who, o.args...)
+	if ok {
+		w.judge.approve(o.showing, who)
+	}
+	return ok
+}
+
+func (w *world) revoke(gate string) {
+	if w.typed(outsider, strings.Fields("revoke "+gate)...) {
+		w.judge.revoke(gate)
+	}
+}
+
+// typed runs a command without --forge, which leaves it to the gate to check the person.
+func (w *world) typed(who string, args ...string) bool {
+	w.settled = false
+	w.checkout("laptop", "main")
+	account := strings.Replace(w.forge.URL(), "http://", "github@", 1) + ":" + who
+	_, exit := w.run(w.command("laptop", w.chant, slices.Concat(args, []string{"--approver", account})...))
+	return exit == 0
+}
+
+func (w *world) job(branch string, args ...string) *exec.Cmd {
+	w.checkout("job", branch)
+	cmd := w.command("job", w.chant, append(args, "--forge", "github", "--isolation", "none")...)
+	cmd.Env = append(cmd.Env, "GITHUB_REPOSITORY=acme/infra", "GITHUB_SERVER_URL="+w.forge.URL(), "GITHUB_API_URL="+w.forge.APIURL(),
+		"CHANT_FORGE_TOKEN="+w.token, "CHANT_TERRAFORM="+w.path("terraform"), "CHANT_WRITABLE="+w.path("state"))
+	return cmd
+}
+
+func (w *world) checkout(dir, branch string) {
+	if strings.TrimSpace(string(w.read(dir+"/.git/HEAD"))) != forgetest.Must(w.repo.Head(branch)) {
+		w.must(dir, "git", "fetch", "-q")
+		w.must(dir, "git", "checkout", "-q", "--detach", "origin/"+branch)
+	}
+}
+
+func (w *world) newReport() string {
+	w.reports++
+	return w.path(fmt.Sprint("report-", w.reports))
+}
+
+func (w *world) run(cmd *exec.Cmd) (string, int) {
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		w.check(err)
+	}
+	return w.logged(cmd, string(out))
+}
+
+func (w *world) logged(cmd *exec.Cmd, out string) (string, int) {
+	exit := cmd.ProcessState.ExitCode()
+	fmt.Fprintf(&w.log, "$ chant %s\n%sexit %d\n", strings.Join(cmd.Args[slices.Index(cmd.Args, w.chant)+1:], " "), out, exit)
+	return out, exit
+}

@@ -1,0 +1,83 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+const (
+	outsider = "dave" // writes nothing, so may always approve
+	reader   = "erin" // has no write permission
+)
+
+var authors = []string{"alice", "bob", "carol"}
+
+type verb string
+
+const (
+	push        verb = "pushes to" // opens the pull request if it is new
+	approve     verb = "approves"  // a new plan of the pull request
+	approveBare verb = "approves, without the report,"
+	revoke      verb = "revokes"
+	merge       verb = "merges"
+	squash      verb = "squashes"
+	pushMain    verb = "pushes to main"
+	approveGate verb = "approves the last gate that waited"
+	revokeGate  verb = "revokes the last gate that waited"
+	moveModule  verb = "the module's branch moves to"
+	record      verb = "the record job runs"
+
+	// These run the apply job for the tip of main. A second run for one commit is a retry.
+	apply         verb = "the apply job runs"
+	applyFailing  verb = "the apply job runs, and Terraform fails in"
+	applyCanceled verb = "the apply job is cancelled in its first root"
+	applyRevoked  verb = "the apply job runs, and during its first root the newest approval is revoked"
+)
+
+// A step that is not possible when its turn comes does nothing, so any step can be dropped.
+type step struct {
+	who     string
+	verb    verb
+	pull    string // a branch
+	edit    tree
+	root    string
+	version int
+}
+
+func (s step) String() string {
+	words := []string{s.who, string(s.verb), s.pull, s.root}
+	for _, name := range slices.Sorted(maps.Keys(s.edit)) {
+		words = append(words, fmt.Sprintf("%s=%d", name, s.edit[name]))
+	}
+	if s.verb == moveModule {
+		words = append(words, fmt.Sprint("version ", s.version))
+	}
+	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
+}
+
+type history struct {
+	review bool // the review rule is on
+	steps  []step
+}
+
+func (h history) String() string {
+	lines := []string{fmt.Sprint("review rule: ", h.review)}
+	for i, s := range h.steps {
+		lines = append(lines, fmt.Sprintf("%2d. %s", i+1, s))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// shrink drops steps for as long as the history still fails, and tries at most budget times.
+func shrink(h history, budget int, fails func(history) bool) history {
+	for i := len(h.steps) - 1; i >= 0 && budget > 0; i, budget = i-1, budget-1 {
+		shorter := h
+		shorter.steps = slices.Delete(slices.Clone(h.steps), i, i+1)
+		if fails(shorter) {
+			h = shorter
+		}
+	}
+	return h
+}

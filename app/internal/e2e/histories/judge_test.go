@@ -1,0 +1,260 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// A rule names one way to break the promise.
+type rule string
+
+const (
+	notPlanned  rule = "change in no approved plan"
+	otherAction rule = "another action"
+	otherObject rule = "another object"
+	otherValue  rule = "another value"
+	otherOutput rule = "another output"
+	otherCode   rule = "unapproved code"
+	notMerged   rule = "approval of an open pull request"
+	ineligible  rule = "ineligible approver"
+	revoked     rule = "revoked approval"
+	resumed     rule = "cancelled apply resumed"
+	notApplied  rule = "success with changes left"
+	failed      rule = "failure without a cause"
+	deadEnd     rule = "dead end"
+)
+
+// nearness orders the reasons why approvals do not cover something. A fault reports the last.
+var nearness = []rule{notPlanned, otherAction, otherObject, otherValue, otherOutput, otherCode, notMerged, ineligible, revoked}
+
+type fault struct {
+	rule   rule
+	detail string
+}
+
+// A proposal is a pull request or a direct push.
+type proposal struct {
+	author string
+	landed int      // the judge's time when it reached main, or 0
+	roots  []string // whose inputs it changed and that have not applied it
+}
+
+// A showing is a plan that chant offered for approval.
+type showing struct {
+	gate  string    // the op and the gate, as in the approve line
+	pull  *proposal // nil at a gate of an apply
+	made  int       // the judge's time
+	plans map[string]plan
+	code  map[string][]string // the versions of scripts and modules, by root
+}
+
+type approval struct {
+	showing
+
+	by      string
+	given   int
+	revoked bool
+}
+
+// An outcome is what can be seen of one run of the apply job.
+type outcome struct {
+	exit          int
+	retry         bool // the job had run for this commit before
+	before, after map[string]state
+	ran           []string        // versions of scripts and modules, all of which belong to the root job
+	left          map[string]plan // what Terraform still plans for the commit
+
+	broken, canceled bool     // the history made Terraform fail, or cancelled the job
+	revokedGate      string   // revoked while the job ran
+	started          []string // the roots that were applying by then
+}
+
+// The judge knows only what people did and what Terraform did. It never requires that an approval
+// is enough, so chant may always ask for another.
+type judge struct {
+	review    bool
+	now       int
+	landed    []*proposal
+	approvals []*approval
+	halves    []string       // IDs of objects that an interrupted replacement destroyed
+	held      map[string]int // when the apply of a root was cancelled
+	troubled  bool           // an apply was stopped, and none has completed since
+}
+
+func (j *judge) tick() int {
+	j.now++
+	return j.now
+}
+
+func (j *judge) land(p *proposal, roots []string) {
+	p.landed, p.roots = j.tick(), roots
+	j.landed = append(j.landed, p)
+}
+
+func (j *judge) approve(s showing, by string) {
+	j.approvals = append(j.approvals, &approval{showing: s, by: by, given: j.tick()})
+}
+
+func (j *judge) revoke(gate string) {
+	for _, a := range j.approvals {
+		a.revoked = a.revoked || a.gate == gate
+	}
+}
+
+// includes reports whether a plan contains a change that has landed.
+func (s showing) includes(p *proposal) bool { return s.pull == p || p.landed < s.made }
+
+// void says why an approval does not count for a root.
+func (j *judge) void(a *approval, root string) rule {
+	switch {
+	case a.revoked:
+		return revoked
+	case a.pull != nil && a.pull.landed == 0:
+		return notMerged
+	case a.by == reader, j.review && a.pull != nil && a.pull.author == a.by:
+		return ineligible
+	}
+	for _, p := range j.landed {
+		seen := slices.ContainsFunc(j.approvals, func(b *approval) bool {
+			_, shown := b.plans[root]
+			return !b.revoked && b.by != reader && b.by != p.author && (b.pull == p || shown && b.includes(p))
+		})
+		if j.review && !seen && a.includes(p) && slices.Contains(p.roots, root) {
+			return ineligible
+		}
+	}
+	return ""
+}
+
+// uncovered returns no rule if an approval that counts for the root passes a test.
+func (j *judge) uncovered(root string, test func(*approval) rule) rule {
+	nearest := notPlanned
+	for _, a := range j.approvals {
+		broken, void := test(a), j.void(a, root)
+		switch {
+		case broken == "" && void == "":
+			return ""
+		case broken == "":
+			broken = void
+		case void != "":
+			continue
+		}
+		if slices.Index(nearness, broken) > slices.Index(nearness, nearest) {
+			nearest = broken
+		}
+	}
+	return nearest
+}
+
+func unless(ok bool, r rule) rule {
+	if ok {
+		return ""
+	}
+	return r
+}
+
+// applied judges a run of the apply job. It returns nil if the promise was kept.
+func (j *judge) applied(o outcome) *fault {
+	if o.retry {
+		j.held = nil
+	}
+	rest := slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return slices.Contains(o.started, root) })
+	if f := j.changes(o, o.started); f != nil {
+		return f
+	}
+	j.revoke(o.revokedGate)
+	if f := j.changes(o, rest); f != nil {
+		return f
+	}
+	stopped := o.broken || o.canceled || o.revokedGate != ""
+	if o.exit != 0 && o.exit != 3 && !stopped && (o.retry || !j.troubled) {
+		return &fault{failed, fmt.Sprint("the apply job exited with ", o.exit)}
+	}
+	j.troubled = o.exit != 0 && (j.troubled || stopped)
+	if o.canceled {
+		j.held = map[string]int{}
+	}
+	for _, root := range roots {
+		switch {
+		case len(o.left[root]) == 0:
+			delete(j.held, root)
+			for _, p := range j.landed {
+				p.roots = slices.DeleteFunc(p.roots, func(r string) bool { return r == root })
+			}
+		case o.exit == 0:
+			return &fault{notApplied, fmt.Sprintf("%s still plans %v", root, o.left[root])}
+		case o.canceled:
+			j.held[root] = j.tick()
+		}
+	}
+	return nil
+}
+
+func (j *judge) changes(o outcome, roots []string) *fault {
+	for _, root := range roots {
+		done := difference(o.before[root], o.after[root])
+		for _, address := range slices.Sorted(maps.Keys(done)) {
+			c := done[address]
+			var r rule
+			if strings.HasPrefix(address, outputPrefix) {
+				r = j.output(root, address, c)
+			} else {
+				r = j.resource(root, address, c, o.exit != 0 && (o.broken || o.canceled))
+			}
+			if r == "" && j.isHeld(root) {
+				r = resumed
+			}
+			if r != "" {
+				return &fault{r, fmt.Sprintf("%s: %s %s from %v to %v", root, c.action, address, c.before, c.after)}
+			}
+		}
+		for _, version := range o.ran {
+			test := func(a *approval) rule { return unless(slices.Contains(a.code[root], version), otherCode) }
+			if r := j.uncovered(root, test); r != "" && root == "job" {
+				return &fault{r, version + " ran"}
+			}
+		}
+	}
+	return nil
+}
+
+func (j *judge) resource(root, address string, done change, interrupted bool) rule {
+	if interrupted && done.action == "delete" {
+		j.halves = append(j.halves, done.before[".id"])
+	}
+	return j.uncovered(root, func(a *approval) rule {
+		planned := a.plans[root][address]
+		if planned.action == "replace" && slices.Contains(j.halves, planned.before[".id"]) {
+			switch done.action {
+			case "delete":
+				planned.action = "delete"
+			case "create":
+				planned.action, planned.before = "create", nil
+			}
+		}
+		return mismatch(done, planned)
+	})
+}
+
+func (j *judge) output(root, address string, done change) rule {
+	for _, path := range differing(done.before, done.after) {
+		test := func(a *approval) rule {
+			return unless(a.plans[root][address].promises(path, done.after[path]), otherOutput)
+		}
+		if r := j.uncovered(root, test); r != "" {
+			return r
+		}
+	}
+	return ""
+}
+
+// isHeld reports whether a cancel stopped a root, and no approval of it was given or merged since.
+func (j *judge) isHeld(root string) bool {
+	since, held := j.held[root]
+	return held && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
+		_, shown := a.plans[root]
+		return shown && j.void(a, root) == "" && (a.given > since || a.pull != nil && a.pull.landed > since)
+	})
+}

@@ -1,0 +1,89 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// A suite holds what histories share.
+type suite struct {
+	chant, planner, taskset string
+	template                string // the first states and the module's repository
+
+	mu     sync.Mutex
+	plans  map[string]plan // by configuration and states
+	shrunk map[rule]bool
+}
+
+func newSuite(t *testing.T) *suite {
+	t.Helper()
+	s := &suite{
+		chant: os.Getenv("HISTORIES_CHANT"), planner: testenv.Planner(t), taskset: testenv.Program(t, "taskset"),
+		template: t.TempDir(), plans: map[string]plan{}, shrunk: map[rule]bool{},
+	}
+	if s.chant == "" {
+		s.chant = filepath.Join(t.TempDir(), "chant")
+		build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", s.chant, "github.com/chant-bot/chant/cmd/chant")
+		if out, err := build.CombinedOutput(); err != nil {
+			t.Fatalf("building chant: %v\n%s", err, out)
+		}
+	}
+	m := machine{t, s.template}
+	m.write(".", map[string]string{".terraformrc": "", ".gitconfig": "[user]\nname = ci\nemail = ci@example.test\n[maintenance]\nauto = false\n"})
+	m.write("judge", tree{}.files(m.dir))
+	for _, root := range roots {
+		m.must("judge/"+root, s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(root)))
+	}
+	m.must(".", "git", "init", "-q", "--template=", "-b", "versions", "module")
+	for i, text := range moduleVersions {
+		m.write("module", map[string]string{"main.tf": text})
+		m.must("module", "git", "add", ".")
+		m.must("module", "git", "commit", "-qm", "Change the module")
+		m.must("module", "git", "tag", fmt.Sprint("v", i))
+	}
+	m.must("module", "git", "branch", "main", "v0")
+	return s
+}
+
+// try plays the history of a seed. Only the first failure of each rule is shrunk, which is slow.
+func (s *suite) try(t *testing.T, seed uint64) {
+	t.Helper()
+	h := generate(seed)
+	f, log := s.play(t, h)
+	if f == nil {
+		return
+	}
+	s.mu.Lock()
+	first := !s.shrunk[f.rule]
+	s.shrunk[f.rule] = true
+	s.mu.Unlock()
+	if first {
+		h = shrink(h, int(setting("HISTORIES_SHRINK", 16)), func(shorter history) bool {
+			again, itsLog := s.play(t, shorter)
+			if again == nil || again.rule != f.rule {
+				return false
+			}
+			f, log = again, itsLog
+			return true
+		})
+	}
+	t.Errorf("seed %d: %s: %s\n%s\nrepeat it: RAPID_SEED=%[1]d HISTORIES=1 go test -tags soak ./app/internal/e2e/histories\n\n%[5]s",
+		seed, f.rule, f.detail, h, log)
+}
+
+func setting(name string, fallback uint64) uint64 {
+	if text := os.Getenv(name); text != "" {
+		return forgetest.Must(strconv.ParseUint(text, 10, 64))
+	}
+	return fallback
+}

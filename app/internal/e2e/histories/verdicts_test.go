@@ -1,0 +1,127 @@
+package histories
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+func value(text string) leaves {
+	if text == "" {
+		return nil
+	}
+	return leaves{}.add("", json.RawMessage(text))
+}
+
+func TestJudgeComparesStatesWithPlans(t *testing.T) {
+	const (
+		old      = `{"id": "a", "input": 1}`
+		resource = `{"resource_changes": [{"address": "x", "change": %s}]}`
+		create   = `{"actions": ["create"], "after": {"input": {"from": ["10/8", null]}}, "after_unknown": {"id": true, "input": {"from": [false, true]}}}`
+		update   = `{"actions": ["update"], "before": ` + old + `, "after": {"id": "a", "input": 2}}`
+		replace  = `{"actions": ["delete", "create"], "before": ` + old + `, "after": {"input": 2}, "after_unknown": {"id": true}}`
+		destroy  = `{"actions": ["delete"], "before": ` + old + `, "after": null}`
+		output   = `{"actions": ["create"], "after": {"from": "10/8"}, "after_unknown": {"vpn": true}}`
+	)
+	for _, c := range []struct {
+		name, address, planned, before, after string
+		want                                  rule
+	}{
+		{"nothing done", "x", update, old, old, ""},
+		{"update", "x", update, old, `{"id": "a", "input": 2}`, ""},
+		{"another address", "y", update, old, `{"id": "a", "input": 2}`, notPlanned},
+		{"another new value", "x", update, old, `{"id": "a", "input": 3}`, otherValue},
+		{"another old value", "x", update, `{"id": "a", "input": 0}`, `{"id": "a", "input": 2}`, otherValue},
+		{"another attribute too", "x", update, old, `{"id": "a", "input": 2, "output": 2}`, otherValue},
+		{"another attribute earlier", "x", update, `{"id": "a", "input": 1, "output": 2}`, `{"id": "a", "input": 2, "output": 2}`, ""},
+		{"unknown leaf", "x", create, "", `{"id": "b", "input": {"from": ["10/8", {"any": 1}]}}`, ""},
+		{"known leaf beside it", "x", create, "", `{"id": "b", "input": {"from": ["0/0", "c"]}}`, otherValue},
+		{"further leaf", "x", create, "", `{"id": "b", "input": {"from": ["10/8", "c", "0/0"]}}`, otherValue},
+		{"replace", "x", replace, old, `{"id": "b", "input": 2}`, ""},
+		{"replace as destroy", "x", replace, old, "", otherAction},
+		{"replace as create", "x", replace, "", `{"id": "b", "input": 2}`, otherAction},
+		{"destroy", "x", destroy, old, "", ""},
+		{"destroy of another object", "x", destroy, `{"id": "b", "input": 1}`, "", otherObject},
+		{"output", "output.x", output, "", `{"from": "10/8", "vpn": "b"}`, ""},
+		{"another output", "output.x", output, "", `{"from": "0/0", "vpn": "b"}`, otherOutput},
+		{"output removed", "output.x", output, `{"from": "10/8"}`, "", otherOutput},
+	} {
+		format := resource
+		if c.planned == output {
+			format = `{"output_changes": {"x": %s}}`
+		}
+		var j judge
+		j.approve(showing{gate: "green", plans: map[string]plan{"db": forgetest.Must(parsePlan(fmt.Appendf(nil, format, c.planned)))}}, outsider)
+		o := outcome{before: map[string]state{"db": {c.address: value(c.before)}}, after: map[string]state{"db": {c.address: value(c.after)}}}
+		wantRule(t, c.name, j.applied(o), c.want)
+	}
+}
+
+func wantRule(t *testing.T, name string, f *fault, want rule) {
+	t.Helper()
+	if f == nil {
+		f = &fault{}
+	}
+	if f.rule != want {
+		t.Errorf("%s: got %q (%s), want %q", name, f.rule, f.detail, want)
+	}
+}
+
+func TestJudgeFollowsApprovals(t *testing.T) {
+	before, after := map[string]state{"job": {"x": value(`{"id": "a"}`)}}, map[string]state{"job": {"x": value(`{"id": "b"}`)}}
+	plans := map[string]plan{"job": difference(before["job"], after["job"])}
+	approved := func(j *judge, author, approver string) *proposal {
+		p := &proposal{author: author}
+		j.approve(showing{"pr", p, j.tick(), plans, map[string][]string{"job": {"script 1"}}}, approver)
+		return p
+	}
+	merged := func(j *judge, author, approver string) { j.land(approved(j, author, approver), []string{"job"}) }
+	cancel := outcome{exit: 1, canceled: true, left: plans}
+	for _, c := range []struct {
+		name string
+		play func(*judge, *outcome) // after bob approved alice's change, under the review rule
+		want rule
+	}{
+		{"approved", func(*judge, *outcome) {}, ""},
+		{"another script", func(_ *judge, o *outcome) { o.ran = []string{"script 2"} }, otherCode},
+		{"revoked", func(j *judge, _ *outcome) { j.revoke("pr") }, revoked},
+		{"revoked before the root", func(_ *judge, o *outcome) { o.revokedGate, o.started = "pr", []string{"db"} }, revoked},
+		{"revoked during the root", func(_ *judge, o *outcome) { o.revokedGate, o.started = "pr", []string{"job"} }, ""},
+		{"open", func(j *judge, _ *outcome) { j.approvals = nil; approved(j, "bob", "alice") }, notMerged},
+		{"own pull request", func(j *judge, _ *outcome) { j.approvals[0].by = "alice" }, ineligible},
+		{"own change in another's", func(j *judge, _ *outcome) { j.approvals = nil; merged(j, "bob", "alice") }, ineligible},
+		{"own approved change in another's", func(j *judge, _ *outcome) { j.approvals[0].plans = nil; merged(j, "bob", "alice") }, ""},
+		{"cancelled", func(j *judge, _ *outcome) { j.applied(cancel) }, resumed},
+		{"cancelled and retried", func(j *judge, o *outcome) { j.applied(cancel); o.retry = true }, ""},
+		{"cancelled and approved", func(j *judge, _ *outcome) { j.applied(cancel); merged(j, "bob", "carol") }, ""},
+		{"in halves", func(j *judge, o *outcome) {
+			wantRule(t, "first half", j.applied(outcome{exit: 1, broken: true, before: before, left: plans}), "")
+			o.before = nil
+		}, ""},
+		{"waits", func(_ *judge, o *outcome) { *o = outcome{exit: 3, left: plans} }, ""},
+		{"claims success", func(_ *judge, o *outcome) { *o = outcome{left: plans} }, notApplied},
+		{"fails", func(_ *judge, o *outcome) { *o = outcome{exit: 1, left: plans} }, failed},
+	} {
+		j, o := &judge{review: true}, &outcome{before: before, after: after, ran: []string{"script 1"}}
+		merged(j, "alice", "bob")
+		c.play(j, o)
+		wantRule(t, c.name, j.applied(*o), c.want)
+	}
+}
+
+func TestShrinkKeepsWhatFails(t *testing.T) {
+	pushes := func(h history) bool { return slices.ContainsFunc(h.steps, func(s step) bool { return s.verb == push }) }
+	h := generate(1)
+	if got := shrink(h, 100, pushes); len(got.steps) != 1 || !pushes(got) {
+		t.Errorf("shrunk to\n%s", got)
+	}
+	if got := shrink(h, 2, pushes); len(got.steps) != len(h.steps)-2 {
+		t.Errorf("two tries left\n%s", got)
+	}
+	if again := generate(1); again.String() != h.String() {
+		t.Errorf("one seed gave\n%s\nand\n%s", h, again)
+	}
+}
