@@ -72,11 +72,14 @@ func (h history) String() string {
 
 // shrink drops steps for as long as the history still fails, and tries at most budget times.
 func shrink(h history, budget int, fails func(history) bool) history {
-	for i := len(h.steps) - 1; i >= 0 && budget > 0; i, budget = i-1, budget-1 {
-		shorter := h
-		shorter.steps = slices.Delete(slices.Clone(h.steps), i, i+1)
-		if fails(shorter) {
-			h = shorter
+	for length := 0; length != len(h.steps); {
+		length = len(h.steps)
+		for i := length - 1; i >= 0 && budget > 0; i, budget = i-1, budget-1 {
+			shorter := h
+			shorter.steps = slices.Delete(slices.Clone(h.steps), i, i+1)
+			if fails(shorter) {
+				h = shorter
+			}
 		}
 	}
 	return h

@@ -68,7 +68,7 @@ func (s *suite) try(t *testing.T, seed uint64) {
 	s.shrunk[f.rule] = true
 	s.mu.Unlock()
 	if first {
-		h = shrink(h, int(setting("HISTORIES_SHRINK", 16)), func(shorter history) bool {
+		h = shrink(h, int(setting("HISTORIES_SHRINK", 20)), func(shorter history) bool {
 			again, itsLog := s.play(t, shorter)
 			if again == nil || again.rule != f.rule {
 				return false

@@ -1,0 +1,28 @@
+//go:build e2e
+
+package histories
+
+import "testing"
+
+// Each of these seeds found the named fault in commit ec6d493.
+func TestHistoriesThatFoundFaults(t *testing.T) {
+	t.Parallel()
+	s := newSuite(t)
+	for name, seed := range map[string]uint64{
+		"replacement applied as destroy":     20,
+		"another object destroyed":           18,
+		"known part of an unknown value":     142,
+		"another output value":               108,
+		"moved module":                       67,
+		"late push":                          10,
+		"own change in another pull request": 130,
+		"revocation during an apply":         52,
+		"cancelled apply resumed":            51,
+		"round that nobody can approve":      65,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s.try(t, seed)
+		})
+	}
+}
