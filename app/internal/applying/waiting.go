@@ -95,8 +95,8 @@ func (a *Apply) ruleAt(g Opened) project.ApprovalRule {
 }
 
 // RuleAt returns the review rule of one of the apply's gates. After the main gate, an approver also
-// needs an approving review on a merged pull request that changed a member of doc, or on any of them if
-// doc is nil.
+// needs an approving review on an approved pull request that planned a member of doc, or on any of them
+// if doc is nil. Without such a pull request nobody could have one, so the main gate's rule applies.
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	rule := a.greenRule()
 	if rule == nil || gateName == a.Policy.Env.Gate {
@@ -105,16 +105,15 @@ func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName strin
 	if site.Forge == nil {
 		return nil, repository.ErrNoReviews
 	}
-	rule.NeedReview = true
 	for _, m := range a.Merges {
-		if m.PR == nil || doc != nil && !slices.ContainsFunc(doc.Members, func(c changeset.Member) bool { return m.Sources[c.Member] != "" }) {
+		if m.Approved == nil || doc != nil && !slices.ContainsFunc(doc.Members, func(c changeset.Member) bool { return m.Sources[c.Member] != "" }) {
 			continue
 		}
 		reviewers, err := site.CurrentReviewers(ctx, *m.PR)
 		if err != nil {
 			return nil, err
 		}
-		rule.Reviewers = append(rule.Reviewers, reviewers...)
+		rule.NeedReview, rule.Reviewers = true, append(rule.Reviewers, reviewers...)
 	}
 	return rule, nil
 }

@@ -6,7 +6,7 @@ package mutants
 var decided = []mutant{
 	{
 		name: "round: who reviewed nothing opens it", function: "RuleAt",
-		old: "rule.NeedReview = true", new: "rule.NeedReview = false", killers: "./app/internal/e2e/soundness", run: "TestWithTheReviewRuleAnAuthorOpensNoRound",
+		old: "rule.Reviewers = true,", new: "rule.Reviewers = false,", killers: "./app/internal/e2e/soundness", run: "TestWithTheReviewRuleAnAuthorOpensNoRound",
 	},
 	{
 		name: "green gate: who wrote a merge without a record opens it", function: "greenRule",
