@@ -15,11 +15,12 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// approveAs approves the current plan of a pull request.
-func (e *estate) approveAs(login string, number int) error {
+// approvePull approves the current plan of a pull request.
+func (e *estate) approvePull(login string, number int) error {
 	p := e.plan(number)
 	in := HandApproval{Document: p.Set.Document, Shown: p.Set.Shown(), Approval: gate.Approval{Act: gate.Act{By: "github:" + login}}}
 	_, err := e.tryApprove(p.Report.Op, p.Report.Digest, in)
@@ -194,10 +195,10 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 			if in := e.plan(2).Report.Approval.Includes; len(in) != 1 || *in[0].PR != 1 || !slices.Equal(in[0].Authors, []string{"github:carol"}) {
 				e.t.Errorf("the plan includes %+v", in)
 			}
-			if err := e.approveAs("carol", 2); err == nil {
+			if err := e.approvePull("carol", 2); err == nil {
 				e.t.Error("the author's approval was recorded")
 			}
-			e.check(e.approveAs("alice", 2))
+			e.check(e.approvePull("alice", 2))
 			e.merge(2)
 			e.apply("911")
 		},
@@ -215,10 +216,10 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 		},
 		"nor one whose included merge is revoked later": func(e *estate) {
 			onTop(e)
-			e.check(e.approveAs("alice", 1))
+			e.check(e.approvePull("alice", 1))
 			e.merge(1)
 			e.edit(2, estateTF, "reviewed", "commented")
-			e.check(e.approveAs("carol", 2))
+			e.check(e.approvePull("carol", 2))
 			e.merge(2)
 			e.revoke("pr-1")
 			a := e.waits("111", cover.CodeAuthor)
@@ -228,7 +229,7 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 		},
 		"an approval that lacks a review is not called revoked": func(e *estate) {
 			e.edit(1, estateTF, "x = 1", "x = 2")
-			e.check(e.approveAs("dave", 1))
+			e.check(e.approvePull("dave", 1))
 			e.merge(1)
 			e.edit(9, "chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "requireReview": true`)
 			e.merge(9)
@@ -263,7 +264,7 @@ func TestAppliesThatStopPartWay(t *testing.T) {
 		"or until it is approved again": func(e *estate) {
 			e.cancelAfterFirst()
 			e.edit(4, "roots/b/main.tf", "2", "3")
-			e.check(e.approveAs("alice", 4))
+			e.check(e.approvePull("alice", 4))
 			e.merge(4)
 			e.apply("211")
 			e.contains(e.planner.state["b"], "3")
@@ -274,7 +275,7 @@ func TestAppliesThatStopPartWay(t *testing.T) {
 			e := newEstate(t, "b")
 			e.approved(1, "x = 1", "x = 2")
 			e.edit(2, "roots/b/main.tf", "1", "2")
-			e.check(e.approveAs("bob", 2))
+			e.check(e.approvePull("bob", 2))
 			e.merge(1)
 			e.merge(2)
 			play(e)
@@ -308,6 +309,10 @@ func (p purposePlanner) For(_ engine.Repo, _, _ string, purpose CredentialKind) 
 func (p purposePlanner) Outputs(context.Context, engine.Target) (map[string]engine.Output, error) {
 	p.reads[p.purpose]++
 	return map[string]engine.Output{"id": {Value: digest.StringOf("1")}}, nil
+}
+
+func (purposePlanner) Declared(string, string, project.Root) (map[string]bool, error) {
+	return map[string]bool{"id": false}, nil
 }
 
 func TestUnapprovedCodeGetsNoApplyCredentials(t *testing.T) {
