@@ -42,7 +42,7 @@ func (p Plan) Check(approval Record) (cover.Report, Reason) {
 
 func otherSources(approval Record) Reason {
 	if approval.Sources == "" && approval.Head == "" {
-		return reasonf(CodeNoSources, "the approval does not say for which sources it was given; approve again (on the command line, with --from and the plan's report directory)")
+		return reasonf(CodeNoSources, "the approval does not say for which sources it was given; an approver must approve the current plan")
 	}
-	return reasonf(CodeOtherSources, "the approval was given for other sources than this plan's; approve again (on the command line, with --from and the plan's report directory)")
+	return reasonf(CodeOtherSources, "the approval was given for other sources than this plan's; an approver must approve the current plan")
 }

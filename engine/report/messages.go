@@ -14,13 +14,12 @@ import (
 // one thing to do next. They carry text of others (reasons, names) as it is:
 // whoever renders them makes it inert.
 
-// CommentLine approves a plan from a comment or a review.
+// CommentLine is Line.Comment without the hash of the sources.
 func CommentLine(op, gateName string, d digest.Digest) string {
 	return fmt.Sprintf("chant approve %s %s --plan %s", op, gateName, d)
 }
 
-// CommandLine approves a plan from a shell. An empty principal stands as a
-// placeholder; sign where the gate counts only sealed approvals.
+// CommandLine approves a digest from a shell. Line.Command also names the sources.
 func CommandLine(op, gateName string, d digest.Digest, principal string, sign bool) string {
 	if principal == "" {
 		principal = "<you>"
@@ -40,10 +39,9 @@ func SignFlags(sources string) string {
 	return " --sign --sources " + sources
 }
 
-// PlanChangedMessage: an approval stands for another plan than the one made now.
+// PlanChangedMessage is Line.PlanChanged without the hash of the sources.
 func PlanChangedMessage(op, gateName string, approved, now digest.Digest, sign bool) string {
-	return PlanChangedReason(approved, now) + " Read the new plan, and if it is right, approve it: " +
-		CommandLine(op, gateName, now, "", sign) + "; then run the apply again."
+	return PlanChangedReason(approved, now) + advice("new plan", "it", CommandLine(op, gateName, now, "", sign))
 }
 
 // PlanChangedReason is the same without the line that approves, for who gives another.
@@ -65,10 +63,9 @@ func NotEnforcedMessage(unenforced []string) string {
 		strings.Join(unenforced, "; "))
 }
 
-// NotCoveredMessage: members of a green commit that no merge's approval covers.
+// NotCoveredMessage is Line.NotCovered without the hash of the sources.
 func NotCoveredMessage(op, gateName string, now digest.Digest, c cover.Report, sign bool) string {
-	return NotCoveredReason(c) + " Read the plan, and if it is right, approve all of it: " +
-		CommandLine(op, gateName, now, "", sign) + "; then run the apply again."
+	return NotCoveredReason(c) + advice("plan", "all of it", CommandLine(op, gateName, now, "", sign))
 }
 
 // NotCoveredReason is the same without the line that approves, for who gives another.

@@ -65,7 +65,8 @@ type Report struct {
 	Head      string              `json:"head"`             // full sha: pull request head, or the commit applied
 	Op        string              `json:"op"`
 	Gate      string              `json:"gate"`
-	Digest    digest.Digest       `json:"digest"` // of the whole document; "" when nothing was planned
+	Digest    digest.Digest       `json:"digest"`            // of the whole document; "" when nothing was planned
+	Sources   string              `json:"sources,omitempty"` // hash of the plan's sources and evidence
 	Status    Status              `json:"status"`
 	Refusal   Refusal             `json:"refusal,omitempty"`
 	Message   string              `json:"message,omitempty"` // for people, see messages.go
@@ -255,6 +256,7 @@ type Wave struct {
 	Code       gate.Code     `json:"reasonCode,omitempty"` // why the gate is closed
 	Via        Via           `json:"via,omitempty"`
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
+	Sources    string        `json:"sources,omitempty"` // while it waits
 	Approve    string        `json:"approve,omitempty"` // the line to copy, while it waits
 }
 
@@ -270,6 +272,7 @@ type Round struct {
 	Status     WaveStatus    `json:"status"`
 	Code       gate.Code     `json:"reasonCode,omitempty"` // why the gate is closed
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
+	Sources    string        `json:"sources,omitempty"` // while it waits
 	Approve    string        `json:"approve,omitempty"`
 }
 

@@ -237,7 +237,7 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 		return report.Report{}, err
 	}
 	r.Selection, r.Status, r.RunsCode = p.Selection, PlanStatus(p), p.RunsCode()
-	r.Details, r.Warnings = p.Details(), p.Warnings
+	r.Details, r.Warnings, r.Sources = p.Details(), p.Warnings, p.Side().Hash()
 	for i, row := range r.Members {
 		m := p.Members[row.Member]
 		planned, _ := p.Document.Member(row.Member)
