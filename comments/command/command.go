@@ -39,11 +39,13 @@ type Command struct {
 	// the line to copy.
 	Plan   string
 	Digest digest.Digest
-	Head   string // plan <sha>: 40 or 64 hex digits, lower case; else ""
-	Member string // explain <member>; else ""
-	Mark   string // unlock <mark>, that of a group's apply; else ""
-	Line   int    // 1-based line of the body
-	Raw    string // the line as typed, without surrounding space and HTML comments
+	// Sources is the full hash that followed --sources, or "". Any other value leaves Digest zero.
+	Sources string
+	Head    string // plan <sha>: 40 or 64 hex digits, lower case; else ""
+	Member  string // explain <member>; else ""
+	Mark    string // unlock <mark>, that of a group's apply; else ""
+	Line    int    // 1-based line of the body
+	Raw     string // the line as typed, without surrounding space and HTML comments
 }
 
 // Near is a line that looks like a command and is not run. Raw is foreign text:
@@ -186,31 +188,34 @@ func (c *Command) read(args []string) (why string) {
 	}
 }
 
-// readPlan takes --plan out of args. A missing or malformed digest is no error
-// here: the answer to it needs the digest that stands now.
+// readPlan takes --plan and --sources out of args. A missing or malformed digest is no error
+// here: the answer to it needs the current digest.
 func (c *Command) readPlan(args []string) (rest []string, why string) {
-	seen := false
+	values := map[string]string{}
 	for i := 0; i < len(args); i++ {
-		value, inline := strings.CutPrefix(args[i], "--plan=")
-		switch {
-		case inline:
-		case args[i] == "--plan" && i+1 < len(args):
-			i++
-			value = args[i]
-		case args[i] == "--plan":
-			value = ""
-		default:
+		name, value, inline := strings.Cut(args[i], "=")
+		if name != "--plan" && name != "--sources" {
 			rest = append(rest, args[i])
 			continue
 		}
-		if seen {
-			return nil, "--plan is given twice"
+		if !inline && i+1 < len(args) {
+			i++
+			value = args[i]
 		}
-		seen = true
-		c.Plan = value
+		if _, seen := values[name]; seen {
+			return nil, name + " is given twice"
+		}
+		values[name] = value
 	}
+	c.Plan = values["--plan"]
 	if d, err := digest.Parse(c.Plan); err == nil {
 		c.Digest = d
+	}
+	text, given := values["--sources"]
+	if hash, err := digest.Parse(text); err == nil {
+		c.Sources = hash.String()
+	} else if given {
+		c.Digest = digest.Digest{}
 	}
 	return rest, ""
 }

@@ -85,14 +85,19 @@ func (p *Parsed) addAll(all []line, a address) {
 	}
 }
 
-// unwrapped rejoins an approve line that a mail client wrapped before its digest.
+// unwrapped rejoins an approve line that a mail client wrapped around its digest and its hash.
 func unwrapped(l line, rest []line) line {
-	if len(rest) == 0 || rest[0].where != "" || rest[0].number != l.number+1 {
-		return l
-	}
-	first, next := strings.TrimSpace(l.text), strings.TrimSpace(rest[0].text)
-	if _, err := digest.Parse(next); err == nil && strings.HasSuffix(first, " --plan") {
-		l.text = first + " " + next
+	for i, next := range rest {
+		text, words := strings.TrimSpace(l.text), strings.Fields(next.text)
+		if len(words) == 0 || next.where != "" || next.number != l.number+1+i {
+			break
+		}
+		_, err := digest.Parse(words[0])
+		isValue := err == nil && (strings.HasSuffix(text, " --plan") || strings.HasSuffix(text, " --sources"))
+		if !isValue && (words[0] != "--sources" || !strings.Contains(text, " --plan ")) {
+			break
+		}
+		l.text = text + " " + strings.Join(words, " ")
 	}
 	return l
 }
