@@ -56,7 +56,7 @@ func (w *world) awaitDriftedRoots(count string) {
 // awaitCorrection returns the approve line on the page that a commit's status links to.
 func (w *world) awaitCorrection(commit, gate string) (line string) {
 	w.t.Helper()
-	pattern := regexp.MustCompile(`chant approve green-` + commit[:12] + " " + gate + ` --plan jcs1-sha256:[0-9a-f]{64}`)
+	pattern := regexp.MustCompile(`chant approve green-` + commit[:12] + " " + gate + ` --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}`)
 	w.await("a correction at "+gate, func() bool {
 		status := w.Repo.Status(commit, "chant/apply")
 		if status.State == "pending" && strings.HasPrefix(status.Description, "drift found") {

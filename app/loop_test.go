@@ -191,7 +191,7 @@ func must(t *testing.T) func(any, error) any {
 	}
 }
 
-var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64}$`)
+var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}$`)
 
 // approveLineOf waits for the note of a pull request to hold a line to copy.
 func (w *world) approveLineOf(pr *forgetest.Pull, op string) string {

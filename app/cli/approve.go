@@ -109,7 +109,7 @@ type ApproveOptions struct {
 	From            string   `placeholder:"DIR" default:".chant/pr" help:"Report directory of the plan, such as the plan job's artifact. Not needed if an apply waits at the gate."`
 	Head            string   `placeholder:"SHA" help:"Head of the pull request that was planned, as the plan printed it. Needed without a report, unless --forge finds it in the note."`
 	Base            string   `placeholder:"SHA" help:"Commit of the base branch that --head was planned on. Default: their merge base."`
-	Sources         string   `placeholder:"HASH" help:"Hash of the plan's sources, as the plan printed it for a gate that requires signatures."`
+	Sources         string   `placeholder:"HASH" help:"Hash of the plan's code, modules and providers, as the plan printed it. Default: that of the report, the waiting gate or the note."`
 	Sign            SignFlag `help:"Sign with an SSH key: --sign KEYFILE, or by default git's SSH signing key or a listed key in your agent."`
 	Role            []string `placeholder:"ROLE" help:"Role the approver claims. May be repeated."`
 	Agent           bool     `help:"The approver is an agent; such an approval is recorded and opens no gate."`
@@ -142,7 +142,9 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	if err := o.checkCommits(); err != nil {
 		return err
 	}
-	if _, err := digest.Parse(o.Sources); err != nil && o.Sources != "" {
+	if hash, err := digest.Parse(o.Sources); err == nil {
+		in.Approval.Sources = hash.String()
+	} else if o.Sources != "" {
 		return Misuse("--sources %q is not a full hash; copy it from the line that the plan printed", o.Sources)
 	}
 	if o.Sign.Set {
@@ -194,13 +196,19 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	}
 	switch {
 	case done.WithDocument || !documented(act.Op, act.Gate):
-	case o.Sources != "":
-	case done.Line.HeadOnly():
-		h.sayf("it is for commit %s, and counts if the record job's plan of that commit has this digest", project.Short(done.Line.Head))
-	case done.Line.Sources != "":
+	case done.Withheld:
 		h.warnf("the plan shows what looks like a secret, so it is not stored and the approval counts at this gate only; mark the value sensitive")
+	case done.Line.Head != "":
+		h.sayf("it is for commit %s, and counts if the record job's plan of that commit has this digest", project.Short(done.Line.Head))
+		if done.Line.HeadOnly() {
+			h.sayf("without --sources it does not cover a module or provider that is not pinned; the line that the plan printed has it")
+		}
+	case done.Line.Sources != "":
 	default:
 		h.warnf("%s has no change set for this plan, so the approval covers only an identical plan; pass the plan's report with --from", o.From)
+	}
+	if done.Next != "" {
+		h.sayf("a newer commit waits; if the next apply still does, read its plan and approve it: %s", done.Next)
 	}
 	h.pushed(done.Written, c)
 	return nil

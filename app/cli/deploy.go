@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/app/usecase"
@@ -262,30 +261,13 @@ func approveLine(g usecase.GateAnswer, from string) string {
 	if g.Shut {
 		return ""
 	}
-	line := fmt.Sprintf("chant approve %s %s --env %s --plan %s", g.Op, g.Gate, g.Env, g.Digest)
-	if g.Member != "" {
-		line += " --member " + g.Member
-	}
-	if from != "" {
-		line += fromDir(from)
-	}
-	return line + g.SignFlags + " --approver <you>"
+	return report.Line{Op: g.Op, Gate: g.Gate, Digest: g.Digest, Sources: g.Sources, Env: g.Env, Member: g.Member, From: from, Sign: g.SignFlags != ""}.Command()
 }
 
-// changeLine opens a gate of a pull request or a green commit, with the plans that a
-// directory holds. The approver stands last, as in every such line: a shell takes the
-// placeholder for redirections, and would write to a file named as what follows it.
-func changeLine(op, gateName string, d digest.Digest, from, signFlags string) string {
-	return report.CommentLine(op, gateName, d) + fromDir(from) + signFlags + " --approver <you>"
-}
-
-// fromDir names the directory of what is approved, as a shell takes it.
-func fromDir(dir string) string {
-	plain := func(r rune) bool { return strings.ContainsRune("/._-", r) || unicode.IsLetter(r) || unicode.IsDigit(r) }
-	if strings.ContainsFunc(dir, func(r rune) bool { return !plain(r) }) {
-		dir = "'" + strings.ReplaceAll(dir, "'", `'\''`) + "'"
-	}
-	return " --from " + dir
+// changeLine opens a gate of a green commit, with the plans that a directory holds.
+func changeLine(line report.Line, from, signFlags string) string {
+	line.From, line.Sign = from, signFlags != ""
+	return line.Command()
 }
 
 // keepWaiting leaves the plans of a wave or round that waits where whoever approves

@@ -171,7 +171,7 @@ func (h *Host) printCorrection(a *usecase.Apply) {
 			h.printChanges(plans, m.Member)
 		}
 		if len(a.Policy.Refuse) == 0 {
-			h.sayf("to approve it: %s%s", report.CommandLine(a.Op, at.Gate, at.Digest, "", false), applying.SignFlags(a, a.Policy))
+			h.sayf("to approve it: %s", applying.LineAt(a, at, pass).Command())
 		}
 	}
 	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved) {

@@ -34,7 +34,7 @@ type outcome struct {
 	shown      usecase.Shown
 	note       note.Input
 	forge      engine.ForgeKind // whose notes hold how much
-	envFlag    string           // of the approve line, where the gate does not imply the environment
+	env        string           // of the approve line, where the gate does not imply the environment
 	blockMerge bool
 }
 
@@ -111,7 +111,7 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 		h.warnf("%s", w)
 	}
 	if d := p.trust.Declaration; !p.plan.Policy.OnlyEnv || o.Gate != "" || d == nil || d.Bot == nil || len(d.Bot.Envs) == 0 {
-		out.envFlag = " --env " + out.report.Env
+		out.env = out.report.Env
 	}
 	if c.site.Forge != nil {
 		var err error
@@ -194,7 +194,9 @@ func (h *Host) summary(out outcome, dir string) {
 			if n := len(r.Approval.Partial); n > 0 {
 				h.sayf("%d of %d approvals, by %s", n, out.note.Ask.MinApprovals, strings.Join(r.Approval.Partial, ", "))
 			}
-			h.sayf("to approve it: %s%s --head %s --base %s%s", report.CommandLine(r.Op, r.Gate, r.Digest, "", false), out.envFlag, r.Head, out.note.BaseTip, out.note.Ask.SignFlags)
+			line := r.Line()
+			line.Env, line.Head, line.Base, line.Sign = out.env, r.Head, out.note.BaseTip, out.note.Ask.SignFlags != ""
+			h.sayf("to approve it: %s", line.Command())
 		}
 	}
 	h.sayf("report in %s", dir)

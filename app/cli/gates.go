@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -103,14 +103,19 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 		}
 		lines, malformed := gate.ParseFile(data)
 		all.Malformed += malformed
-		for _, r := range gate.Waiting(lines, h.Now()) {
+		gates, err := gating.WaitingGates(snap, prefix, lines, h.Now())
+		if err != nil {
+			return err
+		}
+		for _, g := range gates {
+			r := g.Pending
 			if overtaken(snap, prefix, member, r) {
 				continue
 			}
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
-				Approve: h.approveLineOf(r, member),
+				Approve: h.approveLineOf(g.Line),
 			})
 		}
 	}
@@ -147,21 +152,16 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit
 // says all there is to say; that of a deployment is the same in every env and member.
-func (h *Host) approveLineOf(r gate.Record, member string) string {
-	from, signFlags := h.planDir(r.PlanDigest), ""
-	if r.Signed {
-		signFlags = report.SignFlags("")
-	}
-	if project.OfChange(r.Op) {
-		if from == "" || from == pullDir { // which approve takes by itself
-			return report.CommandLine(r.Op, r.Gate, r.PlanDigest, "", r.Signed)
+func (h *Host) approveLineOf(line report.Line) string {
+	line.From = h.planDir(line.Digest)
+	if project.OfChange(line.Op) {
+		if line.Env = ""; line.From == pullDir { // which approve takes by itself
+			line.From = ""
 		}
-		return changeLine(r.Op, r.Gate, r.PlanDigest, from, signFlags)
+	} else if line.From == "" && documented(line.Op, line.Gate) {
+		line.From = fanOutDir
 	}
-	if from == "" && documented(r.Op, r.Gate) {
-		from = fanOutDir
-	}
-	return approveLine(usecase.GateAnswer{Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest, SignFlags: signFlags}, from)
+	return line.Command()
 }
 
 // planDir is the directory in which a run left the plans of a digest, "" where none of

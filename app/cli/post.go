@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/commenting"
-	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -38,9 +37,6 @@ func (h *Host) planNote(j job, p plannedPull) note.Input {
 		Again: "Push a fix, or run this job again.", Forge: j.repo.Instance,
 		ApplyOnMerge: p.plan.Policy.Env.ApplyOnMerge, NotIsolated: p.notIsolated,
 		NothingDue: p.plan.Set != nil && len(p.plan.Set.Members) > 0 && p.plan.Set.NothingDue(),
-	}
-	if p.plan.Set != nil {
-		in.Ask.SignFlags = gating.PullSignFlags(p.plan.Policy, p.plan.Set.Shown())
 	}
 	if p.trust.Changed {
 		in.TrustChanged = []string{"identity, security or x-bot of the declaration, or its signers"}

@@ -63,7 +63,7 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 			}
 		}
 		if round.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(round.Op, round.Gate, round.Digest, from, ask.SignFlags))
+			h.sayf("  to approve it: %s", changeLine(round.Line(), from, ask.SignFlags))
 		}
 	}
 	for _, w := range r.Waves {
@@ -73,7 +73,7 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 		}
 		h.sayf("wave %d, %s%s", w.Wave, w.Status, under)
 		if w.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(w.Op, w.Gate, w.Digest, waveDir(dir, w.Wave), ask.SignFlags))
+			h.sayf("  to approve it: %s", changeLine(w.Line(), waveDir(dir, w.Wave), ask.SignFlags))
 		}
 	}
 }

@@ -259,7 +259,7 @@ func (p *play) green(ctx context.Context, sha string) error {
 	return err
 }
 
-var copyLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64}$`)
+var copyLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}$`)
 
 func (p *play) approveLine(ctx context.Context, pr *forgetest.Pull, op string) (string, error) {
 	line := ""

@@ -74,7 +74,7 @@ func (c *Commander) candidates(ctx context.Context, site *usecase.Site, ref engi
 				return at, err
 			}
 			rep := a.Report
-			rep.Gate, rep.Digest = waits.Gate, waits.Digest
+			rep.Gate, rep.Digest, rep.Sources = waits.Gate, waits.Digest, pass.Set.Shown().Hash()
 			at.gates = append(at.gates, gateAt{
 				policy: a.Policy, prefix: a.Prefix, report: rep, document: pass.Set.Document, shown: pass.Set.Shown(),
 				rule: rule, pageURL: c.runURL(run.ID),
@@ -114,6 +114,7 @@ func (c *Commander) pullGates(ctx context.Context, site *usecase.Site, change en
 
 func (s *Settler) pullGate(ctx context.Context, site *usecase.Site, change engine.Change, policy usecase.Policy, plan KeptPlan) (g gateAt, err error) {
 	g = gateAt{policy: policy, prefix: project.LedgerPrefix(plan.Member), report: plan.Report, document: plan.Document, shown: plan.Shown, pageURL: s.planURL(plan.ID)}
+	g.report.Sources = cmp.Or(plan.Shown.Hash(), plan.Report.Sources)
 	if policy.ReviewRules {
 		g.rule, err = recording.PullRule(ctx, change, plan.Report.Base, plan.question(site, change, policy, nil))
 	}
@@ -183,7 +184,7 @@ func (c *Commander) approve(ctx context.Context, site *usecase.Site, comment for
 
 // approveAt judges the approver and records the approval at one gate.
 func (c *Commander) approveAt(ctx context.Context, site *usecase.Site, at place, g *gateAt, comment forges.Comment, cmd command.Command) (answer, error) {
-	bare := note.Refused{Op: g.report.Op, Gate: g.report.Gate, Given: cmd.Digest, Now: g.report.Digest, RunURL: g.pageURL}
+	bare := note.Refused{Op: g.report.Op, Gate: g.report.Gate, Given: cmd.Digest, Now: g.report.Digest, Sources: g.report.Sources, RunURL: g.pageURL}
 	if len(g.policy.Refuse) > 0 {
 		bare.Names = g.policy.Refuse
 		return refusal(note.Unenforced, bare), nil
@@ -198,9 +199,9 @@ func (c *Commander) approveAt(ctx context.Context, site *usecase.Site, at place,
 		bare.Names, bare.Forge = reason.Names, site.Repo.Instance
 		return refusal(replyTo(reason), bare), nil
 	}
-	kind, revoked, err := c.writeApproval(ctx, site, *g, comment, principal, cmd.Digest)
-	if several, ok := errors.AsType[*usecase.Refusal](err); ok {
-		return refusal(note.NeedsReport, note.Refused{Given: cmd.Digest, Detail: several.Message}), nil
+	kind, revoked, err := c.writeApproval(ctx, site, *g, comment, principal, cmd)
+	if _, several := errors.AsType[*usecase.Refusal](err); several {
+		return refusal(note.NeedsReport, bare), nil
 	}
 	if revoked != nil && revoked.ActedAt == "" {
 		kind = note.RevokedByHand
@@ -238,14 +239,18 @@ func (at place) pick(cmd command.Command) (*gateAt, *note.Refused) {
 			return nil, at.line(note.MergedAlready)
 		}
 	}
-	var named, matching []*gateAt
+	var named, otherSources, matching []*gateAt
 	for i := range at.gates {
 		g := &at.gates[i]
 		if cmd.Op != "" && (g.report.Op != cmd.Op || g.report.Gate != cmd.Gate) {
 			continue
 		}
 		named = append(named, g)
-		if !cmd.Digest.IsZero() && digest.Same(g.report.Digest, cmd.Digest) {
+		switch {
+		case cmd.Digest.IsZero() || !digest.Same(g.report.Digest, cmd.Digest):
+		case cmd.Sources != "" && g.report.Sources != "" && cmd.Sources != g.report.Sources:
+			otherSources = append(otherSources, g)
+		default:
 			matching = append(matching, g)
 		}
 	}
@@ -254,6 +259,8 @@ func (at place) pick(cmd command.Command) (*gateAt, *note.Refused) {
 		return nil, at.line(note.NothingWaits)
 	case cmd.Digest.IsZero():
 		return nil, place{gates: deref(named)}.line(note.NoDigest)
+	case len(matching) == 0 && len(otherSources) > 0:
+		return nil, place{gates: deref(otherSources)}.line(note.OtherSources)
 	case len(matching) == 0:
 		r := place{gates: deref(named)}.line(note.UnknownPlan)
 		r.Given = cmd.Digest
@@ -270,7 +277,7 @@ func (at place) line(kind note.Kind) *note.Refused {
 	r := &note.Refused{Kind: kind}
 	if len(at.gates) > 0 {
 		g := at.gates[0]
-		r.Op, r.Gate, r.Now, r.RunURL = g.report.Op, g.report.Gate, g.report.Digest, g.pageURL
+		r.Op, r.Gate, r.Now, r.Sources, r.RunURL = g.report.Op, g.report.Gate, g.report.Digest, g.report.Sources, g.pageURL
 	}
 	return r
 }
@@ -319,7 +326,7 @@ func (c *Commander) older(ctx context.Context, site *usecase.Site, at place, d d
 // writeApproval appends the approval, with the document it approves, unless the
 // same comment was counted before. A revocation that came after the comment was
 // written refuses it, whatever came between.
-func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gateAt, comment forges.Comment, principal string, d digest.Digest) (kind note.Kind, revoked *gate.Record, err error) {
+func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gateAt, comment forges.Comment, principal string, cmd command.Command) (kind note.Kind, revoked *gate.Record, err error) {
 	_, err = site.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		kind, revoked = "", nil
 		lines, err := usecase.GateLines(snap, g.prefix, g.report.Op)
@@ -327,7 +334,7 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 			return nil, err
 		}
 		for _, l := range lines {
-			if l.IsResolution() && l.URL == comment.URL && digest.Same(l.PlanDigest, d) && l.Gate == g.report.Gate {
+			if l.IsResolution() && l.URL == comment.URL && digest.Same(l.PlanDigest, cmd.Digest) && l.Gate == g.report.Gate {
 				return nil, nil
 			}
 		}
@@ -335,7 +342,7 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 			kind = note.Revoked
 			return nil, nil
 		}
-		files, sources, err := g.evidence(snap)
+		files, sources, err := g.evidence(snap, cmd.Sources)
 		if err != nil {
 			return nil, err
 		}
@@ -344,7 +351,7 @@ func (c *Commander) writeApproval(ctx context.Context, site *usecase.Site, g gat
 				Op: g.report.Op, Gate: g.report.Gate, Env: g.policy.Env.Name,
 				By: principal, URL: comment.URL, Origin: "forge", Note: g.ledgerNote,
 			},
-			Digest: d, Sources: sources,
+			Digest: cmd.Digest, Sources: sources,
 		}), lines, c.Now())
 		if errors.Is(err, gate.ErrSkew) {
 			kind = note.ClockAhead

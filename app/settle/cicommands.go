@@ -1,6 +1,7 @@
 package settle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -46,7 +47,7 @@ func (c *Commander) jobPullGates(ctx context.Context, site *usecase.Site, change
 		}
 		g, err := c.pullGate(ctx, site, change, usecase.PolicyOf(b.Declaration, at.Env), KeptPlan{
 			StoredPlan: usecase.StoredPlan{Shown: usecase.Shown{Origin: &gating.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
-			Report: report.Report{Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Base: shown.Base},
+			Report: report.Report{Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
 		})
 		if err != nil {
 			return nil, err
@@ -115,7 +116,11 @@ func reachedGates(ctx context.Context, site *usecase.Site, at usecase.StatusPlac
 	var gates []gateAt
 	for _, l := range slices.Backward(lines) {
 		if !l.IsResolution() && !l.PlanDigest.IsZero() && !slices.ContainsFunc(gates, func(g gateAt) bool { return g.report.Gate == l.Gate }) {
-			gates = append(gates, gateAt{policy: t.Policy, prefix: t.Prefix, report: report.Report{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest}})
+			plan, err := gating.CurrentPlan(snap, t.Prefix, l)
+			if err != nil {
+				return nil, err
+			}
+			gates = append(gates, gateAt{policy: t.Policy, prefix: t.Prefix, report: report.Report{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources}})
 		}
 	}
 	return gates, err
@@ -153,13 +158,13 @@ func (c *Commander) jobRevocations(ctx context.Context, site *usecase.Site, snap
 
 // evidence returns the files to store with an approval, and the sources that it binds.
 // The server has no plan of a CI job: an apply job stored its own, and a plan job cannot.
-func (g gateAt) evidence(snap *ledger.Snapshot) (files []ledger.File, sources string, err error) {
+func (g gateAt) evidence(snap *ledger.Snapshot, named string) (files []ledger.File, sources string, err error) {
 	if !g.policy.Env.InCI() {
 		return usecase.ApprovalFiles(g.prefix, g.document, g.shown)
 	}
 	act := gate.Act{Op: g.report.Op, Gate: g.report.Gate, Env: g.policy.Env.Name}
-	_, sources, err = gating.WaitingFor(snap, g.prefix, gate.Approval{Act: act, Digest: g.report.Digest})
-	return nil, sources, err
+	_, sources, err = gating.WaitingFor(snap, g.prefix, gate.Approval{Act: act, Digest: g.report.Digest, Sources: named})
+	return nil, cmp.Or(sources, g.report.Sources), err
 }
 
 // requestJobs asks for one more run of each unfinished apply in CI, and reports whether there was any.

@@ -46,7 +46,7 @@ func (v view) showing() string {
 	if !v.approvable() || !v.policy.Env.ApproveOnReview {
 		return ""
 	}
-	return hashOf(v.plan.Head, v.note.BaseBranch, v.plan.Report.Digest.Hex(), fmt.Sprint(v.plan.Shown.Sources))
+	return hashOf(v.plan.Head, v.note.BaseBranch, v.plan.Report.Digest.Hex(), v.plan.Shown.Hash())
 }
 
 // add records that the note is about to show the view, and reports whether h changed.

@@ -149,5 +149,5 @@ func (s *Settler) approveByReview(ctx context.Context, site *usecase.Site, chang
 // refusal carries the view's approve line.
 func (v view) refusal(kind note.Kind) answer {
 	r := v.plan.Report
-	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest})
+	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest, Sources: v.plan.Shown.Hash()})
 }

@@ -300,7 +300,8 @@ func (s *Settler) policyFor(d *project.Declaration, branch, env string) (usecase
 // planNote gathers what the note of an open pull request shows.
 func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engine.Change, p usecase.Policy, snap *ledger.Snapshot, plan KeptPlan) (note.Input, error) {
 	r := plan.Report
-	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse, SignFlags: gating.PullSignFlags(p, plan.Shown)}
+	r.Sources = plan.Shown.Hash() // a report of an earlier release lacks it
+	ask := note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse, SignFlags: gating.PullSignFlags(p)}
 	rule, who, err := s.shownRule(ctx, site, change, p, r.Base)
 	if err != nil {
 		return note.Input{}, err
@@ -319,7 +320,7 @@ func (s *Settler) planNote(ctx context.Context, site *usecase.Site, change engin
 		in.Again = "Push a fix, or comment `" + planLine(change) + "` to plan again."
 	}
 	if r.Status == report.Planned {
-		in.Shown = []note.ShownPlan{{Digest: r.Digest, Head: plan.Head, Base: plan.BaseTip, After: note.Unordered}}
+		in.Shown = []note.ShownPlan{{Digest: r.Digest, Sources: r.Sources, Head: plan.Head, Base: plan.BaseTip, After: note.Unordered}}
 	}
 	if plan.TrustChanged {
 		in.TrustChanged = []string{"identity, security or x-bot of the declaration, or its signers"}

@@ -45,11 +45,11 @@ type PullGate struct {
 }
 
 func askedGate(in note.Input) PullGate {
-	op, name, d, asked := note.AskedFor(in)
-	if !asked || d.IsZero() {
+	line, asked := note.AskedLine(in)
+	if !asked || line.Digest.IsZero() {
 		return PullGate{}
 	}
-	g := PullGate{Op: op, Name: name, Digest: d.String(), Approve: note.ApproveLine(op, name, d)}
+	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: line.Comment()}
 	if in.Ask.SignFlags != "" {
 		g.SignFlags = " --env " + in.Report.Env + in.Ask.SignFlags
 		if in.BaseTip != "" {

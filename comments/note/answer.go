@@ -37,8 +37,8 @@ func ActNow(in Input, who, noteURL string) string {
 	r := in.Report
 	what, doc := "plan "+Inline(r.Digest.Short()), r.ChangeSet
 	if a, ok := waitingAt(r); ok {
-		what, doc = a.name+", plan "+Inline(a.digest.Short())+",", nil
-		if plan, known := in.askedAt(a.gate, a.digest); known {
+		what, doc = a.name+", plan "+Inline(a.line.Digest.Short())+",", nil
+		if plan, known := in.askedAt(a.line.Gate, a.line.Digest); known {
 			doc = plan.ChangeSet
 		}
 	}
@@ -63,6 +63,7 @@ func Help(app string) string {
 	}
 	return first + ", in plain text: not in a quote, list or code block.\n\n" + Fence("", strings.Join([]string{
 		"chant approve [<op> <gate>] --plan <full digest>   approve exactly this plan",
+		"    [--sources <full hash>]                        on the same line: only with this code",
 		"chant revoke [<op> <gate>]                         revoke every approval of a gate",
 		"chant plan                                         plan again",
 		"chant plan <full head sha>                         plan a fork at this commit",

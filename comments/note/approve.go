@@ -9,27 +9,33 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// ApproveLine is the line to copy that approves exactly one digest at one gate.
-// It is empty without a digest.
+// ApproveLine is report.Line.Comment without the hash of the sources.
 func ApproveLine(op, gate string, d digest.Digest) string {
-	if d.IsZero() {
-		return ""
-	}
-	return report.CommentLine(op, gate, d)
+	return report.Line{Op: op, Gate: gate, Digest: d}.Comment()
 }
 
-// AskedFor is what the note asks an approval of: the plan, or the round or wave that
-// waits; false for nothing, and where no approval would count.
+// AskedFor is the gate and the digest of AskedLine.
 func AskedFor(in Input) (op, gate string, d digest.Digest, ok bool) {
-	r := in.Report
+	line, ok := AskedLine(in)
+	return line.Op, line.Gate, line.Digest, ok
+}
+
+// AskedLine approves what the note asks for: the plan, or the round or wave that waits. ok is false
+// if nothing waits or no approval would count.
+func AskedLine(in Input) (line report.Line, ok bool) {
 	if in.Progress != "" || in.whyNobody() != "" {
-		return "", "", d, false
+		return line, false
 	}
+	a, ok := in.waiting()
+	return a.line, ok
+}
+
+// waiting is what waits first: the whole plan, else the wave or round.
+func (in Input) waiting() (asked, bool) {
 	if needsApproval(in) {
-		return r.Op, r.Gate, r.Digest, true
+		return asked{name: exactly, line: in.Report.Line()}, true
 	}
-	a, ok := waitingAt(r)
-	return a.op, a.gate, a.digest, ok
+	return waitingAt(in.Report)
 }
 
 // needsApproval reports whether the report's own digest is to be approved.
@@ -52,7 +58,7 @@ func approveBlock(in Input) string {
 	r := in.Report
 	var b strings.Builder
 	if needsApproval(in) && !r.Digest.IsZero() {
-		b.WriteString(in.toApprove(exactly, ApproveLine(r.Op, r.Gate, r.Digest)))
+		b.WriteString(in.toApprove(exactly, r.Line()))
 		if in.whyNobody() == "" {
 			b.WriteString(CoversNothing(holesOf(r)))
 		}
@@ -81,15 +87,11 @@ func approvedLine(r report.Report) string {
 	return fmt.Sprintf("Approved by %s. To revoke, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
 }
 
-func askToApprove(what, line string) string {
-	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line) + "\n"
-}
-
 // exactly is what the line of the whole plan approves.
 const exactly = "exactly this plan"
 
 // toApprove is the line to copy, who may and what follows; nothing where nobody can.
-func (in Input) toApprove(what, line string) string {
+func (in Input) toApprove(what string, line report.Line) string {
 	if in.Progress != "" || in.whyNobody() != "" {
 		return ""
 	}
@@ -105,16 +107,19 @@ func (in Input) toApprove(what, line string) string {
 	}
 	if in.Ask.SignFlags != "" {
 		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
-			line += " --head " + r.Head + " --base " + in.BaseTip
+			line.Head, line.Base = r.Head, in.BaseTip
 		}
 		then += notCounted(in.Report)
-		line += " --env " + in.Report.Env + in.Ask.SignFlags + " --approver " + in.placeholder()
-		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line) + "\n" + needs(in.Ask) + then + "\n"
+		line.Env, line.Sign, line.Approver = in.Report.Env, true, in.placeholder()
+		if _, hash, given := strings.Cut(in.Ask.SignFlags, " --sources "); given {
+			line.Sources = hash
+		}
+		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + needs(in.Ask) + then + "\n"
 	}
 	if in.ByReview {
 		then += " A new approving review also approves this plan."
 	}
-	return askToApprove(what, line) + needs(in.Ask) + then + "\n"
+	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line.Comment()) + "\n" + needs(in.Ask) + then + "\n"
 }
 
 // placeholder shows the form of an account on the note's forge.

@@ -70,7 +70,7 @@ func foldedParts(in Input, alike shared, open diff) []foldedPart {
 	waiting, _ := waitingAt(in.Report)
 	for _, a := range in.Asked { // what is to be decided comes first
 		what, shown := nameOf(in.Report, a.Gate), diff{}
-		if a.Gate == waiting.gate {
+		if a.Gate == waiting.line.Gate {
 			shown = diffOf(a.Document, a.Details, askedRoom)
 		}
 		parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", a.Document)},

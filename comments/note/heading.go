@@ -126,7 +126,7 @@ func refusedVerdict(in Input) string {
 // waitsAt names the first gate a started apply waits at.
 func waitsAt(in Input) string {
 	if a, ok := waitingAt(in.Report); ok {
-		return a.name + " " + wanted(in) + " at " + Inline(a.gate)
+		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
 	}
 	for _, w := range in.Report.Waves {
 		if w.Wave > 1 && w.Status == report.WaveNotStarted {
@@ -202,8 +202,8 @@ func approvers(r report.Report) []string {
 func weightLine(in Input, withDigest bool) string {
 	plan, known := in.Report, len(in.Report.Members) > 0
 	if a, ok := waitingAt(in.Report); ok {
-		if plan, known = in.askedAt(a.gate, a.digest); !known && withDigest {
-			return "plan " + Inline(a.digest.Short()) + "\n"
+		if plan, known = in.askedAt(a.line.Gate, a.line.Digest); !known && withDigest {
+			return "plan " + Inline(a.line.Digest.Short()) + "\n"
 		}
 	}
 	if !known {

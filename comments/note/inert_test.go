@@ -311,7 +311,7 @@ func TestLongNamesAreShortenedAndSayHowLongTheyAre(t *testing.T) {
 	}
 }
 
-var kinds = []Kind{OlderPlan, UnknownPlan, NoDigest, Ambiguous, NotOpen, NothingWaits, NoSuchGate, NoReview, WroteChange, AuthorsUnknown, NotRecorded, NoPermission, NotAdministrator,
+var kinds = []Kind{OlderPlan, UnknownPlan, OtherSources, NeedsReport, NoDigest, Ambiguous, NotOpen, NothingWaits, NoSuchGate, NoReview, WroteChange, AuthorsUnknown, NotRecorded, NoPermission, NotAdministrator,
 	NotAnApprover, Bot, Edited, Revoked, RevokedByHand, NotRun, PlanMoved, TargetMoved, LeaseHeld, NoSuchGroup, GroupsUnreadable, HolderAlive, LedgerUnusable, Declaration, Unenforced,
 	MergedAlready, NotGreenYet, ForkNeedsHead, ForksNever, ClockAhead, NeedsSignature, Internal}
 
@@ -320,7 +320,7 @@ func TestEveryRefusalSaysWhatWhyAndWhatToDo(t *testing.T) {
 	var all strings.Builder
 	seen := map[string]Kind{}
 	for _, k := range kinds {
-		body := Refusal(Refused{Kind: k, Op: "pr-12", Gate: "pr-apply", Given: digestOf(t, "51c0"), Now: digestOf(t, "9b1f"), Head: strings.Repeat("ab", 20),
+		body := Refusal(Refused{Kind: k, Op: "pr-12", Gate: "pr-apply", Given: digestOf(t, "51c0"), Now: digestOf(t, "9b1f"), Sources: digestOf(t, "50c3").String(), Head: strings.Repeat("ab", 20),
 			RunURL: "https://chant.example/r/812", Names: []string{"dana"}, Holder: "host1:4821:9f2c1a3b", Since: time.Unix(1_800_000_000, 0), Ref: "d-81",
 			Problems: []Problem{{File: "chant.workspace.json", Line: 7, Field: "x-bot.envs[0].gate", Message: "two envs of one branch share a gate name", Next: "give each its own"}},
 			Lines:    command.Parse("> chant apply", "").Near})

@@ -12,10 +12,9 @@ import (
 
 // asked is the gate of the round or the wave that a started apply waits at.
 type asked struct {
-	name     string // "round 2", "wave 3"
-	op, gate string
-	digest   digest.Digest
-	round    report.Round // of a round, what was held back
+	name  string // "round 2", "wave 3"
+	line  report.Line
+	round report.Round // of a round, what was held back
 }
 
 // waitingAt is the first gate that a started apply waits at; false where it waits at
@@ -23,12 +22,12 @@ type asked struct {
 func waitingAt(r report.Report) (asked, bool) {
 	for _, w := range r.Waves {
 		if w.Status == report.WaveWaiting {
-			return asked{name: fmt.Sprintf("wave %d", w.Wave), op: w.Op, gate: w.Gate, digest: w.Digest}, true
+			return asked{name: fmt.Sprintf("wave %d", w.Wave), line: w.Line()}, true
 		}
 	}
 	for _, round := range r.Rounds {
 		if round.Status == report.WaveWaiting {
-			return asked{name: round.Name(), op: round.Op, gate: round.Gate, digest: round.Digest, round: round}, true
+			return asked{name: round.Name(), line: round.Line(), round: round}, true
 		}
 	}
 	return asked{}, false
@@ -64,12 +63,12 @@ func (a asked) block(in Input) string {
 	}
 	var b strings.Builder
 	b.WriteString(strings.TrimRight(why, "\n") + "\n\n")
-	if plan, ok := in.askedAt(a.gate, a.digest); ok {
+	if plan, ok := in.askedAt(a.line.Gate, a.line.Digest); ok {
 		b.WriteString(namesOf(plan).render(namesRoom, in.RunURL))
 		b.WriteString(diffOf(plan.ChangeSet, plan.Details, askedRoom).text)
 		b.WriteString(detailLists(plan, namesRoom, in.RunURL))
 	}
-	if ask := in.toApprove(a.name, ApproveLine(a.op, a.gate, a.digest)); ask != "" {
+	if ask := in.toApprove(a.name, a.line); ask != "" {
 		b.WriteString(ask + "\n")
 	}
 	return b.String()

@@ -79,7 +79,7 @@ type Ask struct {
 	Excluded     []string // logins that wrote the change
 	Review       bool     // the approver must have reviewed the pull request
 	Unenforced   []string // declared settings this version cannot enforce: nothing is approved under them
-	// SignFlags ends the approve line of a gate that counts only signed approvals.
+	// SignFlags is report.SignFlags at a gate that counts only signed approvals.
 	SignFlags string
 }
 
@@ -148,8 +148,8 @@ func Short(in Input, limit int) string {
 	in = in.local().withShown()
 	r := in.Report
 	approve := ""
-	if what, line := shortApproveLine(in); line != "" {
-		approve = "\n" + cmp.Or(in.toApprove(what, line), in.whyNobody()+"\n")
+	if a, _ := in.waiting(); !a.line.Digest.IsZero() {
+		approve = "\n" + cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n")
 	}
 	for _, body := range []string{
 		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in, true) + linkLine(in) + approve,
@@ -162,18 +162,6 @@ func Short(in Input, limit int) string {
 		}
 	}
 	return in.Marker
-}
-
-// shortApproveLine is the line to copy for what waits first: the whole plan, else the
-// wave or round.
-func shortApproveLine(in Input) (what, line string) {
-	if r := in.Report; needsApproval(in) {
-		return exactly, ApproveLine(r.Op, r.Gate, r.Digest)
-	}
-	if a, ok := waitingAt(in.Report); ok {
-		return a.name, ApproveLine(a.op, a.gate, a.digest)
-	}
-	return "", ""
 }
 
 func linkLine(in Input) string {

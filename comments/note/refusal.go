@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // Kind is why a command was not counted or not run.
@@ -17,6 +18,7 @@ type Kind string
 const (
 	OlderPlan        Kind = "older-plan"        // the digest of an earlier plan
 	UnknownPlan      Kind = "unknown-plan"      // a full digest no plan here has
+	OtherSources     Kind = "other-sources"     // the current digest with another hash of sources
 	NoDigest         Kind = "no-digest"         // none, or a shortened one
 	Ambiguous        Kind = "ambiguous"         // the digest of more than one gate that waits
 	NotOpen          Kind = "not-open"          // the pull request is merged or closed, and this takes an open one
@@ -62,6 +64,7 @@ type Refused struct {
 	Op, Gate string
 	Given    digest.Digest // the digest the person named
 	Now      digest.Digest // the plan that stands; its approve line is the next step
+	Sources  string        // hash of that plan's sources
 	Head     string        // full sha to plan, ForkNeedsHead
 	RunURL   string
 	Names    []string        // people, settings, commits: what the kind is about
@@ -147,12 +150,13 @@ func (p Problem) bullet() string {
 
 // line is the one to copy, for the kinds whose next step is a command.
 func (r Refused) line() string {
+	approve := report.Line{Op: r.Op, Gate: r.Gate, Digest: r.Now, Sources: r.Sources}.Comment()
 	if reviewReasons[r.Kind] != "" {
-		return ApproveLine(r.Op, r.Gate, r.Now)
+		return approve
 	}
 	switch r.Kind {
-	case OlderPlan, UnknownPlan, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, NoReview, ClockAhead:
-		return ApproveLine(r.Op, r.Gate, r.Now)
+	case OlderPlan, UnknownPlan, OtherSources, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, NoReview, ClockAhead:
+		return approve
 	case ForkNeedsHead:
 		return "chant plan " + r.Head
 	}
@@ -171,8 +175,10 @@ func (r Refused) explain() (what, next string) {
 		return "Not counted: this approves " + shortDigest(r.Given.Short()) + ", an earlier plan. " + capital(now) + since + ".", "If it is right, comment:"
 	case UnknownPlan:
 		return "Not counted: no plan here has the digest " + shortDigest(r.Given.Short()) + "; " + now + ".", "If that is the one you mean, comment:"
+	case OtherSources:
+		return "Not counted: the current plan has this digest, but its code, modules or providers are not those that `--sources` names.", "Read the current plan, and if it is right, comment:"
 	case NoDigest:
-		return "Not counted: an approval needs the plan's full digest. A short digest can be forged.", "Read the plan, and if it is right, comment:"
+		return "Not counted: an approval needs the plan's full digest, and a full hash after `--sources`. A short digest can be forged.", "Read the plan, and if it is right, comment:"
 	case Ambiguous:
 		return "Not counted: more than one gate waits for this digest.", "Name the op and the gate. For the first of them, comment:"
 	case NotOpen:
@@ -184,7 +190,7 @@ func (r Refused) explain() (what, next string) {
 	case NothingInCI:
 		return "Not started: no green commit is waiting to be applied to " + nameList(r.Names, 10) + ".", ""
 	case NeedsReport:
-		return "Not counted: the ledger has several plans with this digest.", "Download the job's report and approve on the command line."
+		return "Not counted: the ledger has several plans with this digest.", "Read the current plan, and if it is right, comment:"
 	case NoSuchGate:
 		return "Not done: there is no such gate here, so nothing was revoked.", "Write " + Inline("chant revoke") + " alone to revoke at every gate here."
 	case NothingWaits:

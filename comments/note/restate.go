@@ -13,21 +13,18 @@ var (
 const approvedBlock = "Approved by .* To revoke, comment .*\n"
 
 // Restate returns a plan's note with the approval in in.Report, for callers that do not have
-// the plan. in needs only the gate, the digest and the approval. Any other note is unchanged.
+// the plan. in needs only the approval and what the approve line names. Any other note is unchanged.
 func Restate(body string, in Input) string {
 	in = in.local()
 	r := in.Report
-	line := ApproveLine(r.Op, r.Gate, r.Digest)
-	from, to := regexp.QuoteMeta(askToApprove(exactly, line))+".*\n", approvedLine(r)
+	// The note's own line may have a hash and the flags of a signed gate.
+	line := regexp.QuoteMeta(ApproveLine(r.Op, r.Gate, r.Digest))
+	from, to := "To approve "+exactly+", .*\n\n`+\n"+line+"(?: .*)?\n`+\n\n.*\n", approvedLine(r)
 	switch {
-	case in.Ask.SignFlags != "" && needsApproval(in): // the line has the plan's sources
-		return body
-	case in.Ask.SignFlags != "":
-		from = "To approve " + exactly + ", sign it .*\n\n`+\n" + regexp.QuoteMeta(line) + " .*\n`+\n\n.*\n"
 	case len(r.Approval.Partial) > 0:
-		from, to = "(?:"+from+"|"+approvedBlock+")", in.toApprove(exactly, line)
+		from, to = "(?:"+from+"|"+approvedBlock+")", in.toApprove(exactly, r.Line())
 	case needsApproval(in):
-		from, to = approvedBlock, in.toApprove(exactly, line)
+		from, to = approvedBlock, in.toApprove(exactly, r.Line())
 	}
 	title, block := planHeading.FindStringIndex(body), regexp.MustCompile("(?m)^"+from).FindStringIndex(body)
 	if title == nil || block == nil || block[0] < title[1] {

@@ -14,6 +14,8 @@ import (
 type ShownPlan struct {
 	Digest     digest.Digest
 	Head, Base string
+	// Sources is the hash of the plan's sources and evidence. Earlier releases did not write it.
+	Sources string
 	// After is the Unix time, by the forge's clock, of the last command written before the note
 	// showed this plan. It is Unordered in a server's note.
 	After int64
@@ -23,7 +25,7 @@ type ShownPlan struct {
 const Unordered = -1
 
 const (
-	shownFormat = "<!-- chant-shown %s %s %s %d -->"
+	shownFormat = "<!-- chant-shown %s %s %s %d %s"
 	maxShown    = 10
 )
 
@@ -31,7 +33,7 @@ const (
 func (in Input) withShown() Input {
 	lines := []string{in.Marker}
 	for _, p := range in.Shown[max(0, len(in.Shown)-maxShown):] {
-		lines = append(lines, fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After))
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources))+" -->")
 	}
 	in.Marker, in.Shown = strings.Join(lines, "\n"), nil
 	return in
@@ -44,9 +46,14 @@ func ParseShown(body string) []ShownPlan {
 	for line := range strings.Lines(rest) {
 		var p ShownPlan
 		var text string
-		_, err := fmt.Sscanf(line, shownFormat, &text, &p.Head, &p.Base, &p.After)
+		_, err := fmt.Sscanf(line, shownFormat, &text, &p.Head, &p.Base, &p.After, &p.Sources)
 		if err == nil {
 			p.Digest, err = digest.Parse(text)
+		}
+		if p.Sources == "-->" {
+			p.Sources = ""
+		} else if err == nil {
+			_, err = digest.Parse(p.Sources)
 		}
 		if err != nil || strings.Trim(p.Head+p.Base, "0123456789abcdef") != "" {
 			break

@@ -9,7 +9,7 @@ import (
 func TestOnlyLinesBelowTheMarkerNameCommits(t *testing.T) {
 	t.Parallel()
 	line := func(head string) string {
-		return fmt.Sprintf(shownFormat+"\n", "jcs1-sha256:"+strings.Repeat("a", 64), head, "bb", 7)
+		return fmt.Sprintf("<!-- chant-shown %s %s %s %d -->\n", "jcs1-sha256:"+strings.Repeat("a", 64), head, "bb", 7)
 	}
 	for name, tt := range map[string]struct {
 		body string

@@ -52,7 +52,15 @@ func ReadComments(ctx context.Context, r recording.CommentReader, t Target) erro
 		}
 	}
 	comments, err := r.Site.Forge.CommitComments(ctx, r.Site.Repo, t.Commit)
-	return r.Read(ctx, comments, err)
+	if err := r.Read(ctx, comments, err); err != nil || r.Answer == nil {
+		return err
+	}
+	for _, row := range rows {
+		if err := r.ReadOvertaken(ctx, snap, row.Commit); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Includes reports whether a commit of the branch is the target or older.

@@ -89,13 +89,13 @@ func (a *Apply) explainDrift(covered cover.Report) {
 }
 
 // driftMessage is the message of a correction that waits for its approval.
-func (a *Apply) driftMessage(covered cover.Report, sign bool) string {
+func driftMessage(covered cover.Report, line report.Line) string {
 	var names []string
 	for _, v := range covered.Uncovered() {
 		names = append(names, v.Member)
 	}
 	return fmt.Sprintf("Correcting the drift changes %s. Read the plan, and if it is right, approve it: %s",
-		strings.Join(names, ", "), report.CommandLine(a.Op, a.Policy.Env.Gate, a.Report.Digest, "", sign))
+		strings.Join(names, ", "), line.Command())
 }
 
 func (a *Apply) correctionFiles(snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {

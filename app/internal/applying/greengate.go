@@ -62,24 +62,29 @@ func (a *Apply) greenRule() *gate.ReviewRule {
 
 // wait refuses the apply at its closed gate, and adds the command that opens it.
 func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
-	op, gateName, now := a.Op, a.Policy.Env.Gate, a.Report.Digest
-	sign := a.Policy.Rule(op, gateName).Signed()
-	if !out.ByDigest.Satisfied || out.Code == gate.CodeTooFew {
-		a.Report.Green.Approve = report.CommentLine(op, gateName, now)
+	line := a.lineAt(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, a.Set)
+	if out.Code != gate.CodeUnknownInputs {
+		a.Report.Green.Approve = line.Comment()
 	}
 	refusal, message := report.WhyClosed(out.Verdict)
 	a.Code, a.closedReason = out.Code, message
-	if refusal == report.PlanChanged {
-		a.closedReason = report.PlanChangedReason(out.Basis.PlanDigest, now) + out.Difference
-		message = report.PlanChangedMessage(op, gateName, out.Basis.PlanDigest, now, sign) + out.Difference
-	}
-	if out.Code == gate.CodeNotApproved || out.Code == gate.CodeRevoked || out.Code == gate.CodeTooFew {
-		if message = report.NotCoveredMessage(op, gateName, now, covered, sign); a.Correction != nil {
-			message = a.driftMessage(covered, sign)
+	switch out.Code {
+	case gate.CodeUnenforced, gate.CodeUnknownInputs, gate.CodeUnrecorded: // no approval helps yet
+	case gate.CodeOtherDigest:
+		a.closedReason = report.PlanChangedReason(out.Basis.PlanDigest, line.Digest) + out.Difference
+		message = line.PlanChanged(out.Basis.PlanDigest) + out.Difference
+	case gate.CodeNotApproved, gate.CodeRevoked, gate.CodeTooFew:
+		if message = line.NotCovered(covered); a.Correction != nil {
+			message = driftMessage(covered, line)
 		}
-	}
-	if out.Code == gate.CodeAuthor {
-		message += " " + report.WithoutOutsider
+	case gate.CodeOtherSources, gate.CodeNoSources:
+		message = "Nothing was applied: " + message + "." + line.Advice()
+	case gate.CodeUnknownAuthor: // no one is eligible
+		message = "No approval counts, so nothing was applied: " + out.Message + ". " + report.WithoutOutsider
+	case gate.CodeAuthor:
+		message += line.Advice() + " " + report.WithoutOutsider
+	default:
+		message += line.Advice()
 	}
 	if out.Code == gate.CodeRevoked {
 		message = "At this gate, " + out.Message + ". " + message

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -18,6 +19,14 @@ func (a *Apply) Asked() []note.Asked {
 	}
 	return out
 }
+
+// lineAt returns the line that approves a set at one of the apply's gates.
+func (a *Apply) lineAt(g Opened, set *planning.PlanSet) report.Line {
+	return report.Line{Op: a.opOf(g), Gate: g.Gate, Digest: g.Digest, Sources: set.Side().Hash(), Sign: a.ruleAt(g).Signed()}
+}
+
+// LineAt returns the line that approves a pass at the gate where it waits.
+func LineAt(a *Apply, g Opened, p *Pass) report.Line { return a.lineAt(g, p.Set) }
 
 // SignFlags returns the flags that end the apply's approve lines, if a waiting gate requires signatures.
 func SignFlags(a *Apply, p gating.Policy) string {

@@ -30,7 +30,7 @@ func (a *Apply) ShutGates() []Shut {
 	add := func(at Opened, p *Pass, why string) {
 		out = append(out, Shut{Set: p.Set, GateAnswer: gating.GateAnswer{
 			Op: a.opOf(at), Gate: at.Gate, Env: a.Policy.Env.Name, Member: a.Member, Digest: at.Digest, Reason: why, Code: p.Code,
-			SignFlags: gating.SignFlags(a.ruleAt(at), gatePlan(p.Set)),
+			Sources: p.Set.Side().Hash(), SignFlags: gating.SignFlags(a.ruleAt(at)),
 		}})
 	}
 	if _, _, waits := a.Waiting(); waits && a.Report.Status == report.Refused {

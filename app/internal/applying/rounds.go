@@ -291,7 +291,7 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 		return nil
 	}
 	if out.Code == gate.CodeOtherDigest {
-		a.Waits = report.PlanChangedMessage(q.Query.Op, at.Gate, out.Basis.PlanDigest, at.Digest, q.Query.Rule.Signed()) + out.Difference
+		a.Waits = a.lineAt(at, p.Set).PlanChanged(out.Basis.PlanDigest) + out.Difference
 	} else if out.Code != gate.CodeNotApproved { // the report's row already says that
 		_, a.Waits = report.WhyClosed(out.Verdict)
 	}
@@ -307,7 +307,8 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round {
 	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, Code: p.Code, ApprovedBy: p.ApprovedBy}
 	if p.waits() {
-		row.Status, row.Approve = report.WaveWaiting, report.CommentLine(a.opOf(*p.Asked), p.Asked.Gate, p.Asked.Digest)
+		line := a.lineAt(*p.Asked, p.Set)
+		row.Status, row.Sources, row.Approve = report.WaveWaiting, line.Sources, line.Comment()
 	}
 	for _, m := range p.Set.Document.Members {
 		member := report.RoundMember{Member: m.Member, Reads: []report.Read{}}

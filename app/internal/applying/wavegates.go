@@ -177,8 +177,9 @@ func (a *Apply) waveRows() []report.Wave {
 		case p.Asked == nil:
 			row.Digest, row.Via = p.State.Digest, report.ViaCoverage
 		case p.waits():
-			row.Code = p.Code
-			row.Digest, row.Status, row.Approve = p.Asked.Digest, report.WaveWaiting, report.CommentLine(a.Op, p.Asked.Gate, p.Asked.Digest)
+			line := a.lineAt(*p.Asked, p.Set)
+			row.Code, row.Sources = p.Code, line.Sources
+			row.Digest, row.Status, row.Approve = p.Asked.Digest, report.WaveWaiting, line.Comment()
 		default:
 			row.Digest, row.Via, row.ApprovedBy = p.Asked.Digest, report.ViaGate, p.ApprovedBy
 		}

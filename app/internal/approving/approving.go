@@ -49,6 +49,10 @@ type HandApproved struct {
 	Written ledger.Written
 	// WithDocument reports that the ledger stores the approved plan.
 	WithDocument bool
+	// Withheld reports that the plan is known but not stored, because it seems to show a secret.
+	Withheld bool
+	// Next approves the gate of a newer green commit that waits. It is empty if none does.
+	Next string
 	// Holes are the members that read an output without a value. Members counts all members.
 	Holes   []string
 	Members int
@@ -82,12 +86,16 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
 			return nil, failure.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
 		}
+		if out.Next, err = in.overtaken(ctx, snap, approval); err != nil {
+			return nil, err
+		}
 		plan, err := in.plan(snap, approval)
 		if err != nil {
 			return nil, err
 		}
 		in := in
 		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
+		out.Withheld = !out.WithDocument && (plan.document != nil || plan.waited)
 		out.Holes, out.Members = planning.HolesOf(in.Document)
 		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
 		in.Declaration = in.declarationFor(ctx, snap, approval)
@@ -99,7 +107,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if err := in.checkSignable(plan, rule); err != nil {
 			return nil, err
 		}
-		if approval, err = in.bind(ctx, plan, lines); err != nil {
+		if approval, err = in.bind(ctx, snap, plan, lines); err != nil {
 			return nil, err
 		}
 		if out.Line, err = gate.NewResolution(approval, lines, st.Now()); err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -30,6 +31,7 @@ type manualPlan struct {
 	approval gate.Approval
 	document *changeset.Document // nil if unavailable
 	files    []ledger.File
+	waited   bool // a plan with the digest has waited at the gate
 }
 
 // plan takes the plan from the approver's report, or else from the gate that waits.
@@ -41,8 +43,10 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 		return p, err
 	}
 	shown := in.Shown.Side(in.Document)
-	if a.Sources != "" && len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Sources == a.Sources }) {
-		return p, failure.Refusef("no plan with this digest and these sources has waited at %s %s; copy --sources from the line that the run printed", a.Op, a.Gate)
+	if p.waited = len(waiting) > 0; a.Sources != "" {
+		if p.document, _, err = gating.WaitingFor(snap, prefix, a); err != nil {
+			return p, in.withCurrentLine(snap, a, err)
+		}
 	}
 	same := (a.Sources == "" || shown.Has(a.Sources)) && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
 		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return shown.Has(w.Sources) }))
@@ -51,16 +55,32 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 		p.approval, p.document = in.Shown.Bind(a), in.Document
 		p.files, p.approval.Sources, err = gating.ApprovalFiles(prefix, in.Document, in.Shown)
 	case reported && in.ReportNamed:
-		err = failure.Refusef("the report that --from names has this digest but other sources than the plan at %s %s; review that plan, then approve it without --from", a.Op, a.Gate)
+		err = failure.Refusef("the report that --from names has this digest but other sources than the plan at %s %s", a.Op, a.Gate)
 	case a.Sources == "" && !a.Agent:
 		p.document, p.approval.Sources, err = gating.WaitingFor(snap, prefix, a)
 	}
-	return p, err
+	return p, in.withCurrentLine(snap, a, err)
+}
+
+// withCurrentLine adds to a refusal the line that approves what waits at the approval's op.
+func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, err error) error {
+	refusal, ok := errors.AsType[*failure.Refusal](err)
+	if !ok {
+		return err
+	}
+	line, err := gating.CurrentLine(snap, project.LedgerPrefix(in.Member), a.Op, a.Env)
+	switch {
+	case err != nil:
+		return err
+	case line.Digest.IsZero():
+		return failure.Refusef("%s; chant gates lists the gates that wait, and a pull request's note has its own line", refusal.Message)
+	}
+	return failure.Refusef("%s. Read the plan that waits now, and if it is right, approve it: %s", refusal.Message, line.Command())
 }
 
 // bind refuses an approval that could not count for lack of a plan. For a pull request, the
 // planned commits are enough, because the record job plans again.
-func (in HandApproval) bind(ctx context.Context, p manualPlan, lines []gate.Record) (gate.Approval, error) {
+func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manualPlan, lines []gate.Record) (gate.Approval, error) {
 	a := p.approval
 	number, _, ofPull := project.PullOf(a.Op)
 	ofGreen := strings.HasPrefix(a.Op, "green-")
@@ -73,28 +93,33 @@ func (in HandApproval) bind(ctx context.Context, p manualPlan, lines []gate.Reco
 	if len(p.files) > 0 {
 		return a, nil
 	}
-	waits := gate.Evaluate(lines, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env}).Standing
+	d := gate.Evaluate(lines, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	waits := d.Standing
 	switch {
-	case ofPull && a.Sources == "":
+	case ofPull:
 		return in.bindHead(ctx, a, number)
-	case ofPull, waits != nil && digest.Same(waits.PlanDigest, a.Digest):
+	case waits != nil && digest.Same(waits.PlanDigest, a.Digest),
+		d.Satisfied && p.waited: // a gate whose digest is approved for other sources writes no pending record
 		return a, nil
 	case waits == nil || waits.PlanDigest.IsZero():
 		return a, failure.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
 	}
-	return a, &failure.Refusal{Message: anotherPlanWaits(waits)}
+	return a, in.withCurrentLine(snap, a, failure.Refusef("another plan waits at %s %s: %s", a.Op, a.Gate, waits.PlanDigest))
 }
 
 func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
 	site := in.Site
-	if a.Base == "" && site.Forge != nil {
+	if (a.Base == "" || a.Sources == "") && site.Forge != nil {
 		shown, err := shownInNote(ctx, site, number, a.Env, in.Member)
+		if err == nil && len(shown) > 0 {
+			a, err = fromNote(a, shown[len(shown)-1])
+		}
 		if err != nil {
 			return a, err
 		}
-		if n := len(shown) - 1; n >= 0 && digest.Same(shown[n].Digest, a.Digest) && cmp.Or(a.Head, shown[n].Head) == shown[n].Head {
-			a.Head, a.Base = shown[n].Head, shown[n].Base
-		}
+	}
+	if a.Head == "" && a.Sources != "" {
+		return a, nil
 	}
 	if a.Head == "" {
 		return a, failure.Refusef("not recorded: the commit that this plan of #%d was made from is not known. Use the line that the plan printed, which has --head; or name the plan's report with --from; or add --forge if the pull request's note shows this digest", number)
@@ -113,6 +138,19 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	}
 	if err != nil {
 		return a, fmt.Errorf("--head %s: %w; correct it, or add --base as the plan printed it", a.Head, err)
+	}
+	return a, nil
+}
+
+// fromNote completes an approval of the plan that the note shows.
+func fromNote(a gate.Approval, shown note.ShownPlan) (gate.Approval, error) {
+	switch {
+	case !digest.Same(shown.Digest, a.Digest) || cmp.Or(a.Head, shown.Head) != shown.Head || cmp.Or(a.Base, shown.Base) != shown.Base:
+	case a.Sources == "" || shown.Sources == "" || a.Sources == shown.Sources:
+		a.Head, a.Base, a.Sources = shown.Head, shown.Base, cmp.Or(a.Sources, shown.Sources)
+	case a.Head == "":
+		line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: shown.Sources, Env: a.Env, Head: shown.Head, Base: shown.Base}
+		return a, failure.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it: %s", line.Command())
 	}
 	return a, nil
 }
@@ -166,6 +204,9 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	since, err := in.commitsSinceMerge(ctx, snap, env, number)
 	if err != nil || len(since) == 0 {
 		return a, err
+	}
+	if named := slices.DeleteFunc(slices.Clone(waiting), func(w gating.WaitingPlan) bool { return w.Sources != a.Sources }); len(named) > 0 {
+		waiting = named
 	}
 	var ops, sources []string
 	for _, c := range since {

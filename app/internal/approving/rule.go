@@ -10,11 +10,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
@@ -92,23 +94,33 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if at < 0 {
 		return nil, failure.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
 	}
-	own := *st
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	attempt, _, err := repository.ReadProgress(snap, project.LedgerPrefix(in.Member), env.Name)
+	if err != nil {
+		return nil, err
+	}
+	own, target := *st, line[at].SHA
 	own.DefaultEnv = env.Name
-	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Member: in.Member, Commit: line[at].SHA})
+	if attempt != nil && repository.Older(line, target, attempt.Commit) { // only that commit can still be applied
+		target = attempt.Commit
+	}
+	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Member: in.Member, Commit: target})
 	if err != nil {
 		return nil, err
 	}
 	if t.Refusal != "" {
 		return nil, &failure.Refusal{Message: t.Refusal}
 	}
-	snap, err := in.Site.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
 	apply := &applying.Apply{Policy: t.Policy, Report: report.Report{Green: &report.Green{}}}
 	if apply.Report.Green.Merges, apply.Merges, err = applying.MergesOf(snap, t); err != nil {
 		return nil, err
 	}
+	newer := func(commit string) bool { return repository.Older(line, line[at].SHA, commit) }
+	apply.Report.Green.Merges = slices.DeleteFunc(apply.Report.Green.Merges, func(m report.Merge) bool { return newer(m.Commit) })
+	apply.Merges = slices.DeleteFunc(apply.Merges, func(m record.Merge) bool { return newer(m.Commit) })
 	doc := in.Document
 	if doc != nil && (!doc.Verify() || !gating.BindsDocument(doc, a.Digest)) {
 		doc = nil // of another plan

@@ -41,7 +41,7 @@ func (in HandApproval) declarationFor(ctx context.Context, snap *ledger.Snapshot
 }
 
 // checkSignable refuses to sign values that came from the ledger, because signatures exist to
-// distrust its writers. The op of a green commit fixes its sources.
+// distrust its writers. The op of a green commit fixes the repository's files.
 func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) error {
 	a := p.approval
 	_, _, ofPull := project.PullOf(a.Op)

@@ -52,7 +52,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	if got, err := later.About(cover.Side{Doc: changed}, nil).Ask(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b`: `stamp` is \"Tuesday\" now, \"Monday\" was approved.") {
 		t.Errorf("the differing attribute is not named: %+v, %v", got, err)
 	}
-	if _, err := waitAndApprove(map[string]string{"app": "second"}); err == nil || !strings.Contains(err.Error(), "--from") {
+	if _, err := waitAndApprove(map[string]string{"app": "second"}); err == nil || !strings.Contains(err.Error(), "--sources "+cover.SourcesHash(map[string]string{"app": "second"})) {
 		t.Errorf("one digest with two sources gave %v", err)
 	}
 }

@@ -86,7 +86,7 @@ func (w *world) timeCheck(ctx context.Context, pr *forgetest.Pull, merge string)
 	return took, w.rendered(ctx)
 }
 
-var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64}$`)
+var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}$`)
 
 // approved opens a pull request and approves its plan.
 func (w *world) approved(ctx context.Context, value string, roots int) (*forgetest.Pull, error) {

@@ -44,12 +44,13 @@ func (p pull) showApproval(ctx context.Context) error {
 		return err // a plan job is about to replace the note
 	}
 	plan := shown[len(shown)-1]
-	approval, known, err := p.approval(ctx, snap, gating.Query(p.Stage, p.policy, op, plan.Digest))
+	approval, known, err := p.approval(ctx, snap, gating.Query(p.Stage, p.policy, op, plan.Digest), plan)
 	if !known {
 		return err
 	}
-	r := report.Report{Stage: report.Plan, Status: report.Planned, Env: p.Env, Member: p.Member, Op: op, Gate: p.policy.Env.Gate, Digest: plan.Digest, Approval: approval}
-	body := note.Restate(posted.Body, note.Input{Report: r, Ask: Ask(p.policy), Forge: p.Site.Repo.Instance})
+	r := report.Report{Stage: report.Plan, Status: report.Planned, Env: p.Env, Member: p.Member, Op: op, Gate: p.policy.Env.Gate, Approval: approval}
+	r.Digest, r.Sources, r.Head = plan.Digest, plan.Sources, plan.Head
+	body := note.Restate(posted.Body, note.Input{Report: r, Ask: Ask(p.policy), BaseTip: plan.Base, Forge: p.Site.Repo.Instance})
 	if body == posted.Body {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (p pull) showApproval(ctx context.Context) error {
 
 // approval returns the state of the head's approval. known is false if that takes a comparison
 // of plans, which the plan job has made.
-func (p pull) approval(ctx context.Context, snap *ledger.Snapshot, q gate.Query) (a report.Approval, known bool, err error) {
+func (p pull) approval(ctx context.Context, snap *ledger.Snapshot, q gate.Query, plan note.ShownPlan) (a report.Approval, known bool, err error) {
 	rule, err := p.rule()
 	if err != nil {
 		return a, false, err
@@ -71,6 +72,9 @@ func (p pull) approval(ctx context.Context, snap *ledger.Snapshot, q gate.Query)
 	v, err := gating.Decide(ctx, snap, project.LedgerPrefix(p.Member), q, p.Site.Approvers(p.policy.Env, rule), gate.Facts{})
 	if err != nil || v.Basis == nil {
 		return report.Approval{Status: report.Pending}, err == nil, err
+	}
+	if plan.Sources != "" && v.Basis.Sources != "" {
+		return report.ApprovalOf(v), v.Open && v.Basis.Sources == plan.Sources, nil
 	}
 	return report.ApprovalOf(v), v.Open && v.Basis.Head == p.change.Head, nil
 }
@@ -92,5 +96,5 @@ func (p pull) setStatus(ctx context.Context, r report.Report) error {
 
 // Ask returns what a job's note says about who may approve.
 func Ask(p gating.Policy) note.Ask {
-	return note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse}
+	return note.Ask{MinApprovals: p.Env.MinApprovals, Approvers: p.Env.Approvers, Review: p.ReviewRules, Unenforced: p.Refuse, SignFlags: gating.PullSignFlags(p)}
 }

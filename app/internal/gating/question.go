@@ -22,6 +22,7 @@ type GateAnswer struct {
 	Env        string        `json:"env"`
 	Member     string        `json:"member,omitempty"`
 	Digest     digest.Digest `json:"digest"`
+	Sources    string        `json:"sources,omitempty"` // hash of the plan's sources and evidence
 	Approved   bool          `json:"approved"`
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
 	// Other is another digest that is approved at the gate.
@@ -32,11 +33,11 @@ type GateAnswer struct {
 	Warning   string    `json:"warning,omitempty"` // of the ledger
 	// Shut reports that no approval can open the gate.
 	Shut bool `json:"-"`
-	// SignFlags ends the approve line if the gate requires signatures.
+	// SignFlags is not empty if the gate requires signatures.
 	SignFlags string `json:"-"`
 
-	earlier digest.Digest // the document approved, where it is another one
-	sources string        // of the approval that opened the gate
+	earlier         digest.Digest // the document approved, where it is another one
+	approvedSources string        // of the approval that opened the gate
 }
 
 // Question is one gate, checked for one digest.
@@ -66,24 +67,23 @@ func (q Question) AtStep(g *project.GateStep) Question {
 }
 
 func (q Question) unanswered() GateAnswer {
-	return GateAnswer{Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule, q.Plan)}
-}
-
-// SignFlags returns the flags that an approval of a plan needs under a rule. plan may be nil.
-func SignFlags(rule project.ApprovalRule, plan *gate.Plan) string {
-	switch {
-	case !rule.Signed():
-		return ""
-	case plan == nil:
-		return report.SignFlags("")
+	a := GateAnswer{Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule)}
+	if q.Plan != nil {
+		a.Sources = q.Plan.Hash()
 	}
-	return report.SignFlags(plan.Hash())
+	return a
 }
 
-// PullSignFlags is SignFlags for the plan of a pull request.
-func PullSignFlags(p Policy, s Shown) string {
-	return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate), &gate.Plan{Side: s.Side(nil)})
+// SignFlags returns the flag that an approval needs under a rule.
+func SignFlags(rule project.ApprovalRule) string {
+	if !rule.Signed() {
+		return ""
+	}
+	return report.SignFlags("")
 }
+
+// PullSignFlags is SignFlags for the gate of a pull request.
+func PullSignFlags(p Policy) string { return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate)) }
 
 // Outcome is a verdict on the current ledger.
 type Outcome struct {
@@ -129,7 +129,7 @@ func (q Question) Ask(ctx context.Context) (GateAnswer, error) {
 	out, err := q.DecideOrWait(ctx)
 	a.Approved, a.ApprovedBy, a.Warning = out.Open, out.ApprovedBy(), out.Warning
 	if out.Open {
-		a.sources = out.Basis.Sources
+		a.approvedSources = out.Basis.Sources
 	}
 	if err != nil || out.Open {
 		return a, err
@@ -185,13 +185,13 @@ func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer,
 			return answer, nil
 		}
 	}
-	answer.Approved, answer.ApprovedBy, answer.earlier, answer.sources = true, v.ApprovedBy(), earlier, v.Basis.Sources
+	answer.Approved, answer.ApprovedBy, answer.earlier, answer.approvedSources = true, v.ApprovedBy(), earlier, v.Basis.Sources
 	answer.Reason = fmt.Sprintf("covered by the approval of %s", earlier)
 	return answer, nil
 }
 
 // ApprovedSources returns the hash of the sources whose approval opened a gate.
-func ApprovedSources(a GateAnswer) string { return a.sources }
+func ApprovedSources(a GateAnswer) string { return a.approvedSources }
 
 // ApprovedDigest is the digest whose approval opened the gate.
 func (a GateAnswer) ApprovedDigest() digest.Digest {

@@ -18,7 +18,7 @@ var reviewed = []mutant{
 	},
 	{
 		name: "review: it covers a later source", function: "showing",
-		old: ", fmt.Sprint(v.plan.Shown.Sources))", new: ")", killers: "./app/settle", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		old: ", v.plan.Shown.Hash())", new: ")", killers: "./app/settle", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
 		name: "review: a lost history counts as empty", function: "beforeNote",

@@ -47,9 +47,20 @@ func (r CommentReader) reply(ctx context.Context, c forges.Comment, line int, te
 	return err == nil, nil
 }
 
-func (r CommentReader) refuse(ctx context.Context, c forges.Comment, line int, why string) error {
+// next is the Markdown that follows the reason.
+func (e *outdatedLine) next() string {
+	switch {
+	case e.current.Digest.IsZero():
+		return "\nIf a plan needs an approval, the note will show its line.\n"
+	case e.current.Sign:
+		return "\nRead the current plan, and if it is right, sign it in a clone:\n\n" + note.Fence("", e.current.Command())
+	}
+	return "\nRead the current plan, and if it is right, comment:\n\n" + note.Fence("", e.current.Comment())
+}
+
+func (r CommentReader) refuse(ctx context.Context, c forges.Comment, line int, why, next string) error {
 	r.warn("the comment " + c.URL + " does not count: " + why)
-	replied, err := r.reply(ctx, c, line, "This comment does not count for "+note.Inline(r.Env.Name)+": "+note.Text(why)+".\n")
+	replied, err := r.reply(ctx, c, line, "This comment does not count for "+note.Inline(r.Env.Name)+": "+note.Text(why)+".\n"+next)
 	if replied {
 		_ = r.Site.Forge.React(ctx, r.Site.Repo, c.Ref, forges.Refused) // the reply says the same
 	}

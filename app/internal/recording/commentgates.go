@@ -1,7 +1,10 @@
 package recording
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 func (r CommentReader) hasGate(name string) bool {
@@ -64,10 +68,51 @@ func (r CommentReader) gatesOf(snap *ledger.Snapshot, act gate.Act, cmd command.
 			}
 		}
 	}
-	if len(gates) == 0 && (exact || r.Green == "") {
-		return nil, r.unmatched(act, cmd)
+	switch {
+	case len(gates) > 0 || r.Answer == nil || revokes:
+		return gates, nil
+	case exact || r.Green == "":
+		return nil, r.unmatched(snap, act, cmd)
 	}
-	return gates, nil
+	return nil, r.overtaken(snap, act, cmd)
+}
+
+// outdatedLine refuses an approval of a plan that does not wait. current is zero if none does.
+type outdatedLine struct {
+	why     string
+	current report.Line
+}
+
+func (e *outdatedLine) Error() string { return e.why }
+
+// outdated returns an *outdatedLine with the line that the note shows now.
+func (r CommentReader) outdated(snap *ledger.Snapshot, why string) (err error) {
+	refusal := &outdatedLine{why: why}
+	if r.Green != "" {
+		refusal.current, err = gating.CurrentLine(snap, project.LedgerPrefix(r.Member), r.Green, r.Env.Name)
+	} else if n := len(r.shown); n > 0 && r.change.State == engine.Open {
+		refusal.current = report.Line{Op: project.OpPull(r.change.Number, r.Member), Gate: r.Env.Gate, Digest: r.shown[n-1].Digest, Sources: r.shown[n-1].Sources}
+	}
+	if err != nil {
+		return err
+	}
+	return refusal
+}
+
+// overtaken refuses an approval at a gate where an earlier green commit waited, unless it was recorded
+// then. Recording it now could pass a revocation that was written after the comment.
+func (r CommentReader) overtaken(snap *ledger.Snapshot, act gate.Act, cmd command.Command) error {
+	if !strings.HasPrefix(cmd.Op, "green-") {
+		return nil
+	}
+	lines, err := gating.GateLines(snap, project.LedgerPrefix(r.Member), cmd.Op)
+	waited := slices.ContainsFunc(lines, func(l gate.Record) bool {
+		return l.Environment == act.Env && l.Gate == cmd.Gate && digest.Same(l.PlanDigest, cmd.Digest)
+	})
+	if err != nil || !waited || slices.ContainsFunc(lines, func(l gate.Record) bool { return l.URL == act.URL }) {
+		return err
+	}
+	return r.outdated(snap, fmt.Sprintf("%s has overtaken %s", r.Green, cmd.Op))
 }
 
 func (r CommentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate.Act, cmd command.Command) (gate.Record, error) {
@@ -82,11 +127,15 @@ func (r CommentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate
 	if (gating.Policy{Env: r.Env, Envs: r.Envs, Identity: r.Identity}).Rule(act.Op, act.Gate).Signed() {
 		return gate.Record{}, failure.Refusef("this gate counts only signed approvals; run the line from the note in a clone")
 	}
-	a := gate.Approval{Act: act, Digest: cmd.Digest}
+	a := gate.Approval{Act: act, Digest: cmd.Digest, Sources: cmd.Sources}
 	shown, known := note.ShownAt(r.shown, act.At)
 	var waiting *changeset.Document
 	if act.Op == r.Green {
-		if waiting, a.Sources, err = gating.WaitingFor(snap, prefix, a); err != nil {
+		waiting, a.Sources, err = gating.WaitingFor(snap, prefix, a)
+		if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+			err = r.outdated(snap, refusal.Message)
+		}
+		if err != nil {
 			return gate.Record{}, err
 		}
 	}
@@ -101,9 +150,11 @@ func (r CommentReader) line(ctx context.Context, snap *ledger.Snapshot, act gate
 	case r.afterMerge(act.At):
 		err = failure.Refusef("it was written after the merge")
 	case !known || !digest.Same(shown.Digest, cmd.Digest):
-		err = failure.Refusef("the note for %s did not show this plan when it was written", act.Env)
+		err = r.outdated(snap, "the note for "+act.Env+" did not show this plan when it was written")
+	case a.Sources != "" && shown.Sources != "" && a.Sources != shown.Sources:
+		err = r.outdated(snap, "the note showed this digest with other sources when it was written")
 	default:
-		a.Head, a.Base = shown.Head, shown.Base
+		a.Head, a.Base, a.Sources = shown.Head, shown.Base, cmp.Or(a.Sources, shown.Sources)
 	}
 	if err != nil {
 		return gate.Record{}, err
@@ -117,13 +168,13 @@ func (r CommentReader) afterMerge(written time.Time) bool {
 }
 
 // unmatched refuses an approval that is meant for this environment and project, and matches no gate.
-func (r CommentReader) unmatched(act gate.Act, cmd command.Command) error {
+func (r CommentReader) unmatched(snap *ledger.Snapshot, act gate.Act, cmd command.Command) error {
 	mine := cmd.Op != "" && project.MemberOfOp(cmd.Op) == r.Member && (len(r.Envs) <= 1 || project.BaseGate(cmd.Gate) == r.Env.Gate)
 	current := r.change.State == engine.Open || cmd.Op == r.Green
-	if r.Answer == nil || cmd.Verb != command.Approve || !mine || !current {
+	if !mine || !current {
 		return nil
 	}
-	return failure.Refusef("this plan is not waiting at %s %s in %s; copy the line from the note", cmd.Op, cmd.Gate, act.Env)
+	return r.outdated(snap, fmt.Sprintf("this plan is not waiting at %s %s in %s", cmd.Op, cmd.Gate, act.Env))
 }
 
 func (r CommentReader) checkApprover(ctx context.Context, act gate.Act, doc *changeset.Document) (_ gate.Reason, err error) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/comments/command"
@@ -40,6 +41,7 @@ type CommentReader struct {
 	change   engine.Change // zero for the comments on a commit
 	comments []forges.Comment
 	shown    []note.ShownPlan
+	onlyOp   string // if set, all commands but approvals of this op are ignored
 }
 
 func parseComment(c forges.Comment) command.Parsed {
@@ -61,6 +63,17 @@ func (r CommentReader) ReadPull(ctx context.Context, change engine.Change) error
 	if r.change = change; err == nil && r.Green == "" {
 		r.shown, err = ShownAmong(ctx, r.Site, comments, r.Env.Name, r.Member)
 	}
+	return r.Read(ctx, comments, err)
+}
+
+// ReadOvertaken answers the approvals that were written on an earlier green commit for its own gates.
+func (r CommentReader) ReadOvertaken(ctx context.Context, snap *ledger.Snapshot, commit string) error {
+	op := project.OpGreen(commit, r.Member)
+	if lines, err := gating.GateLines(snap, project.LedgerPrefix(r.Member), op); err != nil || len(lines) == 0 || op == r.Green {
+		return err
+	}
+	comments, err := r.Site.Forge.CommitComments(ctx, r.Site.Repo, commit)
+	r.onlyOp = op
 	return r.Read(ctx, comments, err)
 }
 
@@ -97,6 +110,9 @@ func (r CommentReader) commands(c forges.Comment) []command.Command {
 	if r.Env.InCI() { // the server answers, and an approval that it refused must not count here
 		return slices.DeleteFunc(gateCommands(c), func(cmd command.Command) bool { return cmd.Verb != command.Revoke })
 	}
+	if r.onlyOp != "" {
+		return slices.DeleteFunc(gateCommands(c), func(cmd command.Command) bool { return cmd.Verb != command.Approve || cmd.Op != r.onlyOp })
+	}
 	if r.Answer == nil {
 		return gateCommands(c)
 	}
@@ -126,7 +142,9 @@ func (r CommentReader) readComment(ctx context.Context, listed forges.Comment) e
 			err = r.run(ctx, c, cmd)
 		}
 		if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
-			err = r.refuse(ctx, c, cmd.Line, refusal.Message)
+			err = r.refuse(ctx, c, cmd.Line, refusal.Message, "")
+		} else if outdated, ok := errors.AsType[*outdatedLine](err); ok {
+			err = r.refuse(ctx, c, cmd.Line, outdated.why, outdated.next())
 		}
 		if err != nil {
 			return err
@@ -154,7 +172,11 @@ func (r CommentReader) run(ctx context.Context, c forges.Comment, cmd command.Co
 	case cmd.Verb != command.Approve && cmd.Verb != command.Revoke:
 		return r.answer(ctx, c, cmd)
 	case cmd.Verb == command.Approve && cmd.Digest.IsZero():
-		return failure.Refusef("it names no full digest")
+		snap, err := r.Site.Snapshot(ctx)
+		if err != nil {
+			return err
+		}
+		return r.outdated(snap, "it names no full digest, or a shortened hash")
 	case cmd.Verb == command.Approve && cmd.Op == "" && (len(r.Envs) > 1 || r.Member != ""): // several plans can have one digest
 		return failure.Refusef("it names no gate; copy the whole line from the note")
 	}

@@ -23,7 +23,7 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 		return shown, err
 	}
 	origin := planning.OriginOf(plan.Set.Shown())
-	next := note.ShownPlan{Digest: plan.Report.Digest, Head: origin.Head, Base: origin.Base}
+	next := note.ShownPlan{Digest: plan.Report.Digest, Sources: plan.Report.Sources, Head: origin.Head, Base: origin.Base}
 	for _, c := range comments {
 		if len(gateCommands(c)) > 0 {
 			next.After = max(next.After, c.CreatedAt.Unix())

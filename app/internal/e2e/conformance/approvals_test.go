@@ -45,7 +45,7 @@ func approvals() []conform {
 		}},
 		{name: "a comment does not approve where signatures are required", policy: policy{identity: object{"gates": object{"pr-apply": object{}}}}, run: func(w *world) {
 			pr := w.propose("second")
-			w.noted(pr, " --sign --sources jcs1-sha256:")
+			w.noted(pr, " --sign --approver ")
 			_, rest, _ := strings.Cut(w.note(pr), "\nchant approve ")
 			line, _, _ := strings.Cut(rest, " --head ")
 			w.answered(pr, w.says(w.alice, pr, "chant approve "+line), "only signed approvals")
@@ -62,7 +62,8 @@ func approvals() []conform {
 		{name: "a shortened digest is refused with the line to copy", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
-			w.answered(pr, w.says(w.alice, pr, line[:len(line)-52]), line)
+			bare, _, _ := strings.Cut(line, " --sources ")
+			w.answered(pr, w.says(w.alice, pr, bare[:len(bare)-52]), line)
 			w.never(pr)
 		}},
 		{name: "a comment on a line of the change approves", run: func(w *world) {

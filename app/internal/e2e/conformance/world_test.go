@@ -143,7 +143,7 @@ func (w *world) planned(pr *forgetest.Pull) {
 	w.status(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
 }
 
-var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64})$`)
+var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)
 
 // line waits for the note to hold a line that approves at op.
 func (w *world) line(pr *forgetest.Pull, op string) string {

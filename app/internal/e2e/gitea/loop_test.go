@@ -78,7 +78,7 @@ func (w *world) noted(p pull, text string) {
 	})
 }
 
-var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64})$`)
+var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)
 
 // line waits for the note to hold the line that approves at an op.
 func (w *world) line(p pull, op string) (line string) {

@@ -56,10 +56,13 @@ func TestOnlyAStandingCommentOfAPersonWhoMayCounts(t *testing.T) {
 		refused["by somebody who only reads"] = say(w.Forge.As(carol), line)
 		refused["by a bot"] = say(w.Forge.As(robot), line)
 		refused["through an app"] = say(alice.Through(w.App), line)
-		refused["with a shortened digest"] = say(alice, line[:len(line)-4])
-		refused["with twelve digits"] = say(alice, strings.Replace(line, line[len(line)-64:], line[len(line)-64:][:12], 1))
+		refused["with a shortened hash"] = say(alice, line[:len(line)-4])
+		refused["of other sources"] = say(alice, line[:len(line)-64]+strings.Repeat("0", 64))
+		bare, _, _ := strings.Cut(line, " --sources ")
+		refused["with a shortened digest"] = say(alice, bare[:len(bare)-4])
+		refused["with twelve digits"] = say(alice, bare[:len(bare)-52])
 		refused["without a digest"] = say(alice, "chant approve "+opOf(pr)+" pr-apply")
-		refused["of another digest"] = say(alice, line[:len(line)-64]+strings.Repeat("0", 64))
+		refused["of another digest"] = say(alice, bare[:len(bare)-64]+strings.Repeat("0", 64))
 		edited := say(alice, "Looks right.")
 		w.Forge.Advance(2 * time.Second)
 		if err := alice.EditComment(edited, line); err != nil {
@@ -250,7 +253,7 @@ func TestAnApprovalOfStagingOpensNoProduction(t *testing.T) {
 	pr := w.propose("two", tf("app", plain("two")))
 	staging := w.lineIn(pr, "staging", opOf(pr))
 	prod := w.line(pr, opOf(pr))
-	digest := func(line string) string { _, d, _ := strings.Cut(line, "--plan "); return d }
+	digest := func(line string) string { return approveLine.FindStringSubmatch(line)[3] }
 	if digest(staging) != digest(prod) {
 		t.Fatalf("the plans differ, so this proves nothing: %s and %s", staging, prod)
 	}

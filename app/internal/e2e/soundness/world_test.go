@@ -291,7 +291,7 @@ func (w *world) awaitNote(pr *forgetest.Pull, text string) {
 	w.await(fmt.Sprintf("%q in the note of #%d", text, pr.Number), func() bool { return strings.Contains(w.note(pr), text) })
 }
 
-var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64})$`)
+var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)
 
 // begin makes a commit that changes nothing the one last applied, so that what
 // comes is measured from it.
