@@ -96,7 +96,11 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 		approval.History[name] = traces[name].History
 	}
-	approval.Side, approval.Approvers = v.approved, v.approvers()
+	counted := v.counted()
+	approval.Side, approval.Approvers = v.approved, gate.Names(counted)
+	if len(slices.DeleteFunc(counted, gate.Record.HeadOnly)) < approval.Quorum {
+		approval.Side = approval.WithDownloads(onlyPinned)
+	}
 	comparison := cover.ForPull(approval, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing)
 	// A member that fails to plan takes no approval from the others. The apply decides it.
 	comparison.Members = slices.DeleteFunc(comparison.Members, func(c cover.Verdict) bool {
@@ -118,11 +122,11 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	return v, nil
 }
 
-// approvers returns everyone who validly approved what the basis did.
-func (v *pullVerdict) approvers() []string {
+// counted returns the valid approvals of what the basis approved.
+func (v *pullVerdict) counted() []gate.Record {
 	q, facts := v.query, v.facts
 	q.Digest, facts.Pull = v.Basis.PlanDigest, nil
-	return gate.Names(gate.Decide(q, facts).Counted)
+	return gate.Decide(q, facts).Counted
 }
 
 // approvedPlan loads the plan that was approved. If the ledger lacks it, it takes a plan with the
