@@ -101,9 +101,9 @@ func underApproval(t *testing.T, approved, fresh engine.Planned) cover.Verdict {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return cover.Side{Doc: doc, Sources: map[string]string{"net": "one source"}, Code: map[string]plans.RunsCode{"net": p.Code}}
+		return cover.Side{Doc: doc, Sources: map[string]string{"net": "one source"}, Evidence: map[string]*plans.Evidence{"net": p.Evidence}, Attempted: true}
 	}
-	report := cover.ByMerges([]cover.Merge{{PR: 1, Side: side(approved)}}, side(fresh), map[string]bool{"net": fresh.NoChanges})
+	report := cover.Decide([]cover.Merge{{PR: 1, Side: side(approved)}}, side(fresh), map[string]bool{"net": fresh.NoChanges})
 	return report.Members[0]
 }
 

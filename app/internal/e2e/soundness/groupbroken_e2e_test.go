@@ -39,7 +39,7 @@ func TestWhatIsLeftOfAHeldGroupIsPlannedByItself(t *testing.T) {
 	})
 	w.approved(pr)
 	merge := w.merged(pr, "merge")
-	planned := w.tool.at(t, "show", "end")
+	planned := w.tool.at(t, "plan", "end") // a show may still be that of the pull request's text plan
 	w.green(merge)
 	planned.wait(w.ctx)
 	if err := os.WriteFile(w.StateFile("zone"), []byte(dnsState("there")), 0o600); err != nil {
