@@ -43,7 +43,8 @@ func SignFlags(a *Apply, p gating.Policy) string {
 func (a *Apply) Ask(p gating.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Approvers: p.Env.Approvers, Unenforced: p.Refuse, SignFlags: SignFlags(a, p)}
 	if rule := a.greenRule(); rule != nil {
-		ask.Review = a.Report.Status == report.Waiting
+		_, waits, ok := a.Waiting()
+		ask.Review = a.Report.Status == report.Waiting && (!ok || len(a.reviewedPulls(waits.Set.Document)) > 0)
 		ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)
 		slices.Sort(ask.Excluded)
 		ask.Excluded = slices.Compact(ask.Excluded)

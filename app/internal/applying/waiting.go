@@ -105,17 +105,24 @@ func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName strin
 	if site.Forge == nil {
 		return nil, repository.ErrNoReviews
 	}
-	for _, m := range a.Merges {
-		if m.Approved == nil || doc != nil && !slices.ContainsFunc(doc.Members, func(c changeset.Member) bool { return m.Sources[c.Member] != "" }) {
-			continue
-		}
-		reviewers, err := site.CurrentReviewers(ctx, *m.PR)
+	for _, number := range a.reviewedPulls(doc) {
+		reviewers, err := site.CurrentReviewers(ctx, number)
 		if err != nil {
 			return nil, err
 		}
 		rule.NeedReview, rule.Reviewers = true, append(rule.Reviewers, reviewers...)
 	}
 	return rule, nil
+}
+
+// reviewedPulls returns the approved pull requests that planned a member of doc, or all if doc is nil.
+func (a *Apply) reviewedPulls(doc *changeset.Document) (numbers []int) {
+	for _, m := range a.Merges {
+		if m.Approved != nil && (doc == nil || slices.ContainsFunc(doc.Members, func(c changeset.Member) bool { return m.Sources[c.Member] != "" })) {
+			numbers = append(numbers, *m.PR)
+		}
+	}
+	return numbers
 }
 
 // Opens reports whether a decision's approval was given for the sources of a pass.
