@@ -105,7 +105,7 @@ race: ## Tests under the race detector, where it is affordable
 	else $(SUITE) race $(PKG); fi
 
 .PHONY: verify
-verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with the last release
+verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with both releases
 	$(INSTALL) helm actionlint
 	actionlint .github/workflows/*.yml
 	$(SQLC) diff -f sql/sqlc.yaml

@@ -210,6 +210,8 @@ func TestApprovalsGivenInDifferentWaysAddUp(t *testing.T) {
 	w.said("not pinned")
 	w.approveAs(Done, w.account("robot"), line)
 	w.said("2 of 3 approvals")
+	w.approveAs(Done, w.account("bob"), line) // the first one did not bind the module
+	w.said("2 of 3 approvals")
 	w.say("alice", p, w.approveLine(p))
 	w.merge(p)
 	w.applyJob(Done)
