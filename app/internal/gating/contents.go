@@ -15,7 +15,7 @@ import (
 func WithContents(ctx context.Context, site *repository.Site, p Policy, commit string) (_ Policy, declared bool, err error) {
 	d, err := site.Declaration(ctx, commit)
 	if failure.ForUser(err) != nil {
-		return p, true, nil
+		return p, true, nil //nolint:nilerr // the plan reports it
 	}
 	if err != nil {
 		return p, false, err

@@ -58,23 +58,23 @@ func evidencePath(prefix, hash string) (string, error) {
 
 // readEvidence loads the Shown stored under a hash. Invalid content is treated as missing, which can
 // only make an approval cover less.
-func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, bool, error) {
+func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, error) {
 	path, err := evidencePath(prefix, hash)
 	if err != nil {
-		return Shown{}, false, nil //nolint:nilerr // invalid content counts as missing
+		return Shown{}, nil //nolint:nilerr // invalid content counts as missing
 	}
 	data, found, err := snap.Read(path)
 	if err != nil || !found {
-		return Shown{}, false, err
+		return Shown{}, err
 	}
 	var s Shown
 	if err := json.Unmarshal(data, &s); err != nil {
-		return Shown{}, false, nil //nolint:nilerr // invalid content counts as missing
+		return Shown{}, nil //nolint:nilerr // invalid content counts as missing
 	}
 	if s.Hash() != hash {
-		return Shown{}, false, nil
+		return Shown{}, nil
 	}
-	return s, true, nil
+	return s, nil
 }
 
 // ApprovalFiles returns the files to store with an approval of doc, and the sources' hash. A document

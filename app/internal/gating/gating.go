@@ -126,14 +126,14 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	if sourcesHash == "" {
 		return side, nil
 	}
-	shown, _, err := readEvidence(snap, prefix, sourcesHash)
+	shown, err := readEvidence(snap, prefix, sourcesHash)
 	return shown.Side(doc), err
 }
 
 // SideUnder loads the plan of an approval at any gate. Under a rule that requires signatures, it
 // leaves out what the signature does not bind.
 func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, approval gate.Record) (cover.Side, error) {
-	shown, _, err := readEvidence(snap, prefix, approval.Sources)
+	shown, err := readEvidence(snap, prefix, approval.Sources)
 	side := shown.Side(ApprovedDocument(snap, prefix, approval))
 	if rule.Signed() {
 		if side.Code = nil; side.Doc != nil && !digest.Same(side.Doc.Digest, approval.PlanDigest) {

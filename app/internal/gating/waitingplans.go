@@ -81,7 +81,7 @@ func (p WaitingPlan) has(snap *ledger.Snapshot, prefix, hash string) bool {
 	if hash == p.Sources {
 		return true
 	}
-	shown, _, _ := readEvidence(snap, prefix, p.Sources) // unreadable evidence has no other hash
+	shown, _ := readEvidence(snap, prefix, p.Sources) // unreadable evidence has no other hash
 	return shown.Side(nil).Has(hash)
 }
 

@@ -48,7 +48,7 @@ func (r CommentReader) reply(ctx context.Context, c forges.Comment, line int, te
 }
 
 // next is the Markdown that follows the reason.
-func (e *outdatedLine) next() string {
+func (e *outdatedLineError) next() string {
 	switch {
 	case e.current.Digest.IsZero():
 		return "\nIf a plan needs an approval, the note will show its line.\n"

@@ -77,17 +77,17 @@ func (r CommentReader) gatesOf(snap *ledger.Snapshot, act gate.Act, cmd command.
 	return nil, r.overtaken(snap, act, cmd)
 }
 
-// outdatedLine refuses an approval of a plan that does not wait. current is zero if none does.
-type outdatedLine struct {
+// outdatedLineError refuses an approval of a plan that does not wait. current is zero if none does.
+type outdatedLineError struct {
 	why     string
 	current report.Line
 }
 
-func (e *outdatedLine) Error() string { return e.why }
+func (e *outdatedLineError) Error() string { return e.why }
 
-// outdated returns an *outdatedLine with the line that the note shows now.
+// outdated returns an *outdatedLineError with the line that the note shows now.
 func (r CommentReader) outdated(snap *ledger.Snapshot, why string) (err error) {
-	refusal := &outdatedLine{why: why}
+	refusal := &outdatedLineError{why: why}
 	if r.Green != "" {
 		refusal.current, err = gating.CurrentLine(snap, project.LedgerPrefix(r.Member), r.Green, r.Env.Name)
 	} else if n := len(r.shown); n > 0 && r.change.State == engine.Open {

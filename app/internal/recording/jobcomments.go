@@ -143,7 +143,7 @@ func (r CommentReader) readComment(ctx context.Context, listed forges.Comment) e
 		}
 		if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 			err = r.refuse(ctx, c, cmd.Line, refusal.Message, "")
-		} else if outdated, ok := errors.AsType[*outdatedLine](err); ok {
+		} else if outdated, ok := errors.AsType[*outdatedLineError](err); ok {
 			err = r.refuse(ctx, c, cmd.Line, outdated.why, outdated.next())
 		}
 		if err != nil {
