@@ -134,7 +134,7 @@ var coverage = []mutant{
 	},
 	{
 		name: "under another source another provider configuration is passed over", function: "runsCode",
-		old: "case !digest.Same(then.ProviderConfig, now.ProviderConfig):", new: "case false:", killers: "./engine/cover",
+		old: "case !digest.Same(then.ProviderConfig, now.ProviderConfig):", new: "case !digest.Same(then.ProviderConfig, now.ProviderConfig) && false:", killers: "./engine/cover",
 	},
 	{
 		name: "under another source a value known after apply is passed over", function: "hidesSomething",

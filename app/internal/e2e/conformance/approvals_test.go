@@ -47,7 +47,7 @@ func approvals() []conform {
 			pr := w.propose("second")
 			w.noted(pr, " --sign --approver ")
 			_, rest, _ := strings.Cut(w.note(pr), "\nchant approve ")
-			line, _, _ := strings.Cut(rest, " --head ")
+			line, _, _ := strings.Cut(rest, " --env ")
 			w.answered(pr, w.says(w.alice, pr, "chant approve "+line), "only signed approvals")
 			w.never(pr)
 		}},
