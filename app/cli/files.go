@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -191,7 +192,9 @@ func (h *Host) summary(out outcome, dir string) {
 			h.sayf("nothing can be approved here, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.", strings.Join(unenforced, "; "))
 		case open:
 			h.sayUncovered(r.Approval.Uncovered)
-			if n := len(r.Approval.Partial); n > 0 {
+			if n := len(r.Approval.Partial); r.Approval.Code == gate.CodeAuthor && n > 0 {
+				h.sayf("approved by %s, but an unapproved merge in this plan needs an approver who did not write it", strings.Join(r.Approval.Partial, ", "))
+			} else if n > 0 {
 				h.sayf("%d of %d approvals, by %s", n, out.note.Ask.MinApprovals, strings.Join(r.Approval.Partial, ", "))
 			}
 			line := r.Line()

@@ -224,6 +224,24 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 			e.merge(2)
 			e.contains(e.waits("111", cover.CodeNotApproved).Report.Message, "includes #1")
 		},
+		"two authors approve each other's merges": func(e *estate) {
+			onTop(e)
+			e.merge(1)
+			e.edit(3, estateTF, "y = 1", "y = 9")
+			e.forge.pulls[3].Author.Login = "alice"
+			e.merge(3)
+			e.edit(2, estateTF, "reviewed", "commented")
+			e.check(e.approvePull("alice", 2))
+			if a := e.plan(2).Report.Approval; a.Status != report.Pending || !slices.Equal(a.Partial, []string{"github:alice"}) {
+				e.t.Errorf("after one approval: %+v", a)
+			}
+			e.check(e.approvePull("carol", 2))
+			e.merge(2)
+			e.apply("991")
+			if got := e.approvers(); !strings.Contains(got, "alice") || !strings.Contains(got, "carol") {
+				e.t.Errorf("the record names %s", got)
+			}
+		},
 		"nor one whose included merge is revoked later": func(e *estate) {
 			onTop(e)
 			e.check(e.approvePull("alice", 1))

@@ -368,7 +368,7 @@ func notices(in Input) []string {
 	if g := r.Green; g != nil && r.Stage == report.Apply {
 		out = append(out, coverage(r), carries(g))
 	}
-	out = append(out, includes(r.Approval.Includes)...)
+	out = append(out, includes(r.Approval, in.Ask.MinApprovals)...)
 	if _, later := waitingAt(r); later || needsApproval(in) {
 		if why := in.whyNobody(); why != "" {
 			out = append(out, why)
@@ -383,6 +383,9 @@ func notices(in Input) []string {
 // coverage counts the members with changes by what let them apply: the merges'
 // approvals, the gate of the commit, or a round or wave of theirs.
 func coverage(r report.Report) string {
+	if r.Status == report.Failed && len(r.Green.Cover) == 0 {
+		return "No plan was compared with the approvals."
+	}
 	var later tally
 	decided := map[string]bool{}
 	for _, m := range r.Members {
@@ -391,15 +394,18 @@ func coverage(r report.Report) string {
 			decided[m.Member] = true
 		}
 	}
-	merges, gate, due := 0, 0, 0
+	merges, gate, due, source := 0, 0, 0, "the merges' approvals"
 	for _, c := range r.Green.Cover {
 		due += one(c.Status != report.NothingDue)
 		if c.Status == report.Covered && !decided[c.Member] {
 			merges += one(c.By != nil || len(r.Approval.ApprovedBy) == 0)
 			gate += one(c.By == nil && len(r.Approval.ApprovedBy) > 0)
+			if c.By != nil && c.By.Op != "" {
+				source = "earlier approvals"
+			}
 		}
 	}
-	s := fmt.Sprintf("%d of %s with changes covered by the merges' approvals", merges, plural(due, "member"))
+	s := fmt.Sprintf("%d of %s with changes covered by %s", merges, plural(due, "member"), source)
 	if gate > 0 {
 		s = fmt.Sprintf("%d of %s with changes approved at %s", gate, plural(due, "member"), Inline(r.Op))
 	}

@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/report"
@@ -15,14 +16,18 @@ func carries(g *report.Green) string {
 	return "Includes " + mergeList(g.Merges) + "."
 }
 
-// includes names the unapplied merges in a pull request's plan, and who cannot approve them.
-func includes(merges []report.Merge) []string {
+// includes names the unapplied merges in a pull request's plan, and those that still need an approver.
+func includes(a report.Approval, quorum int) []string {
+	merges := a.Includes
 	if len(merges) == 0 {
 		return nil
 	}
 	lines := []string{"This plan includes merges that are not applied yet: " + mergeList(merges) + "."}
 	for _, m := range merges[:min(len(merges), shownMerges)] {
-		if len(m.Authors) > 0 {
+		outsiders := slices.DeleteFunc(slices.Concat(a.ApprovedBy, a.Partial), func(approver string) bool {
+			return slices.ContainsFunc(m.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
+		})
+		if len(m.Authors) > 0 && len(outsiders) < max(1, quorum) {
 			lines = append(lines, mergeName(m)+" needs an approver of this plan who did not write it: not "+nameList(handles(m.Authors), 10)+".")
 		}
 	}

@@ -135,6 +135,10 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 	if reason != "" && !behind {
 		return refuse(CodeOtherEffects, reason)
 	}
+	// Last, because ending a hold does not help a member that is uncovered anyway.
+	if why := m.Held[now.Member.Member]; why != "" {
+		return refuse(CodeHeld, why)
+	}
 	return Verdict{Status: Covered, By: m, CodeBy: code, Behind: behind}
 }
 
@@ -145,15 +149,13 @@ func (m *Merge) objection(member string) Verdict {
 		return refuse(CodeInvalid, LostRelianceReason(m.PR, m.LostReliance))
 	case m.Revoked:
 		return refuse(CodeInvalid, "the approval of "+m.Name()+" does not count: "+cmp.Or(m.Invalid, "it was revoked"))
-	case m.Held[member] != "":
-		return refuse(CodeHeld, m.Held[member])
 	}
 	for _, other := range m.Includes {
 		outsiders := slices.DeleteFunc(slices.Clone(m.Approvers), func(approver string) bool {
 			return slices.ContainsFunc(other.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
 		})
 		if other.Changed(member) && len(outsiders) < max(1, m.Quorum) {
-			return refuse(CodeAuthor, fmt.Sprintf("the plan includes %s, which has no valid approval and needs one from someone who did not write it (%s did)", other.Name, strings.Join(other.Authors, ", ")))
+			return refuse(CodeAuthor, fmt.Sprintf("the plan includes %s, which has no valid approval and needs one from someone who did not write it: not %s", other.Name, strings.Join(other.Authors, ", ")))
 		}
 	}
 	return Verdict{}

@@ -31,6 +31,7 @@ func TestWhichApprovalDecides(t *testing.T) {
 		"an earlier gate covers":                       {approved: []Merge{{PR: 2, AtGate: true, Side: x("1", "new")}, {PR: 1, Revoked: true, Side: x("1", "new")}}, by: 2},
 		"it hides nothing":                             {approved: []Merge{{AtGate: true, Side: x("9", "new")}, {AtGate: true}, {PR: 1, Side: x("1", "new")}}, by: 1},
 		"a revoked merge hides it":                     {approved: []Merge{{PR: 2, Revoked: true, Side: x("1", "new")}, {AtGate: true, Side: x("1", "new")}}, code: CodeInvalid},
+		"a hold does not hide another reason":          {approved: []Merge{{PR: 1, Held: map[string]string{net: "cancelled"}, Side: x("9", "new")}}, code: CodeOtherEffects},
 		"a held member waits":                          {approved: []Merge{{PR: 1, Held: map[string]string{net: "cancelled"}, Side: x("1", "new")}}, code: CodeHeld},
 		"another member's hold does not matter":        {approved: []Merge{{PR: 1, Held: map[string]string{"app": "cancelled"}, Side: x("1", "new")}}, by: 1},
 		"the author of an included merge":              {approved: []Merge{{PR: 1, Includes: byLead, Approvers: []string{"github:lead"}, Side: x("1", "new")}}, code: CodeAuthor},

@@ -67,6 +67,8 @@ type Pull struct {
 	Downloads map[string][]terraform.Download
 	// Behind lists the members that are covered only once pending changes have been applied.
 	Behind []string
+	// Joint reports that the plan includes unapproved merges, so that each approver may be needed.
+	Joint bool
 }
 
 // Counts reports whether the approval is recorded with a merge that has the later plan.
@@ -85,7 +87,7 @@ func ByPull(approved, fresh Side, nothing map[string]bool, history map[string]Hi
 // ForPull is Decide for a later plan of an approved pull request. Members that wait for a value get
 // no verdict, because a round decides them.
 func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {
-	p := Pull{Sources: map[string]string{}, Downloads: map[string][]terraform.Download{}}
+	p := Pull{Sources: map[string]string{}, Downloads: map[string][]terraform.Download{}, Joint: len(approved.Includes) > 0}
 	for _, v := range decideOne(approved, fresh, nothing).Members {
 		then, now := approved.plan(v.Member), fresh.plan(v.Member)
 		if then.Member.Member != "" && approved.approvesSource(then, now) {

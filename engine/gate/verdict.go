@@ -59,6 +59,7 @@ type Verdict struct {
 	ByDigest Decision
 
 	quorum int
+	joint  bool // see cover.Pull
 }
 
 // ApprovedBy returns the approvers that opened the gate: the newest if one is enough, otherwise all.
@@ -66,7 +67,7 @@ func (v Verdict) ApprovedBy() []string {
 	if !v.Open {
 		return nil
 	}
-	if v.quorum > 1 {
+	if v.quorum > 1 || v.joint {
 		return Names(v.Counted)
 	}
 	return []string{v.Counted[0].ResolvedBy}
@@ -76,7 +77,7 @@ func (v Verdict) ApprovedBy() []string {
 // after the last pending record or revocation, for the plan's digest and sources, and if enough
 // people approved the same.
 func Decide(q Query, f Facts) Verdict {
-	v := Verdict{quorum: q.Rule.MinApprovals}
+	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint}
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)

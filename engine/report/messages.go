@@ -102,7 +102,8 @@ const NeedsEligibleApprover = "An eligible approver must approve the same plan."
 
 // WithoutOutsider is the way out of a green commit's gate if everyone who may approve is an author.
 const WithoutOutsider = "If no one else can approve, open a pull request that changes the same roots, even by a comment, " +
-	"and have its plan approved; or revert the change."
+	"and have it approved by someone who wrote neither it nor an unapproved merge. " +
+	"Otherwise revert all of these merges, and propose them again."
 
 // SomebodyElse is the earlier wording of NeedsEligibleApprover.
 //

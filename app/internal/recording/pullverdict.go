@@ -211,7 +211,10 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Approval {
 	a := report.ApprovalOf(v.Verdict)
 	switch {
-	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]), v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
+	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
+		return a
+	case v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
+		a.Partial = gate.Names(v.counted())
 		return a
 	case v.Open:
 		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
