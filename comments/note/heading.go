@@ -383,8 +383,8 @@ func notices(in Input) []string {
 // coverage counts the members with changes by what let them apply: the merges'
 // approvals, the gate of the commit, or a round or wave of theirs.
 func coverage(r report.Report) string {
-	if r.Status == report.Failed && len(r.Green.Cover) == 0 {
-		return "No plan was compared with the approvals."
+	if r.Status == report.PlanFailed && len(r.Green.Cover) == 0 {
+		return "Nothing was compared with the approvals. If the code is at fault, merge a fix or a revert."
 	}
 	var later tally
 	decided := map[string]bool{}

@@ -26,8 +26,8 @@ func TestTheCoverageLineNamesWhatCovers(t *testing.T) {
 	if got := coverage(r); !strings.HasSuffix(got, "covered by earlier approvals.") {
 		t.Errorf("with an earlier gate: %s", got)
 	}
-	r.Status, r.Green.Cover = report.Failed, nil
-	if got := coverage(r); got != "No plan was compared with the approvals." {
+	r.Status, r.Green.Cover = report.PlanFailed, nil
+	if got := coverage(r); !strings.HasSuffix(got, "merge a fix or a revert.") {
 		t.Errorf("after a failed plan: %s", got)
 	}
 }
