@@ -30,10 +30,14 @@ func TestAWrongDigestGetsTheCurrentLine(t *testing.T) {
 	for _, name := range []string{"pr-apply", project.RoundGate("pr-apply", 2), project.WaveGate("release", 2)} {
 		_, err := gating.ManualGates{Stage: e.inner(), Site: e.site(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Ask(t.Context())
 		e.check(err)
+		want := report.Line{Op: a.Op, Gate: name, Digest: a.Report.Digest, Env: "prod"}
+		if name == a.Report.Gate { // the others were asked without a plan
+			want.Sources = a.Report.Line().Sources
+		}
 		for _, op := range []string{"pr-1", a.Op} {
 			said := approve(op, name, wrong)
 			e.contains(said, "another plan waits")
-			e.contains(said, report.CommandLine(a.Op, name, a.Report.Digest, "", false))
+			e.contains(said, want.Command())
 		}
 	}
 	e.contains(approve("pr-1", "release-wave-3", wrong), "no apply waits")

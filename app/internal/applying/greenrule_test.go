@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -18,6 +19,7 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	t.Parallel()
 	const one, two = "1111111111111111111111111111111111111111", "2222222222222222222222222222222222222222"
 	a := &Apply{Merges: []record.Merge{{Commit: one, Authors: []string{"github:bob"}}}}
+	a.Set = &planning.PlanSet{}
 	a.Report.Green = &report.Green{Commit: two, Merges: []report.Merge{{Commit: two}, {Commit: one}}}
 	if rule := a.greenRule(); rule != nil {
 		t.Errorf("without the review rule there is one: %+v", rule)
