@@ -42,6 +42,7 @@ type estate struct {
 	tip     string
 	said    []string
 	cancel  *runctl.Signal // of the running apply
+	earlier *Apply         // what a server would pass to the next apply
 }
 
 const (
@@ -182,7 +183,7 @@ func (e *estate) applyAt(commit string) *Apply {
 	e.t.Helper()
 	e.git("update-ref", "refs/tags/ci/green/"+commit, commit)
 	e.cancel = runctl.NewSignal(e.t.Context())
-	a, err := e.Apply(runctl.With(e.t.Context(), runctl.Options{Cancel: e.cancel}), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, ReadComments: true})
+	a, err := e.Apply(runctl.With(e.t.Context(), runctl.Options{Cancel: e.cancel}), ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, ReadComments: true, Earlier: e.earlier})
 	e.check(err)
 	return a
 }

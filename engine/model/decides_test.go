@@ -17,8 +17,12 @@ import (
 // waits for a value, and under a wave gate every later wave, is kept for a pass of its
 // own.
 func (w *world) mainPass(next *row, n *note, handed *resume.Record) *pass {
-	p := w.taken(next, n, handed)
-	if p == nil {
+	var p *pass
+	if w.gated && !w.mainStands(next) && !everything(cover.Decide(nil, n.side, n.nothing()), cover.NothingToDo) {
+		if w.opens(n, n.digest) { // only the green gate replaces an approval of the first wave
+			p, next.covered = w.pass(n, n.digest, n, nil), nil
+		}
+	} else if p = w.taken(next, n, handed); p == nil {
 		p = w.allowed(next, n)
 	}
 	if p == nil {
@@ -114,7 +118,7 @@ func (w *world) covering(of *row, c cover.Report) []resume.Merge {
 	for _, m := range w.carried(of.commit) {
 		merge := resume.Merge{PR: m.PR, Op: m.Op, Gate: m.Gate, Digest: m.Digest}
 		for _, v := range c.Members {
-			if v.By != nil && v.By.Op == m.Op {
+			if v.By != nil && v.By.Op == m.Op || v.CodeBy != nil && v.CodeBy.Op == m.Op {
 				merge.Members = append(merge.Members, v.Member)
 			}
 		}

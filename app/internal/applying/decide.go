@@ -28,6 +28,9 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if a.OnlyWave > 1 {
 		return resumeAtWave(ctx, st, in, a, snap)
 	}
+	if asked, err := askAgain(ctx, st, in, t, a, snap); asked || err != nil {
+		return err
+	}
 	taken, unused, err := tryResume(ctx, st, in, t, a, snap, merges)
 	if taken || err != nil {
 		return err

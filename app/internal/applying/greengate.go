@@ -35,6 +35,7 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 		return err
 	}
 	a.allow(record.ViaGate, nil)
+	a.Before.Covering = nil // this approval is for all that remains
 	a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest, Sources: out.Basis.Sources}}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -151,6 +152,26 @@ func checkMainPass(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	return checkApprovals(ctx, st, site, snap, a, a.mainGates(), a.Set, func(merge string) bool {
 		return len(a.Covering[merge]) > 0 || slices.Contains(a.Before.Covering, merge)
 	})
+}
+
+// askAgain decides the green gate for all that remains, if an earlier run applied the first wave under
+// an approval that is no longer valid. Nothing else would unblock the later waves.
+func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot) (asked bool, err error) {
+	covered := cover.Decide(nil, a.Set.Side(), a.Set.NotRun())
+	if !a.gated() || a.Release != nil || allNothing(covered) {
+		return false, nil
+	}
+	reason, err := checkMainPass(ctx, st, in.Site, snap, a)
+	if err != nil || reason == "" {
+		return false, err
+	}
+	for i, v := range covered.Members {
+		if v.Status == cover.Uncovered {
+			covered.Members[i].Code, covered.Members[i].Reason = cover.CodeInvalid, reason
+		}
+	}
+	a.Report.Green.Cover = coverRows(covered)
+	return true, decideGate(ctx, st, in, t, a, covered)
 }
 
 // mainGates are the green gates that the main pass applied under, in this apply or

@@ -22,6 +22,7 @@ var overlapping = []mutant{
 	{name: "a revoked plan without changes approves code", function: "decideMember", old: `m.objection(now.Member.Member).Status == "" &&`, new: "", killers: "./engine/cover"},
 	{name: "a plan without changes approves any code", function: "decideMember", old: " && m.approvesSource(then, now)", new: "", killers: "./engine/cover"},
 	{name: "a plan without changes hides older ones", function: "decideMember", old: "!m.AtGate && !then.idle()", new: "!m.AtGate", killers: "./engine/cover"},
+	{name: "a revoked first wave is never asked for again", function: "askAgain", old: `reason == ""`, new: `reason != "never"`, killers: "./app/usecase", run: "TestAGreenGateReplaces"},
 	{name: "a hold is ignored", function: "judge", old: `why != ""`, new: "false", killers: "./engine/cover"},
 	{name: "an author approves an included merge", function: "objection", old: "len(outsiders) < max(1, m.Quorum)", new: "len(outsiders) < 0", killers: "./engine/cover"},
 	{name: "a late push rides on the approval", function: "pushedLate", old: "lists.Without(files, lists.Without(files, differing))", new: "lists.Without(differing, differing)", killers: "./app/usecase", run: overlaps},
