@@ -108,6 +108,9 @@ func (w *world) seen(name string, e effect) bool {
 		}
 		own := saw.source
 		saw.source = w.approvedSince(a.note, name, e.source)
+		if w.approvedIdle(name, e.source) {
+			saw.source = e.source
+		}
 		if w.hides[name] && saw.source.hidden != e.source.hidden {
 			continue
 		}
@@ -121,6 +124,17 @@ func (w *world) seen(name string, e effect) bool {
 			if w.hides[name] && own.hidden != e.source.hidden {
 				count.carried.Add(1)
 			}
+			return true
+		}
+	}
+	return false
+}
+
+// approvedIdle reports whether a valid approval of prod had exactly this code of a member, in a plan
+// without changes. That approves the code, and no effect.
+func (w *world) approvedIdle(name string, code source) bool {
+	for _, a := range w.acts {
+		if saw, there := a.note.effects[name]; there && !a.revoked && a.note.env == prod && saw.source == code && !saw.hole && len(saw.writes) == 0 {
 			return true
 		}
 	}
