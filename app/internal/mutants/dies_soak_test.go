@@ -46,6 +46,9 @@ func (m mutant) dies(t *testing.T) {
 	if m.drawn(t) {
 		args = append(args, "-rapid.nofailfile", "-rapid.shrinktime=1ms") // nobody reads what kills a mutant
 	}
+	if m.killers == "./engine/model" {
+		args = append(args, "-rapid.checks=100000") // some mutants survive the usual number by chance
+	}
 	if m.killers == "./app/internal/e2e/soundness" {
 		args = append(args, "-patience=2m") // many times what it takes where nothing waits in vain
 	}

@@ -229,7 +229,7 @@ func TestAMovedInputHoldsAWholeGroupBack(t *testing.T) {
 	pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": both + "# two\n"})
 	w.approved(pr)
 	merge := w.merged(pr, "merge")
-	planned := w.tool.at(t, "show", "end")
+	planned := w.tool.at(t, "plan", "end") // a show may still be that of the pull request's text plan
 	w.green(merge)
 	planned.wait(w.ctx)
 	if err := os.WriteFile(w.StateFile("dns"), []byte(dnsState("there")), 0o600); err != nil {
