@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -24,10 +25,7 @@ func includes(a report.Approval, quorum int) []string {
 	}
 	lines := []string{"This plan includes merges that are not applied yet: " + mergeList(merges) + "."}
 	for _, m := range merges[:min(len(merges), shownMerges)] {
-		outsiders := slices.DeleteFunc(slices.Concat(a.ApprovedBy, a.Partial), func(approver string) bool {
-			return slices.ContainsFunc(m.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
-		})
-		if len(m.Authors) > 0 && len(outsiders) < max(1, quorum) {
+		if len(m.Authors) > 0 && !(cover.Included{Authors: m.Authors}).ApprovedBy(slices.Concat(a.ApprovedBy, a.Partial), quorum) {
 			lines = append(lines, mergeName(m)+" needs an approver of this plan who did not write it: not "+nameList(handles(m.Authors), 10)+".")
 		}
 	}

@@ -32,8 +32,8 @@ type Merge struct {
 	History map[string]History
 	// Held says by member why an apply was stopped after this approval was given.
 	Held map[string]string
-	// Includes are the merges in this plan that have no valid approval of their own. Each needs
-	// Quorum of the Approvers, and at least one, not to be among its authors.
+	// Includes are the merges in this plan that have no valid approval of their own. Each must
+	// be approved by a Quorum of the Approvers.
 	Includes  []Included
 	Approvers []string
 	Quorum    int
@@ -50,6 +50,14 @@ type Included struct {
 // Changed reports whether the merge changed a member.
 func (i Included) Changed(member string) bool {
 	return i.Members == nil || slices.Contains(i.Members, member)
+}
+
+// ApprovedBy reports whether a quorum of the approvers, and at least one, did not write the merge.
+func (i Included) ApprovedBy(approvers []string, quorum int) bool {
+	outsiders := slices.DeleteFunc(slices.Clone(approvers), func(approver string) bool {
+		return slices.ContainsFunc(i.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
+	})
+	return len(outsiders) >= max(1, quorum)
 }
 
 // Name identifies the approval in messages.
@@ -151,10 +159,7 @@ func (m *Merge) objection(member string) Verdict {
 		return refuse(CodeInvalid, "the approval of "+m.Name()+" does not count: "+cmp.Or(m.Invalid, "it was revoked"))
 	}
 	for _, other := range m.Includes {
-		outsiders := slices.DeleteFunc(slices.Clone(m.Approvers), func(approver string) bool {
-			return slices.ContainsFunc(other.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
-		})
-		if other.Changed(member) && len(outsiders) < max(1, m.Quorum) {
+		if other.Changed(member) && !other.ApprovedBy(m.Approvers, m.Quorum) {
 			return refuse(CodeAuthor, fmt.Sprintf("the plan includes %s, which has no valid approval and needs one from someone who did not write it: not %s", other.Name, strings.Join(other.Authors, ", ")))
 		}
 	}

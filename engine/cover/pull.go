@@ -40,7 +40,7 @@ func (h History) downloads(now memberPlan) (all []terraform.Download) {
 		if o.Evidence != nil {
 			all = append(all, o.Evidence.Downloads...)
 		} else {
-			all = append(all, slices.DeleteFunc(slices.Clone(now.downloads()), func(d terraform.Download) bool { return !d.Pinned })...)
+			all = append(all, terraform.OnlyPinned(now.downloads())...)
 		}
 	}
 	return all

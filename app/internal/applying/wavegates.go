@@ -157,8 +157,11 @@ func checkMainPass(ctx context.Context, st *stage.Stage, site *repository.Site, 
 // askAgain decides the green gate for all that remains, if an earlier run applied the first wave under
 // an approval that is no longer valid. Nothing else would unblock the later waves.
 func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot) (asked bool, err error) {
+	if !a.gated() || a.Release != nil {
+		return false, nil
+	}
 	covered := cover.Decide(nil, a.Set.Side(), a.Set.NotRun())
-	if !a.gated() || a.Release != nil || allNothing(covered) {
+	if allNothing(covered) {
 		return false, nil
 	}
 	reason, err := checkMainPass(ctx, st, in.Site, snap, a)

@@ -10,6 +10,9 @@ func Without(names, these []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return slices.Contains(these, n) })
 }
 
+// Among returns the names that are also in these.
+func Among(names, these []string) []string { return Without(names, Without(names, these)) }
+
 // Union appends the items of more that names lacks.
 func Union(names, more []string) []string {
 	for _, name := range more {

@@ -107,7 +107,7 @@ func PullRule(ctx context.Context, change engine.Change, base string, q PullQues
 	}
 	barred, wider := unapproved[0].Authors, *rule
 	for _, in := range unapproved {
-		barred = lists.Without(barred, lists.Without(barred, in.Authors))
+		barred = lists.Among(barred, in.Authors)
 	}
 	wider.Authors = slices.Concat(rule.Authors, barred)
 	return &wider, nil

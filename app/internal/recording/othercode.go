@@ -102,7 +102,7 @@ func (t *tracer) pushedLate(ctx context.Context, change baseChange, approval gat
 		return files, err
 	}
 	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.to)
-	return lists.Without(files, lists.Without(files, differing)), err
+	return lists.Among(files, differing), err
 }
 
 // vouches reports whether an approval is valid, and its plan at a commit had the files as inputs.

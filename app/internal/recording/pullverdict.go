@@ -163,7 +163,7 @@ func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool
 
 // onlyPinned drops the downloads that the approved commit does not determine.
 func onlyPinned(_ string, all []terraform.Download) []terraform.Download {
-	return slices.DeleteFunc(slices.Clone(all), func(d terraform.Download) bool { return !d.Pinned })
+	return terraform.OnlyPinned(all)
 }
 
 // atApprovedHead gives a plan the sources that the approved head has, or none.

@@ -18,6 +18,11 @@ type Download struct {
 	Pinned bool `json:"pinned,omitempty"`
 }
 
+// OnlyPinned returns the downloads that a commit determines.
+func OnlyPinned(all []Download) []Download {
+	return slices.DeleteFunc(slices.Clone(all), func(d Download) bool { return !d.Pinned })
+}
+
 // Unpinned names the downloads that can change without a commit. e may be nil.
 func (e *Evidence) Unpinned() (names []string) {
 	if e == nil {

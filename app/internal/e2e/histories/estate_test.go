@@ -66,7 +66,7 @@ resource "terraform_data" "ssh" {
 }
 `, "1", "2"),
 	"script": {"scripts/migrate.sh", nil, each("echo script %s >>$WORLD/ran; test ! -e $WORLD/fail-job\n", "0", "1", "2", "3")},
-	"owner":  {"shared/owner.txt", []string{"db", "job"}, []string{"ops", "platform", "security"}},
+	"owner":  {"common/owner.txt", []string{"db", "job"}, []string{"ops", "platform", "security"}},
 	"readme": {"README.md", nil, []string{"one\n", "two\n", "three\n", "four\n"}},
 }
 
@@ -82,7 +82,7 @@ resource "terraform_data" "setup" {
 `, "0", "1", "2")
 
 const ownerResource = `resource "terraform_data" "owner" {
-  input = file("${path.module}/../shared/owner.txt")
+  input = file("${path.module}/../common/owner.txt")
 }
 `
 
