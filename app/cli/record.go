@@ -14,7 +14,7 @@ import (
 type RecordOptions struct {
 	CommonOptions
 
-	Base string `env:"BASE_SHA" placeholder:"REF" help:"Tip of the branch before the push. The first recording starts after it."`
+	Base string `env:"BASE_SHA" placeholder:"REF" help:"Tip of the branch before the push. The first recording starts after it, or after the previous green commit if that is older."`
 
 	RequireReview bool `help:"Count only approvers who reviewed the pull request and did not write it. Needs --forge."`
 	OnlyProject   bool `help:"Record merges only for the project in the working directory, not for all workspace members."`

@@ -105,3 +105,48 @@ type ended struct {
 func (e ended) NewestRun(context.Context, engine.Repo, string, string) (KeptRun, bool, error) {
 	return e.run, true, nil
 }
+
+// queued lists the branch jobs that were queued.
+type queued struct {
+	Next
+
+	jobs []string
+}
+
+func (q *queued) QueueRecord(context.Context, engine.Repo, string, string) error {
+	q.jobs = append(q.jobs, "record")
+	return nil
+}
+
+func (q *queued) QueueTick(context.Context, engine.Repo, string) error {
+	q.jobs = append(q.jobs, "tick")
+	return nil
+}
+
+func TestNoTagBeforeTheFirstRecording(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	first := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": gittest.Text(appliesGreen)}})
+	for _, want := range []string{"record", "record tick"} {
+		tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text(want)}})
+		next := &queued{}
+		s := &Settler{Stage: &usecase.Stage{Now: time.Now, DefaultEnv: "prod"}, Facts: noRuns{}, Next: next, Poster: &Poster{Posts: unsaid{}}}
+		if _, err := s.SettleBranch(t.Context(), cloned(t, remote), "main"); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(next.jobs, " "); got != want {
+			t.Errorf("queued %q, want %q", got, want)
+		}
+		keepMerge(t, remote, tip, first)
+	}
+}
+
+type noRuns struct{ Facts }
+
+func (noRuns) NewestRun(context.Context, engine.Repo, string, string) (KeptRun, bool, error) {
+	return KeptRun{}, false, nil
+}
+
+func (noRuns) RunCarrying(context.Context, engine.Repo, string, string, string) (KeptRun, bool, error) {
+	return KeptRun{}, false, nil
+}

@@ -399,13 +399,24 @@ func (s *Settler) SettleBranch(ctx context.Context, site *usecase.Site, branch s
 	}
 	if g := b.Green; g != nil && g.Branch == branch {
 		if b.Bot == nil || b.Bot.Tick {
-			if err := s.Next.QueueTick(ctx, site.Repo, branch); err != nil {
+			if err := s.tick(ctx, site, snap, b, branch, held); err != nil {
 				return true, err
 			}
 		}
 		return true, errors.Join(s.settleApplies(ctx, site, branch, onServer(places), held), s.settleJobs(ctx, site, tip, places))
 	}
 	return true, nil
+}
+
+// tick queues the tagging of green commits, but not before an environment's first recording. That
+// starts after the previous green commit, so a new tag would hide merges from it.
+func (s *Settler) tick(ctx context.Context, site *usecase.Site, snap *ledger.Snapshot, b usecase.Bound, branch string, held map[string][]git.Commit) error {
+	for env := range held {
+		if begun, err := recording.Begun(snap, b, project.Env{Name: env}); err != nil || !begun {
+			return err
+		}
+	}
+	return s.Next.QueueTick(ctx, site.Repo, branch)
 }
 
 // settleRecords queues the record of what is not recorded yet. It gives the

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -32,7 +33,7 @@ func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env pr
 		if err != nil || met {
 			return due, err
 		}
-		begun, err := anyRecorded(snap, b, env)
+		begun, err := Begun(snap, b, env)
 		if err != nil {
 			return nil, err
 		}
@@ -64,8 +65,8 @@ func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, l
 	return nil, false, nil
 }
 
-// anyRecorded reports whether an environment has any merge record.
-func anyRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, error) {
+// Begun reports whether an environment has any merge record.
+func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, error) {
 	for _, member := range repository.MembersOf(b) {
 		held, err := snap.List(path.Dir(path.Dir(record.MergePath(project.LedgerPrefix(member), env.Name, strings.Repeat("0", 40)))))
 		if err != nil || len(held) > 0 {
@@ -75,12 +76,19 @@ func anyRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bo
 	return false, nil
 }
 
-// beginning lists the commits of the first recording: the newest, or those after Since, plus older
-// merges of pull requests that have a gate. No approval can cover any other.
+// beginning lists the commits of the first recording: those after the previous green commit or after
+// Since, whichever is older, plus older merges of pull requests that have a gate. The first apply
+// starts where the records do, so it would lose a merge that is left out here.
 func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
-	newest := 1
-	if at := slices.IndexFunc(line, func(c git.Commit) bool { return c.SHA == in.Since }); at >= 0 {
-		newest = at
+	tags, err := in.Site.GreenTags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	commits := repository.SHAs(line)
+	previous, _ := green.Last(commits[1:], tags)
+	newest := max(slices.Index(commits, previous), slices.Index(commits, in.Since))
+	if newest < 0 {
+		newest = 1
 	}
 	gates, err := pullGates(snap, b)
 	if err != nil {

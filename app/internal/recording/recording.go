@@ -65,7 +65,7 @@ type RecordInput struct {
 	Member     string
 	// ReadComments records approve and revoke comments first, where no server does.
 	ReadComments bool
-	// Since is the commit after which the first recording starts; "" records only the newest commit.
+	// Since is the commit after which the first recording starts, unless the previous green commit is older.
 	Since string
 	// ServerOnly skips the environments that run in CI.
 	ServerOnly bool

@@ -19,6 +19,7 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"revocation during an apply":         52,
 		"cancelled apply resumed":            51,
 		"round that nobody can approve":      65,
+		"merge before the first recording":   1798271841,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
