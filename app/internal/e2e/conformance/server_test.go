@@ -15,6 +15,7 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
@@ -89,7 +90,7 @@ func (s *server) configure(t testing.TB, h *host, more setup) string {
 	}
 	c := map[string]any{
 		"listen": "127.0.0.1:0", "externalUrl": "http://chant.test", "stateDir": filepath.Join(s.dir, "server"),
-		"terraform": cmp.Or(more.terraform, newPlanner(t, s.dir, testenv.Planner(t))), "writablePaths": []string{state}, "isolation": "none",
+		"terraform": cmp.Or(more.terraform, stagetest.StandIn(t, s.dir, testenv.Planner(t))), "writablePaths": []string{state}, "isolation": "none",
 		"sweepInterval": "24h", "logLevel": "debug", "workers": 4,
 	}
 	for _, d := range dialects() {

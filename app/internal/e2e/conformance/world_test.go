@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -114,7 +115,7 @@ func (w *world) files(p policy) map[string]string {
 	}
 	files[mainTF] = root("first")
 	if p.real {
-		files["roots/app/"+realMarker] = ""
+		files["roots/app/"+stagetest.RealMarker] = ""
 	}
 	return files
 }

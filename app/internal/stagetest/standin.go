@@ -1,4 +1,4 @@
-package conformance_test
+package stagetest
 
 import (
 	"os"
@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// realMarker in a root has it planned by terraform itself.
-const realMarker = "planned-by-terraform"
+// RealMarker in a root has it planned by terraform itself.
+const RealMarker = "planned-by-terraform"
 
 // standIn answers as terraform does for a root with one terraform_data.service
 // whose input is a literal. Its state and its plans hold inputs alone, quoted as
@@ -16,7 +16,7 @@ const realMarker = "planned-by-terraform"
 // thousand times.
 const standIn = `#!/bin/sh
 set -eu
-if [ -e '` + realMarker + `' ]; then exec 'REAL' "$@"; fi
+if [ -e '` + RealMarker + `' ]; then exec 'REAL' "$@"; fi
 
 state() { sed -n 's/.*"path":"\([^"]*\)".*/\1/p' .terraform/terraform.tfstate; }
 quoted() { sed -n 's/^  input = \(".*"\)$/\1/p' main.tf; }
@@ -49,6 +49,7 @@ apply)
 	paused "$(state).apply"
 	{ read -r from; read -r to; } <"$last"
 	echo "$to" >>"$(state).applies"
+	if [ -e "$(state).fail" ]; then echo 'Error: quota exceeded' >&2; exit 1; fi
 	if [ "$(cat "$(state)")" != "$from" ]; then echo 'Error: Saved plan is stale' >&2; exit 1; fi
 	printf '%s' "$to" >"$(state)"
 	;;
@@ -73,12 +74,13 @@ show)
 esac
 `
 
-// newPlanner writes the program a server runs as terraform.
-func newPlanner(t testing.TB, dir, terraform string) string {
+// StandIn writes the stand-in for terraform into dir, and returns its path. Beside a state file,
+// the suffixes .plan and .apply pause those commands, and .fail fails an apply.
+func StandIn(t testing.TB, dir, terraform string) string {
 	t.Helper()
 	path := filepath.Join(dir, "terraform")
 	script := strings.Replace(standIn, "REAL", terraform, 1)
-	if err := os.WriteFile(path, []byte(script), 0o755); err != nil {
+	if err := os.WriteFile(path, []byte(script), 0o755); err != nil { //nolint:gosec // it is a program
 		t.Fatal(err)
 	}
 	return path

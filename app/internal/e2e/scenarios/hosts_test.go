@@ -1,0 +1,109 @@
+package scenarios_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/chant-bot/chant/app"
+	"github.com/chant-bot/chant/app/cli"
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// hosts start a host, and return what it does after an event.
+var hosts = map[string]func(*world) func(event, *forgetest.Pull){"server": server, "job": jobs, "poller": poller}
+
+// server is driven by the forge's webhooks.
+func server(w *world) func(event, *forgetest.Pull) {
+	dir := w.t.TempDir()
+	settings := fmt.Sprintf(`{listen: "127.0.0.1:0", externalUrl: "http://chant.test", stateDir: %q, terraform: %q, writablePaths: [%q],
+		isolation: none, sweepInterval: 24h, repositories: [%q], github: {token: %q, webUrl: %q, apiUrl: %q, webhookSecrets: [secret]}}`,
+		filepath.Join(dir, "state"), w.terraform, w.dir, strings.TrimPrefix(w.forge.URL(), "http://")+"/acme/infra", w.token, w.forge.URL(), strings.TrimSuffix(w.forge.APIURL(), "/"))
+	file := filepath.Join(dir, "chant.yaml")
+	w.check(os.WriteFile(file, []byte(settings), 0o600))
+	log := slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	s := forgetest.Must(app.New(w.t.Context(), forgetest.Must(config.Load(config.Source{Path: file})), "test", log))
+	address, done := make(chan string), make(chan error, 1)
+	go func() { done <- s.Run(w.t.Context(), func(listening string) { address <- listening }) }()
+	select {
+	case listening := <-address:
+		w.forge.Deliver("http://"+listening+"/webhooks/github", "secret")
+	case err := <-done:
+		w.t.Fatal(err)
+	}
+	w.t.Cleanup(func() { w.check(<-done) })
+	return func(event, *forgetest.Pull) {}
+}
+
+// jobs runs the jobs of a generated pipeline for each environment.
+func jobs(w *world) func(event, *forgetest.Pull) {
+	c := newCheckout(w)
+	return func(e event, p *forgetest.Pull) {
+		gittest.Run(w.t, c.dir, "fetch", "-q")
+		for _, env := range w.envs {
+			flags := " --forge github --env " + env
+			switch e {
+			case pushed:
+				run(c, cli.JobPlan, fmt.Sprintf("--base origin/main --pr %d --head %s", p.Number, p.Head())+flags+c.planner)
+			case merged:
+				run(c, cli.JobRecord, "--base "+c.recorded+flags+c.planner)
+				run(c, cli.Tick, "")
+				run(c, cli.JobApply, "--if-due"+flags+c.planner)
+			case commented:
+				w.check(os.WriteFile(c.outputs, nil, 0o600))
+				run(c, cli.JobComment, fmt.Sprint("--pr ", p.Number)+flags)
+				if string(forgetest.Must(os.ReadFile(c.outputs))) == "apply=true\n" {
+					run(c, cli.JobApply, flags+c.planner)
+				}
+			}
+		}
+		c.recorded = forgetest.Must(w.repo.Head("main"))
+	}
+}
+
+// poller polls once for each environment.
+func poller(w *world) func(event, *forgetest.Pull) {
+	c := newCheckout(w)
+	return func(event, *forgetest.Pull) {
+		for _, env := range w.envs {
+			run(c, cli.CIServe, "--once --apply-on-merge --forge github --env "+env+c.planner)
+		}
+	}
+}
+
+type checkout struct {
+	*world
+
+	dir, outputs, planner, recorded string
+}
+
+func newCheckout(w *world) *checkout {
+	c := &checkout{world: w, dir: w.t.TempDir(), outputs: filepath.Join(w.dir, "outputs"), planner: " --isolation none --terraform " + w.terraform + " --writable " + w.dir}
+	remote := forgetest.Must(url.Parse(w.repo.GitURL()))
+	remote.User = url.UserPassword("robot", w.token)
+	gittest.Run(w.t, c.dir, "clone", "-q", remote.String(), ".")
+	return c
+}
+
+// run runs a command. A stage may wait or fail, but only with a report.
+func run[Options any](c *checkout, command func(context.Context, *cli.Host, Options) error, flags string) {
+	c.t.Helper()
+	var o Options
+	forgetest.Must(kong.Must(&o).Parse(strings.Fields(flags)))
+	h := &cli.Host{Stdout: c.t.Output(), Stderr: c.t.Output(), Dir: c.dir, Now: c.forge.Now, Environ: append(gittest.Env(c.dir),
+		"CHANT_FORGE_TOKEN="+c.token, "GITHUB_REPOSITORY=acme/infra", "GITHUB_API_URL="+c.forge.APIURL(), "GITHUB_SERVER_URL="+c.forge.URL(), "GITHUB_OUTPUT="+c.outputs,
+	)}
+	err := command(c.t.Context(), h, o)
+	if exit, ok := errors.AsType[*cli.ExitError](err); !ok || exit.Err != nil {
+		c.check(err)
+	}
+}

@@ -1,0 +1,146 @@
+// Package scenarios_test runs one table of histories against the server, CI jobs and the poller.
+// Everything is in this process but git and a stand-in for Terraform.
+package scenarios_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+func TestMain(m *testing.M) {
+	exec.SupervisorMain(os.Args)
+	os.Exit(m.Run())
+}
+
+// result is what a person sees of a command: a reaction, and part of the reply.
+type result struct{ reaction, reply string }
+
+func counted(reply string) result { return result{"+1", reply} }
+func refused(reply string) result { return result{"confused", reply} }
+
+// The intended differences between the hosts. Every other expectation holds for all of them.
+var (
+	// Only the server and the poller can start a plan.
+	planAgain = map[string]result{"server": counted(""), "poller": counted("Planning"), "job": refused("re-run the plan job")}
+	// Only the server can reach a job that is running.
+	cancel = map[string]result{"server": counted("Nothing to cancel"), "poller": refused("Cancel the job there"), "job": refused("Cancel the job there")}
+	// Only the server stores earlier plans.
+	earlierPlan = map[string]result{"server": refused("an earlier plan"), "poller": refused("no plan here has"), "job": refused("no plan here has")}
+	// Without a database, a reply is the record that a request was handled.
+	applyAgain = map[string]result{"server": counted(""), "poller": counted("will run again"), "job": counted("will run again")}
+)
+
+var (
+	planFlag    = regexp.MustCompile(`--plan \S+`)
+	sourcesFlag = regexp.MustCompile(`--sources \S+`)
+	greenOp     = regexp.MustCompile(`green-\w+`)
+	otherHash   = "jcs1-sha256:" + strings.Repeat("1", 64)
+)
+
+var scenarios = []struct {
+	name string
+	envs []string // name and further fields of each environment
+	play func(w *world)
+}{
+	{"commands on an open pull request", []string{`"prod", "blockMerge": true, "requireReview": true`}, func(w *world) {
+		p := w.propose("a", "second")
+		earlier := w.line(p, "prod", "pr-1")
+		forgetest.Must(p.Push(root("a", "third"), w.forge.User("bob")))
+		w.pushed(p)
+		w.status(p, "chant/plan", "pending", "waits for approval")
+		line := w.line(p, "prod", "pr-1")
+		quotedNote := w.write("alice", p, "<!-- chant-pr:other -->\n"+line)
+		w.say(p, []remark{
+			{"reader", line, refused("write permission")},
+			{"bob", line, refused("wrote part of this change")},
+			{"alice", line, refused("approving review")},
+			{"alice", earlier, earlierPlan[w.host]},
+			{"alice", "chant approve", refused(line)},
+			{"alice", strings.Replace(line, "pr-1", "pr-9", 1), refused(line)},
+			{"alice", planFlag.ReplaceAllString(line, "--plan "+otherHash), refused(line)},
+			{"alice", sourcesFlag.ReplaceAllString(line, "--sources "+otherHash), refused(line)},
+			{"alice", "> " + line, refused("Not run")},
+			{"alice", "chant revoke pr-1 pr-aply", refused("no such gate")},
+			{"alice", "chant unlock", refused("administrators")},
+			{"robot-admin", "chant unlock", counted("")},
+			{"alice", "chant cancel", cancel[w.host]},
+			{"reader", "chant help", counted("chant revoke [<op> <gate>]")},
+			{"reader", "chant explain", counted("waits for")},
+		}...)
+		w.ignored(p, quotedNote)
+
+		// The review does not revive the refused approval.
+		forgetest.Must(w.forge.As(w.forge.User("alice")).Review(p, "APPROVE", ""))
+		w.say(p, remark{"alice", "chant plan", planAgain[w.host]})
+		w.status(p, "chant/plan", "pending", "waits for approval")
+
+		w.say(p, remark{"alice", line, counted("")})
+		w.noted(p, "prod", ": approved by `alice`")
+		w.status(p, "chant/plan", "success", "planned: 1 member, 1 to change")
+		w.say(p, remark{"bob", "@chant revoke", counted("")})
+		w.noted(p, "prod", line)
+		w.status(p, "chant/plan", "pending", "waits for approval")
+	}},
+	{"an unapproved merge beside an approved one", []string{`"prod"`}, func(w *world) {
+		first, second := w.propose("a", "second"), w.propose("b", "second")
+		w.say(first, remark{"alice", w.line(first, "prod", "pr-1"), counted("")})
+		beforeMerge := w.line(second, "prod", "pr-2")
+		w.merge(first, second)
+		line := w.line(second, "prod", "green-")
+		w.status(second, "chant/apply", "pending", "1 of 2 members not covered")
+		w.noted(second, "prod", "Needs 1 from anyone")
+		w.holds("a", "first")
+
+		w.say(second, remark{"alice", beforeMerge, refused(line)})
+		w.say(second, remark{"alice", greenOp.ReplaceAllString(line, "pr-2"), counted("")})
+		for _, p := range []*forgetest.Pull{first, second} {
+			w.status(p, "chant/apply", "success", "applied")
+		}
+		w.holds("a", "second")
+		w.holds("b", "second")
+	}},
+	{"a failed apply waits for a person", []string{`"prod"`}, func(w *world) {
+		p := w.propose("a", "second")
+		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
+		repair := w.failApplies("a")
+		w.merge(p)
+		w.status(p, "chant/apply", "failure", "1 of 1 member failed")
+		w.noted(p, "prod", "It is not retried automatically")
+		repair()
+		w.say(p, remark{"reader", "chant apply", refused("write permission")})
+		w.holds("a", "first")
+
+		w.say(p, remark{"bob", "chant revoke", counted("")})
+		w.say(p, remark{"alice", "chant apply", applyAgain[w.host]})
+		w.say(p, remark{"alice", w.line(p, "prod", "green-"), counted("")})
+		w.status(p, "chant/apply", "success", "applied")
+		w.holds("a", "second")
+	}},
+	{"two environments with one digest", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, func(w *world) {
+		p := w.propose("a", "second")
+		line := w.line(p, "dev", "pr-1")
+		w.line(p, "prod", "pr-1")
+		w.say(p, remark{"alice", "chant approve " + planFlag.FindString(line), refused("more than one gate")}, remark{"alice", line, counted("")})
+		w.noted(p, "dev", ": approved by `alice`")
+		w.noted(p, "prod", ": waits for 1 approval")
+	}},
+}
+
+func TestScenarios(t *testing.T) {
+	t.Parallel()
+	for _, s := range scenarios {
+		for host, start := range hosts {
+			t.Run(s.name+"/"+host, func(t *testing.T) {
+				t.Parallel()
+				w := newWorld(t, host, s.envs)
+				w.react = start(w)
+				s.play(w)
+			})
+		}
+	}
+}
