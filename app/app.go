@@ -20,11 +20,12 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/jobs"
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/app/metrics"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/sql/store"
@@ -69,13 +70,13 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	if err := s.lookForGroups(ctx, drivers); err != nil {
 		return nil, err
 	}
-	stage := &usecase.Stage{
+	st := &stage.Stage{
 		Drivers: drivers, Credentials: credentials{c, where.listedAs}, Dir: filepath.Join(c.StateDir, "runs"),
 		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault,
 	}
-	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: stage, log: s.log, every: c.SweepInterval.Std()}
+	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}
 	notIsolated := s.wall == exec.WallNone
-	if s.jobs, err = s.wireJobs(where, kept, stage, notIsolated); err != nil {
+	if s.jobs, err = s.wireJobs(where, kept, st, notIsolated); err != nil {
 		return nil, err
 	}
 	s.inbox = store.NewInbox(s.db, s.jobs.Wake())
@@ -145,21 +146,18 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 	return where, where.recall(ctx)
 }
 
-func (s *Server) wireJobs(where *sites, kept *facts.Facts, stage *usecase.Stage, notIsolated bool) (*jobs.Jobs, error) {
+func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notIsolated bool) (*jobs.Jobs, error) {
 	j := &jobs.Jobs{
 		DB: s.db, Facts: kept, Subjects: store.NewSubjects(s.db), Comments: store.NewComments(s.db),
-		Deliveries: store.NewDeliveries(s.db), Repos: where.repos, Sites: where, Stage: stage,
-		Decode: s.forges.decode, SelfID: s.forges.self, RunsDir: stage.Dir, Log: s.log, Metrics: s.metrics,
+		Deliveries: store.NewDeliveries(s.db), Repos: where.repos, Sites: where,
+		Decode: s.forges.decode, SelfID: s.forges.self, RunsDir: st.Dir, Log: s.log, Metrics: s.metrics,
 		Retention: s.config.Deliveries.Retention.Std(),
 	}
-	j.Settler = &settle.Settler{
-		Stage: stage, Facts: kept, Next: j, Poster: &settle.Poster{Posts: kept, Warn: s.notTaken},
-		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Reviews: loggedAudit{kept, s.log},
+	j.Reconciler = &reconciling.Reconciler{
+		Stage: st, Store: kept, Queue: j, Requests: j, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
+		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Cache: &reconciling.Cache{},
 	}
-	kept.Started = j.Settler.ApplyStarted
-	j.Commander = &settle.Commander{
-		Settler: j.Settler, Requests: j, Audit: j.Settler.Reviews,
-	}
+	kept.Started = j.Reconciler.ApplyStarted
 	return j, j.Open(jobs.Config{
 		Settles: 8, Plans: max(2, s.config.Workers), Applies: max(2, s.config.Workers),
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),

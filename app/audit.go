@@ -5,18 +5,18 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine"
 )
 
 // loggedAudit also writes each approval and other command to the server's log.
 type loggedAudit struct {
-	trail settle.Audit
+	trail reconciling.Audit
 	log   *slog.Logger
 }
 
-// Audit implements settle.Audit.
-func (a loggedAudit) Audit(ctx context.Context, repo engine.Repo, row settle.AuditRow) error {
+// Audit implements reconciling.Audit.
+func (a loggedAudit) Audit(ctx context.Context, repo engine.Repo, row reconciling.AuditRow) error {
 	if err := a.trail.Audit(ctx, repo, row); err != nil {
 		return err
 	}

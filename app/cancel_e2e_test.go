@@ -13,7 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -85,7 +85,7 @@ func TestPlanIsCancelledByOperatorPushAndClose(t *testing.T) {
 	running()
 
 	c := must(t)(config.Load(config.Source{Path: must(t)(w.Config(anyPort)).(string)})).(*config.Config)
-	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], settle.CancelFilter{Number: pr.Number}, "operator:root"))
+	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], reconciling.CancelFilter{Number: pr.Number}, "operator:root"))
 	w.awaitStatus(pr.Head(), "chant/plan", "failure", "cancelled by operator:root; push, or comment `chant plan`")
 	w.idle()
 	w.awaitAnswer(pr, w.said(pr, "chant cancel"), "Nothing to cancel")

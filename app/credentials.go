@@ -9,7 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/dotenv"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
@@ -25,12 +25,12 @@ type credentials struct {
 // mintTimeout bounds a command that makes credentials.
 const mintTimeout = time.Minute
 
-// For implements usecase.Credentials.
-func (c credentials) For(ctx context.Context, repo engine.Repo, env string, kind usecase.CredentialKind) ([]string, error) {
+// For implements stage.Credentials.
+func (c credentials) For(ctx context.Context, repo engine.Repo, env string, kind stage.CredentialKind) ([]string, error) {
 	listed, _ := c.listedAs(repo)
 	sets := c.config.CredentialsOf(listed, env)
 	set := sets.Plan
-	if kind == usecase.ForApply {
+	if kind == stage.ForApply {
 		set = sets.Apply
 	}
 	switch {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -16,6 +15,6 @@ func (c credentials) StoredForApply(ctx context.Context, repo engine.Repo, env s
 	if len(c.config.CredentialsOf(listed, env).Apply.Command) > 0 {
 		return nil
 	}
-	pairs, _ := c.For(ctx, repo, env, usecase.ForApply) // the apply reports a failure
+	pairs, _ := c.For(ctx, repo, env, stage.ForApply) // the apply reports a failure
 	return pairs
 }

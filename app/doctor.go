@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/doctor"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
@@ -44,7 +44,7 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
 		Credentials: credentials{c, where.listedAs}, Wait: o.Wait, Progress: o.Progress,
 		Planner: func(binary string) terraform.Config {
-			return planners.settings(engine.Repo{}, "", binary, usecase.ForPlan)
+			return planners.settings(engine.Repo{}, "", binary, stage.ForPlan)
 		},
 	}
 	if d.DB, d.DBErr = openExisting(ctx, c); d.DBErr == nil {

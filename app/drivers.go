@@ -10,7 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/driverpool"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
@@ -25,14 +25,14 @@ type drivers struct {
 	driverpool.Pool
 	config *config.Config
 	wall   exec.Wall
-	pools  map[usecase.CredentialKind]*exec.Pool
+	pools  map[stage.CredentialKind]*exec.Pool
 }
 
 func newDrivers(c *config.Config, wall exec.Wall) *drivers {
 	d := &drivers{
 		config: c, wall: wall,
-		pools: map[usecase.CredentialKind]*exec.Pool{
-			usecase.ForPlan: exec.NewPool(c.Workers), usecase.ForApply: exec.NewPool(c.Workers),
+		pools: map[stage.CredentialKind]*exec.Pool{
+			stage.ForPlan: exec.NewPool(c.Workers), stage.ForApply: exec.NewPool(c.Workers),
 		},
 	}
 	d.Settings, d.Key, d.Hint = d.settings, d.groupKey, " on the machine that plans; install it there, or have the project name another"
@@ -43,7 +43,7 @@ func newDrivers(c *config.Config, wall exec.Wall) *drivers {
 const noTerraform = "none"
 
 // For returns a Terraform driver, unless the server has no Terraform.
-func (d *drivers) For(repo engine.Repo, env, binary string, kind usecase.CredentialKind) (usecase.Driver, error) {
+func (d *drivers) For(repo engine.Repo, env, binary string, kind stage.CredentialKind) (stage.Driver, error) {
 	if d.config.Terraform == noTerraform {
 		return nil, engine.Tell(fmt.Errorf(`the server has the setting terraform: none; change it, or set "execution": "ci" for %s`, env))
 	}
@@ -94,7 +94,7 @@ func (d *drivers) unendedGroups() ([]engine.UnendedGroup, error) {
 
 func (d *drivers) locksDir() string { return filepath.Join(d.config.StateDir, "locks") }
 
-func (d *drivers) settings(repo engine.Repo, env, binary string, kind usecase.CredentialKind) terraform.Config {
+func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.CredentialKind) terraform.Config {
 	// A project that names a fork gets it from PATH; any other gets the configured binary.
 	if binary == "" || binary == "terraform" || strings.HasPrefix(filepath.Base(d.config.Terraform), binary) {
 		binary = d.config.Terraform
@@ -116,6 +116,6 @@ func (d *drivers) settings(repo engine.Repo, env, binary string, kind usecase.Cr
 // cacheDir keeps the providers that inits downloaded, apart for every repository
 // and env, and for what plans and what applies: what the code of a pull request
 // made an init download is never what an apply runs.
-func (d *drivers) cacheDir(repo engine.Repo, env string, kind usecase.CredentialKind) string {
+func (d *drivers) cacheDir(repo engine.Repo, env string, kind stage.CredentialKind) string {
 	return filepath.Join(d.config.StateDir, "providers", dirName(repo.Key()), url.PathEscape(env)+"-"+string(kind))
 }

@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/recovery"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
@@ -24,7 +25,7 @@ type groupEnder struct {
 	drivers *drivers
 	sites   *sites
 	facts   *facts.Facts
-	stage   *usecase.Stage
+	stage   *stage.Stage
 	log     *slog.Logger
 	every   time.Duration
 }
@@ -60,9 +61,9 @@ func (g *groupEnder) endAll(ctx context.Context) error {
 		return err
 	}
 	var errs []error
-	done := map[usecase.LeftGroup]bool{}
+	done := map[recovery.LeftGroup]bool{}
 	for _, u := range left {
-		if at, ok := usecase.LeftBy(u); ok && !done[at] {
+		if at, ok := recovery.OrphanOf(u); ok && !done[at] {
 			done[at] = true
 			errs = append(errs, g.end(ctx, at))
 		}
@@ -71,19 +72,19 @@ func (g *groupEnder) endAll(ctx context.Context) error {
 }
 
 // end ends what is left in one environment, unless somebody works on it.
-func (g *groupEnder) end(ctx context.Context, left usecase.LeftGroup) error {
+func (g *groupEnder) end(ctx context.Context, left recovery.LeftGroup) error {
 	site, err := g.sites.Open(ctx, left.Repo)
 	if err != nil {
 		return err
 	}
 	ctx = logs.With(ctx, slog.String(logs.Repository, site.Repo.FullName()), slog.String("env", left.Env))
 	run, found, err := g.facts.NewestRun(ctx, site.Repo, left.Env, left.Member)
-	if err != nil || found && run.Status == settle.RunRunning {
+	if err != nil || found && run.Status == reconciling.RunRunning {
 		return err
 	}
 	dir := filepath.Join(g.stage.Dir, "apply-"+g.stage.NewID()) // one of a run, when it is left
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	err = g.stage.EndLeft(ctx, site, left, dir)
+	err = recovery.RecoverOrphans(ctx, g.stage, site, left, dir)
 	if _, held := errors.AsType[*lease.Held](err); held {
 		return nil
 	}

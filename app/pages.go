@@ -8,8 +8,8 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/httpd"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/signin"
-	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -49,11 +49,11 @@ func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
 	}
 	server.SignIn = &signin.Service{Providers: providers, ExternalURL: s.config.ExternalURL, Sessions: store.NewSessions(s.db), Now: time.Now}
 	server.Permissions = &signin.Permissions{Forge: s.forges.For, Now: time.Now}
-	server.Press = func(ctx context.Context, repoKey string, p settle.Press) (string, error) {
+	server.Press = func(ctx context.Context, repoKey string, p reconciling.Press) (string, error) {
 		site, err := where.Open(ctx, repoKey)
 		if err != nil {
 			return "", err
 		}
-		return s.jobs.Commander.Press(ctx, site, p)
+		return s.jobs.Reconciler.Press(ctx, site, p)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/httpd"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -54,7 +54,7 @@ type opened struct {
 
 // Open implements jobs.Sites. A repository that is not known or no longer
 // allowed is store.ErrNotFound.
-func (s *sites) Open(ctx context.Context, key string) (*usecase.Site, error) {
+func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error) {
 	repo, err := s.repos.Get(ctx, key)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (s *sites) Open(ctx context.Context, key string) (*usecase.Site, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &usecase.Site{
+	return &repository.Client{
 		Repo: repo.Repo, DefaultBranch: repo.DefaultBranch,
 		Clone: o.clone, Ledger: o.ledger, Leases: o.leases, Forge: forge,
 		SharedAccount: connection.shared,

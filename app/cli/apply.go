@@ -5,13 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/commenting"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/usecase"
-	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -82,7 +79,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	}
 	in := usecase.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: commit,
-		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, ReadComments: true,
+		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, Comments: reconciling.StageComments{},
 		Job: newest, OnlyMember: o.OnlyProject, IfDue: o.IfDue,
 	}
 	switch {
@@ -229,28 +226,17 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 	for _, w := range a.AllWarnings() {
 		h.warnf("%s", w)
 	}
-	again := "run its job again, or `chant ci run apply` at this commit."
-	then := "Once approved, " + again
-	if o.served {
-		again, then = "comment `chant apply`, or run `chant ci serve --once --rerun-failed`.", "The apply then continues."
-	} else if a.Policy.Env.Execution == "ci" {
-		again, then = "comment `chant apply`.", "The apply then continues."
-	}
-	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: note.Input{
-		Report: a.Report, Marker: project.NoteMarker(where.env, where.member), At: h.Now(), RunURL: c.job.url,
-		BaseBranch: where.branch, ApplyOnMerge: true, NotIsolated: notIsolated, Ask: commenting.Ask(a.Policy), Asked: a.Asked(), Forge: c.job.repo.Instance,
-		Then: then,
-	}}
-	out.note.Ask.SignFlags = applying.SignFlags(a, a.Policy)
+	r := h.poster(where, o.served, notIsolated)
+	result := r.ApplyResult(c.job.repo, where.place(a.Policy.Env), a)
+	result.Note.At, result.Note.RunURL, result.Note.Warnings = h.Now(), c.job.url, h.variableWarnings(o.Run.PassEnv)
+	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: result.Note}
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
-		next := toGoOn(waitingPasses(a.Report, a.Policy.Refuse))
+		again := sameCommand
 		if o.served { // a poll does not retry
-			next = strings.Replace(next, "run the same command again", strings.TrimSuffix(again, "."), 1)
+			again = "comment `chant apply`, or run `chant ci serve --once --rerun-failed`"
 		}
-		h.progress(next)
-		out.note.Report.Message = strings.TrimSpace(a.Report.Message + "\n\nIt is not retried automatically: " + again)
+		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse), again))
 	}
-	out.note.Warnings = h.variableWarnings(o.Run.PassEnv)
 	if a.Set != nil {
 		out.shown = a.Set.Shown()
 	}
@@ -268,8 +254,8 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 			}
 		}
 	}
-	if !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
-		h.post(ctx, c, where, pulls, out)
+	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
+		r.Publish(ctx, c.site, pulls, result)
 	}
 	err := h.conclude(o.CommonOptions, out)
 	switch {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/polling"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -102,9 +103,12 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, e
 		return nil, err
 	}
 	dir := filepath.Join(h.path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
-	p := &polling.Poller{Input: h.commentInput(c, where, o.Gate, o.RequireReview), Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan}
+	p := &polling.Poller{
+		Stage: &stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now}, Job: h.reconcilerJob(where, o.Gate, o.RequireReview),
+		Client: c.site, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
+	}
 	if o.ApplyOnMerge {
-		p.Apply = &polling.ApplyOptions{Gate: o.Gate, WaveGate: o.WaveGate, RequireReview: o.RequireReview}
+		p.OnMerge = &polling.ApplyOptions{Gate: o.Gate, WaveGate: o.WaveGate, RequireReview: o.RequireReview}
 	}
 	if !o.Once {
 		h.progress(fmt.Sprintf("polling %s of %s for env %s every %s", where.branch, c.name(), where.env, o.Interval))

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/commenting"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -41,34 +40,27 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 	if err != nil {
 		return err
 	}
-	in := h.commentInput(c, where, o.Gate, o.RequireReview)
-	for _, change := range changes {
-		err = errors.Join(err, in.Pull(ctx, change))
+	job, asked := h.reconcilerJob(where, o.Gate, o.RequireReview), false
+	if h.env("GITHUB_OUTPUT") != "" {
+		job.Apply = func() { asked = true }
 	}
-	if err != nil || o.PR > 0 && changes[0].State != engine.Merged {
+	r := reconciling.ForJob(&stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now}, job)
+	for _, change := range changes {
+		err = errors.Join(err, r.JobPull(ctx, c.site, change))
+	}
+	if err != nil || o.PR > 0 && changes[0].State != engine.Merged && !asked {
 		return err
 	}
-	asked := false
-	if h.env("GITHUB_OUTPUT") != "" {
-		in.Other = commenting.Retrying(func() { asked = true })
-	}
-	mark, due, err := in.Green(ctx)
-	if err == nil && asked {
-		err = applying.EndHold(ctx, c.site, where.member, where.env)
-	}
-	if err != nil || !due && !asked {
+	mark, apply, err := r.JobGreen(ctx, c.site)
+	if apply.Requested = asked; err != nil || !apply.Due() {
 		return err
 	}
 	h.sayf("due: the apply of %s", project.Short(mark.Commit))
 	return h.setOutput("apply", "true")
 }
 
-func (h *Host) commentInput(c *checkout, where target, gateName string, requireReview bool) commenting.Input {
-	return commenting.Input{
-		Stage: &stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now}, Site: c.site,
-		Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview,
-		Other: commenting.Unsupported, Progress: h.progress,
-	}
+func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) reconciling.Job {
+	return reconciling.Job{Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview, Progress: h.progress}
 }
 
 func (c *checkout) commented(ctx context.Context, o CommentOptions) ([]engine.Change, error) {

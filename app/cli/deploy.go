@@ -182,7 +182,7 @@ func (h *Host) finishDeploy(e ended) error {
 		h.progress("a target changed after it was planned; run the same command again for a new plan")
 		return &ExitError{Code: Refused}
 	case e.out.Status == fanout.Fail:
-		h.progress(toGoOn(approvable(waiting)))
+		h.progress(toGoOn(approvable(waiting), sameCommand))
 		return &ExitError{Code: Failed}
 	case e.out.Status == fanout.Gated:
 		if e.release == nil { // of which a wave may be over that has not opened all gates
@@ -193,13 +193,15 @@ func (h *Host) finishDeploy(e ended) error {
 	return nil
 }
 
+const sameCommand = "run the same command again"
+
 // toGoOn is the next step of a run in which something failed. gates are those that an
 // approval opens and that wait besides; the lines for them are said before.
-func toGoOn(gates []string) string {
+func toGoOn(gates []string, again string) string {
 	if len(gates) == 0 {
-		return "to resume, fix the failure and run the same command again"
+		return "to resume, fix the failure and " + again
 	}
-	return "to resume, fix the failure, get " + strings.Join(gates, ", ") + " approved with the line shown, and run the same command again"
+	return "to resume, fix the failure, get " + strings.Join(gates, ", ") + " approved with the line shown, and " + again
 }
 
 // approvable are the gates among those that wait that an approval opens.

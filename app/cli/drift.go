@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/changes"
@@ -115,7 +116,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *usecase.Stage, w
 func (h *Host) correct(ctx context.Context, c *checkout, st *usecase.Stage, where target, result drift.Result) (*usecase.Apply, error) {
 	in := usecase.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: result.Commit,
-		Correct: result.Components(), ReadComments: true, Progress: h.progress, Journal: &following{host: h},
+		Correct: result.Components(), Comments: reconciling.StageComments{}, Progress: h.progress, Journal: &following{host: h},
 	}
 	a, err := h.applyUntilSettled(ctx, c, st, in)
 	if a != nil && err != nil && a.Passes() != nil { // say what was applied before the error

@@ -30,13 +30,12 @@ const (
 
 // outcome is a finished stage on its way to files, forge and person.
 type outcome struct {
-	report     report.Report
-	document   []byte
-	shown      usecase.Shown
-	note       note.Input
-	forge      engine.ForgeKind // whose notes hold how much
-	env        string           // of the approve line, where the gate does not imply the environment
-	blockMerge bool
+	report   report.Report
+	document []byte
+	shown    usecase.Shown
+	note     note.Input
+	forge    engine.ForgeKind // whose notes hold how much
+	env      string           // of the approve line, where the gate does not imply the environment
 }
 
 // write leaves the files of an outcome in a directory.
@@ -93,17 +92,12 @@ type plannedPull struct {
 }
 
 func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p plannedPull) error {
-	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), note: h.planNote(c.job, p), forge: c.job.repo.Instance.Kind}
-	out.note.Warnings = h.variableWarnings(o.Run.PassEnv)
-	out.blockMerge = p.plan.Policy.Env.BlockMerge
+	r, plan := h.poster(p.target, o.served, p.notIsolated), h.storedPlan(p)
+	result := r.PlanResult(ctx, c.site, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
+	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), shown: plan.Shown, note: result.Note, forge: c.job.repo.Instance.Kind}
+	out.note.RunURL, out.note.Warnings = c.job.url, h.variableWarnings(o.Run.PassEnv)
 	if p.plan.Policy.Env.ApproveOnReview {
 		out.note.Warnings = append(out.note.Warnings, "approveOnReview has no effect on plans that a job makes. Use the approve command.")
-	}
-	if o.served {
-		out.note.Again = "Push a fix, or comment `chant plan`."
-	}
-	if p.plan.Set != nil {
-		out.shown = p.plan.Set.Shown()
 	}
 	if err := h.write(o.Output, out); err != nil {
 		return err
@@ -119,8 +113,9 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 		if out.note.Shown, err = recording.PlansShown(ctx, c.site, o.PR, p.plan); err != nil {
 			h.warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
 		}
+		result.Note = out.note
+		r.Publish(ctx, c.site, []int{o.PR}, result)
 	}
-	h.post(ctx, c, p.target, []int{o.PR}, out)
 	return h.conclude(o.CommonOptions, out)
 }
 

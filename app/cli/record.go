@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
@@ -53,7 +54,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	}
 	written, err := stage.Record(ctx, usecase.RecordInput{
 		Site: c.site, Branch: where.branch, Tip: tip, Plans: usecase.NoPlans{},
-		Env: where.env, Gate: o.Gate, Since: since, ReadComments: true, Progress: h.progress,
+		Env: where.env, Gate: o.Gate, Since: since, Comments: reconciling.StageComments{}, Progress: h.progress,
 		RequireReview: o.RequireReview, Member: where.member, OnlyMember: o.OnlyProject, LastTry: o.lastTry,
 	})
 	if c.site.Forge == nil && len(written) > 0 {

@@ -63,7 +63,7 @@ func TestARunThatFailedNamesTheApprovalsThatAreMissingToo(t *testing.T) {
 		}
 	}
 	failed := report.Report{Rounds: []report.Round{{Round: 2, Op: "green-1", Gate: "pr-apply-round-2", Status: report.WaveWaiting}}, Waves: []report.Wave{{Wave: 1, Status: report.WaveFailed}}}
-	if got := toGoOn(waitingPasses(failed, nil)); !strings.Contains(got, "get green-1 pr-apply-round-2 approved") {
+	if got := toGoOn(waitingPasses(failed, nil), sameCommand); !strings.Contains(got, "get green-1 pr-apply-round-2 approved") {
 		t.Error(got)
 	}
 }

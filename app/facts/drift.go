@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -53,7 +53,7 @@ func (f *Facts) Drift(ctx context.Context, repoKey string) ([]Drift, error) {
 }
 
 func (f *Facts) openCorrection(ctx context.Context, t store.RunTarget) (int64, error) {
-	var run settle.KeptRun
+	var run reconciling.Run
 	row, err := f.Runs.Newest(ctx, t)
 	if errors.Is(err, store.ErrNotFound) {
 		return 0, nil

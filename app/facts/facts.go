@@ -10,8 +10,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -30,7 +34,7 @@ type Facts struct {
 	Subjects store.Subjects
 	Now      func() time.Time
 	// Started is called when an apply is first stored as running; it may be nil.
-	Started func(context.Context, engine.Repo, *usecase.Apply)
+	Started func(context.Context, engine.Repo, *applying.Apply)
 }
 
 // New gathers the stores of a database.
@@ -44,14 +48,14 @@ func New(db *store.DB, now func() time.Time) *Facts {
 
 // extras is what a plan row's sources column holds.
 type extras struct {
-	Shown        usecase.Shown `json:"shown"`
-	TrustChanged bool          `json:"trustChanged,omitempty"`
-	NothingDue   bool          `json:"nothingDue,omitempty"`
+	Shown        gating.Shown `json:"shown"`
+	TrustChanged bool         `json:"trustChanged,omitempty"`
+	NothingDue   bool         `json:"nothingDue,omitempty"`
 }
 
 // SavePlans stores the plans of one head in one transaction, together with what
 // done does in it.
-func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, head, baseBranch, baseTip string, plans []usecase.PullPlan, trust usecase.Trust, done func(*sql.Tx) error) error {
+func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, head, baseBranch, baseTip string, plans []planning.PullPlan, trust planning.Trust, done func(*sql.Tx) error) error {
 	return f.DB.InTx(ctx, func(tx *sql.Tx) error {
 		for _, p := range plans {
 			key := store.PlanKey{
@@ -69,7 +73,7 @@ func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, hea
 	})
 }
 
-func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p usecase.PullPlan, trust usecase.Trust) error {
+func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p planning.PullPlan, trust planning.Trust) error {
 	plan := store.Plan{PlanKey: key, Tree: p.Tree, Digest: p.Report.Digest, At: f.Now()}
 	var err error
 	if plan.Report, err = p.Report.JSON(); err != nil {
@@ -87,8 +91,8 @@ func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p u
 	return err
 }
 
-// Planned implements settle.Facts.
-func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]settle.KeptPlan, error) {
+// Planned implements reconciling.Store.
+func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]reconciling.Plan, error) {
 	ids, err := f.Plans.OfHead(ctx, repo.Key(), number, head, baseBranch)
 	if err != nil {
 		return nil, err
@@ -96,8 +100,8 @@ func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head,
 	return f.keptAll(ctx, ids)
 }
 
-// Generation implements settle.Facts.
-func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s settle.Subject) (int64, error) {
+// Generation implements reconciling.Store.
+func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s reconciling.Subject) (int64, error) {
 	state, err := f.Subjects.Get(ctx, store.Subject{RepoKey: repo.Key(), Kind: store.SubjectKind(s.Kind), Name: s.Name})
 	if errors.Is(err, store.ErrNotFound) {
 		return 0, nil
@@ -109,8 +113,8 @@ func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s settle.Subje
 // an unknown one.
 const mostEarlier = 5
 
-// Earlier implements settle.Facts.
-func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]settle.KeptPlan, error) {
+// Earlier implements reconciling.Store.
+func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]reconciling.Plan, error) {
 	target := store.PlanTarget{RepoKey: repo.Key(), Env: env, Member: member, Number: number}
 	ids, err := f.Plans.Earlier(ctx, target, current, mostEarlier)
 	if err != nil {
@@ -119,8 +123,8 @@ func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, 
 	return f.keptAll(ctx, ids)
 }
 
-func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]settle.KeptPlan, error) {
-	var out []settle.KeptPlan
+func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]reconciling.Plan, error) {
+	var out []reconciling.Plan
 	for _, id := range ids {
 		_, kept, err := f.Plan(ctx, id)
 		if err != nil {
@@ -131,33 +135,33 @@ func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]settle.KeptPlan, er
 	return out, nil
 }
 
-// PullPlan implements usecase.PullPlans.
-func (f *Facts) PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (usecase.StoredPlan, bool, error) {
+// PullPlan implements recording.PullPlans.
+func (f *Facts) PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (recording.StoredPlan, bool, error) {
 	row, err := f.Plans.Newest(ctx, store.PlanTarget{RepoKey: repo.Key(), Env: env, Member: member, Number: number, Head: head})
 	if errors.Is(err, store.ErrNotFound) {
-		return usecase.StoredPlan{}, false, nil
+		return recording.StoredPlan{}, false, nil
 	}
 	if err != nil {
-		return usecase.StoredPlan{}, false, err
+		return recording.StoredPlan{}, false, err
 	}
 	kept, err := keptPlan(row)
 	return kept.StoredPlan, err == nil && kept.Document != nil, err
 }
 
 // Plan reads one plan by its id, with what it is kept as; store.ErrNotFound.
-func (f *Facts) Plan(ctx context.Context, id int64) (store.Plan, settle.KeptPlan, error) {
+func (f *Facts) Plan(ctx context.Context, id int64) (store.Plan, reconciling.Plan, error) {
 	row, err := f.Plans.Get(ctx, id)
 	if err != nil {
-		return row, settle.KeptPlan{}, err
+		return row, reconciling.Plan{}, err
 	}
 	kept, err := keptPlan(row)
 	return row, kept, err
 }
 
-func keptPlan(row store.Plan) (k settle.KeptPlan, err error) {
-	k = settle.KeptPlan{
+func keptPlan(row store.Plan) (k reconciling.Plan, err error) {
+	k = reconciling.Plan{
 		ID: row.ID, Env: row.Env, Member: row.Member, Head: row.Head,
-		BaseTip: row.BaseTip, PlannedAt: row.At, StoredPlan: usecase.StoredPlan{Tree: row.Tree},
+		BaseTip: row.BaseTip, PlannedAt: row.At, StoredPlan: recording.StoredPlan{Tree: row.Tree},
 	}
 	if k.Report, err = report.Parse(row.Report); err != nil {
 		return k, fmt.Errorf("report of plan %d: %w", row.ID, err)
@@ -176,7 +180,7 @@ func keptPlan(row store.Plan) (k settle.KeptPlan, err error) {
 	return k, nil
 }
 
-// PlanRequested implements settle.Facts.
+// PlanRequested implements reconciling.Store.
 func (f *Facts) PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error) {
 	_, err := f.Settings.Get(ctx, requestKey(repo, number, head))
 	if errors.Is(err, store.ErrNotFound) {
@@ -194,26 +198,26 @@ func requestKey(repo engine.Repo, number int, head string) string {
 	return fmt.Sprintf("plan-requested %s %d %s", repo.Key(), number, head)
 }
 
-// Post implements settle.Posts.
-func (f *Facts) Post(ctx context.Context, repo engine.Repo, target string) (settle.Post, bool, error) {
+// Post implements posting.Posts.
+func (f *Facts) Post(ctx context.Context, repo engine.Repo, target string) (posting.Post, bool, error) {
 	p, err := f.Said.Get(ctx, repo.Key(), target)
 	if errors.Is(err, store.ErrNotFound) {
-		return settle.Post{}, false, nil
+		return posting.Post{}, false, nil
 	}
-	return settle.Post{Hash: p.Hash, RemoteID: p.RemoteID}, err == nil, err
+	return posting.Post{Hash: p.Hash, RemoteID: p.RemoteID}, err == nil, err
 }
 
-// SavePost implements settle.Posts. It waits for no disk: what a power cut takes of
+// SavePost implements posting.Posts. It waits for no disk: what a power cut takes of
 // it stands on the forge, where a note is found by its marker, and a status set
 // twice is harmless.
-func (f *Facts) SavePost(ctx context.Context, repo engine.Repo, target string, p settle.Post) error {
+func (f *Facts) SavePost(ctx context.Context, repo engine.Repo, target string, p posting.Post) error {
 	return f.DB.InLazyTx(ctx, func(tx *sql.Tx) error {
 		return f.Said.Put(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, RemoteID: p.RemoteID, PostedAt: f.Now()})
 	})
 }
 
-// ClaimPost implements settle.Posts.
-func (f *Facts) ClaimPost(ctx context.Context, repo engine.Repo, target string, p settle.Post) (claimed bool, err error) {
+// ClaimPost implements posting.Posts.
+func (f *Facts) ClaimPost(ctx context.Context, repo engine.Repo, target string, p posting.Post) (claimed bool, err error) {
 	err = f.DB.InTx(ctx, func(tx *sql.Tx) error {
 		claimed, err = f.Said.Claim(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, PostedAt: f.Now()})
 		return err
@@ -221,14 +225,14 @@ func (f *Facts) ClaimPost(ctx context.Context, repo engine.Repo, target string, 
 	return claimed, err
 }
 
-// Audit implements settle.Audit.
-func (f *Facts) Audit(ctx context.Context, repo engine.Repo, row settle.AuditRow) error {
+// Audit implements reconciling.Audit.
+func (f *Facts) Audit(ctx context.Context, repo engine.Repo, row reconciling.AuditRow) error {
 	return f.DB.InTx(ctx, func(tx *sql.Tx) error { return f.AuditTx(ctx, tx, repo, row) })
 }
 
 // AuditTx is Audit in the transaction of the decision. repo is zero for one about
 // no repository.
-func (f *Facts) AuditTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, row settle.AuditRow) error {
+func (f *Facts) AuditTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, row reconciling.AuditRow) error {
 	key := ""
 	if repo.ID != 0 {
 		key = repo.Key()

@@ -9,35 +9,35 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// NewestRun implements settle.Facts.
-func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member string) (settle.KeptRun, bool, error) {
+// NewestRun implements reconciling.Store.
+func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member string) (reconciling.Run, bool, error) {
 	row, err := f.Runs.Newest(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member})
 	if errors.Is(err, store.ErrNotFound) {
-		return settle.KeptRun{}, false, nil
+		return reconciling.Run{}, false, nil
 	}
 	if err != nil {
-		return settle.KeptRun{}, false, err
+		return reconciling.Run{}, false, err
 	}
 	k, err := keptRun(row)
 	return k, err == nil, err
 }
 
-// RunCarrying implements settle.Facts.
-func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (settle.KeptRun, bool, error) {
+// RunCarrying implements reconciling.Store.
+func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (reconciling.Run, bool, error) {
 	row, err := f.Runs.Carrying(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}, merge)
 	if errors.Is(err, store.ErrNotFound) {
-		return settle.KeptRun{}, false, nil
+		return reconciling.Run{}, false, nil
 	}
 	if err != nil {
-		return settle.KeptRun{}, false, err
+		return reconciling.Run{}, false, err
 	}
 	k, err := keptRun(row)
 	return k, err == nil, err
@@ -45,7 +45,7 @@ func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, 
 
 // RunDirs are the directories of the applies that are to be carried on.
 func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
-	rows, err := f.Runs.InStatus(ctx, string(settle.RunRunning))
+	rows, err := f.Runs.InStatus(ctx, string(reconciling.RunRunning))
 	if err != nil {
 		return nil, err
 	}
@@ -61,23 +61,23 @@ func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
 }
 
 // Run reads one run by its id; store.ErrNotFound.
-func (f *Facts) Run(ctx context.Context, id int64) (settle.KeptRun, error) {
+func (f *Facts) Run(ctx context.Context, id int64) (reconciling.Run, error) {
 	row, err := f.Runs.Get(ctx, id)
 	if err != nil {
-		return settle.KeptRun{}, err
+		return reconciling.Run{}, err
 	}
 	return keptRun(row)
 }
 
-func keptRun(row store.Run) (settle.KeptRun, error) {
-	k := settle.KeptRun{ID: row.ID, Saves: row.Saves, Status: settle.RunStatus(row.Status), Apply: &usecase.Apply{}}
+func keptRun(row store.Run) (reconciling.Run, error) {
+	k := reconciling.Run{ID: row.ID, Saves: row.Saves, Status: reconciling.RunStatus(row.Status), Apply: &applying.Apply{}}
 	if err := json.Unmarshal(row.State, k.Apply); err != nil {
 		return k, fmt.Errorf("state of run %d: %w", row.ID, err)
 	}
 	return k, nil
 }
 
-// Journal keeps one apply as a run row. It implements usecase.Journal.
+// Journal keeps one apply as a run row. It implements applying.Journal.
 type Journal struct {
 	facts  *Facts
 	repo   engine.Repo
@@ -100,7 +100,7 @@ func (f *Facts) NewJournal(repo engine.Repo, env, member string) *Journal {
 }
 
 // Reopen goes on keeping an apply that is stored.
-func (f *Facts) Reopen(repo engine.Repo, k settle.KeptRun) *Journal {
+func (f *Facts) Reopen(repo engine.Repo, k reconciling.Run) *Journal {
 	j := f.NewJournal(repo, k.Apply.Report.Env, k.Apply.Member)
 	j.kept = kept{k.ID, k.Saves, len(eventsOf(k.Apply))}
 	return j
@@ -122,7 +122,7 @@ func (j *Journal) LogValue() slog.Value { return slog.Int64Value(j.ID()) }
 // Save stores the apply and what happened since the last Save. Its last word is
 // left to SaveTx, in the transaction that queues what follows from it: a crash
 // between the two would leave an apply that ended and that nobody is told of.
-func (j *Journal) Save(ctx context.Context, a *usecase.Apply) error {
+func (j *Journal) Save(ctx context.Context, a *applying.Apply) error {
 	if a.Report.Status != report.Planned {
 		return nil
 	}
@@ -141,13 +141,13 @@ func (j *Journal) Save(ctx context.Context, a *usecase.Apply) error {
 }
 
 // SaveTx is Save inside a transaction, and the last one.
-func (j *Journal) SaveTx(ctx context.Context, tx *sql.Tx, a *usecase.Apply) error {
+func (j *Journal) SaveTx(ctx context.Context, tx *sql.Tx, a *applying.Apply) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.save(ctx, tx, a)
 }
 
-func (j *Journal) save(ctx context.Context, tx *sql.Tx, a *usecase.Apply) error {
+func (j *Journal) save(ctx context.Context, tx *sql.Tx, a *applying.Apply) error {
 	state, err := stateOf(a)
 	if err != nil {
 		return err
@@ -183,16 +183,16 @@ func (j *Journal) save(ctx context.Context, tx *sql.Tx, a *usecase.Apply) error 
 }
 
 // stateOf is an apply as its row has it.
-func stateOf(a *usecase.Apply) (store.RunState, error) {
-	status := settle.RunEnded
+func stateOf(a *applying.Apply) (store.RunState, error) {
+	status := reconciling.RunEnded
 	if a.Report.Status == report.Planned {
-		status = settle.RunRunning
+		status = reconciling.RunRunning
 	}
 	state, err := json.Marshal(a)
 	if err != nil {
 		return store.RunState{}, fmt.Errorf("storing the apply: %w", err)
 	}
-	summary, err := json.Marshal(Summary(settle.KeptRun{Status: status, Apply: a}))
+	summary, err := json.Marshal(Summary(reconciling.Run{Status: status, Apply: a}))
 	if err != nil {
 		return store.RunState{}, fmt.Errorf("storing the summary of the apply: %w", err)
 	}
@@ -200,12 +200,12 @@ func stateOf(a *usecase.Apply) (store.RunState, error) {
 }
 
 // eventsOf is what happened in the apply so far.
-func eventsOf(a *usecase.Apply) []run.Event {
+func eventsOf(a *applying.Apply) []run.Event {
 	return a.Passes().Events(a.Report.Status != report.Planned)
 }
 
 // mergesOf are the commits of the apply's range.
-func mergesOf(a *usecase.Apply) []string {
+func mergesOf(a *applying.Apply) []string {
 	var out []string
 	if g := a.Report.Green; g != nil {
 		for _, m := range g.Merges {

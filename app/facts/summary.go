@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -26,11 +26,11 @@ type RunSummary struct {
 const running = "running"
 
 // Summary is that of a kept apply.
-func Summary(k settle.KeptRun) RunSummary {
+func Summary(k reconciling.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict()}
 	switch {
-	case k.Status == settle.RunRunning:
+	case k.Status == reconciling.RunRunning:
 		s.Status = running
 		return s
 	case rep.Refusal == report.NotApproved:
@@ -80,7 +80,7 @@ func (f *Facts) summaryOf(ctx context.Context, row store.Run) (s RunSummary, err
 		if err := json.Unmarshal([]byte(row.Summary), &s); err != nil {
 			return s, fmt.Errorf("summary of run %d: %w", row.ID, err)
 		}
-		if (s.Status == running) == (row.Status == string(settle.RunRunning)) {
+		if (s.Status == running) == (row.Status == string(reconciling.RunRunning)) {
 			return s, nil
 		}
 	}

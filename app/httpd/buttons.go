@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -32,7 +32,7 @@ func (s *Server) pressOnRun(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, settle.Press{Run: run, URL: runURL(row.ID)}, runURL(row.ID))
+	s.press(w, r, repo, reconciling.Press{Run: run, URL: runURL(row.ID)}, runURL(row.ID))
 }
 
 func (s *Server) pressOnPull(w http.ResponseWriter, r *http.Request) {
@@ -47,11 +47,11 @@ func (s *Server) pressOnPull(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, settle.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)}, "/")
+	s.press(w, r, repo, reconciling.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)}, "/")
 }
 
 // press runs a button, then returns to the page at back.
-func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p settle.Press, back string) {
+func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p reconciling.Press, back string) {
 	user, action := viewerOf(r).user, chi.URLParam(r, "action")
 	if user.Instance != repo.Instance { // an operator can read it, but the login is somebody else's there
 		s.refuse(w, r, errNoAccess)
@@ -81,10 +81,10 @@ func requested(r *http.Request) string {
 }
 
 // addRunButton offers to cancel or retry the newest run of an environment.
-func addRunButton(r *http.Request, page *web.Run, repoKey string, run settle.KeptRun) {
+func addRunButton(r *http.Request, page *web.Run, repoKey string, run reconciling.Run) {
 	switch {
 	case page.LaterURL != "":
-	case run.Status == settle.RunRunning:
+	case run.Status == reconciling.RunRunning:
 		page.Button = button(r, repoKey, runURL(run.ID), actionCancel, "Cancel apply")
 		if r.URL.Query().Get("requested") == actionCancel {
 			page.Notice = requested(r)

@@ -18,8 +18,8 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/signin"
-	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/sql/store"
@@ -55,7 +55,7 @@ type Server struct {
 	SignIn      *signin.Service
 	Permissions *signin.Permissions
 	// Press runs a button, and returns the reason if it is refused.
-	Press func(ctx context.Context, repoKey string, p settle.Press) (refused string, err error)
+	Press func(ctx context.Context, repoKey string, p reconciling.Press) (refused string, err error)
 }
 
 // Listed is one repository of the configuration, and what came of asking the

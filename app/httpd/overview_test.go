@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -28,6 +28,6 @@ func TestOverviewShowsDriftAndOpenPullRequests(t *testing.T) {
 			t.Errorf("%q is shown %d times:\n%s", want, n, page.body)
 		}
 	}
-	must(t, s.server.Facts.SavePost(t.Context(), repo, "state:1", settle.Post{Hash: `[{"env":"prod","title":"Title","closed":true}]`}))
+	must(t, s.server.Facts.SavePost(t.Context(), repo, "state:1", posting.Post{Hash: `[{"env":"prod","title":"Title","closed":true}]`}))
 	operator.get("/").want(t, http.StatusOK, "No open pull requests")
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/steplog"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -51,7 +51,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	passes := append([]*usecase.Pass{&kept.Apply.Pass}, kept.Apply.Further()...)
+	passes := append([]*applying.Pass{&kept.Apply.Pass}, kept.Apply.Further()...)
 	n, err := strconv.Atoi(chi.URLParam(r, "pass"))
 	if err != nil || n < 0 || n >= len(passes) || passes[n].Set == nil {
 		return nil, store.ErrNotFound

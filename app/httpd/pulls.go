@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/steplog"
-	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/sql/store"
@@ -28,11 +28,11 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 	}
 	for _, repo := range repos {
 		for _, number := range slices.Backward(slices.Sorted(slices.Values(numbers[repo.Key()]))) {
-			states, err := settle.PullStates(r.Context(), s.Facts, repo.Repo, number)
+			states, err := reconciling.PullStates(r.Context(), s.Facts, repo.Repo, number)
 			if err != nil {
 				return nil, nil, err
 			}
-			states = slices.DeleteFunc(states, func(state settle.PullState) bool { return state.Closed || state.Former })
+			states = slices.DeleteFunc(states, func(state reconciling.PullState) bool { return state.Closed || state.Former })
 			if len(states) > 0 {
 				pull := pullOf(r, repo, number, states)
 				pulls, gates = append(pulls, pull), append(gates, pullGates(repo, pull, states)...)
@@ -42,7 +42,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 	return pulls, gates, nil
 }
 
-func pullOf(r *http.Request, repo store.Repo, number int, states []settle.PullState) web.Pull {
+func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.PullState) web.Pull {
 	pull := web.Pull{Repo: repo.FullName(), Number: number, URL: pullURL(repo, number), Title: states[0].Title, Author: states[0].Author}
 	planning, onServer := false, false
 	for _, state := range states {
@@ -65,7 +65,7 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []settle.PullSt
 	return pull
 }
 
-func pullGates(repo store.Repo, pull web.Pull, states []settle.PullState) []web.Gate {
+func pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) []web.Gate {
 	var gates []web.Gate
 	for i, state := range states {
 		if state.Gate.Approve != "" {
@@ -78,6 +78,6 @@ func pullGates(repo store.Repo, pull web.Pull, states []settle.PullState) []web.
 	return gates
 }
 
-func pullGate(g settle.PullGate) web.Gate {
+func pullGate(g reconciling.PullGate) web.Gate {
 	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags}
 }

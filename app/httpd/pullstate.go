@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -13,9 +13,9 @@ import (
 func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
 
 // addPullState adds the state that the note and the status show.
-func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan settle.KeptPlan) error {
-	states, err := settle.PullStates(ctx, s.Facts, repo, page.PR)
-	state, found := settle.StateAt(states, plan.Env, plan.Member)
+func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan reconciling.Plan) error {
+	states, err := reconciling.PullStates(ctx, s.Facts, repo, page.PR)
+	state, found := reconciling.StateAt(states, plan.Env, plan.Member)
 	if err != nil || !found {
 		return err
 	}
@@ -33,7 +33,7 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 }
 
 // addEarlier adds what changed since each earlier plan of the pull request.
-func (s *Server) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan settle.KeptPlan) error {
+func (s *Server) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan reconciling.Plan) error {
 	others, err := s.Facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Member, plan.Report.Digest)
 	for _, other := range others {
 		if other.ID < plan.ID {

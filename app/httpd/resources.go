@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/runctl"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/run"
@@ -62,7 +62,7 @@ func (l *applyLog) read(prefix, text string) {
 // All runs of a commit share one log.
 func appliedBy(row store.Run, title string, started time.Time) (name string, ok bool) {
 	name, ok = strings.CutSuffix(title, ": "+string(runctl.Apply))
-	return name, ok && !started.Before(row.Created) && (row.Status == string(settle.RunRunning) || !started.After(row.Updated))
+	return name, ok && !started.Before(row.Created) && (row.Status == string(reconciling.RunRunning) || !started.After(row.Updated))
 }
 
 func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, passes run.Passes) (applyLog, error) {
@@ -124,9 +124,9 @@ func (l *applyLog) status(e changeset.Entry, member run.Status) (status, took st
 }
 
 // plannedEntries returns the changes of each member, from the last pass that planned it.
-func plannedEntries(a *usecase.Apply) []changeset.Entry {
+func plannedEntries(a *applying.Apply) []changeset.Entry {
 	byMember := map[string][]changeset.Entry{}
-	for _, p := range append([]*usecase.Pass{&a.Pass}, a.Further()...) {
+	for _, p := range append([]*applying.Pass{&a.Pass}, a.Further()...) {
 		if p.Set == nil || p.Set.Document == nil {
 			continue
 		}
@@ -147,7 +147,7 @@ func plannedEntries(a *usecase.Apply) []changeset.Entry {
 }
 
 // resources returns the progress of each planned change. It is empty until a member has started.
-func (l *applyLog) resources(a *usecase.Apply) web.Resources {
+func (l *applyLog) resources(a *applying.Apply) web.Resources {
 	var out web.Resources
 	passes, begun := a.Passes(), false
 	for _, e := range plannedEntries(a) {

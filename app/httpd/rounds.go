@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
@@ -16,7 +15,7 @@ import (
 type shownRun struct {
 	row  store.Run
 	repo store.Repo
-	a    *usecase.Apply
+	a    *applying.Apply
 	rep  report.Report
 	url  string
 }

@@ -22,8 +22,8 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/signin"
-	"github.com/chant-bot/chant/app/settle"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
@@ -60,7 +60,7 @@ type site struct {
 	codes       map[string]url.Values        // unused codes, with their requests
 	permissions map[string]forges.Permission // by "LOGIN REPOSITORY"
 	forgeErr    error
-	presses     []settle.Press
+	presses     []reconciling.Press
 }
 
 func newSite(t *testing.T, kind engine.ForgeKind) *site {
@@ -112,7 +112,7 @@ func (s *site) restart(token string) {
 			Providers: []signin.Provider{signin.NewProvider(s.config.Forges()[0], s.url)}, ExternalURL: s.url, Sessions: store.NewSessions(s.db), Now: now,
 		},
 		Permissions: &signin.Permissions{Now: now, Forge: func(context.Context, engine.Repo) (forges.Forge, error) { return s, nil }},
-		Press: func(_ context.Context, _ string, p settle.Press) (string, error) {
+		Press: func(_ context.Context, _ string, p reconciling.Press) (string, error) {
 			s.locked(func() { s.presses = append(s.presses, p) })
 			return "", nil
 		},

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/steplog"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -220,7 +220,7 @@ func pullURL(repo store.Repo, number int) string {
 
 // askedRun is the run that a request is about, as it is listed and as it is kept, and
 // its repository.
-func (s *Server) askedRun(r *http.Request) (row store.Run, kept settle.KeptRun, repo store.Repo, err error) {
+func (s *Server) askedRun(r *http.Request) (row store.Run, kept reconciling.Run, repo store.Repo, err error) {
 	id, err := pathID(r)
 	if err != nil {
 		return row, kept, repo, err
@@ -242,7 +242,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	}
 	a := kept.Apply
 	rep := a.Total()
-	if kept.Status == settle.RunRunning {
+	if kept.Status == reconciling.RunRunning {
 		rep = a.SoFar()
 	}
 	markRunning(rep, a.Passes())
@@ -259,7 +259,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		page.Waves, page.PlanURL = web.WavesOf(rep, a.Set.DependsOn), shown.plan(0)
 	}
 	page.Held = heldReads(a)
-	if kept.Status == settle.RunRunning {
+	if kept.Status == reconciling.RunRunning {
 		page.Refresh, page.Every = followOutput, followOutput
 	} else {
 		page.Ended = row.Updated
@@ -275,7 +275,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	last, err := s.runLog(r, &page, row.ID)
-	if kept.Status == settle.RunRunning {
+	if kept.Status == reconciling.RunRunning {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)
 	}
 	return page, err
@@ -315,7 +315,7 @@ func markRunning(rep report.Report, passes run.Passes) {
 const lookAgain = 15
 
 // heldReads are what held members read that no round says.
-func heldReads(a *usecase.Apply) []web.Read {
+func heldReads(a *applying.Apply) []web.Read {
 	asked, passes := map[string]bool{}, a.Passes()
 	for _, round := range a.Report.Rounds {
 		for _, m := range round.Members {

@@ -16,11 +16,13 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -62,7 +64,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	start := time.Now()
 	done, journal, err := w.apply(ctx, site, a, control)
 	var held *lease.Held
-	var refusal *usecase.Refusal
+	var refusal *failure.Refusal
 	switch {
 	case errors.As(err, &held):
 		w.Log.InfoContext(ctx, "another apply holds the lease", "holder", held.Holder)
@@ -71,7 +73,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
 		// Whoever found one due while this one ran has queued none.
 		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
-			return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, settle.BranchOf(a.Branch)))
+			return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch)))
 		})
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
@@ -81,7 +83,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 }
 
 // save stores the result and completes the job.
-func (w *applyWorker) save(ctx context.Context, site *usecase.Site, job *river.Job[ApplyArgs], done *usecase.Apply, journal *facts.Journal, took time.Duration) error {
+func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs], done *applying.Apply, journal *facts.Journal, took time.Duration) error {
 	a := job.Args
 	clearDrift, err := w.clearDrift(ctx, a, done)
 	if err != nil {
@@ -97,11 +99,11 @@ func (w *applyWorker) save(ctx context.Context, site *usecase.Site, job *river.J
 		if err := w.audit(ctx, tx, site, journal, done); err != nil {
 			return err
 		}
-		subjects := []store.Subject{subjectOf(a.RepoKey, settle.BranchOf(a.Branch))}
+		subjects := []store.Subject{subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch))}
 		if g := done.Report.Green; g != nil {
 			for _, m := range g.Merges {
 				if m.PR != nil {
-					subjects = append(subjects, subjectOf(a.RepoKey, settle.PullOf(*m.PR)))
+					subjects = append(subjects, subjectOf(a.RepoKey, reconciling.PullOf(*m.PR)))
 				}
 			}
 		}
@@ -122,12 +124,12 @@ const server = "server"
 
 // audit leaves the row of an apply that is over, or was not let happen. What it
 // rests on stands in the rule: the gate's approval, or those of the merges.
-func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *usecase.Site, j *facts.Journal, a *usecase.Apply) error {
+func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Client, j *facts.Journal, a *applying.Apply) error {
 	rep := a.Report
 	if rep.Status == report.Planned {
 		return nil
 	}
-	row := settle.AuditRow{
+	row := reconciling.AuditRow{
 		Actor: server, Action: "apply", Digest: rep.Digest, Rule: a.State.Via, Result: string(rep.Status),
 		Detail: fmt.Sprintf("%s to %s, run %d", rep.Head, rep.Env, j.ID()),
 	}
@@ -137,13 +139,13 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *usecase.Site,
 	return w.Facts.AuditTx(ctx, tx, site.Repo, row)
 }
 
-func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs, c *control) (*usecase.Apply, *facts.Journal, error) {
-	in := usecase.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}
+func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, c *control) (*applying.Apply, *facts.Journal, error) {
+	in := applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}
 	kept, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
 	if err != nil {
 		return nil, nil, err
 	}
-	if found && kept.Status == settle.RunRunning {
+	if found && kept.Status == reconciling.RunRunning {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, kept.Apply.Report.Head)
 		dir := kept.Apply.Dir
 		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
@@ -152,7 +154,7 @@ func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs
 	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
 		return nil, nil, err
 	}
-	if err := w.Settler.Ready(ctx, in, a.asked() || len(in.Correct) > 0); err != nil {
+	if err := w.Reconciler.Ready(ctx, in, a.asked() || len(in.Correct) > 0); err != nil {
 		return nil, nil, err
 	}
 	if a.asked() {
@@ -170,7 +172,7 @@ func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs
 	if found {
 		in.Earlier = kept.Apply
 	}
-	done, err := usecase.Survive(func() (*usecase.Apply, error) { return w.Stage.Apply(ctx, in) })
+	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Run(ctx, w.Reconciler.Stage, in) })
 	if err != nil && !j.Kept() {
 		dropRun(in.Dir) // else it is carried on, with the plans in there
 	}
@@ -182,13 +184,13 @@ func (w *applyWorker) apply(ctx context.Context, site *usecase.Site, a ApplyArgs
 // asks to wait does not count.
 const resumes = 20
 
-func (w *applyWorker) resume(ctx context.Context, in usecase.ApplyInput, kept settle.KeptRun) (*usecase.Apply, *facts.Journal, error) {
+func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, kept reconciling.Run) (*applying.Apply, *facts.Journal, error) {
 	a, j := kept.Apply, w.Facts.Reopen(in.Site.Repo, kept)
 	logs.Add(ctx, slog.Any(logs.Run, j))
 	in.Journal, in.Dir = j, a.Dir
-	done, err := usecase.Survive(func() (*usecase.Apply, error) { return w.Stage.Resume(ctx, in, a) })
+	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Reconciler.Stage, in, a) })
 	var held *lease.Held
-	var refusal *usecase.Refusal
+	var refusal *failure.Refusal
 	// A later try has a chance where nothing of this one was wrong.
 	_, early := waits(err)
 	if err == nil || ctx.Err() != nil || early || errors.As(err, &held) {

@@ -9,15 +9,15 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-var _ settle.Canceller = (*Jobs)(nil)
+var _ reconciling.Canceller = (*Jobs)(nil)
 
 // Cancel is Jobs.Cancel for a process that runs no jobs.
-func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which settle.CancelFilter, by string) ([]string, error) {
+func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which reconciling.CancelFilter, by string) ([]string, error) {
 	client, err := idleClient(d)
 	if err != nil {
 		return nil, err
@@ -25,8 +25,8 @@ func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which settle.Can
 	return (&Jobs{DB: d, client: client}).Cancel(ctx, repo, which, by)
 }
 
-// Cancel implements settle.Canceller.
-func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which settle.CancelFilter, by string) ([]string, error) {
+// Cancel implements reconciling.Canceller.
+func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which reconciling.CancelFilter, by string) ([]string, error) {
 	list := river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...)
 	return j.cancelJobs(ctx, list, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == which.Number &&
@@ -35,7 +35,7 @@ func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which settle.Cancel
 	})
 }
 
-// CancelSuperseded implements settle.Canceller. Queued plans check the pull request themselves.
+// CancelSuperseded implements reconciling.Canceller. Queued plans check the pull request themselves.
 func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
 	request := store.CancelRequest{By: "an update of the pull request", Superseded: true}
 	if change.State != engine.Open {

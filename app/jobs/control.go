@@ -13,9 +13,10 @@ import (
 
 	"github.com/riverqueue/river/rivertype"
 
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/steplog"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -105,11 +106,11 @@ func (j *Jobs) interruptApplies(ctx context.Context, dir string) {
 
 // markPlansCancelled replaces incomplete plans with the reason. Without their
 // sources, a change of the base branch does not restart them either.
-func markPlansCancelled(plans []usecase.PullPlan, a PlanArgs, cancelled error) (err error) {
+func markPlansCancelled(plans []planning.PullPlan, a PlanArgs, cancelled error) (err error) {
 	for i := 0; cancelled != nil && err == nil && i < len(plans); i++ {
 		if p := &plans[i]; p.Report.Status == report.PlanFailed {
 			p.Set = nil
-			p.Report, err = usecase.PullInput{Head: a.Head, Number: a.Number}.FailedReport(p.Policy, p.Member, p.Report.Base, cancelled)
+			p.Report, err = planning.PullInput{Head: a.Head, Number: a.Number}.FailedReport(p.Policy, p.Member, p.Report.Base, cancelled)
 		}
 	}
 	return err
@@ -117,7 +118,7 @@ func markPlansCancelled(plans []usecase.PullPlan, a PlanArgs, cancelled error) (
 
 // markApplyCancelled puts the reason first in the message of an incomplete apply, and
 // prevents an automatic retry.
-func markApplyCancelled(a *usecase.Apply, cancelled error) {
+func markApplyCancelled(a *applying.Apply, cancelled error) {
 	r := &a.Report
 	if cancelled == nil || !a.Fresh && r.Status != report.Failed && r.Status != report.PlanFailed {
 		return
@@ -125,5 +126,6 @@ func markApplyCancelled(a *usecase.Apply, cancelled error) {
 	if a.Fresh {
 		a.Fresh, r.Status = false, report.Failed
 	}
+	a.Cancelled = cancelled.Error()
 	r.Message = strings.TrimSpace(cancelled.Error() + ".\n\n" + strings.TrimPrefix(r.Message, cancelled.Error()))
 }

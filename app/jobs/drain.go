@@ -12,9 +12,9 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
@@ -146,7 +146,7 @@ func (j *Jobs) gather(most time.Duration) *gathering {
 }
 
 // gathering is what some deliveries come to, stored together: a subject that
-// many of them are about is raised once. It implements what settle.Receiver
+// many of them are about is raised once. It implements what reconciling.Receiver
 // writes to.
 type gathering struct {
 	jobs     *Jobs
@@ -162,7 +162,7 @@ type gathering struct {
 // sender is a repository that sent something. why not empty says what keeps its
 // deliveries from being looked at, err why they cannot be now.
 type sender struct {
-	site *usecase.Site
+	site *repository.Client
 	self int64
 	why  string
 	err  error
@@ -223,7 +223,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	case d.Sender.ID == from.self && ownAct(from.site, d):
 		return "caused by chant", store.DeliveryIgnored, nil
 	}
-	receiver := settle.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Settler}
+	receiver := reconciling.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Reconciler}
 	outcome, err := receiver.Receive(ctx, from.site.Forge, event)
 	from.err = err // the next one of this repository would find the same
 	return outcome, store.DeliveryDone, err
@@ -233,7 +233,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 // did. That is known here already, and a hint at it would only make every settle
 // cause another one. A person whose token we use does things too: then only
 // statuses are ours, and comments are told apart when they are read.
-func ownAct(site *usecase.Site, d store.Delivery) bool {
+func ownAct(site *repository.Client, d store.Delivery) bool {
 	if d.Event == "workflow_run" { // its sender only started the run
 		return false
 	}
@@ -264,24 +264,24 @@ func (g *gathering) from(ctx context.Context, repo engine.Repo) *sender {
 	return s
 }
 
-func (g *gathering) open(ctx context.Context, repo engine.Repo) (*usecase.Site, error) {
+func (g *gathering) open(ctx context.Context, repo engine.Repo) (*repository.Client, error) {
 	if err := g.jobs.Sites.Know(ctx, repo); err != nil {
 		return nil, err
 	}
 	return g.jobs.Sites.Open(ctx, repo.Key())
 }
 
-// Raise implements settle.Raiser.
-func (g *gathering) Raise(_ context.Context, repo engine.Repo, s settle.Subject) error {
+// Raise implements reconciling.Raiser.
+func (g *gathering) Raise(_ context.Context, repo engine.Repo, s reconciling.Subject) error {
 	g.raised[subjectOf(repo.Key(), s)] = true
 	return nil
 }
 
-// RaiseBranches implements settle.Raiser.
+// RaiseBranches implements reconciling.Raiser.
 func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error {
 	branches, err := g.jobs.branches(ctx, repo, defaultBranch)
 	for _, branch := range branches {
-		g.raised[subjectOf(repo.Key(), settle.BranchOf(branch))] = true
+		g.raised[subjectOf(repo.Key(), reconciling.BranchOf(branch))] = true
 	}
 	return err
 }

@@ -16,10 +16,11 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
-	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -95,9 +96,9 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 	for _, branch := range branches {
 		bound, _, err := site.BoundNow(ctx, branch)
 		switch {
-		case errors.Is(err, usecase.ErrGone):
+		case errors.Is(err, repository.ErrGone):
 			continue
-		case usecase.ForPeople(err) != nil:
+		case failure.ForUser(err) != nil:
 			return nil //nolint:nilerr // the branch's status reports an invalid declaration
 		case err != nil:
 			return w.later(err)
@@ -123,15 +124,15 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 
 // check stores one environment's result and queues its correction. It stores nothing while an apply
 // runs, so that a later sweep checks again.
-func (w *driftWorker) check(ctx context.Context, site *usecase.Site, branch string, at usecase.StatusPlace) error {
+func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch string, at repository.StatusPlace) error {
 	last, _, err := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
-	if err != nil || last.Status == settle.RunRunning {
+	if err != nil || last.Status == reconciling.RunRunning {
 		return err
 	}
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
-	result, err := usecase.Survive(func() (*drift.Result, error) {
-		result, err := drift.Check(runctl.With(ctx, w.timeouts()), (*stage.Stage)(w.Stage), drift.Input{
+	result, err := parallel.Catch(func() (*drift.Result, error) {
+		result, err := drift.Check(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, drift.Input{
 			Site: site, Branch: branch, Env: at.Env.Name, Member: at.Member, Dir: dir,
 		})
 		return &result, err
@@ -171,7 +172,7 @@ func summarize(d *facts.Drift, result drift.Result) {
 }
 
 // needsCorrection reports whether a check starts a correction. last is the environment's newest run, or nil.
-func needsCorrection(d facts.Drift, last *usecase.Apply) bool {
+func needsCorrection(d facts.Drift, last *applying.Apply) bool {
 	if !applying.OpenCorrection(last) {
 		return len(d.Roots) > 0
 	}
@@ -182,14 +183,14 @@ func needsCorrection(d facts.Drift, last *usecase.Apply) bool {
 }
 
 // correction returns the components that an apply job corrects, or none for an ordinary apply.
-func (w *applyWorker) correction(ctx context.Context, in usecase.ApplyInput, a ApplyArgs, last settle.KeptRun) ([]string, error) {
+func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a ApplyArgs, last reconciling.Run) ([]string, error) {
 	if a.Drift {
 		d, _, err := w.driftOf(ctx, a)
 		switch {
 		case err != nil:
 			return nil, err
 		case !needsCorrection(d, last.Apply):
-			return nil, usecase.Refusef("the drift of %s needs no new correction", a.Env)
+			return nil, failure.Refusef("the drift of %s needs no new correction", a.Env)
 		case len(d.Roots) > 0:
 			return d.Components, nil
 		}
@@ -198,11 +199,11 @@ func (w *applyWorker) correction(ctx context.Context, in usecase.ApplyInput, a A
 	if !applying.OpenCorrection(last.Apply) {
 		return nil, nil
 	}
-	t, err := w.Stage.GreenTarget(ctx, in)
+	t, err := applying.GreenTarget(ctx, w.Reconciler.Stage, in)
 	if err != nil || !t.Done || t.Commit != last.Apply.Report.Head {
 		return nil, err
 	}
-	if due, err := w.Settler.CorrectionDue(ctx, in.Site, last); err != nil || !due && !a.asked() {
+	if due, err := w.Reconciler.CorrectionDue(ctx, in.Site, last); err != nil || !due && !a.asked() {
 		return nil, err
 	}
 	return last.Apply.Correction.Components, nil
@@ -218,7 +219,7 @@ func (w *applyWorker) driftOf(ctx context.Context, a ApplyArgs) (facts.Drift, bo
 }
 
 // clearDrift returns a write that removes the roots of a successful apply from the stored check.
-func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *usecase.Apply) (func(*sql.Tx) error, error) {
+func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applying.Apply) (func(*sql.Tx) error, error) {
 	d, found, err := w.driftOf(ctx, a)
 	return func(tx *sql.Tx) error {
 		if s := done.Report.Status; !found || s != report.Applied && s != report.Nothing {

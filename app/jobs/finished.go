@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -15,11 +17,11 @@ import (
 func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 	tip, err := s.site.TipOf(ctx, branch)
 	if err != nil {
-		return errors.Is(err, usecase.ErrGone)
+		return errors.Is(err, repository.ErrGone)
 	}
 	b, err := s.site.BoundAt(ctx, tip)
 	if err != nil {
-		return usecase.ForPeople(err) != nil // only a commit fixes the declaration
+		return failure.ForUser(err) != nil // only a commit fixes the declaration
 	}
 	judged := b.Green != nil && b.Green.Branch == branch
 	if judged && s.refs[tags+green.GreenPrefix+tip] == "" {
@@ -32,14 +34,14 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 		if at.Env.InCI() { // a job records it
 			continue
 		}
-		if due, err := (usecase.RecordInput{Site: s.site, Branch: branch, Tip: tip}).Unrecorded(ctx, b, at.Env); err != nil || len(due) > 0 {
+		if due, err := (recording.RecordInput{Site: s.site, Branch: branch, Tip: tip}).Unrecorded(ctx, b, at.Env); err != nil || len(due) > 0 {
 			return false
 		}
 	}
 	return true
 }
 
-func (s *repoSweep) applied(ctx context.Context, at usecase.StatusPlace, commit string) bool {
+func (s *repoSweep) applied(ctx context.Context, at repository.StatusPlace, commit string) bool {
 	snap, err := s.site.Snapshot(ctx)
 	if err != nil {
 		return false

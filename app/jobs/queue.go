@@ -16,6 +16,9 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/metrics"
 	"github.com/chant-bot/chant/app/settle"
@@ -30,7 +33,7 @@ import (
 
 // Sites opens repositories by their key.
 type Sites interface {
-	Open(ctx context.Context, repoKey string) (*usecase.Site, error)
+	Open(ctx context.Context, repoKey string) (*repository.Client, error)
 	// Forget drops what is kept of an installation whose grant changed.
 	Forget(installation int64)
 	// Moved drops what is kept of where a repository is served from: it is not
@@ -66,14 +69,16 @@ type Jobs struct {
 	Repos      store.Repos
 	Sites      Sites
 	Decode     func(store.Delivery) (engine.Event, error)
-	Stage      *usecase.Stage
-	Settler    *settle.Settler
-	Commander  *settle.Commander
 	SelfID     func(ctx context.Context, repo engine.Repo) (int64, error)
 	RunsDir    string
 	Log        *slog.Logger
 	Metrics    *metrics.Metrics
 	Retention  time.Duration
+	// Set either Reconciler, or Stage, Settler and Commander. Open derives Reconciler or Stage.
+	Reconciler *reconciling.Reconciler
+	Stage      *usecase.Stage
+	Settler    *settle.Settler
+	Commander  *settle.Commander
 	// Inbox is set before Start: it wakes the queue and so comes after Open.
 	Inbox Inbox
 
@@ -102,6 +107,11 @@ type Config struct {
 // Open registers the workers. Nothing runs before Start.
 func (j *Jobs) Open(c Config) error {
 	j.swept, j.config, j.stopLogs = newSweepMemory(), c, func() {}
+	if j.Reconciler == nil {
+		j.Reconciler = cmp.Or(j.Commander, &settle.Commander{Settler: j.Settler}).Reconciler()
+		j.Reconciler.Stage = (*stage.Stage)(j.Stage)
+	}
+	j.Stage = (*usecase.Stage)(j.Reconciler.Stage)
 	workers := river.NewWorkers()
 	river.AddWorker(workers, &eventWorker{Jobs: j})
 	river.AddWorker(workers, &settleWorker{Jobs: j})
@@ -190,8 +200,8 @@ func (j *Jobs) insert(ctx context.Context, args river.JobArgs) error {
 	})
 }
 
-// Raise implements settle.Next.
-func (j *Jobs) Raise(ctx context.Context, repo engine.Repo, s settle.Subject) error {
+// Raise implements reconciling.Queue.
+func (j *Jobs) Raise(ctx context.Context, repo engine.Repo, s reconciling.Subject) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.raiseTx(ctx, tx, subjectOf(repo.Key(), s)) })
 }
 
@@ -218,7 +228,7 @@ func (j *Jobs) raiseTx(ctx context.Context, tx *sql.Tx, subjects ...store.Subjec
 	return nil
 }
 
-func subjectOf(repoKey string, s settle.Subject) store.Subject {
+func subjectOf(repoKey string, s reconciling.Subject) store.Subject {
 	return store.Subject{RepoKey: repoKey, Kind: store.SubjectKind(s.Kind), Name: s.Name}
 }
 
@@ -242,27 +252,27 @@ func (j *Jobs) branches(ctx context.Context, repo engine.Repo, defaultBranch str
 	return branches, nil
 }
 
-// QueuePlan implements settle.Next.
+// QueuePlan implements reconciling.Queue.
 func (j *Jobs) QueuePlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
 	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: number, Head: head, BaseBranch: baseBranch})
 }
 
-// QueueRecord implements settle.Next.
+// QueueRecord implements reconciling.Queue.
 func (j *Jobs) QueueRecord(ctx context.Context, repo engine.Repo, branch, tip string) error {
 	return j.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip})
 }
 
-// QueueTick implements settle.Next.
+// QueueTick implements reconciling.Queue.
 func (j *Jobs) QueueTick(ctx context.Context, repo engine.Repo, branch string) error {
 	return j.insert(ctx, TickArgs{RepoKey: repo.Key(), Branch: branch})
 }
 
-// QueueApply implements settle.Next.
+// QueueApply implements reconciling.Queue.
 func (j *Jobs) QueueApply(ctx context.Context, repo engine.Repo, branch, env, member, commit string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit})
 }
 
-// RequestPlan implements settle.Requests.
+// RequestPlan implements reconciling.Requests.
 func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error {
 		if err := j.Facts.NotePlanRequest(ctx, tx, repo, number, head); err != nil {
@@ -273,7 +283,7 @@ func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, he
 	})
 }
 
-// RequestApply implements settle.Requests.
+// RequestApply implements reconciling.Requests.
 func (j *Jobs) RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member})
 }

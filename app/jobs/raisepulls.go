@@ -3,12 +3,12 @@ package jobs
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/settle"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// RaisePulls implements settle.PullRaiser.
+// RaisePulls implements reconciling.PullRaiser.
 func (j *Jobs) RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error {
 	subjects, err := j.Subjects.ToSettle(ctx)
 	for _, s := range subjects {
@@ -21,7 +21,7 @@ func (j *Jobs) RaisePulls(ctx context.Context, repo engine.Repo, wanted func(num
 		}
 		raise, err := wanted(number)
 		if raise {
-			err = j.Raise(ctx, repo, settle.PullOf(number))
+			err = j.Raise(ctx, repo, reconciling.PullOf(number))
 		}
 		if err != nil {
 			return err

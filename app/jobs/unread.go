@@ -8,7 +8,7 @@ import (
 
 	"github.com/riverqueue/river"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
@@ -38,7 +38,7 @@ func (g *gathering) QueueUnread(_ context.Context, repo engine.Repo, number int)
 	return nil
 }
 
-func (j *Jobs) unreadOnPull(ctx context.Context, site *usecase.Site, number int, delivery string) error {
+func (j *Jobs) unreadOnPull(ctx context.Context, site *repository.Client, number int, delivery string) error {
 	list := site.Forge.RecentComments
 	if cheap, ok := site.Forge.(forges.CommentLister); ok {
 		list = cheap.ListComments
@@ -54,7 +54,7 @@ func (j *Jobs) unreadOnPull(ctx context.Context, site *usecase.Site, number int,
 }
 
 // unreadOnCommits reads the comments on the commits of the newest runs, where gates are approved too.
-func (j *Jobs) unreadOnCommits(ctx context.Context, site *usecase.Site) error {
+func (j *Jobs) unreadOnCommits(ctx context.Context, site *repository.Client) error {
 	list := site.Forge.CommitComments
 	if cheap, ok := site.Forge.(forges.CommentLister); ok {
 		list = cheap.ListCommitComments
@@ -86,7 +86,7 @@ func mayBeCommand(c forges.Comment, self engine.Actor) bool {
 
 // unread queues the commands without an outcome that were written since the repository is
 // served. delivery is what hinted at them, "" for a sweep.
-func (j *Jobs) unread(ctx context.Context, site *usecase.Site, comments []forges.Comment, delivery string) error {
+func (j *Jobs) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
 	since, err := j.Facts.ServedSince(ctx, site.Repo)
 	if err != nil {
 		return err

@@ -14,11 +14,14 @@ import (
 	"github.com/riverqueue/river/riverdriver/riversqlite"
 	"github.com/riverqueue/river/rivertype"
 
+	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
@@ -81,23 +84,23 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 // otherBranch tells whether a subject is a branch that was not found to be one of
 // ours. It is mostly the head of a pull request, whose settle people wait for and
 // brings the same commits, so it is looked at a moment later.
-func otherBranch(site *usecase.Site, state store.SubjectState) bool {
+func otherBranch(site *repository.Client, state store.SubjectState) bool {
 	return state.Kind == store.SubjectBranch && state.Name != site.DefaultBranch && (state.Settled == 0 || !state.Open)
 }
 
-func (w *settleWorker) settle(ctx context.Context, site *usecase.Site, s store.SubjectState) (open bool, err error) {
+func (w *settleWorker) settle(ctx context.Context, site *repository.Client, s store.SubjectState) (open bool, err error) {
 	switch s.Kind {
 	case store.SubjectBranch:
-		return w.Settler.SettleBranch(ctx, site, s.Name)
+		return w.Reconciler.Branch(ctx, site, s.Name)
 	case store.SubjectQueue:
-		return false, w.Settler.SettleQueue(ctx, site, s.Name)
+		return false, w.Reconciler.MergeQueue(ctx, site, s.Name)
 	case store.SubjectPull:
 	}
 	number, err := numberOf(s.Name)
 	if err != nil {
 		return false, err
 	}
-	return w.Settler.SettlePull(ctx, site, number, s.Generation)
+	return w.Reconciler.Pull(ctx, site, number, s.Generation)
 }
 
 // planWorker plans pull requests.
@@ -128,8 +131,8 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()
-	wish := settle.PlanWish{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
-	done, err := usecase.Survive(func() (*settle.PlannedChange, error) { return w.Settler.PlanChange(ctx, site, wish, dir) })
+	wish := reconciling.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
+	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) { return w.Reconciler.PlanChange(ctx, site, wish, dir) })
 	if done != nil {
 		defer done.Wait()
 	}
@@ -138,7 +141,7 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	case control.superseded.Load():
 		// Nothing is stored, so the head is planned if it becomes current again.
 		w.Log.InfoContext(ctx, "plan", "commit", a.Head, "status", "superseded")
-		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, settle.PullOf(a.Number))) })
+		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number))) })
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
 	case done == nil:
@@ -151,12 +154,12 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 }
 
 // save stores the plans and completes the job.
-func (w *planWorker) save(ctx context.Context, site *usecase.Site, job *river.Job[PlanArgs], done *settle.PlannedChange, took time.Duration) error {
+func (w *planWorker) save(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs], done *reconciling.PlannedChange, took time.Duration) error {
 	a := job.Args
 	logs.Add(ctx, slog.Int("plans", len(done.Plans)))
-	stored := w.Settler.HandOver(site.Repo, a.Number, done)
+	stored := w.Reconciler.HandOver(site.Repo, a.Number, done)
 	err := w.Facts.SavePlans(ctx, site.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
-		if err := w.raiseTx(ctx, tx, subjectOf(a.RepoKey, settle.PullOf(a.Number))); err != nil {
+		if err := w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number))); err != nil {
 			return err
 		}
 		_, err := river.JobCompleteTx[driver](ctx, tx, job)
@@ -187,15 +190,15 @@ func (j *Jobs) broken(job *rivertype.JobRow, err error, tell func(reference stri
 }
 
 // brokenAt is broken of a stage, which says so on a commit, where one is known.
-func (j *Jobs) brokenAt(ctx context.Context, site *usecase.Site, job *rivertype.JobRow, sha, branch, stage string, err error) error {
+func (j *Jobs) brokenAt(ctx context.Context, site *repository.Client, job *rivertype.JobRow, sha, branch, stage string, err error) error {
 	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, j.Settler.PushRejected(ctx, site, sha, branch, stage, rejected))
+		return errors.Join(err, j.Reconciler.PushRejected(ctx, site, sha, branch, stage, rejected))
 	}
 	return j.broken(job, err, func(reference string) error {
 		if sha == "" {
 			return nil
 		}
-		return j.Settler.Broken(ctx, site, sha, branch, stage, reference)
+		return j.Reconciler.StageFailed(ctx, site, sha, branch, stage, reference)
 	})
 }
 
@@ -223,28 +226,30 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	if err != nil {
 		return w.later(err)
 	}
-	in := usecase.RecordInput{
+	in := recording.RecordInput{
 		Site: site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
-	records, err := usecase.Survive(func() ([]record.Merge, error) { return w.Stage.Record(runctl.With(ctx, w.timeouts()), in) })
+	records, err := parallel.Catch(func() ([]record.Merge, error) {
+		return recording.Record(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, in)
+	})
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)
 	}
-	if unplanned, ok := errors.AsType[*usecase.Unplanned](err); ok {
+	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
 		return w.doubted(ctx, site, job, records, unplanned)
 	}
 	if err != nil {
-		return w.brokenAt(ctx, site, job.JobRow, a.Tip, a.Branch, settle.StageRecord, err)
+		return w.brokenAt(ctx, site, job.JobRow, a.Tip, a.Branch, reconciling.StageRecord, err)
 	}
 	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
 }
 
 // recorded settles what records are about.
 func (w *recordWorker) recorded(ctx context.Context, tx *sql.Tx, a RecordArgs, records []record.Merge) error {
-	subjects := []store.Subject{subjectOf(a.RepoKey, settle.BranchOf(a.Branch))}
+	subjects := []store.Subject{subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch))}
 	for _, m := range records {
 		if m.PR != nil {
-			subjects = append(subjects, subjectOf(a.RepoKey, settle.PullOf(*m.PR)))
+			subjects = append(subjects, subjectOf(a.RepoKey, reconciling.PullOf(*m.PR)))
 		}
 	}
 	return w.raiseTx(ctx, tx, subjects...)
@@ -265,7 +270,7 @@ func doubtWait(tried time.Duration) time.Duration {
 }
 
 // doubted reconciles what was recorded, shows the failure, and tries again.
-func (w *recordWorker) doubted(ctx context.Context, site *usecase.Site, job *river.Job[RecordArgs], records []record.Merge, u *usecase.Unplanned) error {
+func (w *recordWorker) doubted(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, u *recording.Unplanned) error {
 	tried := w.Stage.Now().Sub(job.CreatedAt)
 	w.Log.WarnContext(ctx, "a merge failed to plan and is tried again", "commit", u.Commit, "why", u.Message, "tried", tried)
 	if len(records) > 0 {
@@ -274,7 +279,7 @@ func (w *recordWorker) doubted(ctx context.Context, site *usecase.Site, job *riv
 		}
 	}
 	if tried >= doubtQuiet {
-		if err := w.Settler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(doubtTime)); err != nil {
+		if err := w.Reconciler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(doubtTime)); err != nil {
 			return w.later(err)
 		}
 	}
@@ -302,13 +307,13 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	if err != nil {
 		return w.later(err)
 	}
-	judged, err := w.Stage.JudgeBranch(ctx, site, a.Branch)
+	judged, err := greentag.JudgeBranch(ctx, w.Reconciler.Stage, site, a.Branch)
 	for _, j := range judged {
 		if j.Rejected != nil { // the next tick tries again
 			w.Log.WarnContext(ctx, "a tag was rejected", "error", j.Rejected)
 		}
 	}
-	return w.later(errors.Join(err, w.Settler.Ticked(ctx, site, a.Branch, judged)))
+	return w.later(errors.Join(err, w.Reconciler.Ticked(ctx, site, a.Branch, judged)))
 }
 
 // commandWorker reads comments.
@@ -331,12 +336,12 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	if err != nil {
 		return w.later(err)
 	}
-	result, err := usecase.Survive(func() (settle.Outcome, error) { return w.Commander.Handle(ctx, site, a.Ref, a.Delivery) })
+	result, err := parallel.Catch(func() (reconciling.Outcome, error) { return w.Reconciler.Handle(ctx, site, a.Ref, a.Delivery) })
 	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, w.Commander.ReplyRejected(ctx, site, a.Ref, rejected))
+		return errors.Join(err, w.Reconciler.CommentRejected(ctx, site, a.Ref, rejected))
 	}
 	if err != nil {
-		return w.broken(job.JobRow, err, func(reference string) error { return w.Commander.Broken(ctx, site, a.Ref, reference) })
+		return w.broken(job.JobRow, err, func(reference string) error { return w.Reconciler.CommentFailed(ctx, site, a.Ref, reference) })
 	}
 	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
 		_, err := w.Comments.Decide(ctx, tx, a.RepoKey, a.Ref, outcomeOf(result), string(result), w.Stage.Now())
@@ -344,8 +349,8 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	})
 }
 
-func outcomeOf(o settle.Outcome) store.CommentOutcome {
-	if o == settle.Refused {
+func outcomeOf(o reconciling.Outcome) store.CommentOutcome {
+	if o == reconciling.Refused {
 		return store.CommentRefused
 	}
 	return store.CommentDone

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/greentag"
 	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -30,6 +31,13 @@ type Stage stage.Stage
 
 func (st *Stage) inner() *stage.Stage { return (*stage.Stage)(st) }
 
+func withComments(in ApplyInput) ApplyInput {
+	if in.ReadComments {
+		in.Comments = reconciling.StageComments{}
+	}
+	return in
+}
+
 // Deployment deploys components of one project.
 type Deployment struct {
 	*Stage
@@ -50,7 +58,7 @@ func (st *Stage) AddRelease(ctx context.Context, site *Site, member string, r *r
 
 // Apply calls [applying.Run].
 func (st *Stage) Apply(ctx context.Context, in ApplyInput) (*Apply, error) {
-	return applying.Run(ctx, st.inner(), in)
+	return applying.Run(ctx, st.inner(), withComments(in))
 }
 
 // ApprovalOfPull calls [recording.ApprovalOfPull].
@@ -133,17 +141,20 @@ func (st *Stage) Query(p Policy, op string, d digest.Digest) gate.Query {
 
 // Record calls [recording.Record].
 func (st *Stage) Record(ctx context.Context, in RecordInput) ([]record.Merge, error) {
+	if in.ReadComments {
+		in.Comments = reconciling.StageComments{}
+	}
 	return recording.Record(ctx, st.inner(), in)
 }
 
 // Resume calls [applying.Resume].
 func (st *Stage) Resume(ctx context.Context, in ApplyInput, a *Apply) (*Apply, error) {
-	return applying.Resume(ctx, st.inner(), in, a)
+	return applying.Resume(ctx, st.inner(), withComments(in), a)
 }
 
 // Revoke calls [approving.Revoke].
 func (st *Stage) Revoke(ctx context.Context, site *Site, prefix string, act gate.Act) (ledger.Written, error) {
-	return approving.Revoke(ctx, st.inner(), site, prefix, act)
+	return approving.Revoke(ctx, st.inner(), site, approving.Revocation{Act: act, Prefix: prefix})
 }
 
 // RuleAt calls [applying.RuleAt].

@@ -6,13 +6,13 @@ import (
 	"unicode/utf8"
 )
 
-// address is the words that call us: chant, /chant and @<app>.
+// address is the words that call us: chant, /chant, @chant and @<app>.
 type address struct{ app string }
 
 // names reports whether a line's first word calls us. Case does not matter:
 // phones capitalise the first word of a line, and accounts fold case.
 func (a address) names(word string) bool {
-	return strings.EqualFold(word, "chant") || strings.EqualFold(word, "/chant") ||
+	return strings.EqualFold(word, "chant") || strings.EqualFold(word, "/chant") || strings.EqualFold(word, "@chant") ||
 		a.app != "" && strings.EqualFold(word, "@"+a.app)
 }
 

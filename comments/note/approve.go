@@ -58,17 +58,22 @@ func approveBlock(in Input) string {
 	r := in.Report
 	var b strings.Builder
 	if needsApproval(in) && !r.Digest.IsZero() {
-		b.WriteString(in.toApprove(exactly, r.Line()))
+		holes := ""
 		if in.whyNobody() == "" {
-			b.WriteString(CoversNothing(holesOf(r)))
+			holes = CoversNothing(holesOf(r))
+		}
+		open, end := in.approvalMarks()
+		if b.WriteString(open + in.toApprove(exactly, r.Line())); open == "" {
+			b.WriteString(holes)
+			holes = ""
 		}
 		if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 {
 			fmt.Fprintf(&b, "Approved by %s; %s missing.\n", nameList(people(r.Approval.ApprovedBy), 10), plural(missing(in), "approval"))
 		}
-		b.WriteString(whyNotApproved(r))
+		b.WriteString(whyNotApproved(r) + end + holes) // a revocation or an approval does not change the holes
 	} else if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned {
-		b.WriteString(approvedLine(r))
-		b.WriteString(approvalLimits(r))
+		open, end := in.approvalMarks()
+		b.WriteString(open + approvedLine(r) + approvalLimits(r) + end)
 	}
 	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.whyNobody() == "" {
 		b.WriteString("\n" + follows(in) + "\n")

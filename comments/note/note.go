@@ -62,6 +62,8 @@ type Input struct {
 	// Asked are the plans that rounds and waves ask for: the report has the whole
 	// apply's alone.
 	Asked []Asked
+
+	byJob bool // a later job may replace the approval
 }
 
 // Asked is the plan that the gate of a round or a wave binds.
@@ -149,7 +151,8 @@ func Short(in Input, limit int) string {
 	r := in.Report
 	approve := ""
 	if a, _ := in.waiting(); !a.line.Digest.IsZero() {
-		approve = "\n" + cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n")
+		open, end := in.approvalMarks()
+		approve = "\n" + open + cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n") + end
 	}
 	for _, body := range []string{
 		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in, true) + linkLine(in) + approve,

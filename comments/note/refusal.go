@@ -55,6 +55,10 @@ const (
 	CancelInCI       Kind = "cancel-in-ci"      // nor cancel their jobs
 	NothingInCI      Kind = "nothing-in-ci"     // they have no commit to apply
 	NeedsReport      Kind = "needs-report"      // the digest alone does not identify the plan
+	NotShown         Kind = "not-shown"         // written before the note showed the plan
+	SeveralNotes     Kind = "several-notes"     // one environment has the notes in Names
+	OtherHead        Kind = "other-head"        // a plan of a commit that is not the head
+	AppliedInCI      Kind = "applied-in-ci"     // this job cannot start the apply of Names
 	Internal         Kind = "internal"          // an error of ours; Ref finds it in the log
 )
 
@@ -155,9 +159,9 @@ func (r Refused) line() string {
 		return approve
 	}
 	switch r.Kind {
-	case OlderPlan, UnknownPlan, OtherSources, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, NoReview, ClockAhead:
+	case OlderPlan, UnknownPlan, OtherSources, NotShown, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, NoReview, ClockAhead:
 		return approve
-	case ForkNeedsHead:
+	case ForkNeedsHead, OtherHead:
 		return "chant plan " + r.Head
 	}
 	return ""
@@ -177,6 +181,14 @@ func (r Refused) explain() (what, next string) {
 		return "Not counted: no plan here has the digest " + shortDigest(r.Given.Short()) + "; " + now + ".", "If that is the one you mean, comment:"
 	case OtherSources:
 		return "Not counted: the current plan has this digest, but its code, modules or providers are not those that `--sources` names.", "Read the current plan, and if it is right, comment:"
+	case NotShown:
+		return "Not counted: the note did not show this plan when the comment was written.", "Read the current plan, and if it is right, comment:"
+	case SeveralNotes:
+		return "Not counted: several accounts have written a note for one environment: " + nameList(r.Names, 5) + ".", "Delete all but the current one, and comment again."
+	case OtherHead:
+		return "Not planned: that commit is not the head of this pull request.", "Read the current head, and if it is safe, comment:"
+	case AppliedInCI:
+		return "Not started: this job cannot start the apply of " + nameList(r.Names, 10) + ".", "Run the apply job again."
 	case NoDigest:
 		return "Not counted: an approval needs the plan's full digest, and a full hash after `--sources`. A short digest can be forged.", "Read the plan, and if it is right, comment:"
 	case Ambiguous:

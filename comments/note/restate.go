@@ -1,34 +1,52 @@
 package note
 
 import (
-	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/report"
 )
 
-var (
-	planHeading = regexp.MustCompile("(?m)^### chant plan for `[^`\n]*`(?: in member `[^`\n]*`)?: (?:waits for|approved|the plan changed).*$")
-	// voidApproval matches what whyNotApproved and approvalLimits say about an earlier approval.
-	voidApproval = regexp.MustCompile(`\A((?:An approval of this plan .*\n)?)(?:(?:This digest was approved|Another plan was approved|The approval is of plan|- ).*\n)*`)
-)
+// approvalMarks returns the hidden lines around the approval in a job's note. They hold the digest,
+// which the plan's own text cannot.
+func (in Input) approvalMarks() (open, end string) {
+	if !in.byJob {
+		return "", ""
+	}
+	state := strconv.Itoa(len(in.Report.Approval.Partial))
+	if !needsApproval(in) {
+		state = string(report.Approved)
+	}
+	return in.approvalPrefix() + state + " -->\n", in.approvalPrefix() + "end -->\n"
+}
 
-const approvedBlock = "Approved by .* To revoke, comment .*\n"
+func (in Input) approvalPrefix() string { return "<!-- chant-approval " + in.Report.Digest.Hex() + " " }
+
+// AsksApproval reports whether the note of in's plan asks for an approval or shows one.
+func AsksApproval(body string, in Input) bool {
+	return strings.Contains(body, "\n"+in.approvalPrefix()) || planHeading.MatchString(body)
+}
 
 // Restate returns a plan's note with the approval in in.Report, for callers that do not have
 // the plan. in needs only the approval and what the approve line names. Any other note is unchanged.
 func Restate(body string, in Input) string {
 	in = in.local()
-	r := in.Report
-	// The note's own line may have a hash and the flags of a signed gate.
-	line := regexp.QuoteMeta(ApproveLine(r.Op, r.Gate, r.Digest))
-	from, to := "To approve "+exactly+", .*\n\n`+\n"+line+"(?: .*)?\n`+\n\n.*\n", approvedLine(r)
+	in.byJob = true
+	open, end := in.approvalMarks()
+	text := strings.ReplaceAll(body, "\r\n", "\n") // as an edit in a browser leaves it
+	before, _, marked := strings.Cut(text, "\n"+in.approvalPrefix())
+	_, after, ended := strings.Cut(text+"\n", "\n"+end)
+	hidden, rest, titled := strings.Cut(before, "\n### ")
 	switch {
-	case len(r.Approval.Partial) > 0:
-		from, to = "(?:"+from+"|"+approvedBlock+")", in.toApprove(exactly, r.Line())
-	case needsApproval(in):
-		from, to = approvedBlock, in.toApprove(exactly, r.Line())
-	}
-	title, block := planHeading.FindStringIndex(body), regexp.MustCompile("(?m)^"+from).FindStringIndex(body)
-	if title == nil || block == nil || block[0] < title[1] {
+	case !marked:
+		return restateUnmarked(body, in)
+	case !titled || !ended || strings.Contains(text, "\n"+open):
 		return body
 	}
-	return body[:title[0]] + "### " + heading(in) + body[title[1]:block[0]] + to + voidApproval.ReplaceAllString(body[block[1]:], "$1")
+	approval := approvedLine(in.Report)
+	if needsApproval(in) {
+		approval = in.toApprove(exactly, in.Report.Line())
+	}
+	_, rest, _ = strings.Cut(rest, "\n")
+	return hidden + "\n### " + heading(in) + "\n" + rest + "\n" + open + approval + end + strings.TrimSuffix(after, "\n")
 }

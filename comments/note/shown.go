@@ -35,6 +35,7 @@ func (in Input) withShown() Input {
 	for _, p := range in.Shown[max(0, len(in.Shown)-maxShown):] {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources))+" -->")
 	}
+	in.byJob = len(in.Shown) > 0 && in.Shown[len(in.Shown)-1].After != Unordered
 	in.Marker, in.Shown = strings.Join(lines, "\n"), nil
 	return in
 }

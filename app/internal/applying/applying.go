@@ -34,7 +34,8 @@ type ApplyInput struct {
 	// the command line may; neither can loosen the declaration.
 	Gate          string
 	RequireReview bool
-	// ReadComments records approve and revoke comments first, where no server does.
+	// Comments is nil where a server reads them. Package usecase sets it for ReadComments.
+	Comments     CommentReader
 	ReadComments bool
 	// Job records missing merges first, and leaves the mark that Due reads. OnlyMember limits that
 	// recording to Member. IfDue implies Job, and returns ErrNotDue if Due is false.
@@ -103,6 +104,8 @@ type Apply struct {
 	closedReason string
 	// Fresh requests a new apply of the same commit, after a halt or an unknown outcome.
 	Fresh bool `json:"fresh,omitempty"`
+	// Cancelled says who cancelled a server's run that did not finish.
+	Cancelled string `json:"cancelled,omitempty"`
 	// Open has the IDs of the locks that prevented planning.
 	Open []string `json:"open,omitempty"`
 	// Again counts the consecutive fresh applies that led to this one.

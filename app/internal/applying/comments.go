@@ -4,63 +4,46 @@ import (
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/forges"
 )
 
-func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
-	if !in.ReadComments || in.Site.Forge == nil {
-		return nil
-	}
-	return ReadComments(ctx, recording.CommentReader{Stage: st, Site: in.Site, Member: in.Member, Progress: in.Progress}, t)
+// CommentReader records approve and revoke comments where no server does.
+type CommentReader interface {
+	recording.CommentReader
+	// ReadGreen reads the comments on a green commit and on the pull requests that it includes.
+	ReadGreen(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error
 }
 
-// ReadComments reads the comments on a green commit and on the pull requests it includes.
-func ReadComments(ctx context.Context, r recording.CommentReader, t Target) error {
-	snap, err := r.Site.Snapshot(ctx)
-	if err != nil {
-		return err
+func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
+	if in.Comments == nil || in.Site.Forge == nil {
+		return nil
 	}
-	rows, merges, err := MergesOf(snap, t)
-	if err != nil {
-		return err
+	return in.Comments.ReadGreen(ctx, st, in, t)
+}
+
+// RuleOnLedger is RuleAt for a gate whose plan is stored on the ledger.
+func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, t Target, line report.Line) (*gate.ReviewRule, error) {
+	rows, merges, mergesErr := MergesOf(snap, t)
+	doc, _, err := gating.WaitingFor(snap, t.Prefix, gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, Env: t.Policy.Env.Name}, Digest: line.Digest, Sources: line.Sources})
+	if err := errors.Join(mergesErr, err); err != nil {
+		return nil, err
 	}
-	r.Env, r.Envs, r.Green = t.Policy.Env, t.Policy.Envs, project.OpGreen(t.Commit, r.Member)
-	r.Identity = t.Policy.Identity
-	if r.Answer != nil { // otherwise the apply's own report says why an approval does not count
-		a := &Apply{Policy: t.Policy, Merges: merges, Correction: t.correction, Report: report.Report{Green: &report.Green{Merges: rows}}}
-		r.Rule = func(gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-			return RuleAt(ctx, r.Site, a, gateName, doc)
-		}
+	return RuleAt(ctx, client, &Apply{Policy: t.Policy, Merges: merges, Correction: t.correction, Report: report.Report{Green: &report.Green{Merges: rows}}}, line.Gate, doc)
+}
+
+// Range returns the target's commit and the unapplied ones before it, newest first.
+func Range(t Target) []string {
+	if t.Commit == "" {
+		return nil
 	}
-	for _, m := range merges {
-		if m.PR == nil {
-			continue
-		}
-		change, err := r.Site.Forge.Change(ctx, r.Site.Repo, *m.PR)
-		if err == nil {
-			err = r.ReadPull(ctx, change)
-		}
-		if err != nil && !errors.Is(err, forges.ErrNotFound) {
-			return err
-		}
-	}
-	comments, err := r.Site.Forge.CommitComments(ctx, r.Site.Repo, t.Commit)
-	if err := r.Read(ctx, comments, err); err != nil || r.Answer == nil {
-		return err
-	}
-	for _, row := range rows {
-		if err := r.ReadOvertaken(ctx, snap, row.Commit); err != nil {
-			return err
-		}
-	}
-	return nil
+	return lists.Union([]string{t.Commit}, repository.SHAs(repository.Between(t.line, t.Commit, t.base)))
 }
 
 // Includes reports whether a commit of the branch is the target or older.

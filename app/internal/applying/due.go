@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -21,12 +22,12 @@ import (
 // ErrNotDue means that an apply with IfDue had no reason to run.
 var ErrNotDue = errors.New("no apply is due")
 
-// Due reports whether an apply job should start without being asked: the commit is green and
-// unapplied, and no job has run for it since its last approval. The mark identifies that job.
-func Due(snap *ledger.Snapshot, t Target, member string) (record.Mark, bool, error) {
-	mark := record.Mark{Version: record.Version, Commit: t.Commit}
-	if t.Done || t.Refusal != "" {
-		return mark, false, nil
+// OnLedger returns what the ledger says about the apply of a green commit, and the mark that a job
+// leaves there when it runs for that state.
+func OnLedger(snap *ledger.Snapshot, t Target, member string) (mark record.Mark, apply reconcile.Apply, _ error) {
+	mark = record.Mark{Version: record.Version, Commit: t.Commit}
+	if apply.Unapplied = !t.Done && t.Refusal == ""; !apply.Unapplied {
+		return mark, apply, nil
 	}
 	env := t.Policy.Env.Name
 	rows, merges, mergesErr := MergesOf(snap, t)
@@ -35,7 +36,7 @@ func Due(snap *ledger.Snapshot, t Target, member string) (record.Mark, bool, err
 	attempt, _, attemptErr := repository.ReadProgress(snap, t.Prefix, env)
 	last, markErr := repository.ReadMark(snap, t.Prefix, env)
 	if err := errors.Join(mergesErr, earlierErr, linesErr, attemptErr, markErr); err != nil {
-		return mark, false, err
+		return mark, apply, err
 	}
 	mark.Approvals = earlier
 	for _, m := range merges {
@@ -51,10 +52,11 @@ func Due(snap *ledger.Snapshot, t Target, member string) (record.Mark, bool, err
 		}
 	}
 	if last != nil && last.Commit == t.Commit {
-		return mark, *last != mark, nil
+		apply.Last, apply.Changed = reconcile.Stopped, *last != mark
+	} else if attempt != nil && attempt.Commit == t.Commit { // a server leaves no mark
+		apply.Last, apply.Changed = reconcile.Stopped, newest > attempt.StartedAt
 	}
-	// A server leaves no mark, but its failed or cancelled apply must not be restarted either.
-	return mark, attempt == nil || attempt.Commit != t.Commit || newest > attempt.StartedAt, nil
+	return mark, apply, nil
 }
 
 // prepareJob brings the ledger up to date for a job, which may run before the record job and
@@ -83,8 +85,8 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 	if err != nil {
 		return nil, err
 	}
-	switch mark, due, err := Due(snap, t, in.Member); {
-	case err != nil || due:
+	switch mark, apply, err := OnLedger(snap, t, in.Member); {
+	case err != nil || apply.Due():
 		return &mark, err
 	case !in.IfDue:
 		return nil, nil
@@ -108,7 +110,7 @@ func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	defer repository.SetSnapshot(in.Site, nil)
 	_, err = recording.Record(ctx, st, recording.RecordInput{
 		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
-		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, ReadComments: true, Progress: in.Progress,
+		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress,
 	})
 	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
 		return nil // the apply plans too, and reports the failure on the forge

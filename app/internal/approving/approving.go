@@ -1,4 +1,4 @@
-// Package approving records approvals and revocations from the command line.
+// Package approving checks approvals from the command line, and is the only writer of approvals and revocations.
 package approving
 
 import (
@@ -64,7 +64,7 @@ type HandApproved struct {
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
 	prefix, seen := project.LedgerPrefix(in.Member), -1
-	written, err := in.Site.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	written, err := write(ctx, st, in.Site, in.Member, func(snap *ledger.Snapshot) (*entry, error) {
 		out = HandApproved{}
 		var err error
 		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
@@ -110,19 +110,16 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if approval, err = in.bind(ctx, snap, plan, lines); err != nil {
 			return nil, err
 		}
-		if out.Line, err = gate.NewResolution(approval, lines, st.Now()); err != nil {
-			return nil, &failure.Refusal{Message: err.Error()}
-		}
-		if out.Line, err = in.sign(ctx, out.Line, rule); err != nil {
-			return nil, err
-		}
-		if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent {
-			v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
-				Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },
-			})
-			out.Approvers = len(v.Counted) + len(v.Partial)
-		}
-		return append(plan.files, ledger.File{Path: gate.Path(prefix, approval.Op), Content: out.Line.Line(), Append: true}), nil
+		return &entry{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
+			out.Line, err = in.sign(ctx, line, rule)
+			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent {
+				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
+					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },
+				})
+				out.Approvers = len(v.Counted) + len(v.Partial)
+			}
+			return out.Line, err
+		}}, nil
 	})
 	out.Written = written
 	return out, err
@@ -232,24 +229,5 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 	return recording.ApprovalOfPull(ctx, st, snap, recording.PullQuestion{
 		Site: site, Policy: plan.Policy, Member: plan.Member, Number: *plan.Report.PR,
 		Plan: recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}, Who: site.Approvers(plan.Policy.Env, rule),
-	})
-}
-
-// Revoke appends a revocation. Doing it again with the same address writes
-// nothing.
-func Revoke(ctx context.Context, st *stage.Stage, site *repository.Site, prefix string, act gate.Act) (ledger.Written, error) {
-	return site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		lines, err := gating.GateLines(snap, prefix, act.Op)
-		if err != nil {
-			return nil, err
-		}
-		if gate.Revoked(lines, act) {
-			return nil, nil
-		}
-		line, err := gate.NewRevocation(act, lines, st.Now())
-		if err != nil {
-			return nil, err
-		}
-		return []ledger.File{{Path: gate.Path(prefix, act.Op), Content: line.Line(), Append: true}}, nil
 	})
 }

@@ -25,7 +25,7 @@ func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 		by := act
 		by.By = "github:bob"
 		slow := &stage.Stage{Now: func() time.Time { return time.Now().Add(-time.Hour) }}
-		if _, err := Revoke(t.Context(), slow, elsewhere, "", by); err != nil {
+		if _, err := Revoke(t.Context(), slow, elsewhere, Revocation{Act: by}); err != nil {
 			t.Error(err)
 		}
 	}

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/approving"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
@@ -121,18 +121,7 @@ func (r *opRun) useApprovals(ctx context.Context) error {
 }
 
 func (r *opRun) revoke(ctx context.Context, act gate.Act) error {
-	prefix := project.LedgerPrefix(r.in.Member)
-	written, err := r.in.Site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		lines, err := gating.GateLines(snap, prefix, act.Op)
-		if err != nil {
-			return nil, err
-		}
-		line, err := gate.NewRevocation(act, lines, r.session.Now())
-		if err != nil {
-			return nil, err
-		}
-		return []ledger.File{{Path: gate.Path(prefix, act.Op), Content: line.Line(), Append: true}}, nil
-	})
+	written, err := approving.Revoke(ctx, r.session.Stage, r.in.Site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(r.in.Member)})
 	if written.Warning != "" {
 		r.warnOnce([]string{written.Warning})
 	}

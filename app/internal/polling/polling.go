@@ -12,10 +12,11 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/commenting"
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/green"
@@ -43,17 +44,20 @@ type ApplyOptions struct {
 
 // Poller serves one environment of one project.
 type Poller struct {
-	commenting.Input
+	*stage.Stage
+	reconciling.Job
 
+	Client *repository.Client
 	Stages Stages
 	Dir    string // state directory
-	// Apply is nil if merges are only recorded.
-	Apply *ApplyOptions
+	// OnMerge is nil if merges are only recorded.
+	OnMerge *ApplyOptions
 	// NoPlan leaves the plans of pull requests to a pipeline.
 	NoPlan bool
 
 	state state
-	told  string
+	// logged is the state for which the poller last logged that an apply waits.
+	logged string
 	// judged is true once this poll has read the checks.
 	judged bool
 }
@@ -80,15 +84,15 @@ func (p *Poller) Open(ctx context.Context) (unlock func(), err error) {
 // Poll runs every stage that is due, and with rerun those that failed too. It returns their
 // errors, since one failure does not stop the others.
 func (p *Poller) Poll(ctx context.Context, rerun bool) []error {
-	s := p.Site // a site caches what it fetched
-	p.Site = &repository.Site{Repo: s.Repo, Clone: s.Clone, Ledger: s.Ledger, Leases: s.Leases, Forge: s.Forge}
-	p.Site.Look(ctx, p.Branch)
+	s := p.Client // a client caches what it fetched
+	p.Client = &repository.Client{Repo: s.Repo, Clone: s.Clone, Ledger: s.Ledger, Leases: s.Leases, Forge: s.Forge}
+	p.Client.Look(ctx, p.Branch)
 	p.judged = false
-	tip, err := p.Site.TipOf(ctx, p.Branch)
+	tip, err := p.Client.TipOf(ctx, p.Branch)
 	if err != nil {
 		return []error{err}
 	}
-	d, err := p.Site.Declaration(ctx, tip)
+	d, err := p.Client.Declaration(ctx, tip)
 	errs := []error{err}
 	if err == nil {
 		errs = []error{p.record(ctx, tip, rerun), p.tick(ctx, tip, d), p.apply(ctx, d, rerun)}
@@ -103,7 +107,7 @@ func (p *Poller) record(ctx context.Context, tip string, rerun bool) error {
 	if !j.due(tip, p.Now()) && (!rerun || !j.Failed) {
 		return nil
 	}
-	defer repository.SetSnapshot(p.Site, nil)
+	defer repository.SetSnapshot(p.Client, nil)
 	return p.run(ctx, j, tip, func() error {
 		err := p.Stages.Record(ctx, p.state.Tip, j.Tries >= maxTries)
 		if err == nil {
@@ -114,7 +118,7 @@ func (p *Poller) record(ctx context.Context, tip string, rerun bool) error {
 }
 
 func (p *Poller) ticks(d *project.Declaration) bool {
-	return d.Green != nil && (d.Bot == nil || d.Bot.Tick) && (p.Site.Forge != nil || d.Green.OnMerge)
+	return d.Green != nil && (d.Bot == nil || d.Bot.Tick) && (p.Client.Forge != nil || d.Green.OnMerge)
 }
 
 // tick reads checks only while the tip has no tag, so that an idle poll reads none.
@@ -122,7 +126,7 @@ func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) e
 	if !p.ticks(d) {
 		return nil
 	}
-	tags, err := p.Site.GreenTags(ctx)
+	tags, err := p.Client.GreenTags(ctx)
 	if err != nil || slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Commit == tip }) {
 		return err
 	}
@@ -131,15 +135,24 @@ func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) e
 
 func (p *Poller) judge(ctx context.Context) error {
 	p.judged = true
-	made, err := greentag.TickBranch(ctx, p.Stage, p.Site, p.Branch)
+	made, err := greentag.TickBranch(ctx, p.Stage, p.Client, p.Branch)
 	for _, tag := range made {
 		p.Progress("tagged " + tag.Name)
 	}
 	return err
 }
 
+// job lets a comment request an apply. The request is stored, because the applies of this poll may have run.
+func (p *Poller) job() reconciling.Job {
+	job := p.Job
+	if p.OnMerge != nil {
+		job.Apply = func() { p.state.Requested = true }
+	}
+	return job
+}
+
 func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) error {
-	options, j := p.Apply, &p.state.Apply
+	options, j := p.OnMerge, &p.state.Apply
 	if options == nil && rerun {
 		if options = p.state.Unfinished; options == nil {
 			p.Progress(p.Dir + " has no unfinished apply to resume")
@@ -148,24 +161,27 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	if options == nil {
 		return nil
 	}
-	in := p.Input
-	in.Gate, in.RequireReview, in.Other = options.Gate, options.RequireReview, commenting.Retrying(func() { rerun = true })
-	mark, due, err := in.Green(ctx)
+	job := p.job()
+	job.Gate, job.RequireReview = options.Gate, options.RequireReview
+	mark, apply, err := reconciling.ForJob(p.Stage, job).JobGreen(ctx, p.Client)
 	if err == nil && rerun {
-		err = applying.EndHold(ctx, p.Site, p.Member, p.Env)
+		err = applying.EndHold(ctx, p.Client, p.Member, p.Env)
 	}
-	if err != nil || mark.Commit == "" {
+	if err != nil {
 		return err
 	}
+	if rerun, p.state.Requested = rerun || p.state.Requested, false; mark.Commit == "" {
+		return nil
+	}
 	key := fmt.Sprint(mark.Commit, " ", mark.Approvals)
-	if p.Apply == nil && !strings.HasPrefix(j.Key, mark.Commit) {
+	if p.OnMerge == nil && !strings.HasPrefix(j.Key, mark.Commit) {
 		return failure.Refusef("the unfinished apply is not run, because %s is now the newest green commit; add --apply-on-merge to apply that one", project.Short(mark.Commit))
 	}
-	if !rerun && (!due || !j.due(key, p.Now())) {
-		if p.told != key {
+	if apply.Requested, apply.Started = rerun, !j.due(key, p.Now()); !apply.Due() {
+		if p.logged != key {
 			p.Progress(project.Short(mark.Commit) + " is not applied: its apply failed or is waiting. Approve it, comment `chant apply`, or use --rerun-failed")
 		}
-		p.told = key
+		p.logged = key
 		return nil
 	}
 	if !p.judged && p.ticks(d) && !d.Green.OnMerge {
@@ -175,7 +191,7 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 		}
 		return p.apply(ctx, d, rerun)
 	}
-	defer repository.SetSnapshot(p.Site, nil)
+	defer repository.SetSnapshot(p.Client, nil)
 	p.state.Unfinished = options
 	return p.run(ctx, j, key, func() error {
 		err := p.Stages.Apply(ctx, mark.Commit, *options, !rerun)

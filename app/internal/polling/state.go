@@ -21,16 +21,18 @@ type state struct {
 	Member  string `json:"member,omitempty"`
 	Env     string `json:"env"`
 	// Tip is the branch's tip when it was last recorded.
-	Tip    string `json:"tip"`
-	Record job    `json:"record"`
-	Apply  job    `json:"apply"`
+	Tip    string   `json:"tip"`
+	Record progress `json:"record"`
+	Apply  progress `json:"apply"`
+	// Requested reports that a comment has asked for an apply.
+	Requested bool `json:"requested,omitempty"`
 	// Unfinished holds the options of the last apply, unless it succeeded.
 	Unfinished *ApplyOptions      `json:"unfinished,omitempty"`
 	Pulls      map[int]*pullState `json:"pulls"`
 }
 
 type pullState struct {
-	Plan job `json:"plan"`
+	Plan progress `json:"plan"`
 	// Requested is the head for which a comment requested a plan.
 	Requested string `json:"requested,omitempty"`
 	// Seen identifies the pull request's state when its comments were read, at ReadAt.
@@ -38,15 +40,15 @@ type pullState struct {
 	ReadAt time.Time `json:"readAt"`
 }
 
-// job is the progress of one stage for one input, which Key identifies.
-type job struct {
+// progress is how far one stage has come for one input, which Key identifies.
+type progress struct {
 	Key    string    `json:"key"`
 	Tries  int       `json:"tries"`
 	Failed bool      `json:"failed"`
 	Next   time.Time `json:"next,omitzero"` // zero if it is not to be retried
 }
 
-func (j *job) due(key string, now time.Time) bool {
+func (j *progress) due(key string, now time.Time) bool {
 	return j.Key != key || !j.Next.IsZero() && !now.Before(j.Next)
 }
 
@@ -93,12 +95,12 @@ func (p *Poller) save() error {
 }
 
 // run runs a job, and schedules a retry if it ends without a report.
-func (p *Poller) run(ctx context.Context, j *job, key string, do func() error) error {
+func (p *Poller) run(ctx context.Context, j *progress, key string, do func() error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if j.Key != key {
-		*j = job{Key: key}
+		*j = progress{Key: key}
 	}
 	j.Tries, j.Failed, j.Next = j.Tries+1, true, p.Now() // as a crash leaves it
 	if err := p.save(); err != nil {

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/commenting"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
@@ -21,7 +20,7 @@ func TestRetries(t *testing.T) {
 	} {
 		now, runs, dir := time.Unix(0, 0), 0, t.TempDir()
 		for range polls {
-			p := &Poller{Dir: dir, Input: commenting.Input{Stage: &stage.Stage{Now: func() time.Time { return now }}}}
+			p := &Poller{Dir: dir, Stage: &stage.Stage{Now: func() time.Time { return now }}}
 			if err := p.load(); err != nil {
 				t.Fatal(err)
 			}

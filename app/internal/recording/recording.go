@@ -48,6 +48,11 @@ func (NoPlans) PullPlan(context.Context, engine.Repo, int, string, string, strin
 	return StoredPlan{}, false, nil
 }
 
+// CommentReader records the approve and revoke comments of a pull request before its merge is recorded.
+type CommentReader interface {
+	ReadPull(ctx context.Context, st *stage.Stage, in RecordInput, env project.Env, member string, change engine.Change) error
+}
+
 // RecordInput is what a branch's merges are recorded from.
 type RecordInput struct {
 	Site   *repository.Site
@@ -63,7 +68,8 @@ type RecordInput struct {
 	// OnlyMember limits recording to the project Member, for a job with only its credentials.
 	OnlyMember bool
 	Member     string
-	// ReadComments records approve and revoke comments first, where no server does.
+	// Comments is nil where a server reads them. Package usecase sets it for ReadComments.
+	Comments     CommentReader
 	ReadComments bool
 	// Since is the commit after which the first recording starts, unless the previous green commit is older.
 	Since string
@@ -147,7 +153,10 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		r.drafts, err = r.plan(ctx, b)
 	}
 	for i := 0; i < len(r.drafts) && err == nil; i++ {
-		if err = r.readComments(ctx, r.drafts[i].member); err == nil {
+		if in.Comments != nil && r.merged {
+			err = in.Comments.ReadPull(ctx, st, in, p.Env, r.drafts[i].member, r.change)
+		}
+		if err == nil {
 			r.drafts[i].reproduced, err = r.reproduce(ctx, r.drafts[i])
 		}
 	}

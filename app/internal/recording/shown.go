@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
@@ -25,11 +26,12 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 	origin := planning.OriginOf(plan.Set.Shown())
 	next := note.ShownPlan{Digest: plan.Report.Digest, Sources: plan.Report.Sources, Head: origin.Head, Base: origin.Base}
 	for _, c := range comments {
-		if len(gateCommands(c)) > 0 {
+		// This is wider than the parser, which needs the name of the account that reads the comment.
+		if !strings.HasPrefix(c.Body, repository.CommentMarker) && strings.Contains(strings.ToLower(c.Body), string(command.Approve)) {
 			next.After = max(next.After, c.CreatedAt.Unix())
 		}
 	}
-	// No command was written while these were shown.
+	// No approval was written while these were shown.
 	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
 }
 
@@ -41,15 +43,15 @@ func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comme
 
 // NoteAmong returns chant's note, or the zero Comment unless exactly one trusted comment is that note.
 func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) (forges.Comment, error) {
-	notes, err := trustedWith(ctx, s, comments, project.NoteMarker(env, member))
+	notes, err := TrustedWith(ctx, s, comments, project.NoteMarker(env, member))
 	if len(notes) != 1 {
 		return forges.Comment{}, err
 	}
 	return notes[0], nil
 }
 
-// trustedWith returns the comments that start with marker, from bots and people with write permission.
-func trustedWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) ([]forges.Comment, error) {
+// TrustedWith returns the comments that start with marker, from bots and people with write permission.
+func TrustedWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) ([]forges.Comment, error) {
 	var found []forges.Comment
 	for _, c := range comments {
 		if !strings.HasPrefix(c.Body, marker) {

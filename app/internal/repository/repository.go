@@ -13,9 +13,9 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// Site gives one stage access to a repository. It caches fetches and the ledger, so create one per
+// Client gives one stage access to a repository. It caches fetches and the ledger, so create one per
 // stage. For current data, read Ledger directly.
-type Site struct {
+type Client struct {
 	Repo   engine.Repo
 	Clone  *git.Clone
 	Ledger *ledger.Ledger
@@ -34,6 +34,9 @@ type Site struct {
 	snap      *ledger.Snapshot
 	reviewers *[]string // cache for the pull request being reconciled
 }
+
+// Site is the earlier name of Client.
+type Site = Client
 
 // Snapshot is the ledger as this stage first read it.
 func (s *Site) Snapshot(ctx context.Context) (*ledger.Snapshot, error) {

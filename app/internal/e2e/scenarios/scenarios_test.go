@@ -27,10 +27,13 @@ func refused(reply string) result { return result{"confused", reply} }
 var (
 	// Only the server and the poller can start a plan.
 	planAgain = map[string]result{"server": counted(""), "poller": counted("Planning"), "job": refused("re-run the plan job")}
+	otherHead = map[string]result{"server": refused("not the head"), "poller": refused("not the head"), "job": refused("re-run the plan job")}
 	// Only the server can reach a job that is running.
 	cancel = map[string]result{"server": counted("Nothing to cancel"), "poller": refused("Cancel the job there"), "job": refused("Cancel the job there")}
 	// Only the server stores earlier plans.
 	earlierPlan = map[string]result{"server": refused("an earlier plan"), "poller": refused("no plan here has"), "job": refused("no plan here has")}
+	// Only the server has the plan's counts when an approval arrives.
+	approved = map[string]string{"server": "planned: 1 member, 1 to change", "poller": "is approved", "job": "is approved"}
 	// Without a database, a reply is the record that a request was handled.
 	applyAgain = map[string]result{"server": counted(""), "poller": counted("will run again"), "job": counted("will run again")}
 )
@@ -49,7 +52,7 @@ var scenarios = []struct {
 }{
 	{"commands on an open pull request", []string{`"prod", "blockMerge": true, "requireReview": true`}, func(w *world) {
 		p := w.propose("a", "second")
-		earlier := w.line(p, "prod", "pr-1")
+		earlier, oldHead := w.line(p, "prod", "pr-1"), p.Head()
 		forgetest.Must(p.Push(root("a", "third"), w.forge.User("bob")))
 		w.pushed(p)
 		w.status(p, "chant/plan", "pending", "waits for approval")
@@ -68,6 +71,7 @@ var scenarios = []struct {
 			{"alice", "chant revoke pr-1 pr-aply", refused("no such gate")},
 			{"alice", "chant unlock", refused("administrators")},
 			{"robot-admin", "chant unlock", counted("")},
+			{"alice", "chant plan " + oldHead, otherHead[w.host]},
 			{"alice", "chant cancel", cancel[w.host]},
 			{"reader", "chant help", counted("chant revoke [<op> <gate>]")},
 			{"reader", "chant explain", counted("waits for")},
@@ -81,7 +85,7 @@ var scenarios = []struct {
 
 		w.say(p, remark{"alice", line, counted("")})
 		w.noted(p, "prod", ": approved by `alice`")
-		w.status(p, "chant/plan", "success", "planned: 1 member, 1 to change")
+		w.status(p, "chant/plan", "success", approved[w.host])
 		w.say(p, remark{"bob", "@chant revoke", counted("")})
 		w.noted(p, "prod", line)
 		w.status(p, "chant/plan", "pending", "waits for approval")

@@ -1,0 +1,238 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/forges"
+)
+
+// run runs the request's command. This is the one list of commands, for every host.
+func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error) {
+	switch q.cmd.Verb {
+	case command.Help:
+		return answer{reply: note.Help(appName(q.self)), rule: "help"}, nil
+	case command.Explain:
+		return q.as(ctx, reconcile.Anyone, q.explain)
+	case command.Approve:
+		a, err := q.as(ctx, reconcile.Writer, q.approve)
+		return q.unlessRecorded(ctx, a, err)
+	case command.Revoke:
+		return q.as(ctx, reconcile.Writer, q.revoke)
+	case command.Plan:
+		return q.as(ctx, reconcile.Writer, q.plan)
+	case command.Apply:
+		return q.as(ctx, reconcile.Writer, q.apply)
+	case command.Cancel:
+		return q.as(ctx, reconcile.Writer, q.cancel)
+	case command.Unlock:
+		return q.as(ctx, reconcile.Administrator, q.unlock)
+	}
+	return refusal(note.NotRun, note.Refused{Lines: parsed.Near}), nil
+}
+
+// as runs a command if its author has a role. An error that only a person can fix becomes a refusal.
+func (q *request) as(ctx context.Context, needs reconcile.Role, run func(context.Context) (answer, error)) (answer, error) {
+	if login := q.comment.Author.Login; needs > reconcile.Anyone {
+		permission, err := repository.PermissionOf(ctx, q.client.Forge, q.client.Repo, login)
+		if err != nil {
+			return answer{}, fmt.Errorf("reading the permission of %s: %w", login, err)
+		}
+		has := map[forges.Permission]reconcile.Role{forges.Write: reconcile.Writer, forges.Admin: reconcile.Administrator}[permission]
+		if why := reconcile.Admit(needs, has, q.comment.Edited); why != "" {
+			return refusal(note.Kind(why), note.Refused{Given: q.cmd.Digest, Names: []string{login}}), nil
+		}
+	}
+	a, err := answer{}, q.locate(ctx)
+	if err == nil {
+		a, err = run(ctx)
+	}
+	var problems project.Problems
+	switch {
+	case ledgerTrouble(err) != "":
+		return refusal(note.LedgerUnusable, note.Refused{}), nil
+	case errors.Is(err, project.ErrNoDeclaration) && !errors.As(err, &problems):
+		problems = project.Problems{{File: "chant.workspace.json", Message: "missing on this branch", Next: "add one"}}
+	case !errors.As(err, &problems):
+		return a, err
+	}
+	a = refusal(note.Declaration, note.Refused{})
+	for _, p := range problems {
+		a.refused.Problems = append(a.refused.Problems, note.Problem{File: p.File, Line: p.Line, Field: p.Field, Message: p.Message, Next: p.Next})
+	}
+	return a, nil
+}
+
+// locate reads the comment's pull request, and the places of its base branch. A comment on a commit
+// is about the default branch, or the job's.
+func (q *request) locate(ctx context.Context) (err error) {
+	if q.places != nil {
+		return nil
+	}
+	if number := q.comment.Ref.Number; number > 0 && q.change.Number == 0 {
+		if q.change, err = q.client.Forge.Change(ctx, q.client.Repo, number); err != nil {
+			return err
+		}
+	}
+	q.branch = cmp.Or(q.change.BaseBranch, q.branch, q.client.DefaultBranch)
+	q.base, q.places, err = q.placesOf(ctx, q.client, q.branch)
+	return err
+}
+
+func (q *request) pull() reconcile.Pull {
+	c := q.change
+	return reconcile.Pull{Number: c.Number, Head: c.Head, Fork: c.Fork, Merged: c.State == engine.Merged, Closed: c.State == engine.Closed}
+}
+
+// own returns the places that the host acts on.
+func (q *request) own() []place {
+	return slices.DeleteFunc(slices.Clone(q.places), func(at place) bool { return !q.Job.owns(at.Env.Name, at.Member) })
+}
+
+// raiseAffected reconciles the comment's pull request and branch.
+func (q *request) raiseAffected(ctx context.Context) error {
+	if q.change.Number == 0 {
+		return q.raise(ctx, q.client.Repo, BranchOf(q.branch))
+	}
+	return q.raise(ctx, q.client.Repo, PullOf(q.change.Number), BranchOf(q.branch))
+}
+
+// newestRuns returns the newest stored apply of each place. It fails if the declaration is invalid.
+func (q *request) newestRuns(ctx context.Context) (runs []Run, err error) {
+	tip, err := q.client.TipOf(ctx, q.branch)
+	if err == nil && q.Job == nil {
+		_, err = q.client.Declaration(ctx, tip)
+	}
+	if err != nil {
+		return nil, unlessGone(err)
+	}
+	for _, at := range q.stored(q.places) {
+		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
+		if err != nil {
+			return nil, err
+		}
+		if found {
+			runs = append(runs, run)
+		}
+	}
+	return runs, nil
+}
+
+// onlyStored runs a command that cannot reach CI jobs, and says what to do about those.
+func (q *request) onlyStored(kind note.Kind, run func() (answer, error)) (answer, error) {
+	var names []string
+	for _, at := range q.ofJobs(q.own()) {
+		names = append(names, at.Env.Name)
+	}
+	if len(names) == 0 && q.Job == nil {
+		return run()
+	}
+	skipped := refusal(kind, note.Refused{Names: slices.Compact(names)})
+	if len(q.stored(q.places)) == 0 {
+		return skipped, nil
+	}
+	a, err := run()
+	a.reply += "\n" + note.Refusal(*skipped.refused)
+	return a, err
+}
+
+func (q *request) plan(ctx context.Context) (answer, error) {
+	change := q.change
+	trigger, _ := repository.PlanTrigger(change, q.base.Declaration)
+	why := q.pull().AdmitPlan(q.cmd.Head, trigger == repository.PlanNever)
+	a := answer{rule: "plan on command"}
+	if why != "" {
+		a = refusal(note.Kind(why), note.Refused{Head: change.Head})
+	}
+	switch polled := q.Job != nil && q.Job.Plan != nil; {
+	case change.State != engine.Open || polled && why != "":
+		return a, nil
+	case polled:
+		a.reply, a.start = "Planning "+note.Inline(project.Short(change.Head))+".\n", func() error { q.Job.Plan(change); return nil }
+		return a, nil
+	}
+	return q.onlyStored(note.PlannedInCI, func() (answer, error) {
+		if why != "" {
+			return a, nil
+		}
+		return a, q.Requests.RequestPlan(ctx, q.client.Repo, change.Number, change.Head, change.BaseBranch)
+	})
+}
+
+const ruleApply = "apply on command"
+
+// apply resumes the waiting or failed applies of the branch.
+func (q *request) apply(ctx context.Context) (a answer, err error) {
+	runs, err := q.newestRuns(ctx)
+	for _, run := range runs {
+		a.rule, err = ruleApply, cmp.Or(err, q.Requests.RequestApply(ctx, q.client.Repo, q.branch, run.Apply.Report.Env, run.Apply.Member))
+	}
+	for _, at := range q.ofJobs(q.own()) {
+		_, found, readErr := q.unapplied(ctx, q.client, at)
+		switch err = cmp.Or(err, readErr); {
+		case err != nil || !found:
+		case q.Job == nil:
+			a.rule, err = ruleApply, q.requestDispatch(ctx, q.client.Repo, at, q.comment.URL)
+		case q.Job.Apply == nil:
+			return refusal(note.AppliedInCI, note.Refused{Names: []string{at.Env.Name}}), nil
+		default:
+			a = answer{rule: ruleApply, reply: "The apply will run again, if apply on merge is enabled.\n", start: func() error {
+				q.Job.Apply()
+				return applying.EndHold(ctx, q.client, at.Member, at.Env.Name)
+			}}
+		}
+	}
+	if err != nil || a.rule != "" {
+		return a, err
+	}
+	return q.onlyStored(note.NothingInCI, func() (answer, error) { return refusal(note.NotGreenYet, note.Refused{}), nil })
+}
+
+// unlock releases the leases of dead holders, or the lock of an interrupted group apply.
+func (q *request) unlock(ctx context.Context) (a answer, err error) {
+	if q.cmd.Mark != "" {
+		a.rule, err = "unlock of the group "+q.cmd.Mark, q.unlockGroup(ctx)
+	} else {
+		a.rule = "unlock of a dead holder"
+		for _, at := range q.own() {
+			err = cmp.Or(err, q.client.Leases.Unlock(ctx, project.LeaseKey(at.Env.Name, at.Member)))
+		}
+	}
+	if held, ok := errors.AsType[*lease.Held](err); ok {
+		since, _ := time.Parse(time.RFC3339Nano, held.Since) // the reply omits a zero time
+		return refusal(note.HolderAlive, note.Refused{Holder: held.Holder, Since: since}), nil
+	}
+	if broken, ok := errors.AsType[statelock.GroupsUnreadableError](err); ok {
+		return refusal(note.GroupsUnreadable, note.Refused{Detail: broken.Error()}), nil
+	}
+	if _, refused := errors.AsType[*failure.Refusal](err); refused {
+		return refusal(note.NoSuchGroup, note.Refused{Names: []string{q.cmd.Mark}}), nil
+	}
+	return a, err
+}
+
+func (q *request) unlockGroup(ctx context.Context) error {
+	done, err := statelock.Unlock(ctx, q.Stage, q.client, q.cmd.Mark, q.principal(), q.comment.URL)
+	if err != nil {
+		return err
+	}
+	runs, err := q.newestRuns(ctx)
+	if slices.ContainsFunc(runs, func(run Run) bool { return run.Apply.Report.Env == done.Env && run.Apply.Member == done.Member }) {
+		return q.Requests.RequestApply(ctx, q.client.Repo, q.branch, done.Env, done.Member)
+	}
+	return err
+}

@@ -1,0 +1,134 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Job is a host without a database that serves one environment and project: a CI job or a poller.
+type Job struct {
+	Branch, Env, Member string
+	// Gate and RequireReview are the job's flags.
+	Gate          string
+	RequireReview bool
+	// Plan and Apply start what a comment asks for. Each is nil if the host cannot.
+	Plan  func(engine.Change)
+	Apply func()
+	// Polled is set for a stage that a poller runs. Requested is the head that a comment asked it to plan.
+	Polled    bool
+	Requested string
+	// Progress receives log lines. It may be nil.
+	Progress func(line string)
+
+	// silent is set inside a stage, which records approvals and revocations and writes nothing on the forge.
+	silent bool
+	target *applying.Target // of the running apply
+}
+
+// ForJob returns the reconciler of a job.
+func ForJob(st *stage.Stage, job Job) *Reconciler {
+	warn := func(_ context.Context, what string, err error) { job.logf("warning: %s: %v", what, err) }
+	return &Reconciler{Stage: st, Job: &job, Poster: &posting.Poster{Posts: posting.NoPosts{}, Warn: warn}, Cache: &Cache{}}
+}
+
+// owns reports whether the host acts on a place. A server, whose Job is nil, acts on all.
+func (j *Job) owns(env, member string) bool { return j == nil || j.Env == env && j.Member == member }
+
+func (j *Job) logf(format string, args ...any) {
+	if j.Progress != nil {
+		j.Progress(fmt.Sprintf(format, args...))
+	}
+}
+
+// adjust applies the job's flags, and puts its place first. A pull request may be adding the project.
+func (j *Job) adjust(places []place) ([]place, error) {
+	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == j.Env })
+	if i < 0 {
+		return nil, failure.Refusef("env %q is not declared for branch %s", j.Env, j.Branch)
+	}
+	own := places[i]
+	own.Member, own.Env.Gate, own.Env.RequireReview = j.Member, cmp.Or(j.Gate, own.Env.Gate), own.Env.RequireReview || j.RequireReview
+	return append([]place{own}, slices.DeleteFunc(places, func(at place) bool { return j.owns(at.Env.Name, at.Member) })...), nil
+}
+
+func (r *Reconciler) jobPlace(ctx context.Context, client *repository.Client) (repository.Bound, place, error) {
+	b, places, err := r.placesOf(ctx, client, r.Job.Branch)
+	if len(places) == 0 {
+		return b, place{}, cmp.Or(err, repository.ErrGone)
+	}
+	return b, places[0], nil
+}
+
+// JobPull runs the new commands on a pull request, and updates the note of an open one. Once a
+// merged one is green, JobGreen reads it.
+func (r *Reconciler) JobPull(ctx context.Context, client *repository.Client, change engine.Change) error {
+	if change.BaseBranch != r.Job.Branch || change.State == engine.Closed {
+		return nil
+	}
+	if change.State == engine.Merged {
+		if t, err := r.jobTarget(ctx, client); err != nil || t.Commit != "" && t.Refusal == "" && applying.Includes(t, change.MergeCommit) {
+			return err
+		}
+	}
+	if err := r.readPull(ctx, client, change, nil); err != nil || change.State != engine.Open {
+		return err
+	}
+	b, at, err := r.jobPlace(ctx, client)
+	if err != nil {
+		return err
+	}
+	return r.restate(ctx, client, change, b, at)
+}
+
+// JobGreen runs the new commands about an unapplied green commit, and returns what is known of its apply.
+func (r *Reconciler) JobGreen(ctx context.Context, client *repository.Client) (mark record.Mark, apply reconcile.Apply, err error) {
+	t, err := r.jobTarget(ctx, client)
+	if err != nil || t.Commit == "" || t.Done || t.Refusal != "" {
+		return mark, apply, err
+	}
+	if client.Forge != nil {
+		if err := r.readGreen(ctx, client, t); err != nil {
+			return mark, apply, err
+		}
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return mark, apply, err
+	}
+	return applying.OnLedger(snap, t, r.Job.Member)
+}
+
+// jobTarget returns the newest green commit, or the zero Target if none could apply.
+func (r *Reconciler) jobTarget(ctx context.Context, client *repository.Client) (applying.Target, error) {
+	return r.greenTarget(ctx, client, place{Env: project.Env{Name: r.Job.Env, Branch: r.Job.Branch}, Member: r.Job.Member})
+}
+
+// StageComments lets the record and apply stages of a job read comments before they decide.
+type StageComments struct{}
+
+// ReadPull implements recording.CommentReader.
+func (StageComments) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
+	return silentJob(st, env, member, in.Progress).readPull(ctx, in.Site, change, nil)
+}
+
+// ReadGreen implements applying.CommentReader.
+func (StageComments) ReadGreen(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) error {
+	return silentJob(st, t.Policy.Env, in.Member, in.Progress).readGreen(ctx, in.Site, t)
+}
+
+func silentJob(st *stage.Stage, env project.Env, member string, progress func(string)) *Reconciler {
+	return ForJob(st, Job{Branch: env.Branch, Env: env.Name, Member: member, Gate: env.Gate, RequireReview: env.RequireReview, Progress: progress, silent: true})
+}

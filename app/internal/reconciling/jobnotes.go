@@ -1,0 +1,199 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// JobResult is the note and status of a job's report.
+type JobResult struct {
+	Note note.Input
+	view view
+}
+
+// PlanResult returns the result of a plan job. Without a forge, the note names no authors.
+func (r *Reconciler) PlanResult(ctx context.Context, client *repository.Client, number int, at repository.StatusPlace, policy gating.Policy, plan Plan) JobResult {
+	change := engine.Change{Number: number, Head: plan.Head, BaseBranch: r.Job.Branch}
+	in := r.planNote(client.Repo, change, policy, plan)
+	if in.Shown = nil; policy.ReviewRules && client.Forge != nil {
+		current, err := client.Forge.Change(ctx, client.Repo, number)
+		if err == nil && current.Head == plan.Head {
+			_, err = r.addAuthors(ctx, client, current, policy, plan.Report.Base, &in.Ask)
+		}
+		if err != nil {
+			r.Job.logf("warning: the note does not name the authors: %v", err)
+		}
+	}
+	return JobResult{in, planView(at, policy, plan, in)}
+}
+
+// ApplyResult returns the result of an apply job.
+func (r *Reconciler) ApplyResult(repo engine.Repo, at repository.StatusPlace, a *applying.Apply) JobResult {
+	v := r.runView(repo, at, a.Policy, Run{Apply: a, Status: RunEnded})
+	return JobResult{v.note, v}
+}
+
+// Publish writes a job's note on pull requests, and its status on their heads and its own commit.
+// The job's outcome does not depend on it, so failures are warnings.
+func (r *Reconciler) Publish(ctx context.Context, client *repository.Client, pulls []int, result JobResult) {
+	in, heads := result.Note, []string{result.Note.Report.Head}
+	var errs []error
+	for _, number := range pulls {
+		if in.Report.Stage == report.Apply {
+			change, err := client.Forge.Change(ctx, client.Repo, number)
+			if err != nil {
+				errs = append(errs, fmt.Errorf("pull request #%d cannot be read: %w", number, err))
+				continue
+			}
+			heads = lists.Union(heads, []string{change.Head})
+		}
+		errs = append(errs, r.Poster.Note(ctx, client, number, in.Marker, in), r.retireOthers(ctx, client, number, in.Marker, "A job with another account has written a new note."))
+	}
+	for _, sha := range heads {
+		errs = append(errs, r.setStatus(ctx, client, sha, result.view.at, result.view.statuses[0], in.RunURL))
+	}
+	for _, err := range slices.DeleteFunc(errs, func(err error) bool { return err == nil }) {
+		r.Job.logf("warning: %v", err)
+	}
+}
+
+// retireOthers retires the notes of other accounts. No comment can approve while a place has two.
+func (r *Reconciler) retireOthers(ctx context.Context, client *repository.Client, number int, marker, why string) error {
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	if err == nil {
+		comments, err = recording.TrustedWith(ctx, client, comments, marker)
+	}
+	var left []string
+	if err == nil {
+		left, err = posting.RetireOthers(ctx, client, number, comments, why)
+	}
+	if len(left) > 0 && r.Job != nil {
+		return fmt.Errorf("comments cannot approve #%d until the note of another account is deleted: %s", number, strings.Join(left, " "))
+	}
+	if posting.IsRejection(err) {
+		return nil
+	}
+	return err
+}
+
+// posted is the plan in a job's note with its current approval. It is zero if the note has no plan
+// of the head, or if only a comparison of plans can decide the approval. The plan job does that.
+type posted struct {
+	comment forges.Comment
+	note    note.Input
+	status  status
+}
+
+func (r *Reconciler) postedPlan(ctx context.Context, client *repository.Client, change engine.Change, b repository.Bound, at place) (p posted, err error) {
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
+	if err != nil {
+		return p, err
+	}
+	comment, err := recording.NoteAmong(ctx, client, comments, at.Env.Name, at.Member)
+	all := note.ParseShown(comment.Body)
+	if err != nil || len(all) == 0 || all[len(all)-1].Head != change.Head {
+		return p, err
+	}
+	shown, policy := all[len(all)-1], gating.PolicyOf(b.Declaration, at.Env)
+	in := r.planNote(client.Repo, change, policy, Plan{BaseTip: shown.Base, Report: report.Report{
+		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
+		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
+	}})
+	in.Report.Sources = shown.Sources
+	if !note.AsksApproval(comment.Body, in) {
+		return p, nil
+	}
+	known, err := r.readApproval(ctx, client, change, policy, &in)
+	if !known {
+		return p, err
+	}
+	p = posted{comment, in, status{project.StagePlan, note.Success, "planned: plan " + shown.Digest.Short() + " is approved"}}
+	if in.Report.Approval.Status != report.Approved {
+		if p.status.description = "waits for approval of plan " + shown.Digest.Short(); at.Env.BlockMerge {
+			p.status.state = note.Pending
+		}
+	}
+	return p, nil
+}
+
+// readApproval adds the authors and the approval to the note of a plan whose document is not at hand.
+func (r *Reconciler) readApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, in *note.Input) (known bool, err error) {
+	tip, err := client.TipOf(ctx, change.BaseBranch)
+	if err == nil && policy.ReviewRules {
+		err = client.FetchHead(ctx, change.Number, change.Head)
+	}
+	if err != nil {
+		return false, err
+	}
+	who, whoErr := r.addAuthors(ctx, client, change, policy, tip, &in.Ask)
+	snap, err := client.Snapshot(ctx)
+	if err := errors.Join(whoErr, err); err != nil {
+		return false, err
+	}
+	plan := &in.Report
+	v, err := gating.Decide(ctx, snap, project.LedgerPrefix(plan.Member), gating.Query(r.Stage, policy, plan.Op, plan.Digest), who, gate.Facts{})
+	if plan.Approval.Status = report.Pending; err != nil || v.Basis == nil {
+		return err == nil, err
+	}
+	if plan.Approval = report.ApprovalOf(v); plan.Sources != "" && v.Basis.Sources != "" {
+		return v.Open && v.Basis.Sources == plan.Sources, nil
+	}
+	return v.Open && v.Basis.Head == change.Head, nil
+}
+
+// restate updates the approval in a job's note and status.
+func (r *Reconciler) restate(ctx context.Context, client *repository.Client, change engine.Change, b repository.Bound, at place) error {
+	if lines, err := gateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member)); err != nil || len(lines) == 0 {
+		return err
+	}
+	p, err := r.postedPlan(ctx, client, change, b, at)
+	body := note.Restate(p.comment.Body, p.note)
+	if err != nil || body == p.comment.Body {
+		return err
+	}
+	// The status goes first, because an unchanged note is what makes the next read try again.
+	name := note.Context(at.Context(project.StagePlan))
+	s, err := client.Forge.Status(ctx, client.Repo, change.Head, name)
+	if err != nil && !errors.Is(err, forges.ErrNotFound) {
+		return err
+	}
+	s.Context, s.State, s.Description = name, forges.StatusState(p.status.state), p.status.description
+	if err := client.Forge.SetStatus(ctx, client.Repo, change.Head, s); err != nil {
+		return err
+	}
+	_, err = client.Forge.EditNote(ctx, client.Repo, change.Number, p.comment.Ref.ID, body)
+	return err
+}
+
+// updateJobNote is restate for a server, whose environment may have just moved to CI.
+func (r *Reconciler) updateJobNote(ctx context.Context, client *repository.Client, change engine.Change, v view) error {
+	err := posting.RetireOwn(ctx, r.Poster, client, change.Number, v.note.Marker, "This environment has moved to CI. Its next job writes a new note.")
+	if err != nil || change.State != engine.Open || v.former {
+		return err
+	}
+	b, _, err := r.placesOf(ctx, client, change.BaseBranch)
+	if err == nil {
+		err = r.restate(ctx, client, change, b, v.at)
+	}
+	if !posting.IsRejection(err) {
+		return err
+	}
+	return r.Poster.Once(ctx, client, change.Number, fmt.Sprintf("%sjob-note:%d -->", repository.CommentMarker, change.Number),
+		"The CI job's note may not show the current approval: "+note.Inline(err.Error())+". Give the job a `CHANT_FORGE_TOKEN` of the server's account.\n")
+}

@@ -1,0 +1,269 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// mergedPull shows what became of a merged pull request.
+func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, change engine.Change) (open bool, err error) {
+	tip, err := client.TipOf(ctx, change.BaseBranch)
+	if err != nil {
+		return !errors.Is(err, repository.ErrGone), unlessGone(err)
+	}
+	views, err := r.mergedViews(ctx, client, change, tip)
+	err = r.show(ctx, client, change, views, err)
+	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
+		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
+	}
+	if err != nil || !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
+		return err != nil, err
+	}
+	return true, r.raise(ctx, client.Repo, BranchOf(change.BaseBranch))
+}
+
+// mergedViews derives the state of a merged pull request. With an error, it returns the views that it could derive.
+func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client, change engine.Change, tip string) (views []view, err error) {
+	b, err := client.BoundAt(ctx, tip)
+	if problem := failure.ForUser(err); problem != nil {
+		return r.invalidViews(ctx, client.Repo, change.Number, problem)
+	} else if err != nil {
+		return nil, err
+	}
+	places := b.Places(change.BaseBranch, r.DefaultEnv)
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return ledgerViews(places, err), err
+	}
+	if change.MergeCommit, err = recording.MergeCommit(ctx, client, change); err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, at := range places {
+		m := &merge{Reconciler: r, client: client, change: change, policy: gating.PolicyOf(b.Declaration, at.Env), at: at, snap: snap}
+		v, err := m.view(ctx)
+		v.unlinked = !r.byJob(at) && recording.RecordedAsDirect(snap, at, change.MergeCommit)
+		if errs = append(errs, err); err == nil {
+			views = append(views, v)
+		}
+	}
+	return views, errors.Join(errs...)
+}
+
+// invalidViews reports an invalid declaration in the places that the pull request had.
+func (r *Reconciler) invalidViews(ctx context.Context, repo engine.Repo, number int, problem error) ([]view, error) {
+	if errors.Is(problem, project.ErrNoDeclaration) {
+		return nil, nil
+	}
+	states, err := PullStates(ctx, r.Poster.Posts, repo, number)
+	var places []place
+	for _, state := range states {
+		if !state.Former {
+			places = append(places, state.place())
+		}
+	}
+	if len(places) == 0 {
+		places = repository.Undeclared().Places("", r.DefaultEnv)
+	}
+	return progressViews(places, project.StageApply, note.Failure, invalidDescription(problem)), err
+}
+
+func invalidDescription(problem error) string {
+	return note.Description("nothing is applied: " + problem.Error())
+}
+
+// merge is a merged pull request in one place.
+type merge struct {
+	*Reconciler
+
+	client *repository.Client
+	change engine.Change
+	policy gating.Policy
+	at     place
+	snap   *ledger.Snapshot
+
+	// The other fields are the facts, and the details that their states show.
+	facts    reconcile.Merge
+	record   *record.Merge
+	applied  *record.Apply
+	run      Run
+	job      dispatched
+	starting string // commit
+}
+
+// view is the merge's state with its plan, and with what blocks it. A failed check or a
+// rejected push replaces any pending state.
+func (m *merge) view(ctx context.Context) (view, error) {
+	read := m.readStored
+	if m.facts = (reconcile.Merge{ApplyOnMerge: m.at.Env.ApplyOnMerge || m.Job != nil, ByJob: m.byJob(m.at)}); m.facts.ByJob {
+		read = m.readJob
+	}
+	if err := read(ctx); err != nil {
+		return view{}, err
+	}
+	v, err := m.render(ctx)
+	if err == nil && v.runID == 0 && !m.facts.ByJob {
+		v, err = m.addPlan(ctx, v)
+	}
+	if err != nil || v.done {
+		return v, err
+	}
+	b, err := m.whyBlocked(ctx, m.client, m.change)
+	if b.State == note.Failure && v.statuses[0].state == note.Pending {
+		v.statuses[0], v.note.Progress = status{project.StageApply, b.State, b.Description}, b.Description
+	}
+	if m.facts.ApplyOnMerge || b.State == note.Failure {
+		v.note.Blocked = b.Details
+	}
+	return v, err
+}
+
+// readStored reads only the facts that can still change the state, because the later ones cost API calls.
+func (m *merge) readStored(ctx context.Context) (err error) {
+	env, commit := m.at.Env.Name, m.change.MergeCommit
+	if m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), env, commit); err != nil {
+		return err
+	} else if m.record == nil {
+		due, err := unrecorded(ctx, m.client, m.change.BaseBranch, m.at.Env)
+		_, unfetched := m.client.Clone.Resolve(ctx, commit+"^{commit}")
+		m.facts.RecordDue = unfetched != nil || includes(due, commit)
+		return err
+	}
+	m.facts.Record = report.Status(m.record.Status)
+	if state := m.facts.State(); state == reconcile.NothingToApply || state == reconcile.RecordedOnly {
+		return nil
+	}
+	// A run that is in progress or applied describes the merge best.
+	if m.run, m.facts.Run, err = m.Store.RunCarrying(ctx, m.client.Repo, env, m.at.Member, commit); err != nil || m.facts.Run && !m.run.CanRetry() {
+		return err
+	}
+	if err := m.readApplied(ctx); err != nil || m.facts.State() != reconcile.Waiting && (m.facts.Applied || !m.run.stopped()) {
+		return err
+	}
+	if green, err := m.client.GreenSince(ctx, m.change.BaseBranch, commit); err != nil || !green {
+		return err
+	}
+	m.starting, m.facts.Starting, err = m.applyDue(ctx, m.client, m.at) // a run is stored only once it has planned
+	return err
+}
+
+func (m *merge) readApplied(ctx context.Context) (err error) {
+	m.applied, err = m.client.AppliedWith(ctx, m.snap, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
+	m.facts.Applied = m.applied != nil
+	return err
+}
+
+func (m *merge) readJob(ctx context.Context) error {
+	if !m.facts.ApplyOnMerge {
+		return nil
+	}
+	last, lastErr := recording.LastApplied(m.snap, m.at.Member, m.at.Env.Name)
+	_, line, err := m.client.History(ctx, m.change.BaseBranch)
+	reaches := func(commit string) bool {
+		return commit == m.change.MergeCommit || commit != "" && repository.Older(line, m.change.MergeCommit, commit)
+	}
+	if err := errors.Join(lastErr, err); err != nil {
+		return err
+	}
+	if m.facts.Passed = last != nil && reaches(last.Commit); m.facts.Passed {
+		return m.readApplied(ctx)
+	}
+	// Stored before the job is read, so that no change of the job is missed.
+	if err := posting.Save(ctx, m.Poster.Posts, m.client.Repo, mergedTarget(m.change.Number), true); err != nil {
+		return err
+	}
+	if m.job, err = posting.Load[dispatched](ctx, m.Poster.Posts, m.client.Repo, dispatchTarget(m.at)); err == nil && m.Job != nil {
+		var t applying.Target
+		t, err = m.greenTarget(ctx, m.client, m.at)
+		m.job = dispatched{Cause: cause{Commit: t.Commit}, State: note.Pending, Description: project.Short(t.Commit) + " is green and not applied yet; see the note of its apply"}
+	}
+	m.facts.Run = reaches(m.job.Cause.Commit)
+	return err
+}
+
+func (m *merge) render(ctx context.Context) (v view, err error) {
+	state, description, done := note.Success, "", true
+	switch m.facts.State() {
+	case reconcile.Recording:
+		state, description, done = note.Pending, "merged; its plan is being recorded", false
+	case reconcile.OutsideHistory:
+		description = "not recorded: the merge is outside the recorded history"
+	case reconcile.NothingToApply:
+		description = nothingToApply
+	case reconcile.RecordedOnly:
+		if description = "recorded; this environment does not apply on merge"; m.facts.ByJob {
+			description = "a CI job records the merge; this environment does not apply on merge"
+		}
+	case reconcile.Applied:
+		description = "applied with " + project.Short(m.applied.Commit)
+	case reconcile.PlanFailed:
+		state, description, done = note.Failure, planFailedDescription(*m.record), !m.facts.ApplyOnMerge
+	case reconcile.Starting:
+		v = progressView(m.at, project.StageApply, note.Pending, startingDescription(m.starting))
+		v.note.LogURL = m.logURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, m.starting))
+		return v, nil
+	case reconcile.InRun:
+		if !m.facts.ByJob {
+			return m.runView(m.client.Repo, m.at, m.policy, m.run), nil
+		}
+		v = progressView(m.at, project.StageApply, m.job.State, m.job.Description)
+		v.note.RunURL = m.job.URL
+		return v, nil
+	case reconcile.Waiting:
+		state, description, err = m.awaiting(ctx)
+		done = false
+	}
+	v = progressView(m.at, project.StageApply, state, description)
+	v.done = done
+	return v, err
+}
+
+// awaiting says which checks a merge waits for, or why its green commit is not applied.
+func (m *merge) awaiting(ctx context.Context) (state, description string, err error) {
+	if b, err := m.whyBlocked(ctx, m.client, m.change); err != nil || b.State != "" {
+		return b.State, b.Description, err
+	}
+	_, err = applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+		return note.Failure, note.Description(refusal.Message), nil
+	}
+	return note.Pending, waitsForGreen(m.change.MergeCommit), err
+}
+
+// addPlan keeps the pull request's plan in the note until a run replaces it.
+func (m *merge) addPlan(ctx context.Context, v view) (view, error) {
+	plans, err := m.Store.Planned(ctx, m.client.Repo, m.change.Number, m.change.Head, m.change.BaseBranch)
+	plan, found := planAt(plans, m.at)
+	if err != nil || !found {
+		return v, err
+	}
+	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
+	return v.withPlan(plan, in), err
+}
+
+func planFailedDescription(m record.Merge) string {
+	if m.Message == "" {
+		return "the merge failed to plan, so no approval covers it"
+	}
+	return note.Description("the merge failed to plan: " + m.Message)
+}
+
+func startingDescription(commit string) string {
+	return project.Short(commit) + " is green; its apply is starting"
+}

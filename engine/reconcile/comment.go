@@ -1,0 +1,156 @@
+// Package reconcile decides what a comment does, which job runs next, and what state a merge is
+// shown in. The server, CI jobs and the poller read the facts in their own ways, and all decide here.
+package reconcile
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Refusal is why a command is refused. The zero value accepts it.
+type Refusal string
+
+// The refusals. Each is also the name of its reply.
+const (
+	Edited           Refusal = "edited"
+	NoPermission     Refusal = "no-permission"
+	NotAdministrator Refusal = "not-administrator"
+	NotOpen          Refusal = "not-open"
+	MergedAlready    Refusal = "merged-already"
+	NothingWaits     Refusal = "nothing-waits"
+	NoDigest         Refusal = "no-digest"
+	UnknownPlan      Refusal = "unknown-plan"
+	OtherSources     Refusal = "other-sources"
+	NotShown         Refusal = "not-shown"
+	Ambiguous        Refusal = "ambiguous"
+	Unenforced       Refusal = "unenforced"
+	NeedsSignature   Refusal = "needs-signature"
+	ForksNever       Refusal = "forks-never"
+	ForkNeedsHead    Refusal = "fork-needs-head"
+	OtherHead        Refusal = "other-head"
+)
+
+// Role is an account's permission on a repository.
+type Role int
+
+// The roles, in ascending order.
+const (
+	Anyone Role = iota
+	Writer
+	Administrator
+)
+
+// Admit decides whether the author of a comment may run a command that changes something.
+func Admit(needs, has Role, edited bool) Refusal {
+	switch {
+	case edited: // someone else may have written the text
+		return Edited
+	case has < Writer:
+		return NoPermission
+	case has < needs:
+		return NotAdministrator
+	}
+	return ""
+}
+
+// Pull is the pull request that a comment is on. It is zero for a comment on a commit.
+type Pull struct {
+	Number               int
+	Head                 string
+	Fork, Merged, Closed bool
+}
+
+// AdmitPlan decides a request to plan. head is the commit that it names, if any.
+func (p Pull) AdmitPlan(head string, never bool) Refusal {
+	switch {
+	case p.Number == 0:
+		return NothingWaits
+	case p.Merged || p.Closed:
+		return NotOpen
+	case never:
+		return ForksNever
+	case p.Fork && head != p.Head:
+		return ForkNeedsHead
+	case head != "" && head != p.Head:
+		return OtherHead
+	}
+	return ""
+}
+
+// Gate is a plan that a comment can approve.
+type Gate struct {
+	report.Line
+
+	// Since is when the plan was first shown, or zero if that is unknown.
+	Since time.Time
+	// Unenforced and Signed close the gate to comments.
+	Unenforced, Signed bool
+}
+
+// Approval is an approve command. Its Op, Gate and Sources may be empty.
+type Approval struct {
+	report.Line
+
+	Written time.Time
+}
+
+// Pick returns the index of the gate that an approval is for. With a refusal, that is the gate
+// whose line the reply offers, or -1.
+func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
+	number, _, ofPull := project.PullOf(a.Op)
+	own := ofPull && number == p.Number
+	if own && p.Closed {
+		return -1, NotOpen
+	}
+	// Each step narrows the candidates. The first that leaves none gives the refusal.
+	candidates := make([]int, len(gates))
+	for i := range gates {
+		candidates[i] = i
+	}
+	for _, step := range []struct {
+		refusal Refusal
+		passes  func(g Gate) bool
+	}{
+		{NothingWaits, func(g Gate) bool { return a.names(g, own && p.Merged) }},
+		{NoDigest, func(Gate) bool { return !a.Digest.IsZero() }},
+		{UnknownPlan, func(g Gate) bool { return digest.Same(g.Digest, a.Digest) }},
+		{OtherSources, func(g Gate) bool { return a.Sources == "" || g.Sources == "" || a.Sources == g.Sources }},
+		{NotShown, a.follows},
+	} {
+		first := slices.Concat(candidates, []int{-1})[0]
+		if candidates = slices.DeleteFunc(candidates, func(i int) bool { return !step.passes(gates[i]) }); len(candidates) > 0 {
+			continue
+		}
+		if own && p.Merged {
+			return first, MergedAlready
+		}
+		return first, step.refusal
+	}
+	i := candidates[0]
+	switch {
+	case len(candidates) > 1:
+		return i, Ambiguous
+	case gates[i].Unenforced:
+		return i, Unenforced
+	case gates[i].Signed:
+		return i, NeedsSignature
+	}
+	return i, ""
+}
+
+// names reports whether the approval is addressed to a gate. After its merge, a pull request's op
+// also names the green commit of the same project.
+func (a Approval) names(g Gate, afterMerge bool) bool {
+	return a.Op == "" || a.Gate == g.Gate && (a.Op == g.Op || afterMerge && project.MemberOfOp(a.Op) == project.MemberOfOp(g.Op))
+}
+
+// follows reports whether the approval was written after its plan was shown. An older one may be
+// meant for another commit with the same digest, unless its op names the commit.
+func (a Approval) follows(g Gate) bool {
+	_, _, ofPull := project.PullOf(g.Op)
+	return a.Op == g.Op && !ofPull || !a.Written.Before(g.Since.Truncate(time.Second))
+}
