@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
 // Acquire takes a lease for ttl, DefaultTTL when not positive, MaxTTL at most. A live lease of
@@ -50,11 +52,15 @@ func (l *Leases) acquire(ctx context.Context, key, op string, ttl time.Duration)
 	if left := l.observe(key, at); left > 0 && at.record.Holder != l.holder {
 		return nil, at.held(key, left)
 	}
+	who, err := l.clone.Identity(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("taking lease %s: %w", key, err)
+	}
 	now := l.clock.Wall()
-	x := &Lease{leases: l, key: key, ttl: ttl, until: l.clock.Mono() + ttl, record: Record{
+	x := &Lease{leases: l, key: key, ttl: ttl, who: who, until: l.clock.Mono() + ttl, record: Record{
 		Op: op, Holder: l.holder, Token: uuid.NewString(), AcquiredAt: stamp(now), ExpiresAt: stamp(now.Add(ttl)),
 	}}
-	oid, err := l.store(x.record)
+	oid, err := l.store(ctx, x.record, who)
 	if err != nil {
 		return nil, fmt.Errorf("taking lease %s: %w", key, err)
 	}
@@ -62,14 +68,6 @@ func (l *Leases) acquire(ctx context.Context, key, op string, ttl time.Duration)
 		return nil, fmt.Errorf("taking lease %s: %w", key, err)
 	}
 	return x, nil
-}
-
-func (l *Leases) store(r Record) (string, error) {
-	data, err := r.encode()
-	if err != nil {
-		return "", err
-	}
-	return l.clone.WriteBlob(data)
 }
 
 func (at standing) held(key string, left time.Duration) *Held {
@@ -121,6 +119,7 @@ type Lease struct {
 	leases *Leases
 	key    string
 	ttl    time.Duration
+	who    git.Person // read once, so that a renewal never waits for the forge's API
 
 	mu     sync.Mutex
 	record Record
@@ -185,7 +184,7 @@ func (x *Lease) Renew(ctx context.Context) error {
 	wall, mono := x.leases.clock.Wall(), x.leases.clock.Mono()
 	next := x.record
 	next.RenewedAt, next.ExpiresAt = stamp(wall), stamp(wall.Add(x.ttl))
-	oid, err := x.leases.store(next)
+	oid, err := x.leases.store(ctx, next, x.who)
 	if err != nil {
 		return fmt.Errorf("renewing lease %s: %w", x.key, err)
 	}

@@ -1,4 +1,4 @@
-// Package lease keeps git-ref leases: one blob per key under refs/chant/lease,
+// Package lease keeps git-ref leases: one commit per key under refs/chant/lease,
 // taken and moved by compare-and-swap, the remote's word counting above the local
 // copy's. A lease says who may start a step; it never ends one that runs.
 package lease

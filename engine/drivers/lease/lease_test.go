@@ -132,7 +132,7 @@ func TestTheRecordIsCompactJSONInItsOrder(t *testing.T) {
 	c := newClock()
 	l := open(t, remote, "host1:4821:9f2c1a3b", c)
 	x := acquire(t, l)
-	got := gittest.Run(t, remote, "cat-file", "blob", "refs/chant/lease/"+key)
+	got := gittest.Run(t, remote, "cat-file", "blob", "refs/chant/lease/"+key+":lease.json")
 	want := `{"op":"apply-prod","holder":"host1:4821:9f2c1a3b","token":"` + x.record.Token +
 		`","acquiredAt":"2026-11-30T10:00:00.000Z","expiresAt":"2026-11-30T10:05:00.000Z"}`
 	if got != want {

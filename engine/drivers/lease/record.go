@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Record is what the lease's blob holds, compact JSON in this order.
+// Record is what a lease holds, compact JSON in this order.
 type Record struct {
 	Op         string `json:"op"`
 	Holder     string `json:"holder"` // "<host>:<pid>:<8 hex>"

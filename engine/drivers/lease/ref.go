@@ -49,7 +49,7 @@ func (l *Leases) look(ctx context.Context, key string) (standing, error) {
 	if oid == "" {
 		return at, nil
 	}
-	data, err := l.clone.ReadBlob(ctx, oid)
+	data, err := l.load(ctx, oid)
 	if err != nil {
 		return standing{}, fmt.Errorf("reading lease %s: %w", key, err)
 	}

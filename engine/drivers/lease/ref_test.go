@@ -126,7 +126,7 @@ func TestARaceHasOneWinner(t *testing.T) {
 		t.Fatalf("%d winners", len(won))
 	}
 	var r Record
-	if err := json.Unmarshal([]byte(gittest.Run(t, remote, "cat-file", "blob", refOf(key))), &r); err != nil || r.Token != won[0] {
+	if err := json.Unmarshal([]byte(gittest.Run(t, remote, "cat-file", "blob", refOf(key)+":"+recordFile)), &r); err != nil || r.Token != won[0] {
 		t.Errorf("the remote holds %+v (%v), the winner has token %s", r, err, won[0])
 	}
 }
