@@ -52,7 +52,7 @@ func (r *reader) planPolicy(o object) PlanPolicy {
 	if !o.has("plan") {
 		return p
 	}
-	plan, ok := r.object(o.node.Get("plan"), "x-bot.plan", false, "drafts", "forks", "paths")
+	plan, ok := r.object(o.node.Get("plan"), "x-bot.plan", false, "drafts", "forks", "paths", "trustedBots")
 	if !ok {
 		return p
 	}
@@ -60,7 +60,18 @@ func (r *reader) planPolicy(o object) PlanPolicy {
 	p.Forks = plan.oneOf("forks", "never", "on-command")
 	plan.nonEmpty("paths", "list globs or leave the field out")
 	p.Paths = plan.words("paths", badGlob)
+	plan.nonEmpty("trustedBots", "list logins or leave the field out")
+	for _, login := range plan.words("trustedBots", badLogin) {
+		p.TrustedBots = append(p.TrustedBots, strings.ToLower(login))
+	}
 	return p
+}
+
+func badLogin(login string) string {
+	if loginPattern.MatchString(strings.ToLower(login)) {
+		return ""
+	}
+	return "write one account's login without a prefix, such as renovate[bot]"
 }
 
 func (r *reader) env(n *Node, field string, green *Green) (Env, bool) {

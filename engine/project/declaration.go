@@ -86,6 +86,8 @@ type PlanPolicy struct {
 	Drafts bool
 	Forks  string   // "never" or "on-command"
 	Paths  []string // globs; empty means every path
+	// TrustedBots are lower-case logins that are planned even as bots or first-time authors.
+	TrustedBots []string
 }
 
 // Env is one environment, defaults filled. Branch is empty only in a workspace

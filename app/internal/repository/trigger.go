@@ -3,6 +3,8 @@ package repository
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -32,6 +34,8 @@ func PlanTrigger(change engine.Change, base *project.Declaration) (Trigger, stri
 		return PlanOnRequest, "waits: a fork is planned on `chant plan <full head sha>`"
 	case change.Draft && !policy.Drafts:
 		return PlanOnRequest, "waits: a draft is planned when it is ready, or on `chant plan`"
+	case trustedBot(change, base):
+		return PlanAlways, ""
 	case change.Author.Bot:
 		return PlanOnRequest, "waits: a bot's pull request is planned on `chant plan`"
 	case change.FirstTimer:
@@ -40,10 +44,15 @@ func PlanTrigger(change engine.Change, base *project.Declaration) (Trigger, stri
 	return PlanAlways, ""
 }
 
+// trustedBot ignores Author.Bot, because Forgejo's bots are ordinary accounts.
+func trustedBot(change engine.Change, base *project.Declaration) bool {
+	return base.Bot != nil && slices.Contains(base.Bot.Plan.TrustedBots, strings.ToLower(change.Author.Login))
+}
+
 // ReadPlanTrigger is PlanTrigger, but asks the forge whether the author is new where that matters.
 func ReadPlanTrigger(ctx context.Context, site *Site, change engine.Change, base *project.Declaration) (how Trigger, why string, err error) {
 	how, why = PlanTrigger(change, base)
-	if (how == PlanAlways || change.FirstTimer && !change.Fork) && site.Forge != nil {
+	if (how == PlanAlways || change.FirstTimer && !change.Fork) && site.Forge != nil && !trustedBot(change, base) {
 		if change.FirstTimer, err = site.Forge.FirstTimer(ctx, change); err != nil {
 			return PlanNever, "", fmt.Errorf("reading whether the author of #%d is new here: %w", change.Number, err)
 		}
