@@ -52,6 +52,21 @@ func Due(g project.Green, commit, branch string, tags []Tag, v Verdict, at time.
 	return nil
 }
 
+// TaggedSince returns the commits whose green tag records a time that is not before since.
+func TaggedSince(tags []Tag, since time.Time) map[string]bool {
+	commits := map[string]bool{}
+	for _, t := range tags {
+		var record struct {
+			At time.Time `json:"at"`
+		}
+		_, body, _ := strings.Cut(t.Message, "\n\n")
+		if t.Name == GreenPrefix+t.Commit && json.Unmarshal([]byte(body), &record) == nil && !record.At.Before(since) {
+			commits[t.Commit] = true
+		}
+	}
+	return commits
+}
+
 type runRecord struct {
 	Name       string `json:"name"`
 	ID         int64  `json:"id"`

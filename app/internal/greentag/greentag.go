@@ -40,7 +40,7 @@ type Judged struct {
 	passed bool
 }
 
-// Tick checks the first-parent commits in the branch's window, and pushes and returns their new
+// Tick checks the branch's recent and waiting first-parent commits, and pushes and returns their new
 // tags. A dry run only returns them. Tags are never moved. The caller must fetch the branch and
 // tags first. A rejected tag is an error, but the others are still pushed.
 func Tick(ctx context.Context, st *stage.Stage, in TickInput) ([]green.TagDue, error) {
@@ -62,33 +62,26 @@ func tagsOf(judged []Judged, err error) ([]green.TagDue, error) {
 
 func tick(ctx context.Context, st *stage.Stage, in TickInput) ([]Judged, error) {
 	now := st.Now()
-	tip, err := in.Site.Clone.Resolve(ctx, in.Site.BranchRef(in.Green.Branch))
-	if err != nil {
-		return nil, fmt.Errorf("branch %s of ci.green: %w", in.Green.Branch, err)
-	}
-	commits, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Since: now.Add(-in.Green.Window).Truncate(time.Second)})
-	if err != nil {
-		return nil, err
-	}
-	if len(commits) == 0 && in.Green.OnMerge { // a fast-forward merge keeps its old date
-		commits = []git.Commit{{SHA: tip}}
-	}
 	tags, err := in.Site.GreenTags(ctx)
 	if err != nil {
 		return nil, err
 	}
+	commits, err := in.candidates(ctx, tags, now)
+	if err != nil {
+		return nil, err
+	}
 	var judged []Judged
-	isGreen, superseded := green.Count(tags, repository.SHAs(commits)).Green, false
-	for _, c := range commits {
-		if superseded && isGreen[c.SHA] {
+	isGreen, superseded := green.Count(tags, commits).Green, false
+	for _, sha := range commits {
+		if superseded && isGreen[sha] {
 			continue
 		}
-		j, err := in.evaluate(ctx, c.SHA, tags, now)
+		j, err := in.evaluate(ctx, sha, tags, now)
 		if err != nil {
 			return judged, err
 		}
 		judged = append(judged, j)
-		delete(in.applied, c.SHA)
+		delete(in.applied, sha)
 		if in.applied != nil && len(in.applied) == 0 && j.passed {
 			superseded = true // older commits can neither be applied nor be the last green one
 		}
