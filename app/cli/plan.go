@@ -14,7 +14,7 @@ import (
 type PlanOptions struct {
 	CommonOptions
 
-	Base string `env:"BASE_SHA" placeholder:"REF" required:"" help:"Commit of the target branch to merge the pull request into."`
+	Base string `env:"BASE_SHA" placeholder:"REF" required:"" help:"Commit of the target branch to merge the pull request into. In the pull request's CI job, the branch's current tip is used."`
 	PR   int    `name:"pr" env:"PR_NUMBER" placeholder:"N" required:"" help:"Number of the pull request."`
 	Head string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or its second parent if the job checked out the forge's merge commit."`
 
@@ -35,9 +35,9 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	if err != nil {
 		return err
 	}
-	baseTip, err := c.resolve(ctx, o.Base)
+	baseTip, err := h.baseTip(ctx, c, o.PR, o.Base)
 	if err != nil {
-		return fmt.Errorf("--base: %w", err)
+		return err
 	}
 	head, err := h.head(ctx, c, o)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 // PullEnvOptions are those of `chant components pr-env`.
 type PullEnvOptions struct {
 	PR          int    `name:"pr" env:"PR_NUMBER" placeholder:"N" required:"" help:"Number of the pull request. Its environment is pr-N."`
-	Base        string `env:"BASE_SHA" placeholder:"REF" help:"Commit of the target branch to merge the pull request into. With --destroy, HEAD is enough."`
+	Base        string `env:"BASE_SHA" placeholder:"REF" help:"Commit of the target branch to merge the pull request into. In the pull request's CI job, the branch's current tip is used. With --destroy, HEAD is enough."`
 	Head        string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or its second parent if the job checked out the forge's merge commit."`
 	Destroy     bool   `help:"Destroy the environment, using the commits that created it. Closing the pull request does not do this; run it from a job."`
 	Credentials string `env:"CHANT_PR_ENV_CREDENTIALS" placeholder:"FILE" help:"File of KEY=VALUE credentials for the environment. Its code gets no other variables."`
@@ -61,14 +61,15 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 		return err
 	}
 	in := usecase.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.progress}
-	rev, base := "HEAD", o.Base
-	if base == "" {
-		base = "HEAD"
-	}
-	if in.BaseTip, err = c.resolve(ctx, base); err != nil {
-		return fmt.Errorf("--base: %w", err)
-	}
-	if !o.Destroy {
+	rev := "HEAD"
+	if o.Destroy {
+		if in.BaseTip, err = c.resolve(ctx, cmp.Or(o.Base, "HEAD")); err != nil {
+			return fmt.Errorf("--base: %w", err)
+		}
+	} else {
+		if in.BaseTip, err = h.baseTip(ctx, c, o.PR, o.Base); err != nil {
+			return err
+		}
 		if in.Head, err = h.head(ctx, c, PlanOptions{PR: o.PR, Head: o.Head}); err != nil {
 			return fmt.Errorf("--head: %w", err)
 		}
