@@ -3,6 +3,7 @@ package cli
 import (
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
@@ -11,11 +12,30 @@ import (
 // defaultVariables stands for providerVariables in --pass-env.
 const defaultVariables = "default"
 
+// oidcRequest lets a process get the Actions job's OIDC token for any audience, so it is passed only on demand.
+const oidcRequest = "ACTIONS_ID_TOKEN_REQUEST_*"
+
+// azureNeedsOIDC reports whether Azure's providers can log in only with oidcRequest. Without
+// ARM_USE_OIDC that is a guess, since a root may set use_oidc itself.
+func (h *Host) azureNeedsOIDC() bool {
+	set := func(names ...string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return h.env(name) != "" })
+	}
+	asked, err := strconv.ParseBool(h.env("ARM_USE_OIDC"))
+	if err != nil {
+		asked = set("ARM_CLIENT_ID") && !set("ARM_CLIENT_SECRET", "ARM_CLIENT_CERTIFICATE_PATH", "ARM_USE_MSI", "ARM_ACCESS_TOKEN")
+	}
+	return asked && !set("ARM_OIDC_TOKEN", "ARM_OIDC_TOKEN_FILE_PATH", "ARM_OIDC_REQUEST_TOKEN")
+}
+
 // credentials selects the variables that Terraform gets. The forge's and the runner's must be
 // named exactly, so that no wildcard passes a token by accident.
 func (h *Host) credentials(patterns []string) jobCredentials {
 	if len(patterns) == 0 || slices.Contains(patterns, defaultVariables) {
 		patterns = slices.Concat(patterns, providerVariables())
+		if asked, _ := strconv.ParseBool(h.env("ARM_USE_OIDC")); asked && h.azureNeedsOIDC() {
+			patterns = append(patterns, oidcRequest)
+		}
 	}
 	var out jobCredentials
 	for _, pair := range h.Environ {
@@ -35,6 +55,9 @@ func (h *Host) variableWarnings(patterns []string) []string {
 	expected := slices.Concat(patterns, []string{
 		"TF_VAR_*", "TF_TOKEN_*", "TF_CLOUD_*", "TF_ENCRYPTION", "TF_CLI_ARGS*", "TF_CLI_CONFIG_FILE", "TF_WORKSPACE",
 	})
+	if h.azureNeedsOIDC() {
+		expected = append(expected, oidcRequest)
+	}
 	passed := h.credentials(patterns)
 	var reserved, forge, unlisted, unset, tokens []string
 	for _, pair := range h.Environ {
