@@ -19,8 +19,8 @@ import (
 )
 
 type connectView struct {
-	Kind                                     engine.ForgeKind
-	WebURL, Organisation, ClientID, Callback string
+	Kind                                                 engine.ForgeKind
+	WebURL, Organisation, Visibility, ClientID, Callback string
 }
 
 // forgejoScopes goes with every refusal, because the forge reveals missing scopes one request at a time.
@@ -39,7 +39,7 @@ func (p *Pages) connectForm(r *http.Request, v *session) (view, error) {
 	}
 	return view{template: "connect", Title: "Connect " + forgeNames[kind], Connect: connectView{
 		Kind: kind, WebURL: cmp.Or(r.PostFormValue("webUrl"), address), Callback: v.Draft.callback(),
-		Organisation: field(r, "organisation"), ClientID: field(r, "clientId"),
+		Organisation: field(r, "organisation"), Visibility: field(r, "visibility"), ClientID: field(r, "clientId"),
 	}}, nil
 }
 

@@ -15,6 +15,8 @@ import (
 
 type manifestView struct {
 	Action, JSON, WebhookURL string
+	Organisation             string
+	Public                   bool
 	Permissions              []github.AppPermission
 }
 
@@ -49,17 +51,23 @@ func manifestPage(r *http.Request, v *session, f Forge) (view, error) {
 	}
 	// Names are unique on the whole forge. The user can still edit this one there.
 	owner, name := "", "chant-"+strings.ToLower(rand.Text()[:6])
-	if org := strings.TrimPrefix(field(r, "organisation"), "@"); org != "" {
+	org := strings.TrimPrefix(field(r, "organisation"), "@")
+	if org != "" {
 		if !organisationName.MatchString(org) {
 			return view{}, errors.New("enter the organisation's name as it appears in its URL, such as acme")
 		}
 		owner, name = "/organizations/"+org, "chant-"+org
 	}
+	// Only the owner, or its members, can sign in with a private app.
+	public, known := map[string]bool{"": org == "", "public": true, "private": false}[field(r, "visibility")]
+	if !known {
+		return view{}, errors.New("choose whether the app is public or private")
+	}
 	// The redirects go to the origin that has the session's cookie.
 	m := manifest{
 		Name: name[:min(len(name), maxAppName)], URL: v.Draft.ExternalURL, CallbackURLs: []string{v.Draft.callback()},
 		RedirectURL: origin(r) + "/setup/github", SetupURL: origin(r) + "/setup/repositories",
-		Events: github.AppEvents(), Permissions: map[string]string{},
+		Public: public, Events: github.AppEvents(), Permissions: map[string]string{},
 	}
 	m.Hook.URL, m.Hook.Active = v.Draft.ExternalURL+"/webhooks/github", true
 	permissions := github.AppPermissions()
@@ -75,6 +83,7 @@ func manifestPage(r *http.Request, v *session, f Forge) (view, error) {
 	v.Pending = f
 	return view{template: "manifest", Title: "Create the GitHub App", Manifest: manifestView{
 		Action: f.WebURL + owner + "/settings/apps/new?state=" + v.State, JSON: string(text), WebhookURL: m.Hook.URL, Permissions: permissions,
+		Organisation: org, Public: public,
 	}}, err
 }
 

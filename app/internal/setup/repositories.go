@@ -55,8 +55,9 @@ func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
 		return page.refuse(err), nil
 	}
 	wanted := slices.Clone(v.Draft.Repositories)
-	// The owner has just chosen an app's repositories on GitHub.
-	all := len(wanted) == 0 && (f.AppID != 0 || len(repos) == 1)
+	// The owner has just chosen an app's repositories on GitHub, but anyone can install a public app.
+	oneOwner := !slices.ContainsFunc(repos, func(repo engine.Repo) bool { return repo.Owner != repos[0].Owner })
+	all := len(wanted) == 0 && (f.AppID != 0 && oneOwner || len(repos) == 1)
 	for _, set := range c.Credentials {
 		wanted = append(wanted, set.Repository)
 	}
