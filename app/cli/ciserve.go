@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/chant-bot/chant/app/internal/polling"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -104,7 +106,8 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, e
 	}
 	dir := filepath.Join(h.path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
 	p := &polling.Poller{
-		Stage: &stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now}, Job: h.reconcilerJob(where, o.Gate, o.RequireReview),
+		Stage:  &stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now, Kinds: h.kinds, Dir: filepath.Join(c.state, "runs"), NewID: uuid.NewString},
+		Job:    h.reconcilerJob(where, o.Gate, o.RequireReview),
 		Client: c.site, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
 	}
 	if o.ApplyOnMerge {

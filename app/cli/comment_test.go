@@ -30,7 +30,7 @@ func TestCommentJobOnAnOpenPullRequest(t *testing.T) {
 	read("pending", waiting)
 	forgetest.Must(w.forge.As(w.forge.User("alice")).Review(p, "APPROVE", ""))
 	read("pending", waiting) // a refused comment never counts
-	for _, why := range []string{"no write permission", "wrote part of the change", "no approving review", "not waiting at `pr-9`"} {
+	for _, why := range []string{"requires write permission", "wrote part of this change", "your current approving review", "no approval is pending at that gate"} {
 		w.shows(p, why)
 	}
 
@@ -43,6 +43,27 @@ func TestCommentJobOnAnOpenPullRequest(t *testing.T) {
 	w.say("alice", p, line)
 	forgetest.Must(p.Push(map[string]string{"README.md": "more"}, w.forge.User("bob")))
 	read("", waiting)
+}
+
+func TestASecondTokenRetiresTheFirstNote(t *testing.T) {
+	t.Parallel()
+	w := newHosted(t, "github", "", nil)
+	p := w.propose("a.txt", "a2")
+	w.planJob(p, "")
+	line := w.approveLine(p)
+	w.repo.SetPermission(w.forge.User("deployer"), "write")
+	w.environ = append(w.environ, "CHANT_FORGE_TOKEN="+w.forge.Token(w.forge.User("deployer")))
+	w.planJob(p, "")
+	w.shows(p, "**Outdated.**")
+	w.say("alice", p, line)
+	w.commentJob(p, "", "")
+	w.shows(p, ": approved by `alice`")
+
+	// Until a plan job runs, a second note closes the gate, and the reply says how to open it.
+	w.say("bob", p, "<!-- chant-pr:prod -->")
+	w.say("bob", p, line)
+	w.commentJob(p, "", "")
+	w.shows(p, "Delete all but the current one")
 }
 
 func TestScheduledApplyRunsOncePerApproval(t *testing.T) {

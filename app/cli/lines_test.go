@@ -182,7 +182,7 @@ func TestACommentIsForTheSourcesThatItNames(t *testing.T) {
 	w.commentJob(p, "", "") // records an approval of the first module, which the note must not show
 	w.say("alice", p, first)
 	w.commentJob(p, "", "")
-	current := w.replied(p, "with other sources")
+	current := w.replied(p, "are not those that")
 	if current != w.approveLine(p) || current == first {
 		t.Fatalf("the reply has %q", current)
 	}
@@ -230,13 +230,13 @@ func TestACommentOnAnOutdatedGreenGateGetsTheCurrentLine(t *testing.T) {
 	w.applyJob(Refused)
 	w.say("alice", p, overtaken)
 	w.commentJob(p, "", "")
-	newer := w.replied(p, "has overtaken")
+	newer := w.replied(p, "The waiting gate is")
 
 	move("second")
 	w.applyJob(Refused)
 	w.say("alice", p, newer)
 	w.commentJob(p, "", "")
-	w.say("alice", p, w.replied(p, "but other sources"))
+	w.say("alice", p, w.replied(p, "are not those that"))
 	w.commentJob(p, "", "apply=true\n")
 	w.applyJob(Done)
 	w.has("a", "a2")

@@ -280,6 +280,10 @@ func (f *memoryForge) RecentComments(_ context.Context, _ engine.Repo, number in
 	return append([]forges.Comment(nil), f.comments...), nil
 }
 
+func (*memoryForge) Self(context.Context) (engine.Actor, error) {
+	return engine.Actor{Login: "robot"}, nil
+}
+
 func (*memoryForge) CommitComments(context.Context, engine.Repo, string) ([]forges.Comment, error) {
 	return nil, nil
 }

@@ -136,7 +136,7 @@ func TestJobsReadComments(t *testing.T) {
 			e.comment("helper", line).Author.Bot = true
 			e.comment("alice", line).CreatedAt = time.Now().Add(time.Hour)
 			e.contains(e.merge(1).Approval.Status, "pending")
-			for _, why := range []string{"no write permission", "it was edited", "after the merge", "comments/2 was not run", "no environment has the gate pr-aply"} {
+			for _, why := range []string{"requires write permission", "was edited", "is merged", "comments/2: Not run", "no such gate"} {
 				e.contains(strings.Join(e.said, "\n"), why)
 			}
 		},

@@ -131,7 +131,7 @@ func replyTo(reason gate.Reason) note.Kind {
 // unknownOrEarlier says whether the command's digest is that of an earlier stored plan.
 func (q *request) unknownOrEarlier(ctx context.Context, gates []openGate) (note.Kind, error) {
 	for _, g := range gates {
-		if g.document == nil || !q.aboutPull() {
+		if g.document == nil || !q.aboutPull(q.cmd) {
 			continue
 		}
 		earlier, err := q.Store.Earlier(ctx, q.client.Repo, q.change.Number, g.policy.Env.Name, g.line.Member, g.line.Digest)

@@ -73,9 +73,9 @@ func (q *request) currentViews(ctx context.Context) ([]view, error) {
 	if len(plans) > 0 {
 		return q.openViews(ctx, q.client, q.change, tip, plans)
 	}
-	held, err := q.planHeld(ctx, q.client, q.change, q.base, tip)
+	why, err := q.planHeld(ctx, q.client, q.change, q.base)
 	if err != nil {
 		return nil, err
 	}
-	return q.unplannedViews(ctx, q.client, q.change, q.base, tip, held)
+	return q.unplannedViews(ctx, q.client, q.change, q.base, tip, why)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -35,14 +36,16 @@ type openGate struct {
 
 // aboutPull reports whether a comment is about its pull request's own gates. A job may read it
 // only after the merge, but it does so before the merge is recorded.
-func (q *request) aboutPull() bool {
-	return q.change.State == engine.Open || q.Job != nil && q.change.State == engine.Merged && !repository.CommentTime(q.comment).After(q.change.MergedAt)
+func (q *request) aboutPull(cmd command.Command) bool {
+	_, _, ofPull := project.PullOf(cmd.Op)
+	early := q.change.State == engine.Merged && !repository.CommentTime(q.comment).After(q.change.MergedAt)
+	return q.change.State == engine.Open || q.Job != nil && early && (ofPull || cmd.Op == "")
 }
 
 // gates returns the gates of the comment's pull request, or else those of the branch's applies.
 func (q *request) gates(ctx context.Context) ([]openGate, error) {
 	stored, ofJob := q.runGates, q.ledgerGates
-	if q.aboutPull() {
+	if q.aboutPull(q.cmd) {
 		stored, ofJob = q.planGates, q.noteGates
 	}
 	gates, err := stored(ctx)

@@ -175,7 +175,7 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 		return false
 	case !isGateCommand(cmd):
 		return t.answers(q.comment) || t.Job.silent && cmd.Verb == ""
-	case cmd.Verb == command.Approve && t.greenOps != nil && q.aboutPull(): // the merge record has decided it
+	case cmd.Verb == command.Approve && t.greenOps != nil && q.aboutPull(cmd): // the merge record has decided it
 		return false
 	}
 	return cmd.Op == "" || project.MemberOfOp(cmd.Op) == t.Job.Member && (hasGate(q.places[0]) || !slices.ContainsFunc(q.places, hasGate))

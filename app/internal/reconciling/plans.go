@@ -1,7 +1,6 @@
 package reconciling
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,20 +20,40 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// planHeld returns the status of a head whose code may not run, or the zero status if it may.
-func (r *Reconciler) planHeld(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound, tip string) (status, error) {
+// planHeld returns why the code of a head may not run, or "" if it may.
+func (r *Reconciler) planHeld(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound) (string, error) {
 	trigger, why, err := repository.ReadPlanTrigger(ctx, client, change, base.Declaration)
-	if err != nil || trigger == repository.PlanAlways {
-		return status{}, err
+	if trigger != repository.PlanOnRequest {
+		return why, err
 	}
 	requested := r.Job != nil && r.Job.Requested == change.Head
-	if trigger == repository.PlanOnRequest && r.Job == nil {
+	if r.Job == nil {
 		requested, err = r.Store.PlanRequested(ctx, client.Repo, change.Number, change.Head)
 	}
-	if err != nil || requested && trigger == repository.PlanOnRequest {
-		return status{}, err
+	if requested {
+		return "", nil
 	}
-	return status{project.StagePlan, note.Pending, why}, nil
+	return why, err
+}
+
+// heldStatus is the status of a head that is not planned. It succeeds if a plan would select nothing.
+func (r *Reconciler) heldStatus(ctx context.Context, client *repository.Client, change engine.Change, tip, why string) (status, error) {
+	type check struct {
+		Of        string `json:"of"`
+		Untouched bool   `json:"untouched"`
+	}
+	// It needs a checkout, so its result is stored.
+	target, commits := fmt.Sprintf("untouched:%d", change.Number), planningKey(change)+" "+tip
+	last, err := posting.Load[check](ctx, r.Poster.Posts, client.Repo, target)
+	if err == nil && last.Of != commits {
+		if last.Untouched, err = planning.Untouched(ctx, r.Stage, client, change, tip); err == nil {
+			err = posting.Save(ctx, r.Poster.Posts, client.Repo, target, check{commits, last.Untouched})
+		}
+	}
+	if state, description := note.Status(report.Report{Stage: report.Plan, Status: report.Nothing}); err == nil && last.Untouched {
+		return status{project.StagePlan, state, description}, nil
+	}
+	return status{project.StagePlan, note.Pending, why}, err
 }
 
 // JobMayPlan reports whether a poller may plan a head. If not, it sets the status that says why.
@@ -43,12 +62,13 @@ func (r *Reconciler) JobMayPlan(ctx context.Context, client *repository.Client, 
 	if err != nil {
 		return false, err
 	}
-	held, err := r.planHeld(ctx, client, change, b, tip)
-	if err != nil || held == (status{}) {
+	why, err := r.planHeld(ctx, client, change, b)
+	if err != nil || why == "" {
 		return err == nil, err
 	}
+	held, err := r.heldStatus(ctx, client, change, tip, why)
 	r.Job.logf("#%d %s", change.Number, held.description)
-	return false, r.setStatus(ctx, client, change.Head, at, held, "")
+	return false, errors.Join(err, r.setStatus(ctx, client, change.Head, at, held, ""))
 }
 
 // awaitPlan queues the plan of a head that has none, if it may run. The plan starts before the statuses are set.
@@ -68,8 +88,10 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 			return nil
 		},
 		func() error {
-			held, err := r.planHeld(ctx, client, change, base, tip)
-			if err == nil && held == (status{}) && planned {
+			why, err := r.planHeld(ctx, client, change, base)
+			if why != "" {
+				<-fetched // heldStatus needs the head
+			} else if err == nil && planned {
 				r.Cache.toPlan.give(client.Repo, change.Number, toPlan{reading: read, head: fetched}, r.Now())
 				err = r.Queue.QueuePlan(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
 			}
@@ -80,7 +102,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 			case <-fetched:
 			case <-time.After(handoverAge):
 			}
-			views, err := r.unplannedViews(ctx, client, change, base, tip, held)
+			views, err := r.unplannedViews(ctx, client, change, base, tip, why)
 			return r.show(ctx, client, change, views, err)
 		},
 	)
@@ -90,17 +112,24 @@ func planningTarget(number int) string { return fmt.Sprintf("planning:%d", numbe
 
 func planningKey(change engine.Change) string { return change.Head + " " + change.BaseBranch }
 
-// unplannedViews derives the state of a head without a stored plan. held is the result of planHeld.
-func (r *Reconciler) unplannedViews(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound, tip string, held status) ([]view, error) {
-	running, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, planningTarget(change.Number))
-	state, description := note.PendingStatus(project.StagePlan, nil)
-	if running == planningKey(change) {
-		description = "plan is running"
-	}
+// unplannedViews derives the state of a head without a stored plan. why is the result of planHeld.
+func (r *Reconciler) unplannedViews(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound, tip, why string) (views []view, err error) {
 	places := base.Places(change.BaseBranch, r.DefaultEnv)
-	views := progressViews(r.stored(places), project.StagePlan, cmp.Or(held.state, state), cmp.Or(held.description, description))
-	for i := 0; held == (status{}) && i < len(views); i++ {
-		views[i].note.LogURL = r.logURL(steplog.OfPlan(client.Repo, change.Number, change.Head))
+	running, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, planningTarget(change.Number))
+	s := status{stage: project.StagePlan}
+	s.state, s.description = note.PendingStatus(project.StagePlan, nil)
+	if err == nil && why != "" && len(r.stored(places)) > 0 {
+		s, err = r.heldStatus(ctx, client, change, tip, why)
+	} else if running == planningKey(change) {
+		s.description = "plan is running"
+	}
+	for _, v := range progressViews(r.stored(places), s.stage, s.state, s.description) {
+		if s.state == note.Success {
+			v = v.withApply(nothingToApply)
+		} else if why == "" {
+			v.note.LogURL = r.logURL(steplog.OfPlan(client.Repo, change.Number, change.Head))
+		}
+		views = append(views, v)
 	}
 	ofJobs, jobsErr := r.jobViews(ctx, client, change, tip, places)
 	return append(views, ofJobs...), errors.Join(err, jobsErr)
@@ -203,12 +232,12 @@ func (r *Reconciler) mayPlan(ctx context.Context, client *repository.Client, req
 	if err != nil || change.State != engine.Open || change.Head != request.Head || change.BaseBranch != request.BaseBranch {
 		return read, false, err
 	}
-	base, tip, err := client.BoundNow(ctx, change.BaseBranch)
+	base, _, err := client.BoundNow(ctx, change.BaseBranch)
 	if err != nil {
 		return read, false, unlessGone(err)
 	}
-	held, err := r.planHeld(ctx, client, *change, base, tip)
-	return read, err == nil && held == status{}, err
+	why, err := r.planHeld(ctx, client, *change, base)
+	return read, err == nil && why == "", err
 }
 
 // emptyPlan is stored for a pull request that the server has no environment for, so that it counts as planned.

@@ -21,7 +21,7 @@ import (
 func (q *request) revoke(ctx context.Context) (answer, error) {
 	snap, err := q.client.Snapshot(ctx)
 	var ofApplies, ofPull, acts []approving.Revocation
-	if err == nil && !q.aboutPull() {
+	if err == nil && !q.aboutPull(q.cmd) {
 		ofApplies, err = q.applyRevocations(ctx, snap)
 	}
 	if err == nil && q.change.Number > 0 {

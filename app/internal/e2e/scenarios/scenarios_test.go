@@ -28,6 +28,8 @@ var (
 	// Only the server and the poller can start a plan.
 	planAgain = map[string]result{"server": counted(""), "poller": counted("Planning"), "job": refused("re-run the plan job")}
 	otherHead = map[string]result{"server": refused("not the head"), "poller": refused("not the head"), "job": refused("re-run the plan job")}
+	// A pipeline's own triggers decide whose code runs in its jobs.
+	otherBot = map[string]string{"server": "pending", "poller": "pending", "job": "success"}
 	// Only the server can reach a job that is running.
 	cancel = map[string]result{"server": counted("Nothing to cancel"), "poller": refused("Cancel the job there"), "job": refused("Cancel the job there")}
 	// Only the server stores earlier plans.
@@ -124,6 +126,13 @@ var scenarios = []struct {
 		w.say(p, remark{"alice", w.line(p, "prod", "green-"), counted("")})
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "second")
+	}},
+	{"pull requests of bots", []string{`"prod"`}, func(w *world) {
+		web := w.open(w.forge.Bot("dependabot"), "web", map[string]string{"web/package.json": "{}"})
+		w.status(web, "chant/plan", "success", "no component is touched")
+		w.line(w.open(w.forge.Bot("renovate"), "trusted", root("a", "second")), "prod", "pr-2")
+		held := w.open(w.forge.Bot("dependabot"), "held", root("b", "second"))
+		w.status(held, "chant/plan", otherBot[w.host], "")
 	}},
 	{"two environments with one digest", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, func(w *world) {
 		p := w.propose("a", "second")

@@ -53,7 +53,7 @@ func newWorld(t *testing.T, host string, envs []string) *world {
 		declared = append(declared, `{"branch": "main", "applyOnMerge": true, "components": ["a", "b"], "name": `+env+`}`)
 	}
 	files := map[string]string{
-		"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true, "envs": [` + strings.Join(declared, ",") + `]}}`,
+		"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true, "plan": {"trustedBots": ["renovate[bot]"]}, "envs": [` + strings.Join(declared, ",") + `]}}`,
 	}
 	for _, name := range []string{"a", "b"} {
 		w.check(os.WriteFile(w.state(name), []byte(`"first"`), 0o600))
@@ -97,6 +97,7 @@ func (w *world) propose(name, value string) *forgetest.Pull {
 }
 
 func (w *world) open(author *forgetest.User, branch string, files map[string]string) *forgetest.Pull {
+	w.repo.SetPermission(author, "write")
 	forgetest.Must(w.repo.Commit(branch, files, author))
 	p := forgetest.Must(w.repo.OpenPullRequest(author, branch, "main", "Change"))
 	w.react(pushed, p)
