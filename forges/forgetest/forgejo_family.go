@@ -21,12 +21,15 @@ type family struct {
 	flow bool
 	// lowestUnit: a team's overall level is the lowest of its units, instead of none.
 	lowestUnit bool
+	// workflowDirs have the workflows that the server reads.
+	workflowDirs []string
 }
 
 func forgejo11() family {
 	return family{
 		headers: []string{"Forgejo", "Gitea", "Gogs", "GitHub"}, actions: "forgejo-actions",
 		moved: http.StatusTemporaryRedirect, fullTags: true, skipped: "success", flow: true, lowestUnit: true,
+		workflowDirs: []string{".forgejo", ".gitea", ".github"},
 	}
 }
 
@@ -34,5 +37,6 @@ func gitea126() family {
 	return family{
 		headers: []string{"Gitea", "Gogs", "GitHub"}, actions: "gitea-actions",
 		moved: http.StatusMovedPermanently, statusEvent: true, skipped: "skipped",
+		workflowDirs: []string{".gitea", ".github"},
 	}
 }

@@ -78,6 +78,8 @@ func (r *Repo) checkPush(ctx context.Context, g *grant, p pushRequest) (reason, 
 		switch {
 		case rules.Protected != "" && strings.HasPrefix(name, rules.Protected):
 			return hookDeclined, rules.Message, nil
+		case r.rulesetRefuses(g, name):
+			return "push declined due to repository rule violations", "error: GH013: Repository rule violations found for " + name + ".", nil
 		case object == zeroSHA:
 		case rules.OwnCommits && strings.HasPrefix(name, "refs/heads/"):
 			email, err := r.inspect(ctx, p, "log", "-1", "--format=%ce", object)

@@ -28,6 +28,20 @@ func (r *Repo) Runs() []*Run {
 	return slices.Clone(r.runs)
 }
 
+// CancelOnDispatch makes a dispatch cancel the workflow's earlier dispatched runs, as Gitea 1.25 does.
+func (r *Repo) CancelOnDispatch() {
+	r.f.mu.Lock()
+	defer r.f.mu.Unlock()
+	r.settings.dispatchCancels = true
+}
+
+// Conclusion is how the run ended, or "".
+func (run *Run) Conclusion() string {
+	run.repo.f.mu.Lock()
+	defer run.repo.f.mu.Unlock()
+	return run.conclusion
+}
+
 // End ends the run with "success" or "failure". The event's sender is the account that started it.
 func (run *Run) End(conclusion string) {
 	r := run.repo
@@ -80,8 +94,17 @@ func dispatchWorkflow(c *call) (int, any, *APIError) {
 	if refused != nil {
 		return 0, nil, refused
 	}
-	for _, dir := range []string{".github", ".forgejo", ".gitea"} {
+	dirs := []string{".github"}
+	if d, ok := c.f.dialect.(forgejo); ok {
+		dirs = d.family.workflowDirs
+	}
+	for _, dir := range dirs {
 		if id, err := c.repo.resolve(c.r.Context(), run.sha+":"+dir+"/workflows/"+run.Workflow); err == nil && id != "" {
+			for _, earlier := range c.repo.runs {
+				if c.repo.settings.dispatchCancels && earlier.conclusion == "" && earlier.Workflow == run.Workflow && earlier.Ref == run.Ref {
+					earlier.conclusion = "cancelled"
+				}
+			}
 			c.repo.runs = append(c.repo.runs, run)
 			return http.StatusNoContent, nil, nil
 		}

@@ -17,6 +17,8 @@ type repoHook struct {
 type repoSettings struct {
 	hooks       []*repoHook
 	protections map[string][]object // by the API's name for the list
+
+	dispatchCancels bool
 }
 
 // EditWebhooks sets a field of each of the repository's webhooks, by its API name.
@@ -39,7 +41,7 @@ func (r *Repo) WebhookURLs() (urls []string) {
 }
 
 // Protect replaces a list of protection rules, such as "rulesets" or "protected_tags", with a JSON
-// array in the API's form. The rules are only shown: SetPushRules is what rejects pushes.
+// array in the API's form. Only SetPushRules and rulesets with a bypass list reject pushes.
 func (r *Repo) Protect(list, rules string) error {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()
