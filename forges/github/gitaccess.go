@@ -16,6 +16,15 @@ import (
 // narrowed to that repository and to its contents and workflows, so that what
 // runs beside git cannot use it for anything else.
 func (c *Conn) GitHeader(ctx context.Context, repo engine.Repo) (string, error) {
+	token, err := c.GitToken(ctx, repo)
+	if err != nil {
+		return "", err
+	}
+	return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+token)), nil
+}
+
+// GitToken is the token in GitHeader. An app's is renewed before it expires.
+func (c *Conn) GitToken(ctx context.Context, repo engine.Repo) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.all.config.Timeout)
 	defer cancel()
 	source, err := c.gitSource(ctx, repo)
@@ -26,7 +35,7 @@ func (c *Conn) GitHeader(ctx context.Context, repo engine.Repo) (string, error) 
 	if err != nil {
 		return "", fmt.Errorf("git access to %s: %w", repo.FullName(), err)
 	}
-	return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+token)), nil
+	return token, nil
 }
 
 func (c *Conn) gitSource(ctx context.Context, repo engine.Repo) (tokenSource, error) {

@@ -134,7 +134,7 @@ func ExistingWith(ctx context.Context, dir string, access Access) (*Clone, error
 	}
 	c.remote, _, _ = strings.Cut(string(out), "\n")
 	if origin := originOf(access.Server); origin != "" && access.Token != "" && c.remote != "" {
-		c.token = &tokenAuth{checkout: c, origin: origin, value: access.Token}
+		c.token = &tokenAuth{checkout: c, origin: origin, value: access.Token, pushValue: access.PushToken}
 	}
 	return c, c.prepare(ctx)
 }

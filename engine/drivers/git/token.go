@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"errors"
 	"net/url"
 	"strings"
 	"sync"
@@ -14,6 +15,8 @@ type Access struct {
 	// Token authenticates to Server, the forge's web address, if the checkout has no credentials
 	// for it. It is sent to no other host and is never stored.
 	Server, Token string
+	// PushToken returns the token for one push, in place of Token. It may be nil.
+	PushToken func(ctx context.Context) (string, error)
 	// Trusted allows a checkout that another user owns, as one mounted into a container.
 	Trusted bool
 	// Account returns the committer to use if none is configured. It may be nil.
@@ -44,6 +47,7 @@ const (
 type tokenAuth struct {
 	checkout      *Clone
 	origin, value string
+	pushValue     func(ctx context.Context) (string, error)
 
 	mu  sync.Mutex
 	use tokenUse
@@ -71,15 +75,24 @@ func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, s
 			return nil, nil, err
 		}
 	}
-	basic := base64.StdEncoding.EncodeToString([]byte(tokenUser + ":" + t.value))
-	if len(t.value) >= minTokenLength {
-		secrets = []string{t.value, basic}
+	value := t.value
+	if push && t.pushValue != nil {
+		if t.use == useNever {
+			return nil, nil, errors.New("the checkout would not push with the app's token: use the forge's web address as its remote, and check out with persist-credentials: false")
+		}
+		if value, err = t.pushValue(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	basic := base64.StdEncoding.EncodeToString([]byte(tokenUser + ":" + value))
+	if len(value) >= minTokenLength {
+		secrets = []string{value, basic}
 	}
 	switch {
 	case t.use == useAlways:
 		// The empty value removes other helpers, which git would ask to store the token.
 		key := "credential." + t.origin + ".helper"
-		return append(withSettings(base, []setting{{key, ""}, {key, tokenHelper}}), tokenVar+"="+t.value), secrets, nil
+		return append(withSettings(base, []setting{{key, ""}, {key, tokenHelper}}), tokenVar+"="+value), secrets, nil
 	case t.use == useToPush && push:
 		// Only a header overrides credentials in the URL, and git would send it on after a redirect.
 		section := "http." + t.origin
