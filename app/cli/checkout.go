@@ -91,7 +91,7 @@ func (h *Host) gitAccess(j job, top string, site *usecase.Site) git.Access {
 	_, token := h.token(j.repo.Instance.Kind)
 	inside, err := filepath.Rel(cmp.Or(h.env("GITHUB_WORKSPACE"), h.env("CI_PROJECT_DIR")), top)
 	return git.Access{
-		Server: j.server, Token: token, Trusted: err == nil && filepath.IsLocal(inside),
+		Server: j.server, Token: token, PushToken: h.pushToken(j), Trusted: err == nil && filepath.IsLocal(inside),
 		Account: func(ctx context.Context) (git.Person, error) {
 			forge, ok := site.Forge.(forges.Committers)
 			if !ok {
@@ -130,7 +130,7 @@ func (h *Host) openWith(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil || kind == "" {
 		return c, err
 	}
-	c.site.Forge, c.site.Repo, err = h.connect(ctx, c.job)
+	c.site.Forge, c.site.Repo, err = h.connect(ctx, &c.job)
 	return c, err
 }
 

@@ -20,6 +20,8 @@ type CommentOptions struct {
 	Member        string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge         string `placeholder:"FORGE" help:"Forge to read from: github, gitlab or forgejo. Default: that of the job."`
 	RequireReview bool   `help:"Count only approvers who reviewed the pull request and did not write it."`
+
+	onDue func() // replaces the job output
 }
 
 // JobComment records and answers comment commands. It sets the job output apply if the apply
@@ -56,7 +58,7 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 		return err
 	}
 	h.sayf("due: the apply of %s", project.Short(mark.Commit))
-	return h.setOutput("apply", "true")
+	return h.requestApply(ctx, c, where, o, mark, asked)
 }
 
 func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) reconciling.Job {

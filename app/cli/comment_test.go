@@ -93,8 +93,7 @@ func TestScheduledApplyRunsOncePerApproval(t *testing.T) {
 	w.commentJob(p, "", "")
 	w.say("alice", p, "chant apply")
 	w.commentJob(p, "", "apply=true\n")
-	w.commentJob(p, "", "")
-	apply(Done, "")
+	apply(Done, "--if-due")
 	w.has("b", "b2")
 	skipped()
 }

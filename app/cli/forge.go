@@ -161,8 +161,8 @@ func (h *Host) token(kind engine.ForgeKind) (name, value string) {
 	return "", ""
 }
 
-// connect opens the forge of a job and reads the repository there.
-func (h *Host) connect(ctx context.Context, j job) (forges.Forge, engine.Repo, error) {
+// connect opens the forge of a job and reads the repository there. It corrects the job's public address.
+func (h *Host) connect(ctx context.Context, j *job) (forges.Forge, engine.Repo, error) {
 	kind := j.repo.Instance.Kind
 	named, path := "GITHUB_REPOSITORY to owner/name", j.repo.FullName()
 	if kind == engine.GitLab {
@@ -184,15 +184,31 @@ func (h *Host) connect(ctx context.Context, j job) (forges.Forge, engine.Repo, e
 	if token == "" {
 		return nil, engine.Repo{}, fmt.Errorf("no token for the forge: set %s", strings.Join(tokenNames(kind), " or "))
 	}
-	forge, err := h.dial(ctx, j, from, token)
+	forge, err := h.dial(ctx, *j, from, token)
 	if err != nil {
 		return nil, engine.Repo{}, fmt.Errorf("reaching %s: %w", path, err)
 	}
-	repo, _, err := forge.Repository(ctx, j.repo)
+	repo, info, err := forge.Repository(ctx, j.repo)
 	if err != nil {
 		return nil, engine.Repo{}, fmt.Errorf("reading repository %s: %w", path, err)
 	}
-	return forge, repo, nil
+	if kind == engine.Forgejo && j.moveTo(info.HTMLURL, repo) {
+		repo.Instance = j.repo.Instance
+		forge, err = h.dial(ctx, *j, "", token)
+	}
+	return forge, repo, err
+}
+
+// moveTo names accounts and links by the repository's web address, and reports whether that is on
+// another host. A Forgejo runner knows only the address that it registered with, which may be internal.
+func (j *job) moveTo(page string, repo engine.Repo) bool {
+	u, err := url.Parse(page)
+	if err != nil || u.Host == "" || strings.EqualFold(u.Host, j.repo.Instance.Host) {
+		return false
+	}
+	public := strings.NewReplacer(j.server, strings.TrimSuffix(page, "/"+repo.FullName()))
+	j.repo.Instance.Host, j.url, j.pullURL = strings.ToLower(u.Host), public.Replace(j.url), public.Replace(j.pullURL)
+	return true
 }
 
 func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forge, error) {
@@ -214,11 +230,11 @@ func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forg
 	return all.For(ctx, j.repo)
 }
 
-// login names the account of a job's own token, which may not ask who it is.
+// login names the account of a job's or an app's token, which may not ask who it is.
 func (h *Host) login(from, token string) string {
 	ofJob := from != "CHANT_FORGE_TOKEN" || token == h.env("GITHUB_TOKEN")
 	if h.env("GITHUB_ACTIONS") == "true" && ofJob && strings.HasPrefix(token, "ghs_") {
 		return "github-actions[bot]"
 	}
-	return ""
+	return h.env("CHANT_FORGE_LOGIN")
 }

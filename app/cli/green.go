@@ -51,7 +51,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	}
 	g := *d.Green
 	if !g.OnMerge {
-		if c.site.Forge, c.site.Repo, err = h.connect(ctx, c.job); err != nil {
+		if c.site.Forge, c.site.Repo, err = h.connect(ctx, &c.job); err != nil {
 			return err
 		}
 	}
@@ -64,7 +64,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	if printed := h.printTick(o, result, err != nil); printed != nil {
 		return errors.Join(err, printed)
 	}
-	return withTokenHint(err)
+	return h.withRulesetHint(withTokenHint(err))
 }
 
 // withTokenHint says what to do where GitHub refuses a tag on a commit that

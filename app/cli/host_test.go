@@ -317,7 +317,7 @@ func TestAForgejoIsNotAskedAsAGitHub(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err = h.connect(t.Context(), j); err == nil || !strings.Contains(err.Error(), "--forge forgejo") {
+	if _, _, err = h.connect(t.Context(), &j); err == nil || !strings.Contains(err.Error(), "--forge forgejo") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -345,7 +345,7 @@ func TestAProjectThatIsKnownByItsNumberIsNamedByIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := h.connect(t.Context(), j); err == nil || !strings.Contains(err.Error(), "reading repository 42: ") {
+	if _, _, err := h.connect(t.Context(), &j); err == nil || !strings.Contains(err.Error(), "reading repository 42: ") {
 		t.Errorf("said %v", err)
 	}
 }

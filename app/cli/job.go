@@ -12,13 +12,16 @@ import (
 // JobPlan is PlanPull in a CI job: the forge comes from the job's environment.
 func JobPlan(ctx context.Context, h *Host, o PlanOptions) error {
 	o.Forge = h.jobForge(o.Forge)
+	if h.env("CI_MERGE_REQUEST_EVENT_TYPE") == "merge_train" {
+		return h.passTrain(ctx, o)
+	}
 	return PlanPull(ctx, h, o)
 }
 
 // JobRecord is Record in a CI job.
 func JobRecord(ctx context.Context, h *Host, o RecordOptions) error {
 	o.Forge = h.jobForge(o.Forge)
-	return Record(ctx, h, o)
+	return h.withRulesetHint(Record(ctx, h, o))
 }
 
 // JobApply applies in a CI job: the commit GREEN_SHA names, else the newest
@@ -34,7 +37,7 @@ func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
 	if o.Wave > 0 {
 		found = h.handOn
 	}
-	return h.skipIfNotDue(h.apply(ctx, o, true, found))
+	return h.withRulesetHint(h.skipIfNotDue(h.apply(ctx, o, true, found)))
 }
 
 // greenEnv is the dotenv report of a wave's job on GitLab.

@@ -93,7 +93,7 @@ func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull
 	if c, err = h.open(ctx, o.Forge); err != nil || o.Forge == "" {
 		return c, without(usecase.ErrNoReviews), err
 	}
-	forge, repo, err := h.connect(ctx, c.job)
+	forge, repo, err := h.connect(ctx, &c.job)
 	if err != nil {
 		h.warnf("skipping the note and statuses: %v", err)
 		return c, without(errors.New("the review rule is on, but the forge could not be reached to read reviews; fix that and run this again")), nil

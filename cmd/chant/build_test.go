@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ var pipelineVariants = map[string]string{
 	"record": "--env prod --install ci/install",
 	"apply":  "--env prod --apply-on-merge",
 	"waves":  "--env prod --apply-on-merge --wave-gate release --require-review --install ci/install --runner self-hosted,linux --pass-env default,TF_VAR_* infra/dns",
-	"server": "--apply-on-merge --env stage --install ci/install --image tools:1",
+	"server": "--apply-on-merge --env stage --install ci/install --image tools:1 --report-url https://chant.example.com/api/v1/reports",
 }
 
 // eachPipeline generates every variant for the forges, and passes the files' paths and the command's output to check.
@@ -87,12 +88,12 @@ func TestPipelineCommandsParse(t *testing.T) {
 		for _, name := range files {
 			data, _ := os.ReadFile(name)
 			lines := regexp.MustCompile(`chant ci .*`).FindAllString(string(data), -1)
-			if len(lines) == 0 {
+			if len(lines) == 0 && filepath.Base(name) != "chant-review.yml" {
 				t.Errorf("%s runs no chant command", name)
 			}
 			for _, line := range lines {
 				args := strings.Fields(line)[1:]
-				if args[2] == "plan" {
+				if slices.Contains(args, "plan") {
 					args = append(args, "--base=main", "--pr=1") // a job sets these in its environment
 				}
 				parser, _ := newParser(new(commands), io.Discard, io.Discard, func(int) {})

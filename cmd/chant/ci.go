@@ -10,6 +10,7 @@ import (
 type ciCmd struct {
 	Run       ciRunCmd     `cmd:"" help:"Run one stage, as a CI job does."`
 	Tick      tickCmd      `cmd:"" help:"Read the checks of recent commits and push their ci/green and ci/revoked tags."`
+	Due       dueCmd       `cmd:"" help:"List the generated GitHub workflows whose apply is due, after reading the comments about their green commit."`
 	LastGreen lastGreenCmd `cmd:"" help:"Print the newest green commit; nothing is fetched."`
 	Serve     ciServeCmd   `cmd:"" help:"Poll the repository and run the stages, without CI jobs or webhooks."`
 }
@@ -31,7 +32,20 @@ type ciRunCmd struct {
 	Record  runRecordCmd  `cmd:"" help:"Record the branch's new merges. Applies nothing."`
 	Apply   runApplyCmd   `cmd:"" help:"Apply the newest green commit, or the one GREEN_SHA names."`
 	Comment runCommentCmd `cmd:"" help:"Record and answer approve and revoke comments. Runs no code of the repository."`
+	Queue   runQueueCmd   `cmd:"" help:"Set the plan status of a merge queue's commit to success. Plans nothing."`
 }
+
+type runQueueCmd struct{ cli.QueueOptions }
+
+// Run implements the command.
+func (c *runQueueCmd) Run(ctx context.Context, h *cli.Host) error {
+	return cli.JobQueue(ctx, h, c.QueueOptions)
+}
+
+type dueCmd struct{}
+
+// Run implements the command.
+func (*dueCmd) Run(ctx context.Context, h *cli.Host) error { return cli.DueApplies(ctx, h) }
 
 type runCommentCmd struct{ cli.CommentOptions }
 

@@ -12,19 +12,17 @@ type job struct {
 	P *pipeline
 
 	ID       string
-	Stage    string // plan, record, comment, apply or tick
+	Stage    string // plan, record, comment, queue, apply or tick
 	Command  string
 	Settings settings
 	Wave     string // "-wave-N", or empty
 	After    string // the job of the previous wave
 	// Scheduled marks the apply that follows the comment job on GitLab.
 	Scheduled bool
-	// AfterTick marks the comment job that starts a due apply on GitHub.
-	AfterTick bool
 }
 
 // Terraform reports whether the job runs Terraform.
-func (j job) Terraform() bool { return j.Stage != "comment" && j.Stage != "tick" }
+func (j job) Terraform() bool { return j.Stage == "plan" || j.Stage == "record" || j.Stage == "apply" }
 
 // JobID names a job. On GitLab, all pipelines of a repository share one namespace.
 func (p *pipeline) JobID(name string) string {
@@ -34,12 +32,17 @@ func (p *pipeline) JobID(name string) string {
 	return p.Options.JobPrefix + name
 }
 
-func (p *pipeline) newJob(stage, section, flags string) job {
-	j := job{P: p, ID: p.JobID(stage), Stage: stage, Settings: p.settings[section]}
-	j.Command = "chant ci run " + stage + flags + flag("--env", p.Env.Name) + flag("--forge", p.Options.Generate) +
+func (p *pipeline) newJob(stage, flags string) job {
+	j := job{P: p, ID: p.JobID(stage), Stage: stage, Settings: p.settings[stage]}
+	if stage == "record" && j.Settings.node == nil {
+		j.Settings = p.settings["plan"]
+	}
+	approves := stage != "queue"
+	j.Command = "chant ci run " + stage + flags + flag("--env", p.Env.Name) + flag("--forge", p.forge().kind) +
 		flag("--branch", p.Env.Branch) + when(p.Env.Branch == "", ` --branch "$CI_DEFAULT_BRANCH"`) +
-		flag("--gate", p.Options.Gate) + flag("--member", p.Project.Member) + when(p.Env.RequireReview, " --require-review") +
-		when(len(p.Workspace.Projects) > 1 && (stage == "record" || stage == "apply"), " --only-project")
+		when(approves, flag("--gate", p.Options.Gate)) + flag("--member", p.Project.Member) + when(approves && p.Env.RequireReview, " --require-review") +
+		when(len(p.Workspace.Projects) > 1 && (stage == "record" || stage == "apply"), " --only-project") +
+		when(stage == "apply", flag("--report-url", p.Options.ReportURL))
 	if j.Terraform() {
 		j.Command += flag("--pass-env", strings.Join(p.Options.PassEnv, ",")) + when(p.Options.Install == "", " --terraform-download")
 	}
@@ -47,31 +50,29 @@ func (p *pipeline) newJob(stage, section, flags string) job {
 }
 
 func (p *pipeline) addJobs() error {
-	p.Jobs = []job{p.newJob("plan", "plan", when(p.Env.ApplyOnMerge, " --apply-on-merge")), p.newJob("record", "plan", "")}
+	p.Jobs = []job{p.newJob("plan", when(p.Env.ApplyOnMerge, " --apply-on-merge")), p.newJob("record", "")}
 	if !p.Server() {
-		p.Jobs = append(p.Jobs, p.newJob("comment", "comment", ""))
+		p.Jobs = append(p.Jobs, p.newJob("comment", ""))
+	}
+	if p.GitHub() && !p.Server() { // on GitLab, the plan job recognises a train
+		p.Jobs = append(p.Jobs, p.newJob("queue", ` --commit "$GITHUB_SHA"`))
 	}
 	if !p.Env.ApplyOnMerge {
 		return nil
 	}
-	if p.FollowsTick() {
-		j := p.newJob("comment", "comment", " --green")
-		j.ID, j.AfterTick = p.JobID("start-apply"), true
-		p.Jobs = append(p.Jobs, j)
-	}
 	if p.GitLab() && p.Ticks() {
-		p.Jobs = append(p.Jobs, p.Tick())
+		p.Jobs, p.Needs = append(p.Jobs, p.Tick()), p.tickNeeds()
 	}
 	if p.GitLab() && !p.Server() {
 		// One job runs all waves, because a GitLab job cannot skip the jobs after it.
-		j := p.newJob("apply", "apply", flag("--wave-gate", p.Env.WaveGate)+" --if-due")
+		j := p.newJob("apply", flag("--wave-gate", p.Env.WaveGate)+" --if-due")
 		j.ID, j.Scheduled = p.JobID("scheduled-apply"), true
 		p.Jobs = append(p.Jobs, j)
 	}
 	if p.Env.WaveGate != "" {
 		return p.addWaves()
 	}
-	p.Jobs = append(p.Jobs, p.newJob("apply", "apply", ""))
+	p.Jobs = append(p.Jobs, p.newJob("apply", ""))
 	return nil
 }
 
@@ -82,7 +83,7 @@ func (p *pipeline) addWaves() error {
 	}
 	previous := ""
 	for k := 1; k <= max(waves, 1); k++ {
-		j := p.newJob("apply", "apply", fmt.Sprintf(" --wave-gate %s --wave %d", p.Env.WaveGate, k)+when(k >= waves, " --last-wave"))
+		j := p.newJob("apply", fmt.Sprintf(" --wave-gate %s --wave %d", p.Env.WaveGate, k)+when(k >= waves, " --last-wave"))
 		j.Wave = fmt.Sprintf("-wave-%d", k)
 		j.ID, j.After = p.JobID("apply"+j.Wave), previous
 		p.Jobs, previous = append(p.Jobs, j), j.ID
@@ -105,7 +106,7 @@ func (p *pipeline) checkNames() error {
 		checks[p.Tick().ID] = tickName
 	}
 	for _, name := range slices.Sorted(maps.Keys(checks)) {
-		if p.Options.Generate == forgejo {
+		if p.forge().kind == forgejo {
 			name = checks[name] + " / " + name + " (push)"
 		}
 		if pattern := p.requiredAs(name); pattern != "" {

@@ -13,7 +13,7 @@ import (
 // Options are the flags of `chant build`.
 type Options struct {
 	Components    bool     `help:"Generate for the project's components. Required."`
-	Generate      string   `placeholder:"FORGE" help:"Forge to generate for: github, gitlab or forgejo. Required."`
+	Generate      string   `placeholder:"FORGE" help:"Forge to generate for: github, github-enterprise, gitlab, forgejo or gitea. Required."`
 	PRLoop        bool     `name:"pr-loop" help:"Plan pull requests and record their merges. Required."`
 	ApplyOnMerge  bool     `help:"Also apply each green commit. Needs ci.green."`
 	WaveGate      string   `placeholder:"GATE" help:"Apply in one job per wave. A wave whose plan changed waits at GATE-wave-N."`
@@ -23,8 +23,9 @@ type Options struct {
 	Branch        string   `placeholder:"BRANCH" help:"Target branch. Default: the declared one, or main (GitLab: the default branch)."`
 	Image         string   `placeholder:"IMAGE" help:"Container image of the jobs. Default: none on GitHub or with --install, otherwise node:22."`
 	Install       string   `placeholder:"COMMAND" help:"Shell command that puts chant and Terraform on PATH. Replaces the default download."`
-	Runner        []string `placeholder:"LABEL" help:"Runner labels or tags. Default: ubuntu-latest on GitHub, docker on Forgejo."`
+	Runner        []string `placeholder:"LABEL" help:"Runner labels or tags. Default: ubuntu-latest on GitHub and Gitea, self-hosted on Enterprise Server, docker on Forgejo."`
 	PassEnv       []string `placeholder:"NAME" help:"Variables that the jobs pass to Terraform, such as default,TF_VAR_*."`
+	ReportURL     string   `name:"report-url" placeholder:"URL" help:"Post the progress of applies to this URL, with the secret CHANT_REPORT_TOKEN."`
 	Stage         string   `placeholder:"STAGE" help:"GitLab stage of the jobs. Default: the last one in .gitlab-ci.yml."`
 	JobPrefix     string   `placeholder:"TEXT" help:"Prefix for job names that would clash with your own."`
 	Output        string   `short:"o" placeholder:"FILE" help:"File to write. Default: chant-pr-ENV.yml in the forge's directory."`
@@ -49,6 +50,7 @@ var (
 	branchSyntax = syntax{regexp.MustCompile(`^[\pL\w][\pL\w./@-]*$`), "letters, digits and . / @ _ -"}
 	pathSyntax   = syntax{regexp.MustCompile(`^[\pL\w./@][\pL\w./@+ -]*$`), "letters, digits, spaces and . / @ + _ -"}
 	namesSyntax  = syntax{regexp.MustCompile(`^[\w*?]+(,[\w*?]+)*$`), "names or patterns separated by commas, without values"}
+	urlSyntax    = syntax{regexp.MustCompile(`^https?://[\w.-]+(:\d+)?(/[\w./~%-]*)?$`), "an http or https address without a login or a query"}
 	lineSyntax   = syntax{regexp.MustCompile(`^[^\pC\p{Zl}\p{Zp}]+$`), "a single line without tabs"}
 )
 
@@ -74,6 +76,7 @@ func (o Options) textFlags() []textFlag {
 		{"--install", o.Install, lineSyntax},
 		{"--runner", strings.Join(o.Runner, ","), lineSyntax},
 		{"--pass-env", strings.Join(o.PassEnv, ","), namesSyntax},
+		{"--report-url", o.ReportURL, urlSyntax},
 		{"--stage", o.Stage, lineSyntax},
 		{"--job-prefix", o.JobPrefix, jobSyntax},
 		{"--output", o.Output, pathSyntax},
@@ -85,8 +88,10 @@ func (o Options) Check() error {
 	switch {
 	case !o.Components || !o.PRLoop || o.Generate == "":
 		return usage("chant build generates only the pull request pipeline; pass --components --generate FORGE --pr-loop")
-	case forgeDirs[o.Generate] == nil:
-		return usage("--generate %q is unknown; use github, gitlab or forgejo", o.Generate)
+	case forges[o.Generate].kind == "":
+		return usage("--generate %q is unknown; use github, github-enterprise, gitlab, forgejo or gitea", o.Generate)
+	case o.ReportURL != "" && !o.ApplyOnMerge:
+		return usage("--report-url needs --apply-on-merge: only applies report their progress")
 	case o.Stage != "" && o.Generate != gitlab:
 		return usage("--stage is only for --generate gitlab")
 	}

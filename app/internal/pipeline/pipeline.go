@@ -6,17 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"strings"
+	"slices"
 
 	"github.com/chant-bot/chant/engine/project"
-)
-
-const (
-	github  = "github"
-	gitlab  = "gitlab"
-	forgejo = "forgejo"
-
-	gitlabRoot = ".gitlab-ci.yml"
 )
 
 // Input is what a pipeline is generated from. Options.Output is relative to the project.
@@ -33,7 +25,7 @@ type File struct{ Path, Text string }
 
 // Result is a generated pipeline.
 type Result struct {
-	Files    []File // the pipeline, then the tick's workflow if there is one
+	Files    []File // the pipeline, then the workflows that it shares with others
 	Env      string
 	Summary  string
 	Setup    string // what the user has to configure
@@ -49,6 +41,8 @@ type pipeline struct {
 	Jobs []job
 	// Watched are the workflows that start the tick on GitHub.
 	Watched []string
+	// Needs are the jobs that the tick waits for on GitLab. If nil, it waits for all stages.
+	Needs []string
 
 	others   []workflow
 	settings map[string]settings
@@ -74,9 +68,13 @@ func Generate(in Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	reviews, err := p.reviewWorkflow()
+	if err != nil {
+		return nil, err
+	}
 	setup, err := p.render("setup")
 	return &Result{
-		Files: append([]File{{p.Path, text}}, tick...), Env: p.Env.Name, Setup: setup, Warnings: p.warnings,
+		Files: slices.Concat([]File{{p.Path, text}}, tick, reviews), Env: p.Env.Name, Setup: setup, Warnings: p.warnings,
 		Summary: fmt.Sprintf("%s plans and records changes to %s, and applies %s.", p.Name(),
 			cmp.Or(p.Env.Branch, "the default branch"), cmp.Or(when(p.Env.ApplyOnMerge, "every green commit"), "nothing")),
 	}, err
@@ -91,17 +89,17 @@ func (p *pipeline) locate() error {
 	switch ext := path.Ext(p.Path); {
 	case ext != ".yml" && ext != ".yaml":
 		return usage("--output must name a .yml or .yaml file")
-	case path.Base(p.Path) == tickFile:
-		return usage("--output: %s is the tick's workflow; choose another name", tickFile)
+	case path.Base(p.Path) == tickFile || path.Base(p.Path) == reviewFile:
+		return usage("--output: %s is a workflow that all pipelines share; choose another name", path.Base(p.Path))
 	case forge != gitlab && !isReadBy(forge, p.Path):
-		p.warn("%s does not run where it is: workflows belong in %s at the top of the repository", p.Path, forgeDirs[forge][0])
+		p.warn("%s does not run where it is: workflows belong in %s at the top of the repository", p.Path, p.forge().dirs[0])
 	}
 	return nil
 }
 
-// defaultDir prefers a directory in use, because Forgejo reads only the first one that exists.
+// defaultDir prefers a directory in use, because Forgejo and Gitea read only the first one that exists.
 func (p *pipeline) defaultDir() string {
-	dirs := forgeDirs[p.Options.Generate]
+	dirs := p.forge().dirs
 	for _, dir := range dirs {
 		if _, err := fs.Stat(p.Repository, dir); err == nil {
 			return dir
@@ -113,12 +111,6 @@ func (p *pipeline) defaultDir() string {
 func (p *pipeline) warn(format string, args ...any) {
 	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
 }
-
-// GitHub reports whether the forge is GitHub.
-func (p *pipeline) GitHub() bool { return p.Options.Generate == github }
-
-// GitLab reports whether the forge is GitLab.
-func (p *pipeline) GitLab() bool { return p.Options.Generate == gitlab }
 
 // Server reports whether a server reads the comments and starts the applies.
 func (p *pipeline) Server() bool { return p.Env.Execution == "ci" }
@@ -149,7 +141,7 @@ func (p *pipeline) Runner() []string {
 	if len(p.Options.Runner) > 0 || p.GitLab() {
 		return p.Options.Runner
 	}
-	return []string{cmp.Or(when(p.GitHub(), "ubuntu-latest"), "docker")}
+	return []string{p.forge().runner}
 }
 
 // Binary is the project's default Terraform program.
@@ -158,15 +150,4 @@ func (p *pipeline) Binary() string {
 		return "tofu"
 	}
 	return "terraform"
-}
-
-// UploadAction stores an artifact. Version 4 of GitHub's action refuses other servers.
-func (p *pipeline) UploadAction() string {
-	switch {
-	case p.GitHub():
-		return "actions/upload-artifact@v4"
-	case strings.HasPrefix(p.Path, ".gitea/"):
-		return "actions/upload-artifact@v3.2.1"
-	}
-	return "forgejo/upload-artifact@v4"
 }

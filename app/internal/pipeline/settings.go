@@ -19,17 +19,12 @@ import (
 type settings struct{ node *project.Node }
 
 var (
-	sections    = []string{"plan", "apply", "comment"}
-	settingKeys = map[string][]string{
-		github:  {"steps", "env", "permissions", "environment", "runs-on", "services", "timeout-minutes"},
-		forgejo: {"steps", "env", "enable-openid-connect", "runs-on", "services", "timeout-minutes"},
-		gitlab:  {"before_script", "variables", "id_tokens", "secrets", "identity", "environment", "tags", "services", "timeout"},
-	}
+	sections = []string{"plan", "record", "apply", "comment"}
 	// merged are the keys that extend the generated job's own. The others are copied.
 	merged = map[string]project.Kind{"steps": project.Array, "env": project.Object, "variables": project.Object, "permissions": project.Object}
 	// reserved are the variables and permissions that generated jobs set.
 	reserved = strings.Fields(`BASE_SHA PR_NUMBER GREEN_SHA GIT_DEPTH GITHUB_TOKEN CHANT_ENV CHANT_FORGE_TOKEN CHANT_IF_DUE CHANT_RESUME_KEY
-		actions checks contents issues pull-requests statuses`)
+		CHANT_PUSH_APP_ID CHANT_PUSH_APP_KEY actions checks contents issues pull-requests statuses`)
 )
 
 // SettingsFile is where the user adds to the jobs.
@@ -61,9 +56,9 @@ func (p *pipeline) readSettings() error {
 	p.settings = map[string]settings{}
 	for _, section := range top.Fields {
 		p.settings[section.Name] = settings{section.Value}
-		problems = append(problems, checkKeys(section.Value, section.Name, settingKeys[p.Options.Generate])...)
+		problems = append(problems, checkKeys(section.Value, section.Name, p.forge().settings)...)
 		for _, f := range section.Value.Fields {
-			problems = append(problems, checkValue(f, section.Name+"."+f.Name)...)
+			problems = append(problems, p.checkValue(f, section.Name+"."+f.Name)...)
 		}
 		p.checkVariables(section)
 	}
@@ -100,7 +95,7 @@ func checkKeys(n *project.Node, field string, known []string) (problems project.
 	return problems
 }
 
-func checkValue(f project.Field, field string) (problems project.Problems) {
+func (p *pipeline) checkValue(f project.Field, field string) (problems project.Problems) {
 	if f.Value.Kind == project.Null {
 		return project.Problems{{File: f.Value.File, Line: f.Line, Field: field, Message: "has no value", Next: "set one, or remove the key"}}
 	}
@@ -115,8 +110,8 @@ func checkValue(f project.Field, field string) (problems project.Problems) {
 		return project.Problems{{File: f.Value.File, Line: f.Line, Field: field, Message: "must be " + kind.String()}}
 	}
 	for _, entry := range f.Value.Fields {
-		if slices.Contains(reserved, entry.Name) {
-			problems = append(problems, project.Problem{File: f.Value.File, Line: entry.Line, Field: field + "." + entry.Name, Message: "is set by the generated jobs", Next: "remove it"})
+		if slices.Contains(reserved, entry.Name) || entry.Name == "CHANT_REPORT_TOKEN" && p.Options.ReportURL != "" {
+			problems = append(problems, project.Problem{File: f.Value.File, Line: entry.Line, Field: field, Message: entry.Name + " is set by the generated jobs", Next: "remove it"})
 		}
 	}
 	return problems

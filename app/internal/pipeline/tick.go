@@ -6,11 +6,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
 	tickName = "chant-ci-green"
 	tickFile = tickName + ".yml"
+	// tickHours is the interval of the tick's schedule on GitHub, which bills each run. Events start it sooner.
+	tickHours = 6
 )
 
 // Ticks reports whether a job tags the green commits.
@@ -18,12 +21,20 @@ func (p *pipeline) Ticks() bool {
 	return p.Env.ApplyOnMerge && (!p.Server() || !p.Workspace.Declaration.Bot.Tick)
 }
 
-// FollowsTick reports whether the end of the tick's workflow starts the apply.
-func (p *pipeline) FollowsTick() bool { return p.GitHub() && p.Env.ApplyOnMerge && !p.Server() }
+// OwnTick reports whether the user wrote the tick's workflow.
+func (p *pipeline) OwnTick() bool {
+	return p.Ticks() && slices.ContainsFunc(p.others, func(w workflow) bool {
+		_, generated := HeaderOf(w.Text)
+		return w.Name == tickName && !generated
+	})
+}
+
+// TickHours is for the template.
+func (*pipeline) TickHours() int { return tickHours }
 
 // Tick is the job that all pipelines of a repository share.
 func (p *pipeline) Tick() job {
-	return job{P: p, ID: cmp.Or(when(p.GitLab(), tickName), "tick"), Stage: "tick", Command: "chant ci tick --forge " + p.Options.Generate}
+	return job{P: p, ID: cmp.Or(when(p.GitLab(), tickName), "tick"), Stage: "tick", Command: "chant ci tick --forge " + p.forge().kind}
 }
 
 func (p *pipeline) tickWorkflow() ([]File, error) {
@@ -47,7 +58,11 @@ func (p *pipeline) tickWorkflow() ([]File, error) {
 	slices.Sort(p.Watched)
 	p.Watched = slices.Compact(p.Watched)
 	if p.GitHub() && len(p.Watched) == 0 && !p.Workspace.Declaration.Green.OnMerge {
-		p.warn("no workflow has a job that ci.green requires, so the tick runs only every 15 minutes; regenerate after adding one")
+		p.warn("no workflow has a job that ci.green requires; regenerate after adding one. Until then, only external CI starts the tick, "+
+			"and a commit can wait %d hours for its tag: choose Run workflow on %s to tag it sooner", tickHours, tickName)
+	}
+	if g := p.Workspace.Declaration.Green; p.GitHub() && g.Window < tickHours*time.Hour {
+		p.warn("ci.green.window is shorter than the tick's schedule, so a commit can miss its tag if an event is lost; set it to %dh or more", tickHours)
 	}
 	text, err := p.render("tick")
 	return []File{{path.Join(path.Dir(p.Path), tickFile), text}}, err

@@ -25,7 +25,8 @@ type actions struct {
 	dir, cache string
 	// jobToken returns github.token for a permissions block.
 	jobToken    func(permissions map[string]string) string
-	forgeToken  string // the secret CHANT_FORGE_TOKEN
+	forgeToken  string   // the secret CHANT_FORGE_TOKEN
+	flags       []string // of act
 	last        event
 	id, attempt int
 	dispatches  int // that have run
@@ -75,7 +76,9 @@ func (a *actions) arguments(want jobs) []string {
 		"--container-daemon-socket=-", "--action-offline-mode", "--no-skip-checkout", "--action-cache-path", scratch,
 		"--no-cache-server", "--cache-server-addr=127.0.0.1", "--artifact-server-addr=127.0.0.1",
 		"-s", "GITHUB_TOKEN=" + a.secret(a.jobToken(a.permissions(file, want))), "-s", "CHANT_RESUME_KEY=" + resumeKey,
+		"-s", "CHANT_REPORT_TOKEN=" + reportToken,
 	}
+	args = append(args, a.flags...)
 	if a.forgeToken != "" {
 		args = append(args, "-s", "CHANT_FORGE_TOKEN="+a.forgeToken)
 	}
@@ -137,10 +140,24 @@ func (a *actions) tick() {
 	a.run(event{"chant-ci-green.yml", "schedule", mainRef, a.tip(), "{}"}, jobs{"tick": true})
 }
 
-func (a *actions) afterTick() {
+// status is an event of external CI on a branch's tip.
+func (a *actions) status(state, branch string, want jobs) {
 	a.Helper()
-	payload := `{"action": "completed", "workflow_run": {"name": "chant-ci-green", "event": "schedule", "conclusion": "success", "head_branch": "main"}}`
-	a.run(event{loopFile, "workflow_run", mainRef, a.tip(), payload}, jobs{"start-apply": true})
+	payload := fmt.Sprintf(`{"context": "lint", "state": %q, "branches": [{"name": %q}]}`, state, branch)
+	a.run(event{"chant-ci-green.yml", "status", mainRef, a.tip(), payload}, want)
+}
+
+// review runs the pull request's copy of one workflow, and then the target branch's copy of another.
+func (a *actions) review(body string) {
+	a.Helper()
+	const file = "chant-review.yml"
+	forgetest.Must(a.forge.As(a.bob).Review(a.pull, "APPROVE", body))
+	a.run(event{file, "pull_request_review", "refs/pull/1/merge", a.pull.Head(), fmt.Sprintf(`{"review": {"body": %q}}`, body)}, jobs{"chant-review": true})
+	if text := string(a.read(a.laptop, a.dir, file)); !strings.Contains(text, "\npermissions: {}\n") || strings.Contains(text, "${{") || strings.Contains(text, ": write") {
+		a.Errorf("a pull request's code has access:\n%s", text)
+	}
+	payload := `{"workflow_run": {"name": "chant-review", "event": "pull_request_review", "conclusion": "success", "pull_requests": [{"number": 1}]}}`
+	a.run(event{loopFile, "workflow_run", mainRef, a.tip(), payload}, jobs{"comment": true})
 }
 
 // dispatched runs the one workflow that a job has dispatched since the last call.

@@ -3,10 +3,15 @@
 package pipelines
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -17,17 +22,20 @@ const wave1, wave2 = "apply-wave-1", "apply-wave-2"
 // The jobs have only github.token, limited to the permissions that they declare.
 func TestGitHubWaves(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, forgetest.NewGitHub, "--generate github --wave-gate release --output .github/workflows/chant-pr.yml")
-	app := forgetest.Must(w.forge.CreateApp(forgetest.AppOptions{Slug: "github-actions"}))
-	a := &actions{world: w, dir: ".github/workflows", cache: t.TempDir(), jobToken: forgetest.Must(app.Install("acme")).JobToken}
+	var reported atomic.Bool
+	reports := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		reported.Store(r.Header.Get("Authorization") == "Bearer "+reportToken)
+	}))
+	t.Cleanup(reports.Close)
+	w := newWorld(t, forgetest.NewGitHub, "--install true --generate github --wave-gate release --output .github/workflows/chant-pr.yml --report-url "+reports.URL)
+	a := onGitHub(w)
 
 	a.plan("merge")
-	a.comment(w.wantPlanned("chant-pr-plan"))
+	a.review(w.wantPlanned("chant-pr-plan"))
 	w.wantApprovalInLedger()
 	w.merge()
 	a.push(mainRef, jobs{"record": true})
 	a.tick()
-	a.afterTick()
 	w.wantApplied("net", false)
 	a.dispatched(jobs{wave1: false, wave2: false})
 	w.wantPartlyApplied()
@@ -35,7 +43,7 @@ func TestGitHubWaves(t *testing.T) {
 	// The next tick does not retry the failure.
 	failed, id := a.last, a.id
 	w.repair()
-	a.afterTick() // the next call of dispatched would notice a second run
+	a.tick() // the next call of dispatched would notice a second run
 	a.run(failed, jobs{wave1: true})
 	w.wantPartlyApplied()
 
@@ -45,11 +53,56 @@ func TestGitHubWaves(t *testing.T) {
 	a.comment(w.wantWaiting("chant-pr-" + wave2).Waves[1].Approve)
 	a.dispatched(jobs{wave1: true, wave2: true})
 	w.wantFinished()
+	if !reported.Load() {
+		t.Error("no report with the token was posted")
+	}
+}
+
+func onGitHub(w *world) *actions {
+	app := forgetest.Must(w.forge.CreateApp(forgetest.AppOptions{Slug: "github-actions"}))
+	return &actions{world: w, dir: ".github/workflows", cache: w.TempDir(), jobToken: forgetest.Must(app.Install("acme")).JobToken}
+}
+
+// The comment's event is lost, and only an app may push the ledger and the tags.
+func TestGitHubWithRulesets(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, forgetest.NewGitHub, "--install true --generate github --output .github/workflows/chant-pr.yml")
+	a, app := onGitHub(w), forgetest.Must(w.forge.CreateApp(forgetest.AppOptions{Slug: "ledger"}))
+	forgetest.Must(app.Install("acme"))
+	a.flags = []string{"--var", fmt.Sprint("CHANT_PUSH_APP_ID=", app.ID), "-s", "CHANT_PUSH_APP_KEY=" + w.secret(string(app.PrivateKeyPEM()))}
+	w.check(w.repo.Protect("rulesets", fmt.Sprintf(`[{"enforcement": "active", "bypass_actors": [{"actor_type": "Integration", "actor_id": %d}],
+		"conditions": {"ref_name": {"include": ["refs/heads/chant/lifecycle", "refs/tags/ci/**/*"]}}}]`, app.ID)))
+
+	w.merge()
+	a.push(mainRef, jobs{"record": true})
+	a.status("pending", "main", jobs{})
+	a.status("success", "other", jobs{})
+	a.status("success", "main", jobs{"tick": true})
+	a.dispatched(jobs{"apply": false})
+	waiting := w.report("chant-pr-apply", "pr-apply.json")
+	w.wantApplied("net", false)
+	w.forge.Advance(time.Minute)
+	forgetest.Must(w.forge.As(w.bob).Comment(w.pull, report.CommentLine(waiting.Op, waiting.Gate, waiting.Digest)))
+	a.tick()
+	a.dispatched(jobs{"apply": false})
+	w.wantPartlyApplied()
+	w.wantNoSecretsInTerraform()
+}
+
+func TestGitHubForksAndQueues(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, forgetest.NewGitHub, "--generate github --output .github/workflows/chant-pr.yml")
+	a := onGitHub(w)
+	a.run(event{loopFile, "pull_request", "refs/pull/1/merge", w.pull.Head(), `{"pull_request": {"number": 1, "head": {"repo": {"full_name": "alice/infra"}}}}`}, jobs{})
+
+	group := forgetest.Must(w.repo.QueueGroup(w.bob, w.pull))
+	a.run(event{loopFile, "merge_group", "refs/heads/gh-readonly-queue/main/pr-1", group, fmt.Sprintf(`{"merge_group": {"head_sha": %q}}`, group)}, jobs{"queue": true})
+	w.wantStatus(group, "chant/plan", "success")
 }
 
 func TestForgejoSingleApply(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, forgetest.NewForgejo, "--generate forgejo --output .forgejo/workflows/chant-pr.yml")
+	w := newWorld(t, forgetest.NewForgejo, "--install true --generate forgejo --output .forgejo/workflows/chant-pr.yml")
 	bot, reader := w.forge.User("robot"), w.forge.User("reader")
 	w.repo.SetPermission(bot, "admin")
 	w.repo.SetPermission(reader, "read")
@@ -59,7 +112,8 @@ func TestForgejoSingleApply(t *testing.T) {
 	}
 
 	a.plan("head")
-	a.comment(w.wantPlanned("chant-pr-plan"))
+	forgetest.Must(w.forge.As(w.bob).Review(w.pull, "APPROVE", w.wantPlanned("chant-pr-plan")))
+	a.run(event{loopFile, "schedule", mainRef, w.tip(), "{}"}, jobs{"comment": true})
 	w.wantApprovalInLedger()
 	tag := w.merge()
 	a.push(mainRef, jobs{"record": true})
@@ -78,7 +132,7 @@ func TestForgejoSingleApply(t *testing.T) {
 
 func TestGitLabWaves(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, forgetest.NewGitLab, "--generate gitlab --wave-gate release --output .gitlab-ci.yml")
+	w := newWorld(t, forgetest.NewGitLab, "--install true --generate gitlab --wave-gate release")
 	jobToken, _ := w.repo.AccessToken("read", "read_repository")
 	forgeToken, _ := w.repo.AccessToken("maintain", "api")
 	g := &gitlab{world: w, cache: t.TempDir(), jobToken: w.secret(jobToken), forgeToken: w.secret(forgeToken)}
@@ -87,7 +141,7 @@ func TestGitLabWaves(t *testing.T) {
 		"CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main", "CI_MERGE_REQUEST_DIFF_BASE_SHA="+w.base)
 	forgetest.Must(w.forge.As(w.bob).Comment(w.pull, w.wantPlanned("plan/.chant/pr")))
 	tag := "CI_COMMIT_TAG=" + w.merge()
-	g.run(w.tip(), jobs{"record": true, "chant-ci-green": true}, "CI_COMMIT_BRANCH=main", "CI_COMMIT_BEFORE_SHA="+w.base)
+	g.run(w.tip(), jobs{"lint": true, "record": true, "chant-ci-green": true}, "CI_COMMIT_BRANCH=main", "CI_COMMIT_BEFORE_SHA="+w.base)
 	w.wantApprovalInLedger()
 	w.wantApplied("net", false)
 	if w.repo.StartedBy("ci/green/"+w.tip()) == 0 {

@@ -25,7 +25,8 @@ import (
 )
 
 const (
-	resumeKey = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+	resumeKey   = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+	reportToken = "token-for-reports"
 	// A job that passed the branch name or title to a shell would fail.
 	branch = `change'"$(`
 	title  = `Add a network '"$(`
@@ -59,7 +60,7 @@ func newWorld(t *testing.T, start func(forgetest.Options) (*forgetest.Forge, err
 	t.Cleanup(func() { _ = f.Close() })
 	w := &world{
 		T: t, forge: f, repo: forgetest.Must(f.CreateRepo("acme", "infra")), alice: f.User("alice"), bob: f.User("bob"),
-		laptop: t.TempDir(), home: t.TempDir(), state: t.TempDir(), secrets: []string{resumeKey},
+		laptop: t.TempDir(), home: t.TempDir(), state: t.TempDir(), secrets: []string{resumeKey, reportToken},
 	}
 	w.repo.SetPermission(w.alice, "write")
 	w.repo.SetPermission(w.bob, "write")
@@ -75,7 +76,7 @@ func newWorld(t *testing.T, start func(forgetest.Options) (*forgetest.Forge, err
 	}
 	forgetest.Must(w.repo.Commit("main", first, w.bob))
 	gittest.Run(t, w.laptop, "clone", "-q", w.remote("bob", f.Token(w.bob)), ".")
-	w.chant("build --components --pr-loop --apply-on-merge --env prod --install true " + flags)
+	w.chant("build --components --pr-loop --apply-on-merge --env prod " + flags)
 	gittest.Run(t, w.laptop, "add", "-A")
 	gittest.Run(t, w.laptop, "commit", "-qm", "Generate the pipelines")
 	gittest.Run(t, w.laptop, "push", "-q")

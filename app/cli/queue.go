@@ -1,0 +1,67 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// QueueOptions are those of `chant ci run queue`.
+type QueueOptions struct {
+	Commit string `placeholder:"REF" required:"" help:"Commit that the queue tests."`
+	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
+	Branch string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
+	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Forge  string `placeholder:"FORGE" help:"Forge to post to: github, gitlab or forgejo. Default: that of the job."`
+}
+
+const inQueue = "in the merge queue: planned again once merged and green, and applied only if approved"
+
+// JobQueue passes the plan status of a merge queue's commit. A queue admits only pull requests whose
+// own statuses pass, and a plan of its commit would include the requests ahead.
+func JobQueue(ctx context.Context, h *Host, o QueueOptions) error {
+	if o.Forge = h.jobForge(o.Forge); o.Forge == "" {
+		return Misuse("the status is set on the forge: add --forge, and set CHANT_FORGE_TOKEN")
+	}
+	c, err := h.openWith(ctx, o.Forge)
+	if err != nil {
+		return err
+	}
+	commit, err := c.resolve(ctx, o.Commit)
+	if err != nil {
+		return fmt.Errorf("--commit: %w", err)
+	}
+	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Branch: o.Branch, Member: o.Member}, "HEAD")
+	if err != nil {
+		return err
+	}
+	changes, err := c.site.Forge.ChangesOfCommit(ctx, c.site.Repo, commit)
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		if change.State == engine.Open && change.Head == commit { // its plan may still wait for an approval
+			h.progress(fmt.Sprintf("%s is the head of #%d, and keeps the status of its plan", project.Short(commit), change.Number))
+			return nil
+		}
+	}
+	h.progress(inQueue)
+	return c.site.Forge.SetStatus(ctx, c.site.Repo, commit, forges.Status{
+		Context: note.Context(project.Context(project.StagePlan, where.member, where.env, where.sharedBranch())),
+		State:   forges.StatusSuccess, Description: inQueue, TargetURL: c.job.url,
+	})
+}
+
+// passTrain replaces the plan in a GitLab merge train. A train waits for the job and not for the status.
+func (h *Host) passTrain(ctx context.Context, o PlanOptions) error {
+	err := JobQueue(ctx, h, QueueOptions{Commit: cmp.Or(o.Head, "HEAD"), Env: o.Env, Branch: o.Branch, Member: o.Member, Forge: o.Forge})
+	if err != nil {
+		h.warnf("a merge train is not planned, and its status was not set: %v", err)
+	}
+	return nil
+}

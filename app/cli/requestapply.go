@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/pipeline"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges"
+)
+
+// requestApply tells the job's next step to start the apply, unless that could harm a running one.
+// The apply stays due on the ledger until a job runs it, so a run that is skipped or replaced loses nothing.
+func (h *Host) requestApply(ctx context.Context, c *checkout, where target, o CommentOptions, mark record.Mark, asked bool) error {
+	if asked {
+		if err := c.makeDue(ctx, where, mark); err != nil {
+			return err
+		}
+	}
+	if o.onDue != nil {
+		o.onDue()
+		return nil
+	}
+	// Gitea 1.25 cancels the earlier run, and servers without concurrency groups run both.
+	if c.site.Repo.Instance.Kind == engine.Forgejo {
+		if postponed, err := h.postpone(ctx, c, where, o.PR, mark); err != nil || postponed {
+			return err
+		}
+	}
+	return h.setOutput("apply", "true")
+}
+
+// makeDue stores a mark that differs from that of any job.
+func (c *checkout) makeDue(ctx context.Context, where target, mark record.Mark) error {
+	mark.Approvals = -1
+	return repository.Pushed(c.site.Ledger.Update(ctx, "Apply request", func(*ledger.Snapshot) ([]ledger.File, error) {
+		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(where.member), where.env), Content: mark.JSON()}}, nil
+	}))
+}
+
+// postpone reports whether an apply is active. If no schedule starts the next one, it says so on the pull request.
+func (h *Host) postpone(ctx context.Context, c *checkout, where target, number int, mark record.Mark) (bool, error) {
+	all, err := pipeline.FindApplying(os.DirFS(c.top))
+	if err != nil {
+		return false, err
+	}
+	var workflow pipeline.Applying
+	if i := slices.IndexFunc(all, func(p pipeline.Applying) bool {
+		return p.Forge == string(engine.Forgejo) && p.Env == where.env && p.Member == where.member
+	}); i >= 0 {
+		workflow = all[i]
+	}
+	if active, err := h.applyActive(ctx, c, where, workflow.File); err != nil || !active {
+		return false, err
+	}
+	if workflow.Scheduled {
+		h.progress("another apply is active; a scheduled run starts this one after it")
+		return true, nil
+	}
+	text := "Another apply of `" + where.env + "` is active, so none was started. When it ends, comment `chant apply`."
+	if h.progress(text); number == 0 {
+		return true, nil
+	}
+	// The comment starts this job again, which must not repeat it.
+	marker := fmt.Sprintf("%spostponed %s %s %d -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.Approvals)
+	if _, err = c.site.Forge.FindNote(ctx, c.site.Repo, number, marker); errors.Is(err, forges.ErrNotFound) {
+		_, err = c.site.Forge.CreateNote(ctx, c.site.Repo, number, marker+"\n"+text+"\n")
+	}
+	return true, err
+}
+
+// applyActive reports whether a dispatched run is queued or running, or anything holds the lease.
+func (h *Host) applyActive(ctx context.Context, c *checkout, where target, file string) (bool, error) {
+	if jobs, ok := c.site.Forge.(forges.ApplyJobs); ok && file != "" {
+		last, err := jobs.LastApply(ctx, c.site.Repo, forges.ApplyJob{File: file, Branch: where.branch})
+		if _, forbidden := errors.AsType[*forges.Forbidden](err); forbidden || errors.Is(err, forges.ErrNotFound) {
+			h.progress("only the lease shows whether an apply is active: " + err.Error())
+		} else if err != nil || last.Running {
+			return last.Running, err
+		}
+	}
+	held, err := c.site.Leases.Read(ctx, project.LeaseKey(where.env, where.member))
+	if err != nil || held == nil {
+		return false, err
+	}
+	expires, err := time.Parse(time.RFC3339, held.ExpiresAt)
+	return h.Now().Before(expires), err
+}
