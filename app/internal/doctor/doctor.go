@@ -95,6 +95,7 @@ func (r *repository) run(ctx context.Context) {
 	}
 	r.pushChecks(ctx)
 	r.add("declaration", r.declaration())
+	r.add("push-jobs", r.jobPushes(ctx)...)
 	for _, c := range []struct {
 		name string
 		run  func(context.Context) []finding

@@ -213,6 +213,14 @@ func TestOnGitHub(t *testing.T) {
 	w := newWorld(t, engine.GitHub)
 	w.expect("ledger-protection: unchecked…who may bypass", "tag-protection: unchecked…who may bypass", "permissions: ok", "push-ledger: ok", "webhook-delivery: ok")
 
+	const pipeline = ".github/workflows/chant-pr.yml"
+	inCI := []string{"ledger-protection: unchecked", "tag-protection: unchecked", "planners: unchecked", "credentials: unchecked"}
+	w.commit(map[string]string{"chant.workspace.json": strings.Replace(declaration, `"applyOnMerge"`, `"execution": "ci", "applyOnMerge"`, 1)})
+	w.expect(append(inCI, "push-jobs: warning…regenerate")...)
+	w.commit(map[string]string{pipeline: "on: {push: {branches: [main]}}\nname: chant-pr-prod\nenv: {CHANT_PUSH_APP_KEY: a}" + jobs})
+	w.expect(append(inCI, "push-jobs: unchecked…CHANT_PUSH_APP_KEY")...)
+	w.commit(map[string]string{"chant.workspace.json": declaration})
+
 	w.wait = time.Second
 	w.app.Deliver(w.config.ExternalURL+"/webhooks/github", "another secret")
 	permissions := forgetest.DefaultPermissions()
