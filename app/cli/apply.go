@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -77,7 +77,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	if err != nil {
 		return err
 	}
-	in := usecase.ApplyInput{
+	in := applying.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: commit,
 		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, Comments: reconciling.StageComments{},
 		Job: newest, OnlyMember: o.OnlyProject, IfDue: o.IfDue,
@@ -97,7 +97,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	if in.Base, err = c.commitBefore(ctx, o.Base); err != nil {
 		return err
 	}
-	stage, runs, err := h.stage(ctx, c, o.Run, where.env)
+	st, runs, err := h.stage(ctx, c, o.Run, where.env)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	if err != nil {
 		return err
 	}
-	a, err := h.applyUntilSettled(ctx, c, stage, in)
+	a, err := h.applyUntilSettled(ctx, c, st, in)
 	f.close()
 	if o.Wave > 0 && !errors.Is(err, applying.ErrNotDue) {
 		err = refusedIsFailed(err) // a wave that its record does not let go on
@@ -143,7 +143,7 @@ func someCommit(rev string) bool {
 // applyUntilSettled applies, and applies once more at once where the stage says
 // that a fresh plan is due: a member was held until what it reads was applied.
 // The stage bounds how often.
-func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, stage *usecase.Stage, in usecase.ApplyInput) (*usecase.Apply, error) {
+func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput) (*applying.Apply, error) {
 	var before []string // components applied by earlier passes
 	for {
 		dir, remove, err := c.runDir()
@@ -151,8 +151,8 @@ func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, stage *usecas
 			return nil, err
 		}
 		in.Dir = dir
-		var a *usecase.Apply
-		err = h.whenFree(ctx, func() (err error) { a, err = stage.Apply(ctx, in); return err })
+		var a *applying.Apply
+		err = h.whenFree(ctx, func() (err error) { a, err = applying.Run(ctx, st, in); return err })
 		remove()
 		if a != nil {
 			before = resumed(&a.Report, before)
@@ -188,7 +188,7 @@ func resumed(r *report.Report, before []string) []string {
 }
 
 // appliedBy adds the components of which an apply applied a member.
-func appliedBy(a *usecase.Apply, before []string) []string {
+func appliedBy(a *applying.Apply, before []string) []string {
 	passes := a.Passes()
 	for _, member := range a.State.Order {
 		m := passes.Member(member)
@@ -199,7 +199,7 @@ func appliedBy(a *usecase.Apply, before []string) []string {
 	return before
 }
 
-func freshReason(a *usecase.Apply) string {
+func freshReason(a *applying.Apply) string {
 	passes := a.Passes()
 	for _, member := range a.State.Order {
 		if passes.Member(member).Status == run.Unknown {
@@ -215,7 +215,7 @@ func interrupted(r *report.Report, p run.Passes, failure error) {
 	r.Status, r.Message = report.Failed, failure.Error()
 }
 
-func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, where target, a *usecase.Apply, failure error, notIsolated bool) error {
+func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, where target, a *applying.Apply, failure error, notIsolated bool) error {
 	if a.PastLastWave() { // what the others came to is said already
 		h.sayf("%s", a.Report.Message)
 		return failure

@@ -10,8 +10,11 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/signing"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -136,7 +139,7 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	if err != nil {
 		return err
 	}
-	in := usecase.HandApproval{Approval: gate.Approval{
+	in := approving.HandApproval{Approval: gate.Approval{
 		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin, Head: o.Head, Base: o.Base, Sources: o.Sources,
 	}, ReportNamed: o.From != ".chant/pr"}
 	if err := o.checkCommits(); err != nil {
@@ -177,8 +180,8 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	if in.Document, in.Shown, err = h.shown(o.From); err != nil {
 		h.warnf("cannot store the plan with the approval: %v", err)
 	}
-	done, err := (&usecase.Stage{Now: h.Now}).ApproveByHand(ctx, in)
-	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
+	done, err := approving.Approve(ctx, &stage.Stage{Now: h.Now}, in)
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal} // a refused approve is 1
 	}
 	if err != nil {
@@ -226,8 +229,8 @@ func (h *Host) pushed(w ledger.Written, c *checkout) {
 
 // shown reads what a report directory shows of a plan; nothing when there is no
 // such directory.
-func (h *Host) shown(dir string) (*changeset.Document, usecase.Shown, error) {
-	var shown usecase.Shown
+func (h *Host) shown(dir string) (*changeset.Document, gating.Shown, error) {
+	var shown gating.Shown
 	text, err := os.ReadFile(filepath.Join(h.path(dir), changeSet))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, shown, nil

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -22,7 +22,7 @@ import (
 
 // checkout is the repository a command runs in.
 type checkout struct {
-	site *usecase.Site
+	site *repository.Client
 	job  job
 	top  string // directory that holds .git
 	// state is where runs keep their files: inside the git directory all
@@ -69,7 +69,7 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil {
 		return nil, err
 	}
-	site := &usecase.Site{Repo: engine.Repo{Instance: job.repo.Instance}}
+	site := &repository.Client{Repo: engine.Repo{Instance: job.repo.Instance}}
 	clone, err := git.ExistingWith(ctx, top, h.gitAccess(job, top, site))
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 }
 
 // gitAccess lets git act as the forge token's account. The site's forge is connected later.
-func (h *Host) gitAccess(j job, top string, site *usecase.Site) git.Access {
+func (h *Host) gitAccess(j job, top string, site *repository.Client) git.Access {
 	_, token := h.token(j.repo.Instance.Kind)
 	inside, err := filepath.Rel(cmp.Or(h.env("GITHUB_WORKSPACE"), h.env("CI_PROJECT_DIR")), top)
 	return git.Access{

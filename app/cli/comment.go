@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // CommentOptions are those of `chant ci run comment`.
@@ -20,13 +21,19 @@ type CommentOptions struct {
 	Member        string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge         string `placeholder:"FORGE" help:"Forge to read from: github, gitlab or forgejo. Default: that of the job."`
 	RequireReview bool   `help:"Count only approvers who reviewed the pull request and did not write it."`
-
-	onDue func() // replaces the job output
 }
 
 // JobComment records and answers comment commands. It sets the job output apply if the apply
 // should run again.
 func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
+	return h.withRulesetHint(h.readComments(ctx, o, func(c *checkout, where target, mark record.Mark) error {
+		h.sayf("due: the apply of %s", project.Short(mark.Commit))
+		return h.startApply(ctx, c, where, o.PR, mark)
+	}))
+}
+
+// readComments calls start if an apply is due afterwards.
+func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*checkout, target, record.Mark) error) error {
 	if o.Forge = h.jobForge(o.Forge); o.Forge == "" {
 		return Misuse("comments are read from the forge: add --forge, and set CHANT_FORGE_TOKEN")
 	}
@@ -42,23 +49,22 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 	if err != nil {
 		return err
 	}
-	job, asked := h.reconcilerJob(where, o.Gate, o.RequireReview), false
-	if h.env("GITHUB_OUTPUT") != "" {
-		job.Apply = func() { asked = true }
-	}
-	r := reconciling.ForJob(&stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now}, job)
+	r := h.reconciler(h.reconcilerJob(where, o.Gate, o.RequireReview))
 	for _, change := range changes {
 		err = errors.Join(err, r.JobPull(ctx, c.site, change))
 	}
-	if err != nil || o.PR > 0 && changes[0].State != engine.Merged && !asked {
+	if err != nil {
 		return err
 	}
-	mark, apply, err := r.JobGreen(ctx, c.site)
-	if apply.Requested = asked; err != nil || !apply.Due() {
+	mark, apply, err := r.JobGreen(ctx, c.site, o.PR == 0 || changes[0].State == engine.Merged)
+	if err != nil || !apply.Due() || o.PR > 0 && changes[0].State != engine.Merged && !apply.Requested {
 		return err
 	}
-	h.sayf("due: the apply of %s", project.Short(mark.Commit))
-	return h.requestApply(ctx, c, where, o, mark, asked)
+	return start(c, where, mark)
+}
+
+func (h *Host) reconciler(job reconciling.Job) *reconciling.Reconciler {
+	return reconciling.ForJob(&stage.Stage{Version: h.Version, DefaultEnv: job.Env, Now: h.Now}, job)
 }
 
 func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) reconciling.Job {

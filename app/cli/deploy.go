@@ -10,8 +10,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/deploying"
+	"github.com/chant-bot/chant/app/internal/executor"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/reports"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -33,7 +36,7 @@ type DeployOptions struct {
 
 // deployment is a deployment in a checkout, with what is removed when it is over.
 type deployment struct {
-	*usecase.Deployment
+	*deploying.Deployment
 
 	checkout *checkout
 	commit   string
@@ -60,7 +63,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	if err != nil {
 		return nil, err
 	}
-	stage, _, err := h.stage(ctx, c, o.Run, t.env)
+	st, _, err := h.stage(ctx, c, o.Run, t.env)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +73,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	}
 	what.Repo, what.Env, what.Commit = c.name(), t.env, commit
 	f := h.follow(ctx, o.FollowOptions, what)
-	in := usecase.DeployInput{
+	in := deploying.DeployInput{
 		Site: c.site, Commit: commit, Member: t.member, Env: t.env, Binds: binds, Dir: dir, Progress: h.progress, Follow: f.deployed,
 	}
 	if what.Stage == runStage {
@@ -80,7 +83,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 		in.Progress = nil
 	}
 	d := &deployment{checkout: c, commit: commit, env: t.env, remove: func() { f.wait(); remove() }}
-	if d.Deployment, err = stage.OpenDeployment(ctx, in); err != nil {
+	if d.Deployment, err = deploying.OpenDeployment(ctx, st, in); err != nil {
 		d.remove()
 		return nil, err
 	}
@@ -119,7 +122,7 @@ type deployResult struct {
 	Release          *releaseResult                     `json:"release,omitempty"`
 	Plan             fanout.Plan                        `json:"plan"`
 	Status           fanout.Status                      `json:"status"`
-	Results          []usecase.ComponentResult          `json:"results"`
+	Results          []executor.ComponentResult         `json:"results"`
 	Completed        []string                           `json:"completed"`
 	Failed           []string                           `json:"failed"`
 	Blocked          []fanout.Skip                      `json:"blocked"`
@@ -132,7 +135,7 @@ type deployResult struct {
 
 // waitingAt is a gate that is shut, with the line that opens it.
 type waitingAt struct {
-	usecase.GateAnswer
+	gating.GateAnswer
 
 	Approve string `json:"approve"` // "" where no approval opens it
 }
@@ -141,7 +144,7 @@ type waitingAt struct {
 type ended struct {
 	options DeployOptions
 	run     *fanout.Run
-	out     usecase.Rollout
+	out     executor.Rollout
 	from    string // directory of the plans that wait
 	// plans are the directories of the plans that gates of components bind, by digest.
 	plans   map[string]string
@@ -161,7 +164,7 @@ func (h *Host) finishDeploy(e ended) error {
 	h.sayEnd(e, waiting)
 	if e.options.JSON {
 		result := deployResult{
-			Release: e.release, Plan: e.run.Plan, Status: e.out.Status, Results: append([]usecase.ComponentResult{}, e.out.Results...),
+			Release: e.release, Plan: e.run.Plan, Status: e.out.Status, Results: append([]executor.ComponentResult{}, e.out.Results...),
 			Completed: e.run.Of(fanout.OK), Failed: e.run.Of(fanout.Fail), Blocked: e.run.Blocked(),
 			Waves: e.run.Waves(), Groups: e.out.Groups, Fallbacks: e.out.Fallbacks,
 		}
@@ -178,7 +181,7 @@ func (h *Host) finishDeploy(e ended) error {
 	switch {
 	case e.failure != nil:
 		return e.failure
-	case e.out.Status == fanout.Fail && !slices.ContainsFunc(e.out.Results, func(r usecase.ComponentResult) bool { return r.Status == fanout.Fail && !r.Moved }):
+	case e.out.Status == fanout.Fail && !slices.ContainsFunc(e.out.Results, func(r executor.ComponentResult) bool { return r.Status == fanout.Fail && !r.Moved }):
 		h.progress("a target changed after it was planned; run the same command again for a new plan")
 		return &ExitError{Code: Refused}
 	case e.out.Status == fanout.Fail:
@@ -218,7 +221,7 @@ func approvable(waiting []waitingAt) []string {
 // refusedIsFailed keeps exit code 3 to a gate that waits: what can't be run at all has
 // failed.
 func refusedIsFailed(err error) error {
-	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal}
 	}
 	return err
@@ -238,7 +241,7 @@ func (h *Host) compact(v any) error {
 // then the components' own.
 func gatesOf(e ended) []waitingAt {
 	waiting := slices.Clone(e.waits)
-	at := func(g *usecase.GateAnswer, from string) {
+	at := func(g *gating.GateAnswer, from string) {
 		if g != nil {
 			waiting = append(waiting, waitingAt{GateAnswer: *g, Approve: approveLine(*g, from)})
 		}
@@ -259,7 +262,7 @@ func gatesOf(e ended) []waitingAt {
 // approveLine opens a gate of a deployment, whole but for who approves: on a command line
 // nobody else says so. from is the directory that holds what is approved, "" where the
 // digest binds all of it.
-func approveLine(g usecase.GateAnswer, from string) string {
+func approveLine(g gating.GateAnswer, from string) string {
 	if g.Shut {
 		return ""
 	}
@@ -274,7 +277,7 @@ func changeLine(line report.Line, from, signFlags string) string {
 
 // keepWaiting leaves the plans of a wave or round that waits where whoever approves
 // finds them, for a look and for --from.
-func (h *Host) keepWaiting(dir string, doc *changeset.Document, what usecase.Shown) error {
+func (h *Host) keepWaiting(dir string, doc *changeset.Document, what gating.Shown) error {
 	shown, err := json.MarshalIndent(what, "", "  ")
 	if err != nil {
 		return fmt.Errorf("writing what waits: %w", err)
@@ -294,5 +297,5 @@ func (h *Host) keepWaiting(dir string, doc *changeset.Document, what usecase.Sho
 // documented tells that the gates of an op bind plans that a report directory holds.
 // Any other gate's digest binds all there is.
 func documented(op, gate string) bool {
-	return project.OfChange(op) || op == usecase.FanOutOp && strings.Contains(gate, "-wave-")
+	return project.OfChange(op) || op == deploying.FanOutOp && strings.Contains(gate, "-wave-")
 }

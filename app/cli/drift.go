@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/drift"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
@@ -95,13 +94,13 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 	return err
 }
 
-func (h *Host) checkDrift(ctx context.Context, c *checkout, st *usecase.Stage, where target) (drift.Result, error) {
+func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, where target) (drift.Result, error) {
 	dir, remove, err := c.runDir()
 	if err != nil {
 		return drift.Result{}, err
 	}
 	defer remove()
-	result, err := drift.Check(ctx, (*stage.Stage)(st), drift.Input{
+	result, err := drift.Check(ctx, st, drift.Input{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Dir: dir, Progress: h.progress,
 	})
 	if errors.Is(err, drift.ErrNotApplied) {
@@ -113,8 +112,8 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *usecase.Stage, w
 	return result, refusedIsFailed(err)
 }
 
-func (h *Host) correct(ctx context.Context, c *checkout, st *usecase.Stage, where target, result drift.Result) (*usecase.Apply, error) {
-	in := usecase.ApplyInput{
+func (h *Host) correct(ctx context.Context, c *checkout, st *stage.Stage, where target, result drift.Result) (*applying.Apply, error) {
+	in := applying.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: result.Commit,
 		Correct: result.Components(), Comments: reconciling.StageComments{}, Progress: h.progress, Journal: &following{host: h},
 	}
@@ -158,7 +157,7 @@ func (h *Host) printChanges(r report.Report, member string) {
 	h.printDetails(r, member)
 }
 
-func (h *Host) printCorrection(a *usecase.Apply) {
+func (h *Host) printCorrection(a *applying.Apply) {
 	for _, w := range a.AllWarnings() {
 		h.warnf("%s", w)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/pipeline"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // DueApplies sets the job output workflows to the generated GitHub workflows whose apply is due.
@@ -28,11 +29,12 @@ func DueApplies(ctx context.Context, h *Host) error {
 		inProject := *h
 		inProject.Dir, inProject.Stdout = below(top, p.Dir), h.Stderr
 		o := CommentOptions{Green: true, Forge: p.Forge, Env: p.Env, Branch: p.Branch, Gate: p.Gate, Member: p.Member, RequireReview: p.RequireReview}
-		o.onDue = func() {
+		failed := inProject.readComments(ctx, o, func(*checkout, target, record.Mark) error {
 			h.sayf("%s", p.File)
 			due = append(due, url.PathEscape(p.File))
-		}
-		if failed := JobComment(ctx, &inProject, o); failed != nil {
+			return nil
+		})
+		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", p.File, failed))
 		}
 	}

@@ -7,8 +7,9 @@ import (
 	"os"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/deploying"
+	"github.com/chant-bot/chant/app/internal/executor"
 	"github.com/chant-bot/chant/app/reports"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"
 )
@@ -61,7 +62,7 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	d, err := h.openDeployment(ctx, o.DeployOptions, o.Head, reports.Run{Op: usecase.FanOutOp, Stage: "fan-out"})
+	d, err := h.openDeployment(ctx, o.DeployOptions, o.Head, reports.Run{Op: deploying.FanOutOp, Stage: "fan-out"})
 	if err != nil {
 		return err
 	}
@@ -193,7 +194,7 @@ func (h *Host) sayEnd(e ended, waiting []waitingAt) {
 }
 
 // sayWaiting prints a closed gate and its approve command, and adds both to the CI job summary.
-func (h *Host) sayWaiting(out usecase.Rollout, w waitingAt) {
+func (h *Host) sayWaiting(out executor.Rollout, w waitingAt) {
 	what := fmt.Sprintf("gated: %s %s in %s: %s", w.Op, w.Gate, w.Env, w.Reason)
 	if len(out.Results) == 0 {
 		what = fmt.Sprintf("gated: nothing ran; %s %s in %s: %s", w.Op, w.Gate, w.Env, w.Reason)

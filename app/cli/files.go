@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recording"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -32,7 +33,7 @@ const (
 type outcome struct {
 	report   report.Report
 	document []byte
-	shown    usecase.Shown
+	shown    gating.Shown
 	note     note.Input
 	forge    engine.ForgeKind // whose notes hold how much
 	env      string           // of the approve line, where the gate does not imply the environment
@@ -84,8 +85,8 @@ func (h *Host) stepSummary(body string) {
 
 // plannedPull is a planned pull request.
 type plannedPull struct {
-	plan        usecase.PullPlan
-	trust       usecase.Trust
+	plan        planning.PullPlan
+	trust       planning.Trust
 	target      target
 	baseTip     string
 	notIsolated bool

@@ -12,9 +12,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/live"
 	"github.com/chant-bot/chant/app/reports"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -36,8 +36,8 @@ type following struct {
 	table  *live.Table // nil where standard error is no terminal
 }
 
-// Save implements usecase.Journal: it tells what happened since.
-func (f *following) Save(_ context.Context, a *usecase.Apply) error {
+// Save implements applying.Journal: it tells what happened since.
+func (f *following) Save(_ context.Context, a *applying.Apply) error {
 	passes := a.Passes()
 	if len(passes) == 0 {
 		return nil
@@ -130,7 +130,7 @@ func (f *following) wait() {
 
 // followApply has an apply go on from its resume record, keep there how far it comes, and
 // be followed, until that is closed. of is what the record is of.
-func (h *Host) followApply(ctx context.Context, c *checkout, in *usecase.ApplyInput, o FollowOptions, r ResumeOptions, of string) (*following, error) {
+func (h *Host) followApply(ctx context.Context, c *checkout, in *applying.ApplyInput, o FollowOptions, r ResumeOptions, of string) (*following, error) {
 	kept, err := h.keepRecord(ctx, r, of)
 	if err != nil {
 		return nil, err

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
@@ -55,8 +56,8 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 			return err
 		}
 	}
-	stage := &usecase.Stage{Version: h.Version, Now: h.Now}
-	made, err := stage.Tick(ctx, usecase.TickInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
+	st := &stage.Stage{Version: h.Version, Now: h.Now}
+	made, err := greentag.Tick(ctx, st, greentag.TickInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
 	result := tickResult{Branch: g.Branch, DryRun: o.DryRun, Tags: []tickTag{}}
 	for _, t := range made {
 		result.Tags = append(result.Tags, tickTag{Name: t.Name, Commit: t.Commit})

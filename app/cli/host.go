@@ -17,8 +17,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
@@ -75,7 +75,7 @@ func NotBuilt(what, instead string) error {
 // CodeOf is the exit code of what a command returned.
 func CodeOf(err error) int {
 	var exit *ExitError
-	var refusal *usecase.Refusal
+	var refusal *failure.Refusal
 	var held *lease.Held
 	switch {
 	case err == nil:

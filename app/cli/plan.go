@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -47,12 +49,12 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	if err != nil {
 		return err
 	}
-	stage, runs, err := h.stage(ctx, c, o.Run, where.env)
+	st, runs, err := h.stage(ctx, c, o.Run, where.env)
 	if err != nil {
 		return err
 	}
 	if o.credentials != "" {
-		if stage.Credentials, err = h.ownCredentials("--plan-credentials", o.credentials); err != nil {
+		if st.Credentials, err = h.ownCredentials("--plan-credentials", o.credentials); err != nil {
 			return err
 		}
 	}
@@ -61,7 +63,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 		return err
 	}
 	defer remove()
-	plans, trust, err := stage.PlanPull(ctx, usecase.PullInput{
+	plans, trust, err := planning.PlanPull(ctx, st, planning.PullInput{
 		Site: c.site, Head: head, BaseTip: baseTip, BaseBranch: where.branch, Number: o.PR,
 		Env: where.env, Member: where.member, RootOnly: where.member == "", Gate: o.Gate,
 		Dir: dir, Progress: h.progress,
@@ -76,7 +78,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	p.Policy.ReviewRules = p.Policy.ReviewRules || o.RequireReview
 	p.Policy.Env.ApplyOnMerge = p.Policy.Env.ApplyOnMerge || o.ApplyOnMerge
 	if p.Report.Status == report.Planned {
-		if p.Report.Approval, err = stage.PullApproval(ctx, c.site, p, pull); err != nil {
+		if p.Report.Approval, err = approving.PullApproval(ctx, st, c.site, p, pull); err != nil {
 			h.warnf("the approval cannot be read and is shown as pending: %v", err)
 		}
 	}
@@ -91,7 +93,7 @@ func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull
 		return func() (engine.Change, error) { return engine.Change{}, err }
 	}
 	if c, err = h.open(ctx, o.Forge); err != nil || o.Forge == "" {
-		return c, without(usecase.ErrNoReviews), err
+		return c, without(repository.ErrNoReviews), err
 	}
 	forge, repo, err := h.connect(ctx, &c.job)
 	if err != nil {

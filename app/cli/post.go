@@ -3,7 +3,6 @@ package cli
 import (
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -12,7 +11,7 @@ import (
 func (h *Host) poster(where target, served, notIsolated bool) *reconciling.Reconciler {
 	job := h.reconcilerJob(where, "", false)
 	job.Polled = served
-	r := reconciling.ForJob(&stage.Stage{Now: h.Now}, job)
+	r := h.reconciler(job)
 	r.NotIsolated = notIsolated
 	return r
 }

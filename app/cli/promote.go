@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/report"
@@ -74,7 +75,7 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 	if err != nil {
 		return err
 	}
-	in := usecase.PromoteInput{ApplyInput: usecase.ApplyInput{
+	in := applying.PromoteInput{ApplyInput: applying.ApplyInput{
 		Site: c.site, DryRun: o.DryRun, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Progress: h.progress,
 	}}
 	if in.Head, err = c.resolve(ctx, "HEAD"); err != nil {
@@ -95,7 +96,7 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 		return err
 	}
 	in.Branch, in.Env, in.Member = where.branch, where.env, where.member
-	stage, _, err := h.stage(ctx, c, o.Run, where.env)
+	st, _, err := h.stage(ctx, c, o.Run, where.env)
 	if err != nil {
 		return err
 	}
@@ -115,8 +116,8 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 	if r := in.Resume; o.Resume == "" && r != nil && (r.Apply().Head != in.Head || r.Apply().Env != in.Env) {
 		in.Resume = nil // left by another release
 	}
-	var a *usecase.Apply
-	err = h.whenFree(ctx, func() (err error) { a, err = stage.Promote(ctx, in); return err })
+	var a *applying.Apply
+	err = h.whenFree(ctx, func() (err error) { a, err = applying.Promote(ctx, st, in); return err })
 	f.close()
 	if a == nil {
 		return err
@@ -145,7 +146,7 @@ func (c *checkout) onlyEnv(ctx context.Context, commit string) (string, error) {
 }
 
 // finishPromote says how a promote ended and turns it into an exit code.
-func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) error {
+func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error) error {
 	for _, w := range a.AllWarnings() {
 		h.warnf("%s", w)
 	}
@@ -157,21 +158,21 @@ func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) 
 		if a.Report.Message != "" {
 			h.progress(a.Report.Message)
 		}
-		if failure == nil && o.JSON {
+		if stopped == nil && o.JSON {
 			return h.compact(release)
 		}
-		return errors.Join(failure, h.keepRelease(o, a))
+		return errors.Join(stopped, h.keepRelease(o, a))
 	}
 	if err := h.keepRelease(o, a); err != nil {
-		return errors.Join(failure, err)
+		return errors.Join(stopped, err)
 	}
-	if halted := a.Passes().Halted(); failure == nil && (halted != "" || a.Report.Refusal == report.NotGreen) {
-		failure = &usecase.Refusal{Message: a.Report.Message}
+	if halted := a.Passes().Halted(); stopped == nil && (halted != "" || a.Report.Refusal == report.NotGreen) {
+		stopped = &failure.Refusal{Message: a.Report.Message}
 	}
-	e := ended{options: DeployOptions{JSON: o.JSON}, plans: map[string]string{}, release: release, failure: failure, what: "promote"}
+	e := ended{options: DeployOptions{JSON: o.JSON}, plans: map[string]string{}, release: release, failure: stopped, what: "promote"}
 	var err error
 	if e.run, e.out, err = a.Results(); err != nil {
-		return errors.Join(failure, err)
+		return errors.Join(stopped, err)
 	}
 	for _, g := range a.ShutGates() {
 		switch {
@@ -192,9 +193,9 @@ func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) 
 	h.sayGroups(a.Report.Groups, a.Report.Fallbacks)
 	err = h.finishDeploy(e)
 	switch {
-	case failure == nil && a.WaveEnded():
+	case stopped == nil && a.WaveEnded():
 		return nil
-	case failure == nil && e.out.Status == fanout.Fail && a.Report.ExitCode() == Refused:
+	case stopped == nil && e.out.Status == fanout.Fail && a.Report.ExitCode() == Refused:
 		return &ExitError{Code: Refused} // what failed found its target moved
 	case e.out.Status == fanout.Gated:
 		h.progress("to resume, get the missing approvals and run the same promote again")
@@ -202,7 +203,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *usecase.Apply, failure error) 
 	return err
 }
 
-func releaseOf(a *usecase.Apply) *releaseResult {
+func releaseOf(a *applying.Apply) *releaseResult {
 	r := a.Report
 	out := &releaseResult{
 		Env: r.Env, Commit: r.Head, Base: r.Base, Digest: r.Digest, Merges: []report.Merge{},
@@ -215,7 +216,7 @@ func releaseOf(a *usecase.Apply) *releaseResult {
 }
 
 // plansDir is where the plans that a gate binds are left.
-func plansDir(output string, a *usecase.Apply, g usecase.Shut) string {
+func plansDir(output string, a *applying.Apply, g applying.Shut) string {
 	if g.Set == a.Set {
 		return output
 	}
@@ -224,7 +225,7 @@ func plansDir(output string, a *usecase.Apply, g usecase.Shut) string {
 
 // keepRelease leaves the plans of the release, and those of each round and wave that
 // waits.
-func (h *Host) keepRelease(o PromoteOptions, a *usecase.Apply) error {
+func (h *Host) keepRelease(o PromoteOptions, a *applying.Apply) error {
 	if a.Set == nil || len(a.Set.Members) == 0 {
 		return nil
 	}

@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/deploying"
 	"github.com/chant-bot/chant/app/internal/dotenv"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/reports"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/pullenv"
 )
@@ -60,7 +62,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if err != nil {
 		return err
 	}
-	in := usecase.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.progress}
+	in := deploying.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.progress}
 	rev := "HEAD"
 	if o.Destroy {
 		if in.BaseTip, err = c.resolve(ctx, cmp.Or(o.Base, "HEAD")); err != nil {
@@ -85,7 +87,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if err != nil {
 		return err
 	}
-	stage, _, err := h.stageWith(ctx, c, o.Run, pullenv.Name(o.PR), credentials)
+	st, _, err := h.stageWith(ctx, c, o.Run, pullenv.Name(o.PR), credentials)
 	if err != nil {
 		return err
 	}
@@ -100,10 +102,10 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 		in.Progress = nil
 	}
 	if o.Destroy {
-		end, err := stage.EndPullEnv(ctx, in)
+		end, err := deploying.DestroyPullEnv(ctx, st, in)
 		return h.finishPullEnvEnd(o, end, err)
 	}
-	return h.applyPullEnv(ctx, o, stage, in)
+	return h.applyPullEnv(ctx, o, st, in)
 }
 
 // mayHaveEnv asks the forge, where one was named: code of a fork, or of a pull request
@@ -117,11 +119,11 @@ func mayHaveEnv(ctx context.Context, c *checkout, number int, head string) error
 	case err != nil:
 		return fmt.Errorf("reading pull request #%d: %w", number, err)
 	case change.Fork:
-		return &usecase.Refusal{Message: fmt.Sprintf("pull request #%d comes from a fork, and code of a fork is never applied", number)}
+		return &failure.Refusal{Message: fmt.Sprintf("pull request #%d comes from a fork, and code of a fork is never applied", number)}
 	case change.State != engine.Open:
-		return &usecase.Refusal{Message: fmt.Sprintf("pull request #%d is not open; remove its environment with --destroy", number)}
+		return &failure.Refusal{Message: fmt.Sprintf("pull request #%d is not open; remove its environment with --destroy", number)}
 	case change.Head != head:
-		return &usecase.Refusal{Message: fmt.Sprintf("%s is not the head of pull request #%d, which is %s; check that out", head, number, change.Head)}
+		return &failure.Refusal{Message: fmt.Sprintf("%s is not the head of pull request #%d, which is %s; check that out", head, number, change.Head)}
 	}
 	return nil
 }
@@ -164,8 +166,8 @@ func (h *Host) ownCredentials(flag, file string) (jobCredentials, error) {
 	return pairs, err
 }
 
-func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, stage *usecase.Stage, in usecase.PullEnvInput) error {
-	d, selection, err := stage.OpenPullEnv(ctx, in)
+func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, st *stage.Stage, in deploying.PullEnvInput) error {
+	d, selection, err := deploying.OpenPullEnv(ctx, st, in)
 	if err != nil {
 		return err
 	}
@@ -191,7 +193,7 @@ func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, stage *usecas
 }
 
 // finishPullEnvEnd says what is gone and what is not.
-func (h *Host) finishPullEnvEnd(o PullEnvOptions, end usecase.PullEnvEnd, failure error) error {
+func (h *Host) finishPullEnvEnd(o PullEnvOptions, end deploying.PullEnvEnd, failure error) error {
 	for _, name := range end.Destroyed {
 		h.progress(name + ": destroyed")
 	}

@@ -4,11 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-
-	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/forges"
 )
 
 // QueueOptions are those of `chant ci run queue`.
@@ -19,8 +14,6 @@ type QueueOptions struct {
 	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge  string `placeholder:"FORGE" help:"Forge to post to: github, gitlab or forgejo. Default: that of the job."`
 }
-
-const inQueue = "in the merge queue: planned again once merged and green, and applied only if approved"
 
 // JobQueue passes the plan status of a merge queue's commit. A queue admits only pull requests whose
 // own statuses pass, and a plan of its commit would include the requests ahead.
@@ -40,21 +33,7 @@ func JobQueue(ctx context.Context, h *Host, o QueueOptions) error {
 	if err != nil {
 		return err
 	}
-	changes, err := c.site.Forge.ChangesOfCommit(ctx, c.site.Repo, commit)
-	if err != nil {
-		return err
-	}
-	for _, change := range changes {
-		if change.State == engine.Open && change.Head == commit { // its plan may still wait for an approval
-			h.progress(fmt.Sprintf("%s is the head of #%d, and keeps the status of its plan", project.Short(commit), change.Number))
-			return nil
-		}
-	}
-	h.progress(inQueue)
-	return c.site.Forge.SetStatus(ctx, c.site.Repo, commit, forges.Status{
-		Context: note.Context(project.Context(project.StagePlan, where.member, where.env, where.sharedBranch())),
-		State:   forges.StatusSuccess, Description: inQueue, TargetURL: c.job.url,
-	})
+	return h.reconciler(h.reconcilerJob(where, "", false)).MergeQueue(ctx, c.site, commit)
 }
 
 // passTrain replaces the plan in a GitLab merge train. A train waits for the job and not for the status.

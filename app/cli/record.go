@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -48,12 +48,12 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	} else if err != nil {
 		return err
 	}
-	stage, _, err := h.stage(ctx, c, o.Run, where.env)
+	st, _, err := h.stage(ctx, c, o.Run, where.env)
 	if err != nil {
 		return err
 	}
-	written, err := stage.Record(ctx, usecase.RecordInput{
-		Site: c.site, Branch: where.branch, Tip: tip, Plans: usecase.NoPlans{},
+	written, err := recording.Record(ctx, st, recording.RecordInput{
+		Site: c.site, Branch: where.branch, Tip: tip, Plans: recording.NoPlans{},
 		Env: where.env, Gate: o.Gate, Since: since, Comments: reconciling.StageComments{}, Progress: h.progress,
 		RequireReview: o.RequireReview, Member: where.member, OnlyMember: o.OnlyProject, LastTry: o.lastTry,
 	})

@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/release"
 )
@@ -38,7 +39,7 @@ func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := (&usecase.Stage{Now: h.Now}).AddRelease(ctx, c.site, t.member, &r); err != nil {
+	if err := recording.AddRelease(ctx, &stage.Stage{Now: h.Now}, c.site, t.member, &r); err != nil {
 		return err
 	}
 	if o.JSON {
@@ -137,7 +138,7 @@ func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 	if err != nil {
 		return err
 	}
-	records, skipped, err := usecase.Releases(ctx, c.site, t.member, o.Env)
+	records, skipped, err := recording.Releases(ctx, c.site, t.member, o.Env)
 	if err != nil {
 		return err
 	}

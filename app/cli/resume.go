@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 	"github.com/chant-bot/chant/engine/resume"
 )
@@ -65,7 +65,7 @@ const (
 // keptRecord is the file of a resume record, as a journal of the apply. Without a
 // path it keeps nothing.
 type keptRecord struct {
-	next   usecase.Journal
+	next   applying.Journal
 	file   recordFile
 	record *resume.Record // as read, nil for none
 }
@@ -99,9 +99,9 @@ func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*kep
 	return kept, nil
 }
 
-// Save implements usecase.Journal: the record is there before the first step
+// Save implements applying.Journal: the record is there before the first step
 // starts, and again as each one settles and at the end.
-func (k *keptRecord) Save(ctx context.Context, a *usecase.Apply) error {
+func (k *keptRecord) Save(ctx context.Context, a *applying.Apply) error {
 	if k.file.path != "" && len(a.State.Members) > 0 {
 		if err := k.file.write(a.ResumeRecord().JSON); err != nil {
 			return err

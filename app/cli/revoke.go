@@ -5,7 +5,8 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/approving"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -42,7 +43,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 		return refusedIsFailed(err)
 	}
 	for _, act.Op = range ops {
-		written, err := (&usecase.Stage{Now: h.Now}).Revoke(ctx, c.site, project.LedgerPrefix(member), act)
+		written, err := approving.Revoke(ctx, &stage.Stage{Now: h.Now}, c.site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(member)})
 		if err != nil {
 			return err
 		}
@@ -59,7 +60,7 @@ func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (*projec
 	case err == nil:
 		member, err := memberOf(d, op, flag)
 		return d, member, err
-	case usecase.ForPeople(err) == nil:
+	case failure.ForUser(err) == nil:
 		return nil, "", err
 	}
 	return &project.Declaration{}, cmp.Or(flag, project.MemberOfOp(op)), nil

@@ -7,21 +7,21 @@ import (
 	"os"
 	"strings"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/deploying"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"
 )
 
 // rollOut is what fan-out, run and pr-env share. They select components, and add their gates.
 type rollOut struct {
-	usecase.RolloutInput
-	deployment *usecase.Deployment
+	deploying.RolloutInput
+	deployment *deploying.Deployment
 	record     recordFile
 	earlier    *fanout.Record
 }
 
 // newRollOut reads the resume record, if there is one.
-func (h *Host) newRollOut(ctx context.Context, d *usecase.Deployment, o DeployResumeOptions) (r *rollOut, err error) {
+func (h *Host) newRollOut(ctx context.Context, d *deploying.Deployment, o DeployResumeOptions) (r *rollOut, err error) {
 	r = &rollOut{deployment: d}
 	if o.Resume == "" && o.ResumeKey != "" {
 		return nil, Misuse("--resume-key has no effect without --resume")

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
@@ -19,7 +19,7 @@ func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sp
 
 // keepPass leaves the plans of the round or wave that an apply waits at; those of a
 // wave also at the top level.
-func (h *Host) keepPass(output string, a *usecase.Apply) error {
+func (h *Host) keepPass(output string, a *applying.Apply) error {
 	for at, pass := range a.AllWaiting() {
 		if pass.Component == "" {
 			continue

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/deploying"
+	"github.com/chant-bot/chant/app/internal/executor"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/reports"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -29,7 +29,7 @@ type opResult struct {
 	Env        string                     `json:"env"`
 	Commit     string                     `json:"commit"`
 	Status     fanout.Status              `json:"status"`
-	Records    []usecase.StepRecord       `json:"records"`
+	Records    []executor.StepRecord      `json:"records"`
 	Applied    []string                   `json:"applied"`
 	NotApplied []string                   `json:"notApplied"`
 	ChangeSets map[string]json.RawMessage `json:"changeSets"`
@@ -66,7 +66,7 @@ func (h *Host) runOp(ctx context.Context, name string, o RunOfOptions) error {
 	d.warn(h, nil)
 	var out deploying.OpResult
 	err = h.whenFree(ctx, func() (err error) {
-		out, err = deploying.RunOp(ctx, d.Deployment.Deployment, h.opHost(d, progress))
+		out, err = deploying.RunOp(ctx, d.Deployment, h.opHost(d, progress))
 		return err
 	})
 	if out.Status == "" { // no step started
@@ -111,7 +111,7 @@ func (h *Host) finishOp(result opResult, out deploying.OpResult, o RunOfOptions,
 			failure = errors.Join(failure, h.keepWaiting(from, out.Waiting, out.Shown))
 		}
 		result.Gate = &waitingAt{GateAnswer: *out.Gate, Approve: approveLine(*out.Gate, from)}
-		h.sayWaiting(usecase.Rollout{Results: []usecase.ComponentResult{{Component: result.Op}}}, *result.Gate)
+		h.sayWaiting(executor.Rollout{Results: []executor.ComponentResult{{Component: result.Op}}}, *result.Gate)
 	}
 	if failure != nil {
 		result.Status = fanout.Fail

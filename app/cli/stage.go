@@ -17,7 +17,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/driverpool"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -79,7 +79,7 @@ func (h *Host) isDirectory(flag, dir string) error {
 // stage makes the use cases of one command. Plans and applies work on files
 // exported from the commit, never on the checkout itself: what is planned is
 // what was committed, and what the code leaves behind stays out of the way.
-func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv string) (*usecase.Stage, *drivers, error) {
+func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv string) (*stage.Stage, *drivers, error) {
 	if err := checkPassEnv(o.PassEnv); err != nil {
 		return nil, nil, err
 	}
@@ -89,7 +89,7 @@ func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv 
 	return h.stageWith(ctx, c, o, defaultEnv, h.credentials(o.PassEnv))
 }
 
-func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, defaultEnv string, credentials jobCredentials) (*usecase.Stage, *drivers, error) {
+func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, defaultEnv string, credentials jobCredentials) (*stage.Stage, *drivers, error) {
 	if err := o.check(h); err != nil {
 		return nil, nil, err
 	}
@@ -114,7 +114,7 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	if o.TerraformDownload {
 		d.downloads = filepath.Join(c.state, "terraform")
 	}
-	return &usecase.Stage{
+	return &stage.Stage{
 		Drivers: d, Kinds: h.kinds, Credentials: credentials, Dir: filepath.Join(c.state, "runs"),
 		Version: h.Version, DefaultEnv: defaultEnv, Now: h.Now, NewID: uuid.NewString, Fault: h.fault,
 		ShowGroup: func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) },
@@ -158,7 +158,7 @@ type drivers struct {
 // notIsolated tells that nothing stands between planned code and this process.
 func (d *drivers) notIsolated() bool { return d.wall.Name() == exec.WallNone }
 
-func (d *drivers) settings(_ engine.Repo, env, binary string, kind usecase.CredentialKind) terraform.Config {
+func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.CredentialKind) terraform.Config {
 	binary = cmp.Or(d.options.Terraform, binary, "terraform")
 	// The state directory belongs to this checkout alone, so the env is scope
 	// enough, with and without a forge.
@@ -173,7 +173,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind usecase.Crede
 
 // cacheDir keeps downloaded providers, apart for what plans and what applies: the
 // code of a plan was approved by nobody.
-func (d *drivers) cacheDir(env string, kind usecase.CredentialKind) string {
+func (d *drivers) cacheDir(env string, kind stage.CredentialKind) string {
 	return filepath.Join(d.state, "providers", url.PathEscape(env)+"-"+string(kind))
 }
 
@@ -192,8 +192,8 @@ func providerVariables() []string {
 // see. A job has one set: give plan jobs and apply jobs different ones.
 type jobCredentials []string
 
-// For implements usecase.Credentials.
-func (c jobCredentials) For(context.Context, engine.Repo, string, usecase.CredentialKind) ([]string, error) {
+// For implements stage.Credentials.
+func (c jobCredentials) For(context.Context, engine.Repo, string, stage.CredentialKind) ([]string, error) {
 	return c, nil
 }
 

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/statelock"
 )
 
 // UnlockOptions are those of `chant unlock`.
@@ -28,13 +30,13 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 			return err
 		}
 	}
-	var done usecase.UnlockedGroup
-	stage := &usecase.Stage{Now: h.Now}
+	var done statelock.UnlockedGroup
+	st := &stage.Stage{Now: h.Now}
 	err = h.whenFree(ctx, func() (err error) {
-		done, err = stage.UnlockGroup(ctx, c.site, o.Mark, by, o.URL)
+		done, err = statelock.Unlock(ctx, st, c.site, o.Mark, by, o.URL)
 		return err
 	})
-	if refusal, ok := errors.AsType[*usecase.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal}
 	}
 	if err != nil {

@@ -58,7 +58,6 @@ const (
 	NotShown         Kind = "not-shown"         // written before the note showed the plan
 	SeveralNotes     Kind = "several-notes"     // one environment has the notes in Names
 	OtherHead        Kind = "other-head"        // a plan of a commit that is not the head
-	AppliedInCI      Kind = "applied-in-ci"     // this job cannot start the apply of Names
 	Internal         Kind = "internal"          // an error of ours; Ref finds it in the log
 )
 
@@ -187,8 +186,6 @@ func (r Refused) explain() (what, next string) {
 		return "Not counted: several accounts have written a note for one environment: " + nameList(r.Names, 5) + ".", "Delete all but the current one, and comment again."
 	case OtherHead:
 		return "Not planned: that commit is not the head of this pull request.", "Read the current head, and if it is safe, comment:"
-	case AppliedInCI:
-		return "Not started: this job cannot start the apply of " + nameList(r.Names, 10) + ".", "Run the apply job again."
 	case NoDigest:
 		return "Not counted: an approval needs the plan's full digest, and a full hash after `--sources`. A short digest can be forged.", "Read the plan, and if it is right, comment:"
 	case Ambiguous:

@@ -57,28 +57,13 @@ func Admit(needs, has Role, edited bool) Refusal {
 	return ""
 }
 
-// Pull is the pull request that a comment is on. It is zero for a comment on a commit.
+// Pull is a pull request. It is zero for a comment on a commit.
 type Pull struct {
-	Number               int
-	Head                 string
-	Fork, Merged, Closed bool
-}
-
-// AdmitPlan decides a request to plan. head is the commit that it names, if any.
-func (p Pull) AdmitPlan(head string, never bool) Refusal {
-	switch {
-	case p.Number == 0:
-		return NothingWaits
-	case p.Merged || p.Closed:
-		return NotOpen
-	case never:
-		return ForksNever
-	case p.Fork && head != p.Head:
-		return ForkNeedsHead
-	case head != "" && head != p.Head:
-		return OtherHead
-	}
-	return ""
+	Number          int
+	Head, Author    string
+	Merged, Closed  bool
+	Fork, Draft     bool
+	Bot, FirstTimer bool // the author
 }
 
 // Gate is a plan that a comment can approve.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -59,7 +60,7 @@ func TestAdmitPlan(t *testing.T) {
 		head string
 		want Refusal
 	}{{own, "", ""}, {own, "new", ""}, {own, "old", OtherHead}, {fork, "new", ""}, {fork, "", ForkNeedsHead}, {fork, "old", ForkNeedsHead}} {
-		if got := c.pull.AdmitPlan(c.head, false); got != c.want {
+		if got := c.pull.AdmitPlan(&project.Declaration{Bot: &project.Bot{Plan: project.PlanPolicy{Forks: "on-command"}}}, c.head); got != c.want {
 			t.Errorf("%+v at %q: %q", c.pull, c.head, got)
 		}
 	}

@@ -52,11 +52,23 @@ func OnLedger(snap *ledger.Snapshot, t Target, member string) (mark record.Mark,
 		}
 	}
 	if last != nil && last.Commit == t.Commit {
-		apply.Last, apply.Changed = reconcile.Stopped, *last != mark
+		apply.Last, apply.Changed, apply.Requested = reconcile.Stopped, *last != mark, last.Approvals == requested
 	} else if attempt != nil && attempt.Commit == t.Commit { // a server leaves no mark
 		apply.Last, apply.Changed = reconcile.Stopped, newest > attempt.StartedAt
 	}
 	return mark, apply, nil
+}
+
+// requested is the number of approvals in the mark of a request. No job's mark has it.
+const requested = -1
+
+// Request makes the apply of a green commit due until a job runs it, and ends the hold after a cancel.
+func Request(ctx context.Context, client *repository.Client, t Target, member string) error {
+	in := ApplyInput{Site: client, Env: t.Policy.Env.Name, Member: member}
+	if err := storeMark(ctx, in, &record.Mark{Version: record.Version, Commit: t.Commit, Approvals: requested}); err != nil {
+		return err
+	}
+	return EndHold(ctx, client, member, in.Env)
 }
 
 // prepareJob brings the ledger up to date for a job, which may run before the record job and

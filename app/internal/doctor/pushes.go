@@ -127,14 +127,7 @@ func (p *probe) send(ctx context.Context, ref string) error {
 	if tag, ok := strings.CutPrefix(ref, "refs/tags/"); ok {
 		return p.clone.PushTagOption(ctx, tag, p.commit, message, time.Now(), map[engine.ForgeKind]string{engine.GitLab: "ci.skip"}[p.repo.Instance.Kind])
 	}
-	object := p.commit
-	if strings.HasPrefix(ref, "refs/chant/") { // a lease is a blob
-		var err error
-		if object, err = p.clone.WriteBlob([]byte(message)); err != nil {
-			return err
-		}
-	}
-	return p.clone.PushRef(ctx, object, ref, "")
+	return p.clone.PushRef(ctx, p.commit, ref, "")
 }
 
 // remove deletes the test refs, also after an interrupt, and reports those that remain.

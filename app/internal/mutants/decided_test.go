@@ -37,8 +37,8 @@ var decided = []mutant{
 		old: "append(slices.Clone(attempt.Started), attempt.Commit)", new: "[]string{attempt.Commit}", killers: "./engine/record", run: "TestUnfinished",
 	},
 	{
-		name: "note: it goes by what was seen before another fact came", function: "takeSeen",
-		old: "generation != given.generation+1", new: "generation == 0", killers: "./app/settle", run: "TestASettleGoesByWhatThePlanSawUnlessAnotherFactCame",
+		name: "note: it goes by what was seen before another fact came", function: "takePrefetched",
+		old: "generation != given.generation+1", new: "generation == 0", killers: "./app/internal/reconciling", run: "TestASettleGoesByWhatThePlanSawUnlessAnotherFactCame",
 	},
 	{
 		name: "a secret that is handed on is shown", function: "mark",

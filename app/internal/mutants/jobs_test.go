@@ -5,15 +5,23 @@ package mutants
 // jobs break the checks of CI jobs and ci serve.
 var jobs = []mutant{
 	{
-		name: "jobs: a refused comment counts later", function: "readComment",
-		old: "!answered ||", new: "!answered || true ||", killers: "./app/cli",
+		name: "jobs: a refused comment counts later", function: "unhandled",
+		old: "len(replies) > 0 &&", new: "len(replies) > 0 && cmd.Verb != command.Approve &&", killers: "./app/cli", run: "TestCommentJobOnAnOpenPullRequest",
 	},
 	{
-		name: "jobs: a schedule retries a failed apply", function: "Due",
-		old: "*last != mark", new: "true", killers: "./app/cli",
+		name: "jobs: a schedule retries a failed apply", function: "OnLedger",
+		old: "*last != mark", new: "true", killers: "./app/cli", run: "TestScheduledApplyRunsOncePerApproval",
 	},
 	{
-		name: "jobs: a request covers a fork's later heads", function: "plan",
-		old: "s.Requested != change.Head", new: `s.Requested == ""`, killers: "./app/cli",
+		name: "jobs: a request covers a fork's later heads", function: "planHeld",
+		old: "r.Job.Requested == change.Head", new: "r.Job.Requested != \"\"", killers: "./app/cli", run: "TestServePlansAForkOnlyOnRequest",
+	},
+	{
+		name: "comments: an approval counts for a plan that was shown later", function: "follows",
+		old: "!a.Written.Before(g.Since.Truncate(time.Second))", new: "!a.Written.IsZero() && time.Second > 0", killers: "./engine/reconcile",
+	},
+	{
+		name: "comments: a reader may run commands", function: "Admit",
+		old: "case has < Writer:", new: "case has < Writer:\nreturn \"\"\ncase false:", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/commands/job",
 	},
 }

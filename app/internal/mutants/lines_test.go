@@ -5,27 +5,27 @@ package mutants
 // approveLines are the mutants of the hash in the approve line, and of overtaken gates.
 var approveLines = []mutant{
 	{
-		name: "line: the server ignores the hash", function: "pick",
-		old: "cmd.Sources != g.report.Sources", new: "false", killers: "./app/settle", run: "TestARefusedLineIsAnsweredWithOneThatCounts",
+		name: "line: the server ignores the hash", function: "Pick",
+		old: "a.Sources == g.Sources", new: "true", killers: "./app/internal/reconciling", run: "TestARefusedLineIsAnsweredWithOneThatCounts",
 	},
 	{
 		name: "line: a shortened hash is ignored", function: "readPlan",
 		old: "else if given {", new: "else if given && false {", killers: "./comments/command", run: "TestSourcesAreAFullHashOrNothingIsApproved",
 	},
 	{
-		name: "line: a job ignores a comment's hash", function: "line",
-		old: "a.Sources != shown.Sources", new: "false", killers: "./app/cli", run: "TestACommentIsForTheSourcesThatItNames",
+		name: "line: a job ignores a comment's hash", function: "noteGates",
+		old: "Sources: shown.Sources, ", new: "", killers: "./app/cli", run: "TestACommentIsForTheSourcesThatItNames",
 	},
 	{
-		name: "line: a comment does not take the note's hash", function: "line",
-		old: "cmp.Or(a.Sources, shown.Sources)", new: "cmp.Or(a.Sources)", killers: "./app/cli", run: "TestACommentIsForTheSourcesThatItNames",
+		name: "line: a comment does not take the note's hash", function: "FromForge",
+		old: "cmp.Or(sources, in.ShownSources)", new: "cmp.Or(sources)", killers: "./app/cli", run: "TestACommentIsForTheSourcesThatItNames",
 	},
 	{
 		name: "line: the command line ignores the note's hash", function: "fromNote",
 		old: "a.Sources == shown.Sources", new: "true", killers: "./app/cli", run: "TestACommentIsForTheSourcesThatItNames",
 	},
 	{
-		name: "line: the note shows an approval of other sources", function: "approval",
+		name: "line: the note shows an approval of other sources", function: "readApproval",
 		old: "v.Basis.Sources == plan.Sources", new: "true", killers: "./app/cli", run: "TestACommentIsForTheSourcesThatItNames",
 	},
 	{
@@ -49,7 +49,7 @@ var approveLines = []mutant{
 		old: "in.onlyForItsCommit(a)", new: "false", killers: "./app/cli", run: "TestAnOvertakenComponentGateIsRefusedWithTheCurrentLine",
 	},
 	{
-		name: "line: a comment on an overtaken gate gets no reply", function: "overtaken",
-		old: "|| !waited ||", new: "|| waited ||", killers: "./app/cli", run: "TestACommentOnAnOutdatedGreenGateGetsTheCurrentLine",
+		name: "line: a comment on an overtaken gate gets no reply", function: "concerns",
+		old: "t.greenOps != nil && q.aboutPull(cmd)", new: "t.greenOps != nil && !slices.Contains(t.greenOps[:1], cmd.Op)", killers: "./app/cli", run: "TestACommentOnAnOutdatedGreenGateGetsTheCurrentLine",
 	},
 }

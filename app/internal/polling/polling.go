@@ -142,15 +142,6 @@ func (p *Poller) judge(ctx context.Context) error {
 	return err
 }
 
-// job lets a comment request an apply. The request is stored, because the applies of this poll may have run.
-func (p *Poller) job() reconciling.Job {
-	job := p.Job
-	if p.OnMerge != nil {
-		job.Apply = func() { p.state.Requested = true }
-	}
-	return job
-}
-
 func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) error {
 	options, j := p.OnMerge, &p.state.Apply
 	if options == nil && rerun {
@@ -161,23 +152,20 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	if options == nil {
 		return nil
 	}
-	job := p.job()
+	job := p.Job
 	job.Gate, job.RequireReview = options.Gate, options.RequireReview
-	mark, apply, err := reconciling.ForJob(p.Stage, job).JobGreen(ctx, p.Client)
+	mark, apply, err := reconciling.ForJob(p.Stage, job).JobGreen(ctx, p.Client, true)
 	if err == nil && rerun {
 		err = applying.EndHold(ctx, p.Client, p.Member, p.Env)
 	}
-	if err != nil {
+	if err != nil || mark.Commit == "" {
 		return err
-	}
-	if rerun, p.state.Requested = rerun || p.state.Requested, false; mark.Commit == "" {
-		return nil
 	}
 	key := fmt.Sprint(mark.Commit, " ", mark.Approvals)
 	if p.OnMerge == nil && !strings.HasPrefix(j.Key, mark.Commit) {
 		return failure.Refusef("the unfinished apply is not run, because %s is now the newest green commit; add --apply-on-merge to apply that one", project.Short(mark.Commit))
 	}
-	if apply.Requested, apply.Started = rerun, !j.due(key, p.Now()); !apply.Due() {
+	if apply.Requested, apply.Started = apply.Requested || rerun, !j.due(key, p.Now()); !apply.Due() {
 		if p.logged != key {
 			p.Progress(project.Short(mark.Commit) + " is not applied: its apply failed or is waiting. Approve it, comment `chant apply`, or use --rerun-failed")
 		}

@@ -58,7 +58,7 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 	if err != nil || s.Seen == seen && !s.mayHaveMissed(change.Updated, now) {
 		return err
 	}
-	job := p.job()
+	job := p.Job
 	if !p.NoPlan {
 		job.Plan = func(change engine.Change) { s.Requested, s.Plan = change.Head, progress{} }
 	}
@@ -75,7 +75,7 @@ func (p *Poller) plan(ctx context.Context, change engine.Change, s *pullState, t
 		return nil
 	}
 	err := p.run(ctx, &s.Plan, key, func() error {
-		job := p.job()
+		job := p.Job
 		job.Requested = s.Requested
 		if may, err := reconciling.ForJob(p.Stage, job).JobMayPlan(ctx, p.Client, change, tip); err != nil || !may {
 			return err

@@ -24,8 +24,6 @@ type state struct {
 	Tip    string   `json:"tip"`
 	Record progress `json:"record"`
 	Apply  progress `json:"apply"`
-	// Requested reports that a comment has asked for an apply.
-	Requested bool `json:"requested,omitempty"`
 	// Unfinished holds the options of the last apply, unless it succeeded.
 	Unfinished *ApplyOptions      `json:"unfinished,omitempty"`
 	Pulls      map[int]*pullState `json:"pulls"`

@@ -38,7 +38,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		facts[i] = reconcile.Gate{Line: g.line, Since: g.since, Unenforced: len(g.policy.Refuse) > 0, Signed: g.policy.Rule(g.line.Op, g.line.Gate).Signed()}
 	}
 	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
-	i, why := q.pull().Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
+	i, why := pullOf(q.change).Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
 	if why == reconcile.NothingWaits && len(q.duplicates) > 0 {
 		return refusal(note.SeveralNotes, note.Refused{Names: q.duplicates}), nil
 	} else if i < 0 {

@@ -179,6 +179,15 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 			return r.raise(ctx, client.Repo, PullOf(c.Number))
 		}
 	}
+	queued := status{project.StagePlan, note.Success, inQueue}
+	if r.Job != nil {
+		r.Job.logf("%s", inQueue)
+		_, at, err := r.jobPlace(ctx, client)
+		if err != nil {
+			return err
+		}
+		return r.setStatus(ctx, client, sha, at, queued, "")
+	}
 	// The forge does not say which branch the queue merges into.
 	b, _, err := client.BoundNow(ctx, client.DefaultBranch)
 	if err != nil {
@@ -192,5 +201,5 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 			}
 		}
 	}
-	return r.setStatuses(ctx, client, sha, places, status{project.StagePlan, note.Success, inQueue})
+	return r.setStatuses(ctx, client, sha, places, queued)
 }

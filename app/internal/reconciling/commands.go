@@ -93,11 +93,6 @@ func (q *request) locate(ctx context.Context) (err error) {
 	return err
 }
 
-func (q *request) pull() reconcile.Pull {
-	c := q.change
-	return reconcile.Pull{Number: c.Number, Head: c.Head, Fork: c.Fork, Merged: c.State == engine.Merged, Closed: c.State == engine.Closed}
-}
-
 // own returns the places that the host acts on.
 func (q *request) own() []place {
 	return slices.DeleteFunc(slices.Clone(q.places), func(at place) bool { return !q.Job.owns(at.Env.Name, at.Member) })
@@ -152,8 +147,7 @@ func (q *request) onlyStored(kind note.Kind, run func() (answer, error)) (answer
 
 func (q *request) plan(ctx context.Context) (answer, error) {
 	change := q.change
-	trigger, _ := repository.PlanTrigger(change, q.base.Declaration)
-	why := q.pull().AdmitPlan(q.cmd.Head, trigger == repository.PlanNever)
+	why := pullOf(change).AdmitPlan(q.base.Declaration, q.cmd.Head)
 	a := answer{rule: "plan on command"}
 	if why != "" {
 		a = refusal(note.Kind(why), note.Refused{Head: change.Head})
@@ -182,18 +176,14 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 		a.rule, err = ruleApply, cmp.Or(err, q.Requests.RequestApply(ctx, q.client.Repo, q.branch, run.Apply.Report.Env, run.Apply.Member))
 	}
 	for _, at := range q.ofJobs(q.own()) {
-		_, found, readErr := q.unapplied(ctx, q.client, at)
+		t, found, readErr := q.unapplied(ctx, q.client, at)
 		switch err = cmp.Or(err, readErr); {
 		case err != nil || !found:
 		case q.Job == nil:
 			a.rule, err = ruleApply, q.requestDispatch(ctx, q.client.Repo, at, q.comment.URL)
-		case q.Job.Apply == nil:
-			return refusal(note.AppliedInCI, note.Refused{Names: []string{at.Env.Name}}), nil
 		default:
-			a = answer{rule: ruleApply, reply: "The apply will run again, if apply on merge is enabled.\n", start: func() error {
-				q.Job.Apply()
-				return applying.EndHold(ctx, q.client, at.Member, at.Env.Name)
-			}}
+			a = answer{rule: ruleApply, reply: "The apply will run again, if apply on merge is enabled.\n"}
+			a.start = func() error { return applying.Request(ctx, q.client, t, at.Member) }
 		}
 	}
 	if err != nil || a.rule != "" {

@@ -24,9 +24,8 @@ type Job struct {
 	// Gate and RequireReview are the job's flags.
 	Gate          string
 	RequireReview bool
-	// Plan and Apply start what a comment asks for. Each is nil if the host cannot.
-	Plan  func(engine.Change)
-	Apply func()
+	// Plan starts the plan that a comment asks for. It is nil if the host cannot.
+	Plan func(engine.Change)
 	// Polled is set for a stage that a poller runs. Requested is the head that a comment asked it to plan.
 	Polled    bool
 	Requested string
@@ -93,13 +92,14 @@ func (r *Reconciler) JobPull(ctx context.Context, client *repository.Client, cha
 	return r.restate(ctx, client, change, b, at)
 }
 
-// JobGreen runs the new commands about an unapplied green commit, and returns what is known of its apply.
-func (r *Reconciler) JobGreen(ctx context.Context, client *repository.Client) (mark record.Mark, apply reconcile.Apply, err error) {
+// JobGreen returns what is known about the apply of the newest green commit. With read, it first runs
+// the new commands about that commit.
+func (r *Reconciler) JobGreen(ctx context.Context, client *repository.Client, read bool) (mark record.Mark, apply reconcile.Apply, err error) {
 	t, err := r.jobTarget(ctx, client)
 	if err != nil || t.Commit == "" || t.Done || t.Refusal != "" {
 		return mark, apply, err
 	}
-	if client.Forge != nil {
+	if read && client.Forge != nil {
 		if err := r.readGreen(ctx, client, t); err != nil {
 			return mark, apply, err
 		}

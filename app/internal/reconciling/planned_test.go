@@ -3,10 +3,10 @@ package reconciling
 import (
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -19,22 +19,22 @@ func TestWhoIsPlannedUnaskedOnRequestAndNever(t *testing.T) {
 	for name, c := range map[string]struct {
 		change engine.Change
 		base   *project.Declaration
-		want   repository.Trigger
+		want   reconcile.Trigger
 	}{
-		"a branch of the repository":                  {engine.Change{}, policy("never", false), repository.PlanAlways},
-		"a branch where nothing is declared":          {engine.Change{}, &project.Declaration{}, repository.PlanAlways},
-		"a fork":                                      {engine.Change{Fork: true}, policy("never", true), repository.PlanNever},
-		"a fork where nothing is declared":            {engine.Change{Fork: true}, &project.Declaration{}, repository.PlanNever},
-		"a fork where forks are planned on command":   {engine.Change{Fork: true}, policy("on-command", true), repository.PlanOnRequest},
-		"a fork's draft where forks never are":        {engine.Change{Fork: true, Draft: true}, policy("never", true), repository.PlanNever},
-		"a bot's fork where forks never are":          {engine.Change{Fork: true, Author: bot.Author}, policy("never", true), repository.PlanNever},
-		"a draft":                                     {engine.Change{Draft: true}, policy("never", false), repository.PlanOnRequest},
-		"a draft where drafts are planned":            {engine.Change{Draft: true}, policy("never", true), repository.PlanAlways},
-		"a bot's":                                     {bot, policy("on-command", true), repository.PlanOnRequest},
-		"a first-time author's":                       {engine.Change{FirstTimer: true}, policy("on-command", true), repository.PlanOnRequest},
-		"a first-time author's draft, drafts allowed": {engine.Change{FirstTimer: true, Draft: true}, policy("never", true), repository.PlanOnRequest},
+		"a branch of the repository":                  {engine.Change{}, policy("never", false), reconcile.PlanAlways},
+		"a branch where nothing is declared":          {engine.Change{}, &project.Declaration{}, reconcile.PlanAlways},
+		"a fork":                                      {engine.Change{Fork: true}, policy("never", true), reconcile.PlanNever},
+		"a fork where nothing is declared":            {engine.Change{Fork: true}, &project.Declaration{}, reconcile.PlanNever},
+		"a fork where forks are planned on command":   {engine.Change{Fork: true}, policy("on-command", true), reconcile.PlanOnRequest},
+		"a fork's draft where forks never are":        {engine.Change{Fork: true, Draft: true}, policy("never", true), reconcile.PlanNever},
+		"a bot's fork where forks never are":          {engine.Change{Fork: true, Author: bot.Author}, policy("never", true), reconcile.PlanNever},
+		"a draft":                                     {engine.Change{Draft: true}, policy("never", false), reconcile.PlanOnRequest},
+		"a draft where drafts are planned":            {engine.Change{Draft: true}, policy("never", true), reconcile.PlanAlways},
+		"a bot's":                                     {bot, policy("on-command", true), reconcile.PlanOnRequest},
+		"a first-time author's":                       {engine.Change{FirstTimer: true}, policy("on-command", true), reconcile.PlanOnRequest},
+		"a first-time author's draft, drafts allowed": {engine.Change{FirstTimer: true, Draft: true}, policy("never", true), reconcile.PlanOnRequest},
 	} {
-		if got, why := repository.PlanTrigger(c.change, c.base); got != c.want || (why == "") != (got == repository.PlanAlways) {
+		if got, why := pullOf(c.change).Trigger(c.base); got != c.want || (why == "") != (got == reconcile.PlanAlways) {
 			t.Errorf("%s: %v %q; want %v", name, got, why, c.want)
 		}
 	}

@@ -16,15 +16,34 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
+func pullOf(c engine.Change) reconcile.Pull {
+	return reconcile.Pull{
+		Number: c.Number, Head: c.Head, Author: c.Author.Login, Merged: c.State == engine.Merged, Closed: c.State == engine.Closed,
+		Fork: c.Fork, Draft: c.Draft, Bot: c.Author.Bot, FirstTimer: c.FirstTimer,
+	}
+}
+
 // planHeld returns why the code of a head may not run, or "" if it may.
-func (r *Reconciler) planHeld(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound) (string, error) {
-	trigger, why, err := repository.ReadPlanTrigger(ctx, client, change, base.Declaration)
-	if trigger != repository.PlanOnRequest {
-		return why, err
+func (r *Reconciler) planHeld(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound) (why string, err error) {
+	pull := pullOf(change)
+	newcomer, member := pull, pull
+	newcomer.FirstTimer, member.FirstTimer = true, false
+	// The forge is asked only if its answer matters.
+	if ifNew, _ := newcomer.Trigger(base.Declaration); ifNew != reconcile.PlanAlways {
+		if otherwise, _ := member.Trigger(base.Declaration); otherwise == reconcile.PlanAlways {
+			if pull.FirstTimer, err = client.Forge.FirstTimer(ctx, change); err != nil {
+				return "", fmt.Errorf("reading whether the author of #%d is new here: %w", change.Number, err)
+			}
+		}
+	}
+	trigger, why := pull.Trigger(base.Declaration)
+	if trigger != reconcile.PlanOnRequest {
+		return why, nil
 	}
 	requested := r.Job != nil && r.Job.Requested == change.Head
 	if r.Job == nil {

@@ -1,4 +1,4 @@
-package repository
+package reconciling
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
 )
 
 func withTrustedBots(list string) (*project.Declaration, error) {
@@ -24,17 +25,17 @@ func TestTrustedBots(t *testing.T) {
 	app := engine.Actor{Login: "renovate[bot]", Bot: true}
 	for name, tt := range map[string]struct {
 		change engine.Change
-		want   Trigger
+		want   reconcile.Trigger
 	}{
-		"a GitHub app":              {engine.Change{Author: app, FirstTimer: true}, PlanAlways},
-		"a GitLab access token":     {engine.Change{Author: engine.Actor{Login: "project_7_bot_0a1b", Bot: true}}, PlanAlways},
-		"a Forgejo account":         {engine.Change{Author: engine.Actor{Login: "Renovate-Bot"}, FirstTimer: true}, PlanAlways},
-		"another bot":               {engine.Change{Author: engine.Actor{Login: "dependabot[bot]", Bot: true}}, PlanOnRequest},
-		"a user named like the app": {engine.Change{Author: engine.Actor{Login: "renovate"}, FirstTimer: true}, PlanOnRequest},
-		"its draft":                 {engine.Change{Author: app, Draft: true}, PlanOnRequest},
-		"its fork":                  {engine.Change{Author: app, Fork: true}, PlanNever},
+		"a GitHub app":              {engine.Change{Author: app, FirstTimer: true}, reconcile.PlanAlways},
+		"a GitLab access token":     {engine.Change{Author: engine.Actor{Login: "project_7_bot_0a1b", Bot: true}}, reconcile.PlanAlways},
+		"a Forgejo account":         {engine.Change{Author: engine.Actor{Login: "Renovate-Bot"}, FirstTimer: true}, reconcile.PlanAlways},
+		"another bot":               {engine.Change{Author: engine.Actor{Login: "dependabot[bot]", Bot: true}}, reconcile.PlanOnRequest},
+		"a user named like the app": {engine.Change{Author: engine.Actor{Login: "renovate"}, FirstTimer: true}, reconcile.PlanOnRequest},
+		"its draft":                 {engine.Change{Author: app, Draft: true}, reconcile.PlanOnRequest},
+		"its fork":                  {engine.Change{Author: app, Fork: true}, reconcile.PlanNever},
 	} {
-		if got, why := PlanTrigger(tt.change, base); got != tt.want {
+		if got, why := pullOf(tt.change).Trigger(base); got != tt.want {
 			t.Errorf("%s: got %v (%s), want %v", name, got, why, tt.want)
 		}
 	}

@@ -11,39 +11,21 @@ import (
 	"github.com/chant-bot/chant/app/internal/pipeline"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
 
-// requestApply tells the job's next step to start the apply, unless that could harm a running one.
+// startApply tells the job's next step to start the apply, unless that could harm a running one.
 // The apply stays due on the ledger until a job runs it, so a run that is skipped or replaced loses nothing.
-func (h *Host) requestApply(ctx context.Context, c *checkout, where target, o CommentOptions, mark record.Mark, asked bool) error {
-	if asked {
-		if err := c.makeDue(ctx, where, mark); err != nil {
-			return err
-		}
-	}
-	if o.onDue != nil {
-		o.onDue()
-		return nil
-	}
+func (h *Host) startApply(ctx context.Context, c *checkout, where target, number int, mark record.Mark) error {
 	// Gitea 1.25 cancels the earlier run, and servers without concurrency groups run both.
 	if c.site.Repo.Instance.Kind == engine.Forgejo {
-		if postponed, err := h.postpone(ctx, c, where, o.PR, mark); err != nil || postponed {
+		if postponed, err := h.postpone(ctx, c, where, number, mark); err != nil || postponed {
 			return err
 		}
 	}
 	return h.setOutput("apply", "true")
-}
-
-// makeDue stores a mark that differs from that of any job.
-func (c *checkout) makeDue(ctx context.Context, where target, mark record.Mark) error {
-	mark.Approvals = -1
-	return repository.Pushed(c.site.Ledger.Update(ctx, "Apply request", func(*ledger.Snapshot) ([]ledger.File, error) {
-		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(where.member), where.env), Content: mark.JSON()}}, nil
-	}))
 }
 
 // postpone reports whether an apply is active. If no schedule starts the next one, it says so on the pull request.
