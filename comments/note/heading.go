@@ -330,7 +330,7 @@ func placeLine(in Input) string {
 	if !in.At.IsZero() {
 		fmt.Fprintf(&b, ", %s %s UTC", pastStage(r), in.At.UTC().Format("2006-01-02 15:04"))
 	}
-	if _, _, _, asks := AskedFor(in); !asks && !r.Digest.IsZero() && len(r.Members) > 0 {
+	if _, _, _, asks := AskedFor(in); (!asks || in.byJob) && !r.Digest.IsZero() && len(r.Members) > 0 {
 		b.WriteString(" · plan " + Inline(r.Digest.Short()))
 	}
 	if l := link("run page", in.RunURL); l != "" {

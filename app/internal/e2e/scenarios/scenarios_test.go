@@ -128,10 +128,10 @@ var scenarios = []struct {
 		w.holds("a", "second")
 	}},
 	{"pull requests of bots", []string{`"prod"`}, func(w *world) {
-		web := w.open(w.forge.Bot("dependabot"), "web", map[string]string{"web/package.json": "{}"})
+		web := w.open(w.forge.Bot("dependabot[bot]"), "web", map[string]string{"web/package.json": "{}"})
 		w.status(web, "chant/plan", "success", "no component is touched")
-		w.line(w.open(w.forge.Bot("renovate"), "trusted", root("a", "second")), "prod", "pr-2")
-		held := w.open(w.forge.Bot("dependabot"), "held", root("b", "second"))
+		w.line(w.open(w.forge.Bot("renovate[bot]"), "trusted", root("a", "second")), "prod", "pr-2")
+		held := w.open(w.forge.Bot("dependabot[bot]"), "held", root("b", "second"))
 		w.status(held, "chant/plan", otherBot[w.host], "")
 	}},
 	{"two environments with one digest", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, func(w *world) {
