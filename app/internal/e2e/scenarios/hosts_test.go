@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -88,9 +87,7 @@ type checkout struct {
 
 func newCheckout(w *world) *checkout {
 	c := &checkout{world: w, dir: w.t.TempDir(), outputs: filepath.Join(w.dir, "outputs"), planner: " --isolation none --terraform " + w.terraform + " --writable " + w.dir}
-	remote := forgetest.Must(url.Parse(w.repo.GitURL()))
-	remote.User = url.UserPassword("robot", w.token)
-	gittest.Run(w.t, c.dir, "clone", "-q", remote.String(), ".")
+	gittest.Run(w.t, c.dir, "clone", "-q", w.repo.Dir(), ".") // by path, which takes fewer processes than HTTP
 	return c
 }
 
