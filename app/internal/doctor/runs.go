@@ -40,7 +40,7 @@ func (r *repository) planners(ctx context.Context) (out []finding) {
 			switch {
 			case err == nil:
 				engines[engine] = true
-			case r.Config.TerraformDownload && strings.Contains(err.Error(), "but not installed"):
+			case r.Config.TerraformDownload && errors.Is(err, terraform.ErrNotInstalled):
 				out = append(out, unchecked("root %s needs a version that the server will download at its first plan", name))
 			default:
 				out = append(out, failed("%v", err).fixBy("install a matching version, or change the root's requirement"))

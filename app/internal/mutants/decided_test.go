@@ -38,7 +38,7 @@ var decided = []mutant{
 	},
 	{
 		name: "note: it goes by what was seen before another fact came", function: "takePrefetched",
-		old: "generation != given.generation+1", new: "generation == 0", killers: "./app/internal/reconciling", run: "TestASettleGoesByWhatThePlanSawUnlessAnotherFactCame",
+		old: "generation != given.generation+1", new: "generation == 0", killers: "./app/internal/reconciling", run: "TestPrefetchedReadsAreUsedUnlessAnEventCame",
 	},
 	{
 		name: "a secret that is handed on is shown", function: "mark",

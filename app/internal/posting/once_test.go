@@ -11,22 +11,21 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// commented is a forge that keeps the comments of pull requests, and loses the
-// answer to the first where it is told to.
-type commented struct {
+// noteForge stores comments. With losing, the response to the first is lost.
+type noteForge struct {
 	forges.Forge
 	on     map[int][]string
 	losing bool
 }
 
-func (f *commented) FindNote(_ context.Context, _ engine.Repo, number int, _ string) (forges.Note, error) {
+func (f *noteForge) FindNote(_ context.Context, _ engine.Repo, number int, _ string) (forges.Note, error) {
 	if len(f.on[number]) == 0 {
 		return forges.Note{}, forges.ErrNotFound
 	}
 	return forges.Note{ID: 1, Body: f.on[number][0]}, nil
 }
 
-func (f *commented) CreateNote(_ context.Context, _ engine.Repo, number int, body string) (forges.Note, error) {
+func (f *noteForge) CreateNote(_ context.Context, _ engine.Repo, number int, body string) (forges.Note, error) {
 	f.on[number] = append(f.on[number], body)
 	if f.losing {
 		f.losing = false
@@ -35,10 +34,9 @@ func (f *commented) CreateNote(_ context.Context, _ engine.Repo, number int, bod
 	return forges.Note{ID: 1, Body: body}, nil
 }
 
-// interleaved lets another pull request be settled after it was read that nothing was
-// said, and before that is claimed.
+// interleaved runs meanwhile between the read of a post and its claim.
 type interleaved struct {
-	saidBefore
+	memoryPosts
 	meanwhile func()
 }
 
@@ -47,19 +45,17 @@ func (b *interleaved) ClaimPost(ctx context.Context, repo engine.Repo, target st
 		b.meanwhile = nil
 		do()
 	}
-	return b.saidBefore.ClaimPost(ctx, repo, target, p)
+	return b.memoryPosts.ClaimPost(ctx, repo, target, p)
 }
 
-// Two pull requests that carry the same commit are settled side by side, and one of
-// them calls; one whose answer was lost finds what it wrote, and no other writes it.
 func TestTwoPullRequestsCallOnceBetweenThem(t *testing.T) {
 	t.Parallel()
 	for name, losing := range map[string]bool{"answered": false, "the answer lost": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			forge := &commented{on: map[int][]string{}, losing: losing}
+			forge := &noteForge{on: map[int][]string{}, losing: losing}
 			site := &repository.Client{Forge: forge}
-			posts := &interleaved{saidBefore: saidBefore{}}
+			posts := &interleaved{memoryPosts: memoryPosts{}}
 			p := &Poster{Posts: posts}
 			say := func(number int) error { return p.Once(t.Context(), site, number, "<!-- m -->", "act now") }
 			posts.meanwhile = func() {
@@ -73,26 +69,25 @@ func TestTwoPullRequestsCallOnceBetweenThem(t *testing.T) {
 				}
 			}
 			if len(forge.on[1]) != 0 || len(forge.on[2]) != 1 {
-				t.Errorf("said %q on the first, %q on the second", forge.on[1], forge.on[2])
+				t.Errorf("posted %q on the first, %q on the second", forge.on[1], forge.on[2])
 			}
 		})
 	}
 }
 
-// saidBefore remembers what was said.
-type saidBefore map[string]Post
+type memoryPosts map[string]Post
 
-func (k saidBefore) Post(_ context.Context, _ engine.Repo, target string) (Post, bool, error) {
+func (k memoryPosts) Post(_ context.Context, _ engine.Repo, target string) (Post, bool, error) {
 	p, found := k[target]
 	return p, found, nil
 }
 
-func (k saidBefore) SavePost(_ context.Context, _ engine.Repo, target string, p Post) error {
+func (k memoryPosts) SavePost(_ context.Context, _ engine.Repo, target string, p Post) error {
 	k[target] = p
 	return nil
 }
 
-func (k saidBefore) ClaimPost(_ context.Context, _ engine.Repo, target string, p Post) (bool, error) {
+func (k memoryPosts) ClaimPost(_ context.Context, _ engine.Repo, target string, p Post) (bool, error) {
 	if _, found := k[target]; found {
 		return false, nil
 	}
@@ -100,36 +95,33 @@ func (k saidBefore) ClaimPost(_ context.Context, _ engine.Repo, target string, p
 	return true, nil
 }
 
-// sought counts how often a note was looked for.
-type sought struct {
-	commented
+type countingForge struct {
+	noteForge
 	times int
 }
 
-func (f *sought) FindNote(ctx context.Context, repo engine.Repo, number int, marker string) (forges.Note, error) {
+func (f *countingForge) FindNote(ctx context.Context, repo engine.Repo, number int, marker string) (forges.Note, error) {
 	f.times++
-	return f.commented.FindNote(ctx, repo, number, marker)
+	return f.noteForge.FindNote(ctx, repo, number, marker)
 }
 
-// A note is not looked for again where nobody had written it a moment ago, unless we
-// began to since: then it may stand there.
-func TestANoteThatNobodyWroteIsWrittenWithoutAnotherLook(t *testing.T) {
+func TestAnAbsentNoteIsNotSearchedAgain(t *testing.T) {
 	t.Parallel()
 	const marker = "<!-- m -->"
 	for name, tt := range map[string]struct {
-		said saidBefore
-		bare bool
-		want int
+		posted memoryPosts
+		bare   bool
+		want   int
 	}{
-		"nobody wrote it":      {saidBefore{}, true, 0},
-		"nobody looked":        {saidBefore{}, false, 1},
-		"we began to write it": {saidBefore{noteTarget(3, marker): Post{Hash: unanswered + "x"}}, true, 1},
+		"nobody wrote it":      {memoryPosts{}, true, 0},
+		"nobody orderForge":    {memoryPosts{}, false, 1},
+		"we began to write it": {memoryPosts{noteTarget(3, marker): Post{Hash: unanswered + "x"}}, true, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			forge := &sought{commented: commented{on: map[int][]string{}}}
+			forge := &countingForge{noteForge: noteForge{on: map[int][]string{}}}
 			client := &repository.Client{Forge: forge, Bare: map[string]bool{marker: tt.bare}}
-			if err := (&Poster{Posts: tt.said}).Note(t.Context(), client, 3, marker, note.Input{Marker: marker}); err != nil {
+			if err := (&Poster{Posts: tt.posted}).Note(t.Context(), client, 3, marker, note.Input{Marker: marker}); err != nil {
 				t.Fatal(err)
 			}
 			if forge.times != tt.want || len(forge.on[3]) != 1 {

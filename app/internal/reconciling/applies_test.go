@@ -18,13 +18,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// appliesGreen declares an env whose green commits apply by themselves.
 const appliesGreen = `{"name":"estate","schema":1,"minReader":"0.108.0",
 	"ci":{"green":{"branch":"main","phases":{"check":["test"]},"require":["check"]}},
 	"x-bot":{"envs":[{"name":"prod","branch":"main","applyOnMerge":true}]}}`
 
-// keepMerge records a merge as one without an approval.
-func keepMerge(t *testing.T, remote, sha, base string) {
+func recordMerge(t *testing.T, remote, sha, base string) {
 	t.Helper()
 	m := record.Merge{Commit: sha, Base: base, Env: "prod", Gate: "pr-apply", Status: "nothing", Approval: record.Approval{Status: "pending"}, Timestamp: "2026-11-30T10:00:00.000Z"}
 	_, err := cloned(t, remote).Ledger.Update(t.Context(), "Merge record", func(*ledger.Snapshot) ([]ledger.File, error) {
@@ -35,8 +33,7 @@ func keepMerge(t *testing.T, remote, sha, base string) {
 	}
 }
 
-// An approval is found by its merge's record, so that no commit is applied before
-// it has one.
+// An approval is found through the merge record.
 func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
@@ -45,10 +42,10 @@ func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	second := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("2")}})
 	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}}
 	recorded := func() error {
-		client := cloned(t, remote) // of a stage of its own, which looks again
+		client := cloned(t, remote) // a new client, without cached reads
 		return s.Ready(t.Context(), applying.ApplyInput{Site: client, Branch: "main", Env: "prod"}, true)
 	}
-	keep := func(sha string) { keepMerge(t, remote, sha, first) }
+	keep := func(sha string) { recordMerge(t, remote, sha, first) }
 	keep(first)
 	gittest.Run(t, remote, "update-ref", "refs/tags/ci/green/"+first, first)
 	if err := recorded(); err != nil {
@@ -64,15 +61,14 @@ func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	}
 }
 
-// What queued an apply may have looked before another one ended, so that it is
-// looked again; what a person asks for is not held to that.
-func TestAnApplyThatIsNotDueAnyMoreIsNotMadeUnlessSomebodyAsks(t *testing.T) {
+// Another apply may have ended since this one was queued.
+func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	first := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": gittest.Text(appliesGreen)}})
 	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("1")}})
-	keepMerge(t, remote, first, first)
-	keepMerge(t, remote, commit, first)
+	recordMerge(t, remote, first, first)
+	recordMerge(t, remote, commit, first)
 	gittest.Run(t, remote, "update-ref", "refs/tags/ci/green/"+commit, commit)
 	for name, tt := range map[string]struct {
 		run     applying.Apply
@@ -84,7 +80,7 @@ func TestAnApplyThatIsNotDueAnyMoreIsNotMadeUnlessSomebodyAsks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: ended{run: Run{Apply: &tt.run}}}
+			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: oneRun{run: Run{Apply: &tt.run}}}
 			ready := func(asked bool) error {
 				return s.Ready(t.Context(), applying.ApplyInput{Site: cloned(t, remote), Branch: "main", Env: "prod"}, asked)
 			}
@@ -99,17 +95,15 @@ func TestAnApplyThatIsNotDueAnyMoreIsNotMadeUnlessSomebodyAsks(t *testing.T) {
 	}
 }
 
-// ended are facts that know one run.
-type ended struct {
+type oneRun struct {
 	Store
 	run Run
 }
 
-func (e ended) NewestRun(context.Context, engine.Repo, string, string) (Run, bool, error) {
+func (e oneRun) NewestRun(context.Context, engine.Repo, string, string) (Run, bool, error) {
 	return e.run, true, nil
 }
 
-// queued lists the branch jobs that were queued.
 type queued struct {
 	Queue
 
@@ -140,7 +134,7 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 		if got := strings.Join(next.jobs, " "); got != want {
 			t.Errorf("queued %q, want %q", got, want)
 		}
-		keepMerge(t, remote, tip, first)
+		recordMerge(t, remote, tip, first)
 	}
 }
 

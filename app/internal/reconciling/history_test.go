@@ -54,7 +54,7 @@ func TestReviewApprovesOnlyThePlanShownBeforeIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			forge := &reviewedForge{}
-			s := &Reconciler{Poster: &posting.Poster{Posts: saidBefore{}}}
+			s := &Reconciler{Poster: &posting.Poster{Posts: memoryPosts{}}}
 			review := forges.Review{ID: "7", ReviewVerdict: forges.ReviewVerdict{Commit: tt.commit}}
 			if !tt.undated {
 				review.At = time.Unix(1, 0)
@@ -70,7 +70,6 @@ func TestReviewApprovesOnlyThePlanShownBeforeIt(t *testing.T) {
 	}
 }
 
-// reviewedForge has one note and some reviews.
 type reviewedForge struct {
 	forges.Forge
 

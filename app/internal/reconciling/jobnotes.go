@@ -80,7 +80,7 @@ func (r *Reconciler) retireOthers(ctx context.Context, client *repository.Client
 		comments, err = recording.TrustedWith(ctx, client, comments, marker)
 	}
 	var left []string
-	if err == nil {
+	if err == nil && (r.Job == nil || len(comments) > 1) { // a job may have failed to write its own
 		left, err = posting.RetireOthers(ctx, client, number, comments, why)
 	}
 	if len(left) > 0 && r.Job != nil {

@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The status of an apply that waits at a gate which no approval opens says so, within
-// what a forge takes.
 func TestTheStatusOfAGateThatNothingOpensSaysSo(t *testing.T) {
 	t.Parallel()
 	waits := report.Report{Stage: report.Apply, Status: report.Waiting, Rounds: []report.Round{{
@@ -27,9 +25,7 @@ func TestTheStatusOfAGateThatNothingOpensSaysSo(t *testing.T) {
 	}
 }
 
-// A failed apply says how it goes on, in its status and in its note, and no other
-// apply does.
-func TestAFailedApplySaysHowItIsTriedAgain(t *testing.T) {
+func TestAFailedApplySaysHowToRetry(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("a-member-with-a-long-name-", 20)
 	for name, tt := range map[string]struct {

@@ -10,9 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// A refused approval says once why, about those it is about: who may approve, whose
-// account is not known, which merge has no record. It never names who asked in their place.
-func TestARefusedApprovalIsAboutWhoItNames(t *testing.T) {
+func TestARefusalNamesTheRightPeople(t *testing.T) {
 	t.Parallel()
 	forge := engine.Instance{Kind: engine.Forgejo, Host: "git.example.org"}
 	bob := forge.Principal("Bob")

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-func TestWhoIsPlannedUnaskedOnRequestAndNever(t *testing.T) {
+func TestPlanTriggers(t *testing.T) {
 	t.Parallel()
 	policy := func(forks string, drafts bool) *project.Declaration {
 		return &project.Declaration{Bot: &project.Bot{Plan: project.PlanPolicy{Forks: forks, Drafts: drafts}}}

@@ -14,12 +14,11 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// queueForge knows one pull request and keeps what is said.
 type queueForge struct {
 	forges.Forge
 
 	change engine.Change
-	said   map[string]forges.StatusState // by context
+	posted map[string]forges.StatusState // by context
 }
 
 func (f *queueForge) ChangesOfCommit(context.Context, engine.Repo, string) ([]engine.Change, error) {
@@ -27,11 +26,10 @@ func (f *queueForge) ChangesOfCommit(context.Context, engine.Repo, string) ([]en
 }
 
 func (f *queueForge) SetStatus(_ context.Context, _ engine.Repo, _ string, s forges.Status) error {
-	f.said[s.Context] = s.State
+	f.posted[s.Context] = s.State
 	return nil
 }
 
-// queueNext keeps what is raised.
 type queueNext struct {
 	Queue
 
@@ -43,10 +41,8 @@ func (n *queueNext) Raise(_ context.Context, _ engine.Repo, s Subject) error {
 	return nil
 }
 
-// A queue waits for every status that the branch it merges to requires, and the
-// forge does not say which branch that is. Who can make a delivery name a commit
-// must not be able to make a waiting plan succeed by it.
-func TestAQueuedCommitSucceedsAtOnceAndNoPullRequestByIt(t *testing.T) {
+// The forge does not name a queue's branch, and a webhook must not make a waiting plan succeed.
+func TestOnlyAQueuesOwnCommitSucceeds(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	declaration := gittest.Text(`{"name":"estate","schema":1,"minReader":"0.108.0",
@@ -56,7 +52,7 @@ func TestAQueuedCommitSucceedsAtOnceAndNoPullRequestByIt(t *testing.T) {
 	everywhere := map[string]forges.StatusState{"chant/plan@dev": forges.StatusSuccess, "chant/plan@test": forges.StatusSuccess, "chant/plan": forges.StatusSuccess}
 	for name, c := range map[string]struct {
 		change engine.Change
-		said   map[string]forges.StatusState
+		posted map[string]forges.StatusState
 		raised []Subject
 	}{
 		"the queue's own commit":             {engine.Change{Number: 3, State: engine.Open, Head: "another"}, everywhere, nil},
@@ -65,7 +61,7 @@ func TestAQueuedCommitSucceedsAtOnceAndNoPullRequestByIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			forge := &queueForge{change: c.change, said: map[string]forges.StatusState{}}
+			forge := &queueForge{change: c.change, posted: map[string]forges.StatusState{}}
 			next := &queueNext{}
 			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}
 			client := cloned(t, remote)
@@ -73,7 +69,7 @@ func TestAQueuedCommitSucceedsAtOnceAndNoPullRequestByIt(t *testing.T) {
 			if err := s.MergeQueue(t.Context(), client, sha); err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(c.said, forge.said); diff != "" {
+			if diff := cmp.Diff(c.posted, forge.posted); diff != "" {
 				t.Error(diff)
 			}
 			if diff := cmp.Diff(c.raised, next.raised); diff != "" {

@@ -13,6 +13,9 @@ import (
 // Installed finds the versions that roots would run with. It downloads and writes nothing.
 type Installed struct{ versions *versions.Chooser }
 
+// ErrNotInstalled means that a download could provide the version that a root requires.
+var ErrNotInstalled = versions.ErrNotInstalled
+
 // NewInstalled uses the binaries of cfg, including earlier downloads.
 func NewInstalled(cfg Config) Installed {
 	dirs := slices.Clone(cfg.BinaryDirs)

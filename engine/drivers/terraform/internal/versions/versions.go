@@ -139,6 +139,9 @@ func unavailable(want requirement, available []candidate) error {
 	if numbers == nil {
 		numbers = []string{"none"}
 	}
-	return fmt.Errorf("%s is required, but not installed (available: %s); %s, or set terraformDownload (--terraform-download)",
-		want, strings.Join(slices.Compact(numbers), ", "), installAdvice)
+	return fmt.Errorf("%s is required, but %w (available: %s); %s, or set terraformDownload (--terraform-download)",
+		want, ErrNotInstalled, strings.Join(slices.Compact(numbers), ", "), installAdvice)
 }
+
+// ErrNotInstalled means that no installed version meets a root's requirement.
+var ErrNotInstalled = errors.New("not installed")

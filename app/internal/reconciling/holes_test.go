@@ -8,9 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 )
 
-// Nothing an approval saw covers a hole, so who approves only that is told at once, and
-// not by being asked again.
-func TestWhoApprovesOnlyAHoleIsToldThatItCoversNothing(t *testing.T) {
+func TestAnApprovalOfOnlyHolesGetsAReply(t *testing.T) {
 	t.Parallel()
 	hole := changeset.Member{Member: "app", Holes: []changeset.Hole{{Address: "net.id", Type: changeset.InputHole}}}
 	part := changeset.Member{Member: "data", Holes: []changeset.Hole{{Address: "a.b", Type: "aws_instance"}}}

@@ -18,7 +18,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// cloned is a client with a clone of its own of a remote, and its ledger.
 func cloned(t *testing.T, remote string) *repository.Client {
 	t.Helper()
 	clone, err := git.Open(t.Context(), filepath.Join(t.TempDir(), "clone.git"), remote, git.Auth{})
@@ -29,32 +28,30 @@ func cloned(t *testing.T, remote string) *repository.Client {
 	return &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
 }
 
-// heard keeps what is said of each commit.
-type heard struct {
+type statusForge struct {
 	forges.Forge
 
-	said map[string]string
+	posted map[string]string
 }
 
-func (f *heard) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
-	f.said[sha] = s.Description
+func (f *statusForge) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
+	f.posted[sha] = s.Description
 	return nil
 }
 
-// saidBefore remembers what was said.
-type saidBefore map[string]posting.Post
+type memoryPosts map[string]posting.Post
 
-func (k saidBefore) Post(_ context.Context, _ engine.Repo, target string) (posting.Post, bool, error) {
+func (k memoryPosts) Post(_ context.Context, _ engine.Repo, target string) (posting.Post, bool, error) {
 	p, found := k[target]
 	return p, found, nil
 }
 
-func (k saidBefore) SavePost(_ context.Context, _ engine.Repo, target string, p posting.Post) error {
+func (k memoryPosts) SavePost(_ context.Context, _ engine.Repo, target string, p posting.Post) error {
 	k[target] = p
 	return nil
 }
 
-func (k saidBefore) ClaimPost(_ context.Context, _ engine.Repo, target string, p posting.Post) (bool, error) {
+func (k memoryPosts) ClaimPost(_ context.Context, _ engine.Repo, target string, p posting.Post) (bool, error) {
 	if _, found := k[target]; found {
 		return false, nil
 	}
@@ -62,23 +59,23 @@ func (k saidBefore) ClaimPost(_ context.Context, _ engine.Repo, target string, p
 	return true, nil
 }
 
-func TestAMergeThatWasRecordedIsNotSaidToWaitWhileANewerOneDoes(t *testing.T) {
+func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": gittest.Text(`{"name":"estate","schema":1,"minReader":"0.108.0"}`)}})
-	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Poster: &posting.Poster{Posts: saidBefore{}}}
-	forge := &heard{said: map[string]string{}}
+	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Poster: &posting.Poster{Posts: memoryPosts{}}}
+	forge := &statusForge{posted: map[string]string{}}
 	for _, sha := range []string{"older", "older", "newer"} {
 		client := cloned(t, remote)
 		client.Forge, client.DefaultBranch = forge, "main"
 		if err := s.Unplanned(t.Context(), client, "main", &recording.Unplanned{Commit: sha, Message: "no answer"}, time.Unix(0, 0)); err != nil {
 			t.Fatal(err)
 		}
-		if got := forge.said[sha]; !strings.Contains(got, "no answer") {
-			t.Errorf("of %s it is said: %q", sha, got)
+		if got := forge.posted[sha]; !strings.Contains(got, "no answer") {
+			t.Errorf("of %s it is posted: %q", sha, got)
 		}
 	}
-	if got := forge.said["older"]; got != "recording has resumed" {
-		t.Errorf("of the one that is recorded it is said: %q", got)
+	if got := forge.posted["older"]; got != "recording has resumed" {
+		t.Errorf("of the one that is recorded it is posted: %q", got)
 	}
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
-// What a settle read is for the plan of exactly the head it read, once, and for a
-// moment: the code of a pull request runs by it.
-func TestAHandoverIsForThePlanOfItsHeadOnceAndForAMoment(t *testing.T) {
+// A handover lets a pull request's code run.
+func TestAHandoverIsValidOnceForItsHead(t *testing.T) {
 	t.Parallel()
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "example.com"}, ID: 7}
 	change := engine.Change{Number: 3, Head: "head", BaseBranch: "main"}
@@ -56,7 +55,7 @@ func TestAHandoverIsForThePlanOfItsHeadOnceAndForAMoment(t *testing.T) {
 	}
 }
 
-func TestAHandoverNobodyTookIsDropped(t *testing.T) {
+func TestAnUnusedHandoverIsDropped(t *testing.T) {
 	t.Parallel()
 	var h handovers[string]
 	now := time.Now()
@@ -69,7 +68,7 @@ func TestAHandoverNobodyTookIsDropped(t *testing.T) {
 	}
 }
 
-// What a delivery names as its head becomes an argument of git.
+// A webhook's head becomes an argument of git.
 func TestOnlyACommitIsExpectedAsAHead(t *testing.T) {
 	t.Parallel()
 	for head, want := range map[string]bool{

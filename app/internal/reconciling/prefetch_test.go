@@ -18,9 +18,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// What the job that planned a pull request saw of it is for the settle that its plan
-// asked for: where anything else came since, only a look can tell what.
-func TestASettleGoesByWhatThePlanSawUnlessAnotherFactCame(t *testing.T) {
+func TestPrefetchedReadsAreUsedUnlessAnEventCame(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})
@@ -71,7 +69,7 @@ func TestASettleGoesByWhatThePlanSawUnlessAnotherFactCame(t *testing.T) {
 	}
 }
 
-// gone takes a remote away: what is known of it by now is all there is.
+// gone removes a remote, so that only cached reads succeed.
 func gone(t *testing.T, remote string) {
 	t.Helper()
 	if err := os.Rename(remote, remote+".gone"); err != nil {
@@ -79,48 +77,45 @@ func gone(t *testing.T, remote string) {
 	}
 }
 
-// knows tells whether a client has its branch and the ledger without asking the remote.
+// knows reports whether a client has its branch and the ledger without the remote.
 func knows(t *testing.T, client *repository.Client) bool {
 	t.Helper()
 	_, err := client.Snapshot(t.Context())
 	return err == nil && client.FetchBranch(t.Context(), "main") == nil
 }
 
-// raised is a subject's generation.
-type raised struct {
+type generationStore struct {
 	Store
 	generation int64
 	order      *[]string
 }
 
-func (r raised) Generation(context.Context, engine.Repo, Subject) (int64, error) {
+func (r generationStore) Generation(context.Context, engine.Repo, Subject) (int64, error) {
 	*r.order = append(*r.order, "generation")
 	return r.generation, nil
 }
 
-// looked is a forge that says when the pull request was read.
-type looked struct {
+type orderForge struct {
 	forges.Forge
 
 	order *[]string
 }
 
-func (a *looked) Change(context.Context, engine.Repo, int) (engine.Change, error) {
+func (a *orderForge) Change(context.Context, engine.Repo, int) (engine.Change, error) {
 	*a.order = append(*a.order, "change")
 	return engine.Change{Number: 3, State: engine.Open, Head: "head", BaseBranch: "main"}, nil
 }
 
-// A fact that comes while the pull request is read must count as one that was not
-// seen.
-func TestHowManyFactsCameIsReadBeforeThePullRequestIs(t *testing.T) {
+// An event during the read must count as unseen.
+func TestTheGenerationIsReadFirst(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})
 	client := cloned(t, remote)
 	var order []string
-	client.Forge = &looked{order: &order}
-	said := saidBefore{"note:3:" + project.NoteMarker("prod", "api"): posting.Post{Hash: "said"}}
-	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: raised{generation: 4, order: &order}, Poster: &posting.Poster{Posts: said}}
+	client.Forge = &orderForge{order: &order}
+	posted := memoryPosts{"note:3:" + project.NoteMarker("prod", "api"): posting.Post{Hash: "said"}}
+	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &posting.Poster{Posts: posted}}
 	done := &PlannedChange{prefetched: &prefetched{}}
 	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Member: "api"}}
 	s.prefetch(t.Context(), client, engine.Change{Number: 3, Head: "head", BaseBranch: "main"}, places, done.prefetched)
@@ -148,6 +143,6 @@ func TestHowManyFactsCameIsReadBeforeThePullRequestIs(t *testing.T) {
 	}
 }
 
-func (*looked) FindNote(context.Context, engine.Repo, int, string) (forges.Note, error) {
+func (*orderForge) FindNote(context.Context, engine.Repo, int, string) (forges.Note, error) {
 	return forges.Note{}, forges.ErrNotFound
 }
