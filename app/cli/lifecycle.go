@@ -43,7 +43,7 @@ func LifecyclePlan(ctx context.Context, h *Host, o LifecyclePlanOptions) error {
 		return err
 	}
 	h.progress("planning commit " + project.Short(commit) + ", without Terraform roots and uncommitted changes")
-	set, err := planStacks(ctx, (*stage.Stage)(st), c, commit, t, h.progress)
+	set, err := planStacks(ctx, st, c, commit, t, h.progress)
 	if set != nil {
 		for _, w := range slices.Concat(set.Warnings, report.Problems(set.Details())) {
 			h.warnf("%s", w)

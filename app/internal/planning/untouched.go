@@ -35,7 +35,7 @@ func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, chan
 	defer func() { _ = git.RemoveWorktree(in.RunDir) }()
 	untouched, err := in.selectsNothing(ctx, st, change.BaseBranch)
 	if failure.ForUser(err) != nil {
-		return false, nil //nolint:nilerr // a plan reports it
+		return false, nil // a plan reports it
 	}
 	return untouched, err
 }
