@@ -43,6 +43,7 @@ func TestCommentJobOnAnOpenPullRequest(t *testing.T) {
 	w.say("alice", p, line)
 	forgetest.Must(p.Push(map[string]string{"README.md": "more"}, w.forge.User("bob")))
 	read("", waiting)
+	w.shows(p, "no longer the head")
 }
 
 func TestASecondTokenRetiresTheFirstNote(t *testing.T) {

@@ -280,6 +280,10 @@ func (f *memoryForge) RecentComments(_ context.Context, _ engine.Repo, number in
 	return append([]forges.Comment(nil), f.comments...), nil
 }
 
+func (*memoryForge) React(context.Context, engine.Repo, engine.CommentRef, forges.Reaction) error {
+	return nil
+}
+
 func (*memoryForge) Self(context.Context) (engine.Actor, error) {
 	return engine.Actor{Login: "robot"}, nil
 }

@@ -22,11 +22,6 @@ func (in Input) approvalMarks() (open, end string) {
 
 func (in Input) approvalPrefix() string { return "<!-- chant-approval " + in.Report.Digest.Hex() + " " }
 
-// AsksApproval reports whether the note of in's plan asks for an approval or shows one.
-func AsksApproval(body string, in Input) bool {
-	return strings.Contains(body, "\n"+in.approvalPrefix()) || planHeading.MatchString(body)
-}
-
 // Restate returns a plan's note with the approval in in.Report, for callers that do not have
 // the plan. in needs only the approval and what the approve line names. Any other note is unchanged.
 func Restate(body string, in Input) string {

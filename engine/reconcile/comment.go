@@ -86,8 +86,7 @@ type Approval struct {
 // Pick returns the index of the gate that an approval is for. With a refusal, that is the gate
 // whose line the reply offers, or -1.
 func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
-	number, _, ofPull := project.PullOf(a.Op)
-	own := ofPull && number == p.Number
+	own := p.isOwn(a.Op)
 	if own && p.Closed {
 		return -1, NotOpen
 	}
@@ -100,7 +99,7 @@ func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
 		refusal Refusal
 		passes  func(g Gate) bool
 	}{
-		{NothingWaits, func(g Gate) bool { return a.names(g, own && p.Merged) }},
+		{NothingWaits, func(g Gate) bool { return p.Names(a.Line, g.Line) }},
 		{NoDigest, func(Gate) bool { return !a.Digest.IsZero() }},
 		{UnknownPlan, func(g Gate) bool { return digest.Same(g.Digest, a.Digest) }},
 		{OtherSources, func(g Gate) bool { return a.Sources == "" || g.Sources == "" || a.Sources == g.Sources }},
@@ -127,10 +126,21 @@ func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
 	return i, ""
 }
 
-// names reports whether the approval is addressed to a gate. After its merge, a pull request's op
-// also names the green commit of the same project.
-func (a Approval) names(g Gate, afterMerge bool) bool {
-	return a.Op == "" || a.Gate == g.Gate && (a.Op == g.Op || afterMerge && project.MemberOfOp(a.Op) == project.MemberOfOp(g.Op))
+func (p Pull) isOwn(op string) bool {
+	number, _, ofPull := project.PullOf(op)
+	return ofPull && number == p.Number
+}
+
+// Names reports whether a command is addressed to a gate. After its merge, a pull request's op
+// also names the green commits of the same project.
+func (p Pull) Names(command, gate report.Line) bool {
+	afterMerge := p.Merged && p.isOwn(command.Op) && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
+	return command.Op == "" || command.Gate == gate.Gate && (command.Op == gate.Op || afterMerge)
+}
+
+// Revokes is Names for a revocation. That of a merged pull request also reaches the rounds that follow its gate.
+func (p Pull) Revokes(command, gate report.Line) bool {
+	return p.Names(command, gate) || p.isOwn(command.Op) && p.Names(command, report.Line{Op: gate.Op, Gate: project.BaseGate(gate.Gate)})
 }
 
 // follows reports whether the approval was written after its plan was shown. An older one may be

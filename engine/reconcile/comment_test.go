@@ -65,3 +65,27 @@ func TestAdmitPlan(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokes(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		command, gate string
+		want          bool
+	}{
+		{"pr-1 apply", "pr-1 apply", true},
+		{"pr-1 apply", "green-a apply", true},
+		{"pr-1 apply", "green-a apply-round-2", true},
+		{"pr-1 apply", "green-a dev-apply", false},
+		{"pr-1 apply", "green-a-net apply", false},
+		{"pr-2 apply", "green-a apply", false},
+		{"green-a apply", "pr-1 apply", false},
+		{"green-a apply", "green-a apply-round-2", false},
+	} {
+		var command, gate report.Line
+		command.Op, command.Gate, _ = strings.Cut(c.command, " ")
+		gate.Op, gate.Gate, _ = strings.Cut(c.gate, " ")
+		if got := (Pull{Number: 1, Merged: true}).Revokes(command, gate); got != c.want {
+			t.Errorf("%s revokes %s: %t", c.command, c.gate, got)
+		}
+	}
+}

@@ -50,6 +50,6 @@ var approveLines = []mutant{
 	},
 	{
 		name: "line: a comment on an overtaken gate gets no reply", function: "concerns",
-		old: "t.greenOps != nil && q.aboutPull(cmd)", new: "t.greenOps != nil && !slices.Contains(t.greenOps[:1], cmd.Op)", killers: "./app/cli", run: "TestACommentOnAnOutdatedGreenGateGetsTheCurrentLine",
+		old: "case !isGateCommand(cmd):", new: "case !isGateCommand(cmd), t.greenOps != nil && cmd.Op != t.greenOps[0]:\nif cmd.Op != \"\" {\nreturn false\n}", killers: "./app/cli", run: "TestACommentOnAnOutdatedGreenGateGetsTheCurrentLine",
 	},
 }

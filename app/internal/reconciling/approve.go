@@ -38,7 +38,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		facts[i] = reconcile.Gate{Line: g.line, Since: g.since, Unenforced: len(g.policy.Refuse) > 0, Signed: g.policy.Rule(g.line.Op, g.line.Gate).Signed()}
 	}
 	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
-	i, why := pullOf(q.change).Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
+	i, why := q.pull().Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
 	if why == reconcile.NothingWaits && len(q.duplicates) > 0 {
 		return refusal(note.SeveralNotes, note.Refused{Names: q.duplicates}), nil
 	} else if i < 0 {
@@ -63,7 +63,11 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	if err != nil || kind != "" {
 		return refusal(kind, offer), err
 	}
-	return answer{reply: acceptedReply(q.comment.Ref.Kind, g), rule: "approval of the digest shown", digest: q.cmd.Digest}, q.raiseAffected(ctx)
+	a := answer{reply: acceptedReply(q.comment.Ref.Kind, g), rule: "approval of the digest shown", digest: q.cmd.Digest}
+	if shown := g.shown.Origin; q.Job != nil && shown != nil && shown.Head != q.change.Head {
+		a.reply += "Counted for " + note.Inline(project.Short(shown.Head)) + ", which is no longer the head. The plan of the new head shows whether this approval covers it.\n"
+	}
+	return a, q.raiseAffected(ctx)
 }
 
 // record checks the approver and writes the approval. It adds the details of a refusal to offer.
@@ -131,7 +135,7 @@ func replyTo(reason gate.Reason) note.Kind {
 // unknownOrEarlier says whether the command's digest is that of an earlier stored plan.
 func (q *request) unknownOrEarlier(ctx context.Context, gates []openGate) (note.Kind, error) {
 	for _, g := range gates {
-		if g.document == nil || !q.aboutPull(q.cmd) {
+		if g.document == nil || !q.aboutPull() {
 			continue
 		}
 		earlier, err := q.Store.Earlier(ctx, q.client.Repo, q.change.Number, g.policy.Env.Name, g.line.Member, g.line.Digest)

@@ -182,7 +182,7 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 		case q.Job == nil:
 			a.rule, err = ruleApply, q.requestDispatch(ctx, q.client.Repo, at, q.comment.URL)
 		default:
-			a = answer{rule: ruleApply, reply: "The apply will run again, if apply on merge is enabled.\n"}
+			a = answer{rule: ruleApply, reply: "The apply of " + note.Inline(project.Short(t.Commit)) + " will run again, if apply on merge is enabled.\n"}
 			a.start = func() error { return applying.Request(ctx, q.client, t, at.Member) }
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -63,8 +65,8 @@ func (q *request) currentViews(ctx context.Context) ([]view, error) {
 	case q.change.State == engine.Merged:
 		return q.mergedViews(ctx, q.client, q.change, tip)
 	case q.Job != nil:
-		posted, err := q.postedPlan(ctx, q.client, q.change, q.base, q.own()[0])
-		return progressViews(q.own(), project.StagePlan, "", cmp.Or(posted.status.description, "see the note and log of the plan job")), err
+		description, err := postedStatus(ctx, q.client, q.change.Head, q.places[0], project.StagePlan)
+		return progressViews(q.own(), project.StagePlan, "", cmp.Or(description, "the head is not planned yet")), err
 	}
 	plans, err := q.plansOf(ctx, q.client, q.change, tip)
 	if err != nil {
@@ -78,4 +80,13 @@ func (q *request) currentViews(ctx context.Context) ([]view, error) {
 		return nil, err
 	}
 	return q.unplannedViews(ctx, q.client, q.change, q.base, tip, why)
+}
+
+// postedStatus returns the description of a status, which is all that a job knows of an earlier one. It is "" if there is none.
+func postedStatus(ctx context.Context, client *repository.Client, sha string, at place, stageName string) (string, error) {
+	s, err := client.Forge.Status(ctx, client.Repo, sha, note.Context(at.Context(stageName)))
+	if posting.IsRejection(err) {
+		return "", nil
+	}
+	return s.Description, err
 }

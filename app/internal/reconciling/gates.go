@@ -11,7 +11,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -19,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -34,18 +34,24 @@ type openGate struct {
 	pageURL  string
 }
 
-// aboutPull reports whether a comment is about its pull request's own gates. A job may read it
-// only after the merge, but it does so before the merge is recorded.
-func (q *request) aboutPull(cmd command.Command) bool {
-	_, _, ofPull := project.PullOf(cmd.Op)
+// aboutPull reports whether a comment is about its pull request's own gates. A job may read one
+// from before the merge only afterwards. It counts if that is before the commit is green.
+func (q *request) aboutPull() bool {
 	early := q.change.State == engine.Merged && !repository.CommentTime(q.comment).After(q.change.MergedAt)
-	return q.change.State == engine.Open || q.Job != nil && early && (ofPull || cmd.Op == "")
+	return q.change.State == engine.Open || early && q.Job != nil && q.Job.target == nil
+}
+
+// pull is the pull request as the comment's author saw it.
+func (q *request) pull() reconcile.Pull {
+	p := pullOf(q.change)
+	p.Merged = p.Merged && !q.aboutPull()
+	return p
 }
 
 // gates returns the gates of the comment's pull request, or else those of the branch's applies.
 func (q *request) gates(ctx context.Context) ([]openGate, error) {
 	stored, ofJob := q.runGates, q.ledgerGates
-	if q.aboutPull(q.cmd) {
+	if q.aboutPull() {
 		stored, ofJob = q.planGates, q.noteGates
 	}
 	gates, err := stored(ctx)

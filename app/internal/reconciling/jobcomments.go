@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
@@ -175,8 +176,6 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 		return false
 	case !isGateCommand(cmd):
 		return t.answers(q.comment) || t.Job.silent && cmd.Verb == ""
-	case cmd.Verb == command.Approve && t.greenOps != nil && q.aboutPull(cmd): // the merge record has decided it
-		return false
 	}
 	return cmd.Op == "" || project.MemberOfOp(cmd.Op) == t.Job.Member && (hasGate(q.places[0]) || !slices.ContainsFunc(q.places, hasGate))
 }
@@ -194,7 +193,13 @@ func (t thread) answer(ctx context.Context, q *request, a answer) error {
 		reply = cmp.Or(reply, "Done.\n")
 	}
 	if !t.answers(q.comment) || q.places[0].Env.InCI() {
+		if a.refused == nil { // it is on the ledger, so no comment job will come back to it
+			_ = t.client.Forge.React(ctx, t.client.Repo, q.comment.Ref, reaction)
+		}
 		return nil
+	}
+	if reply != "" && len(q.places) > 1 { // each job replies for itself
+		reply = "For " + note.Inline(strings.TrimSpace(t.Job.Member+" "+t.Job.Env)) + ":\n\n" + reply
 	}
 	if err := q.respond(ctx, reaction, t.answerMarker(q.comment.Ref, q.cmd), reply); err != nil {
 		t.Job.logf("warning: the comment %s is not answered: %v", q.comment.URL, err)

@@ -92,47 +92,8 @@ func (r *Reconciler) retireOthers(ctx context.Context, client *repository.Client
 	return err
 }
 
-// posted is the plan in a job's note with its current approval. It is zero if the note has no plan
-// of the head, or if only a comparison of plans can decide the approval. The plan job does that.
-type posted struct {
-	comment forges.Comment
-	note    note.Input
-	status  status
-}
-
-func (r *Reconciler) postedPlan(ctx context.Context, client *repository.Client, change engine.Change, b repository.Bound, at place) (p posted, err error) {
-	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
-	if err != nil {
-		return p, err
-	}
-	comment, err := recording.NoteAmong(ctx, client, comments, at.Env.Name, at.Member)
-	all := note.ParseShown(comment.Body)
-	if err != nil || len(all) == 0 || all[len(all)-1].Head != change.Head {
-		return p, err
-	}
-	shown, policy := all[len(all)-1], gating.PolicyOf(b.Declaration, at.Env)
-	in := r.planNote(client.Repo, change, policy, Plan{BaseTip: shown.Base, Report: report.Report{
-		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
-		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
-	}})
-	in.Report.Sources = shown.Sources
-	if !note.AsksApproval(comment.Body, in) {
-		return p, nil
-	}
-	known, err := r.readApproval(ctx, client, change, policy, &in)
-	if !known {
-		return p, err
-	}
-	p = posted{comment, in, status{project.StagePlan, note.Success, "planned: plan " + shown.Digest.Short() + " is approved"}}
-	if in.Report.Approval.Status != report.Approved {
-		if p.status.description = "waits for approval of plan " + shown.Digest.Short(); at.Env.BlockMerge {
-			p.status.state = note.Pending
-		}
-	}
-	return p, nil
-}
-
 // readApproval adds the authors and the approval to the note of a plan whose document is not at hand.
+// known is false if only a comparison of plans can decide, which the plan job has made.
 func (r *Reconciler) readApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, in *note.Input) (known bool, err error) {
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err == nil && policy.ReviewRules {
@@ -162,9 +123,24 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 	if lines, err := gateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member)); err != nil || len(lines) == 0 {
 		return err
 	}
-	p, err := r.postedPlan(ctx, client, change, b, at)
-	body := note.Restate(p.comment.Body, p.note)
-	if err != nil || body == p.comment.Body {
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
+	if err != nil {
+		return err
+	}
+	posted, err := recording.NoteAmong(ctx, client, comments, at.Env.Name, at.Member)
+	all := note.ParseShown(posted.Body)
+	if err != nil || len(all) == 0 || all[len(all)-1].Head != change.Head {
+		return err // a plan job is about to replace the note
+	}
+	shown, policy := all[len(all)-1], gating.PolicyOf(b.Declaration, at.Env)
+	in := r.planNote(client.Repo, change, policy, Plan{BaseTip: shown.Base, Report: report.Report{
+		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
+		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
+	}})
+	in.Report.Sources = shown.Sources
+	known, err := r.readApproval(ctx, client, change, policy, &in)
+	body := note.Restate(posted.Body, in)
+	if !known || body == posted.Body {
 		return err
 	}
 	// The status goes first, because an unchanged note is what makes the next read try again.
@@ -173,11 +149,16 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 	if err != nil && !errors.Is(err, forges.ErrNotFound) {
 		return err
 	}
-	s.Context, s.State, s.Description = name, forges.StatusState(p.status.state), p.status.description
+	s.Context, s.State, s.Description = name, forges.StatusSuccess, "planned: plan "+shown.Digest.Short()+" is approved"
+	if in.Report.Approval.Status != report.Approved {
+		if s.Description = "waits for approval of plan " + shown.Digest.Short(); at.Env.BlockMerge {
+			s.State = forges.StatusPending
+		}
+	}
 	if err := client.Forge.SetStatus(ctx, client.Repo, change.Head, s); err != nil {
 		return err
 	}
-	_, err = client.Forge.EditNote(ctx, client.Repo, change.Number, p.comment.Ref.ID, body)
+	_, err = client.Forge.EditNote(ctx, client.Repo, change.Number, posted.Ref.ID, body)
 	return err
 }
 

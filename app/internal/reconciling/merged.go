@@ -1,6 +1,7 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -190,8 +191,11 @@ func (m *merge) readJob(ctx context.Context) error {
 	}
 	if m.job, err = posting.Load[dispatched](ctx, m.Poster.Posts, m.client.Repo, dispatchTarget(m.at)); err == nil && m.Job != nil {
 		var t applying.Target
-		t, err = m.greenTarget(ctx, m.client, m.at)
-		m.job = dispatched{Cause: cause{Commit: t.Commit}, State: note.Pending, Description: project.Short(t.Commit) + " is green and not applied yet; see the note of its apply"}
+		if t, err = m.greenTarget(ctx, m.client, m.at); t.Commit != "" {
+			m.job.Cause.Commit = t.Commit
+			m.job.Description, err = postedStatus(ctx, m.client, t.Commit, m.at, project.StageApply)
+			m.job.Description = cmp.Or(m.job.Description, project.Short(t.Commit)+" is green, and its apply has not reported yet")
+		}
 	}
 	m.facts.Run = reaches(m.job.Cause.Commit)
 	return err

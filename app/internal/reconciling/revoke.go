@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // revoke voids every approval at the gates that a command is about, whether or not a plan waits.
@@ -21,14 +22,14 @@ import (
 func (q *request) revoke(ctx context.Context) (answer, error) {
 	snap, err := q.client.Snapshot(ctx)
 	var ofApplies, ofPull, acts []approving.Revocation
-	if err == nil && !q.aboutPull(q.cmd) {
+	if err == nil && !q.aboutPull() {
 		ofApplies, err = q.applyRevocations(ctx, snap)
 	}
 	if err == nil && q.change.Number > 0 {
 		ofPull, err = q.pullRevocations(ctx, snap)
 	}
 	for _, r := range slices.Concat(ofApplies, ofPull) {
-		if (q.cmd.Op == "" || q.cmd.Op == r.Op && q.cmd.Gate == r.Gate) && !slices.Contains(acts, r) {
+		if q.pull().Revokes(report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate}, report.Line{Op: r.Op, Gate: r.Gate}) && !slices.Contains(acts, r) {
 			acts = append(acts, r)
 		}
 	}

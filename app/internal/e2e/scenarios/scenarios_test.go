@@ -110,6 +110,17 @@ var scenarios = []struct {
 		w.holds("a", "second")
 		w.holds("b", "second")
 	}},
+	{"a revocation by the pull request's name after the merge", []string{`"prod", "minApprovals": 2`}, func(w *world) {
+		p := w.propose("a", "second")
+		w.line(p, "prod", "pr-1")
+		w.merge(p)
+		line := w.line(p, "prod", "green-")
+		w.say(p, remark{"alice", line, counted("")})
+		w.say(p, remark{"alice", "chant revoke pr-1 pr-apply", counted("")})
+		w.say(p, remark{"robot-admin", line, counted("")})
+		w.say(p, remark{"reader", "chant explain", counted("waits")})
+		w.holds("a", "first")
+	}},
 	{"a failed apply waits for a person", []string{`"prod"`}, func(w *world) {
 		p := w.propose("a", "second")
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
