@@ -22,10 +22,10 @@ var jobs = []mutant{
 	},
 	{
 		name: "comments: a reader may run commands", function: "Admit",
-		old: "case has < Writer:", new: "case has < Writer:\nreturn \"\"\ncase false:", killers: "./app/internal/e2e/scenarios", run: "TestScenarios",
+		old: "case has < Writer:", new: "case has < Writer:\nreturn \"\"\ncase false:", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/commands/job",
 	},
 	{
 		name: "comments: revoking a merged pull request misses its green gate", function: "revoke",
-		old: "q.pull().Revokes(", new: "pullOf(engine.Change{}).Revokes(", killers: "./app/internal/e2e/scenarios", run: "TestScenarios",
+		old: "q.pull().Revokes(", new: "pullOf(engine.Change{}).Revokes(", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/a_revocation/job",
 	},
 }

@@ -33,6 +33,12 @@ func TestEveryMutantNamesTestsOfItsLane(t *testing.T) {
 				}
 				return
 			}
+			if name, ok := strings.CutSuffix(script, "/job"); ok { // the server would wait for its timeout
+				if !m.declares(t, regexp.MustCompile(`\{"`+strings.ReplaceAll(name, "_", " "))) {
+					t.Errorf("no scenario is named %s", name)
+				}
+				return
+			}
 			lane := "script"
 			if m.slow {
 				lane = "slow"

@@ -34,7 +34,12 @@ var (
 	cancel = map[string]result{"server": counted("Nothing to cancel"), "poller": refused("Cancel the job there"), "job": refused("Cancel the job there")}
 	// Only the server stores earlier plans.
 	earlierPlan = map[string]result{"server": refused("an earlier plan"), "poller": refused("no plan here has"), "job": refused("no plan here has")}
-	// Only the server has the plan's counts when an approval arrives.
+	// The server reads a comment at once. The others may read it after a push, so they go by what the note showed.
+	lateApproval = map[string]result{"server": refused(""), "poller": counted("no longer the head"), "job": counted("no longer the head")}
+	// A plan job may run again after the merge, so it leaves the apply's status alone.
+	beforeMerge = map[string]string{"server": "success", "poller": "", "job": ""}
+	// Only the server has the plan after its job has ended.
+	explain  = map[string]result{"server": counted("wave 1"), "poller": counted("waits for approval"), "job": counted("waits for approval")}
 	approved = map[string]string{"server": "planned: 1 member, 1 to change", "poller": "is approved", "job": "is approved"}
 	// Without a database, a reply is the record that a request was handled.
 	applyAgain = map[string]result{"server": counted(""), "poller": counted("will run again"), "job": counted("will run again")}
@@ -76,7 +81,7 @@ var scenarios = []struct {
 			{"alice", "chant plan " + oldHead, otherHead[w.host]},
 			{"alice", "chant cancel", cancel[w.host]},
 			{"reader", "chant help", counted("chant revoke [<op> <gate>]")},
-			{"reader", "chant explain", counted("waits for")},
+			{"reader", "chant explain", explain[w.host]},
 		}...)
 		w.ignored(p, quotedNote)
 
@@ -91,18 +96,22 @@ var scenarios = []struct {
 		w.say(p, remark{"bob", "@chant revoke", counted("")})
 		w.noted(p, "prod", line)
 		w.status(p, "chant/plan", "pending", "waits for approval")
+		w.status(p, "chant/apply", beforeMerge[w.host], "")
+
+		forgetest.Must(p.Push(root("a", "fourth"), w.forge.User("bob")))
+		w.say(p, remark{"alice", line, lateApproval[w.host]})
 	}},
 	{"an unapproved merge beside an approved one", []string{`"prod"`}, func(w *world) {
 		first, second := w.propose("a", "second"), w.propose("b", "second")
 		w.say(first, remark{"alice", w.line(first, "prod", "pr-1"), counted("")})
-		beforeMerge := w.line(second, "prod", "pr-2")
+		pullLine := w.line(second, "prod", "pr-2")
 		w.merge(first, second)
 		line := w.line(second, "prod", "green-")
 		w.status(second, "chant/apply", "pending", "1 of 2 members not covered")
 		w.noted(second, "prod", "Needs 1 from anyone")
 		w.holds("a", "first")
 
-		w.say(second, remark{"alice", beforeMerge, refused(line)})
+		w.say(second, remark{"alice", pullLine, refused(line)})
 		w.say(second, remark{"alice", greenOp.ReplaceAllString(line, "pr-2"), counted("")})
 		for _, p := range []*forgetest.Pull{first, second} {
 			w.status(p, "chant/apply", "success", "applied")
