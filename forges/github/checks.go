@@ -32,6 +32,11 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 	if err != nil {
 		return nil, err
 	}
+	// Statuses are read first, so that one set after a check failed is never seen without that check.
+	statuses, err := c.statusChecks(ctx, repo, sha)
+	if err != nil {
+		return nil, err
+	}
 	var listed []*gogithub.CheckRun
 	query := url.Values{"filter": {"all"}}
 	err = c.pages(ctx, "listing the check runs of "+sha, "checks:read", path, query, maxCheckPages, func(data json.RawMessage) error {
@@ -46,10 +51,6 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 		return nil, err
 	}
 	runs, err := c.withWorkflows(ctx, repo, sha, listed)
-	if err != nil {
-		return nil, err
-	}
-	statuses, err := c.statusChecks(ctx, repo, sha)
 	if err != nil {
 		return nil, err
 	}

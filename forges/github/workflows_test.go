@@ -1,14 +1,47 @@
 package github_test
 
 import (
+	"net/http"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgetest"
+	"github.com/chant-bot/chant/forges/github"
 )
+
+// afterResponse is a transport that calls itself after each response.
+type afterResponse func(path string)
+
+func (f afterResponse) RoundTrip(r *http.Request) (*http.Response, error) {
+	defer f(r.URL.Path)
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestAStatusDoesNotHideACheckThatFailedBetweenTwoReads(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	sha, reported := must(w.repo.Head("main"))(t), false
+	report := afterResponse(func(path string) {
+		if reported || !strings.Contains(path, sha) {
+			return
+		}
+		reported = true
+		must(w.repo.SetCheck(sha, "test", "completed", "failure"))(t)
+		if err := w.forge.SetStatus(t.Context(), w.key, sha, forges.Status{Context: "test", State: forges.StatusSuccess}); err != nil {
+			t.Error(err)
+		}
+	})
+	all := connect(t, github.Config{Instance: instance, APIURL: w.APIURL(), AppID: w.app.ID, PrivateKey: w.app.PrivateKeyPEM(), Transport: report})
+	runs := must(must(all.For(t.Context(), w.key))(t).CheckRuns(t.Context(), w.key, sha))(t)
+	g := project.Green{Phases: map[string]project.Phase{"check": {Runs: []string{"test"}}}, Require: []string{"check"}}
+	if got := green.Judge(g, runs).State; got != green.Fail {
+		t.Fatalf("the commit is %s with %+v", got, runs)
+	}
+}
 
 func TestChecksAreJudgedWithTheChecksPermissionAlone(t *testing.T) {
 	t.Parallel()
