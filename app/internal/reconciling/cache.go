@@ -71,7 +71,7 @@ func (r *Reconciler) Expect(repo engine.Repo, number int, head string) {
 func (r *Reconciler) fetchExpected(ctx context.Context, client *repository.Client, number int) (wait func()) {
 	var fetch sync.WaitGroup
 	if head, found := r.Cache.expected.take(client.Repo, number, r.Now()); found {
-		fetch.Go(func() { _ = client.FetchHead(ctx, number, head) }) // whoever needs it tries again
+		fetch.Go(func() { _ = client.FetchHead(ctx, number, head) }) // on an error, the plan job fetches it again
 	}
 	return fetch.Wait
 }

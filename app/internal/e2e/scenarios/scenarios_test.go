@@ -126,6 +126,7 @@ var scenarios = []struct {
 		line := w.line(p, "prod", "green-")
 		w.say(p, remark{"alice", line, counted("")})
 		w.say(p, remark{"alice", "chant revoke pr-1 pr-apply", counted("")})
+		w.revoked(strings.Fields(line)[2])
 		w.say(p, remark{"robot-admin", line, counted("")})
 		w.say(p, remark{"reader", "chant explain", counted("waits")})
 		w.holds("a", "first")

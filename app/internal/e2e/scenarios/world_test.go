@@ -199,6 +199,14 @@ func (w *world) holds(name, value string) {
 	}
 }
 
+// revoked checks that the ledger has a revocation for an op.
+func (w *world) revoked(op string) {
+	w.t.Helper()
+	if lines := forgetest.Must(w.repo.ReadFile("chant/lifecycle", "_gates/"+op+".jsonl")); !strings.Contains(lines, `"revokedBy"`) {
+		w.t.Fatalf("%s is not revoked:\n%s", op, lines)
+	}
+}
+
 // await waits for the server. The other hosts have finished by now.
 func (w *world) await(what string, done func() bool) {
 	w.t.Helper()
