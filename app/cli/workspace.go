@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -44,6 +45,12 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	}
 	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "identity", Severity: "warning", Path: w.Declaration.File, Message: warning})
+	}
+	for _, env := range w.Declaration.Envs("") {
+		if env.QuorumUnreachable() {
+			message := fmt.Sprintf("env %s has minApprovals %d, but approvers lists only %d, so its gates cannot open; add approvers or lower minApprovals", env.Name, env.MinApprovals, len(env.Approvers))
+			c.findings = append(c.findings, finding{Check: "quorum", Severity: "error", Path: w.Declaration.File, Message: message})
+		}
 	}
 	c.run(ctx)
 	return h.printFindings(c.findings, c.current, o.JSON)

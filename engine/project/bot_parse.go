@@ -44,6 +44,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 		r.distinct(b.Envs, e, field)
 		b.Envs = append(b.Envs, e)
 	}
+	r.checkOrder(b.Envs)
 	return b
 }
 
@@ -76,7 +77,7 @@ func badLogin(login string) string {
 
 func (r *reader) env(n *Node, field string, green *Green) (Env, bool) {
 	o, ok := r.object(n, field, false, "name", "branch", "applyOnMerge", "waveGate", "gate", "requireReview",
-		"execution", "blockMerge", "approveOnReview", "approvers", "minApprovals", "vars", "components")
+		"execution", "blockMerge", "approveOnReview", "approvers", "minApprovals", "vars", "components", "applyBy", "after", "wait")
 	if !ok {
 		return Env{}, false
 	}
@@ -101,6 +102,7 @@ func (r *reader) env(n *Node, field string, green *Green) (Env, bool) {
 	o.nonEmpty("approvers", "list who may approve or leave the field out")
 	e.Approvers = r.approvers(o)
 	e.MinApprovals = o.count("minApprovals", 1, 1)
+	o.order(&e)
 	e.Vars = r.vars(o)
 	o.nonEmpty("components", "list component names or leave the field out")
 	e.Components = o.words("components", badComponentGlob)

@@ -113,4 +113,9 @@ type Env struct {
 	Line          int                     `json:"line"`
 	// Components lists the names or globs of the environment's components. Nil means all.
 	Components []string `json:"components,omitempty"`
+	// ByRoot is "applyBy": "root", under which roots advance separately.
+	ByRoot bool `json:"byRoot,omitempty"`
+	// After names the environment that applies each change first, and Wait is the time after that.
+	After string        `json:"after,omitempty"`
+	Wait  time.Duration `json:"wait,omitempty"`
 }

@@ -3,6 +3,7 @@ package project
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // EnvsOf returns the envs whose pull requests target a branch, in the order
@@ -81,3 +82,9 @@ func (e Env) owns(gate string) bool {
 // holds for its rounds and waves, and one for a round or a wave for the whole of it
 // (the stricter of the two).
 func sameGate(a, b string) bool { return a != "" && b != "" && BaseGate(a) == BaseGate(b) }
+
+// QuorumUnreachable reports that fewer people are listed than must approve. The size of a team is not known.
+func (e Env) QuorumUnreachable() bool {
+	isTeam := func(who string) bool { return strings.Contains(who, ":@") }
+	return len(e.Approvers) > 0 && e.MinApprovals > len(e.Approvers) && !slices.ContainsFunc(e.Approvers, isTeam)
+}

@@ -84,9 +84,27 @@ func DriftOf(gate string) int {
 	return n
 }
 
-var countedGate = regexp.MustCompile(`^(.+?)(?:-(?:round|wave|drift)-[1-9][0-9]*)+$`)
+var notInRootGate = regexp.MustCompile(`[^A-Za-z0-9]`)
 
-// BaseGate returns a gate's name without the suffixes of rounds, waves and drift corrections.
+// RootGate is the gate at which one root of a green commit is approved alone. The hash separates
+// similar names, and tells the suffix from a declared gate's name.
+func RootGate(gate, member string) string {
+	return fmt.Sprintf("%s-root-%.30s.%.3x", gate, notInRootGate.ReplaceAllString(member, "_"), sha256.Sum256([]byte(member)))
+}
+
+const rootSuffix = `-root-[A-Za-z0-9_]+\.[0-9a-f]{6}`
+
+var rootGate = regexp.MustCompile(`^` + rootSuffix + `$`)
+
+// IsRootGate reports whether name is the gate of one root at a gate.
+func IsRootGate(gate, name string) bool {
+	suffix, found := strings.CutPrefix(name, gate)
+	return found && rootGate.MatchString(suffix)
+}
+
+var countedGate = regexp.MustCompile(`^(.+?)(?:-(?:round|wave|drift)-[1-9][0-9]*|` + rootSuffix + `)+$`)
+
+// BaseGate returns a gate's name without the suffixes of rounds, waves, roots and drift corrections.
 func BaseGate(gate string) string {
 	if m := countedGate.FindStringSubmatch(gate); m != nil {
 		return m[1]

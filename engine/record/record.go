@@ -116,6 +116,10 @@ type Apply struct {
 	Gates   []Gate `json:"gates,omitempty"`
 	// Correction numbers the drift corrections of Commit, from 1. Their Base is Commit too.
 	Correction int `json:"correction,omitempty"`
+	// Ahead has the members that are up to date at a newer commit than Commit; see Roots.
+	Ahead map[string]string `json:"ahead,omitempty"`
+	// Members is set at a PartPath, and lists the members that applied or had no changes.
+	Members []string `json:"members,omitempty"`
 }
 
 // Gate is a gate that opened, with what was approved there. Sources may be empty.
@@ -146,13 +150,6 @@ type Attempt struct {
 	ApprovedBy []string `json:"approvedBy,omitempty"`
 	// Hold is set if the attempt was cancelled.
 	Hold *Hold `json:"hold,omitempty"`
-}
-
-// Hold stops the approvals given before it from applying some members at a newer commit.
-type Hold struct {
-	Members   []string `json:"members"`
-	Reason    string   `json:"reason"`
-	Timestamp string   `json:"timestamp"`
 }
 
 // JSON is the record as stored: 2 spaces, final LF, no null lists.
@@ -225,7 +222,7 @@ func ParseApply(data []byte) (Apply, error) {
 	}
 	if err := errors.Join(
 		version(a.Version), sha("commit", a.Commit), sha("base", a.Base), named("env", a.Env), moment("timestamp", a.Timestamp),
-		oneOf("via", a.Via, ViaMerges, ViaGate, ViaRelease, ViaNothing),
+		oneOf("via", a.Via, ViaMerges, ViaGate, ViaRelease, ViaNothing), ahead(a.Ahead),
 	); err != nil {
 		return Apply{}, fmt.Errorf("reading apply record: %w", err)
 	}

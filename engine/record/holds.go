@@ -1,0 +1,170 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Holds says what stops the members of an environment. It never authorises anything.
+type Holds struct {
+	Version int    `json:"version"`
+	Env     string `json:"env"`
+	// Holds are oldest first.
+	Holds []Hold `json:"holds,omitempty"`
+	// Stopped has the members that the last apply did not finish. Commit is that apply's commit, and
+	// Approvals counts the approvals that it read.
+	Stopped   map[string]Stop `json:"stopped,omitempty"`
+	Commit    string          `json:"commit,omitempty"`
+	Approvals int             `json:"approvals,omitempty"`
+}
+
+// Cause says why a member does not apply. Causes appear in JSON output and never change.
+type Cause string
+
+// The causes of a Hold. A freeze lasts until a person ends it. The others stop only the approvals
+// that were given before them.
+const (
+	Frozen    Cause = "frozen"
+	Cancelled Cause = "cancelled"
+	Failed    Cause = "failed"
+	// ReadChanged means that an upstream output changed after the member was planned.
+	ReadChanged Cause = "read-changed"
+)
+
+// The further causes of a Stop.
+const (
+	NotApproved Cause = "not-approved"
+	PlanFailed  Cause = "plan-failed"
+	// After means that an earlier environment has not applied the change, or not long enough ago.
+	After Cause = "after"
+	// Dependency means that the member depends on one that is stopped.
+	Dependency Cause = "dependency"
+	// NotStarted means that the apply ended before it reached the member.
+	NotStarted Cause = "not-started"
+)
+
+// Hold stops some members from applying.
+type Hold struct {
+	Cause Cause `json:"cause"`
+	// Members is empty for a freeze of the whole environment, which leaves out Except.
+	Members []string `json:"members,omitempty"`
+	Except  []string `json:"except,omitempty"`
+	By      string   `json:"by,omitempty"`
+	Reason  string   `json:"reason,omitempty"`
+	// Source is the hash of a failed member's inputs. The hold does not stop other inputs.
+	Source    string `json:"source,omitempty"`
+	Timestamp string `json:"timestamp"`
+}
+
+// Has reports whether the hold is on a member.
+func (h Hold) Has(member string) bool {
+	return slices.Contains(h.Members, member) || len(h.Members) == 0 && !slices.Contains(h.Except, member)
+}
+
+// Stop is why the last apply did not finish a member. It has no text from a plan or a log.
+type Stop struct {
+	Cause Cause `json:"cause"`
+	// By is the component of a Dependency, the environment of After, or who froze the member.
+	By string `json:"by,omitempty"`
+	// Merges are the commits that the earlier environment must apply. Until ends the wait after that.
+	Merges []string  `json:"merges,omitempty"`
+	Until  time.Time `json:"until,omitzero"`
+	// Started is the newest commit at which the member's apply started without finishing.
+	Started string `json:"started,omitempty"`
+}
+
+// String completes a sentence that starts with the member's name.
+func (s Stop) String() string {
+	switch s.Cause {
+	case Frozen:
+		return "is frozen by " + s.By
+	case Cancelled:
+		return "was cancelled"
+	case Failed:
+		return "failed to apply"
+	case PlanFailed:
+		return "failed to plan"
+	case NotApproved, ReadChanged:
+		return "waits for an approval"
+	case After:
+		if !s.Until.IsZero() {
+			return fmt.Sprintf("applied in %s, and waits until %s", s.By, s.Until.UTC().Format("2006-01-02 15:04:05 UTC"))
+		}
+		return "waits for " + s.By + " to apply the same change"
+	case Dependency:
+		return "waits for " + s.By
+	case NotStarted:
+	}
+	return "has not started"
+}
+
+// Freeze returns the newest freeze of a member, or nil.
+func (h Holds) Freeze(member string) *Hold {
+	for i, hold := range slices.Backward(h.Holds) {
+		if hold.Cause == Frozen && hold.Has(member) {
+			return &h.Holds[i]
+		}
+	}
+	return nil
+}
+
+// Add adds a hold in place of the older ones with the same cause on its members.
+func (h *Holds) Add(hold Hold) {
+	h.Release(hold.Members, hold.Cause)
+	h.Holds = append(h.Holds, hold)
+}
+
+// Release ends the holds with some causes on members, or on all if members is empty. It reports
+// whether there was one.
+func (h *Holds) Release(members []string, causes ...Cause) (found bool) {
+	var left []Hold
+	for _, hold := range h.Holds {
+		freed := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return !hold.Has(name) })
+		if !slices.Contains(causes, hold.Cause) || len(members) > 0 && len(freed) == 0 {
+			left = append(left, hold)
+			continue
+		}
+		found = true
+		rest := slices.DeleteFunc(slices.Clone(hold.Members), func(name string) bool { return slices.Contains(freed, name) })
+		switch {
+		case len(members) == 0:
+		case len(hold.Members) == 0:
+			hold.Except = slices.Concat(hold.Except, freed)
+			left = append(left, hold)
+		case len(rest) > 0:
+			hold.Members = rest
+			left = append(left, hold)
+		}
+	}
+	h.Holds = left
+	return found
+}
+
+// HoldsPath returns the ledger path of an environment's holds.
+func HoldsPath(prefix, env string) string { return prefix + "_holds/" + envSegment(env) + ".json" }
+
+// JSON returns the holds as stored.
+func (h Holds) JSON() []byte {
+	h.Version = Version
+	return encode(h)
+}
+
+// ParseHolds reads an environment's holds.
+func ParseHolds(data []byte) (Holds, error) {
+	var h Holds
+	err := decode(data, &h)
+	if err == nil {
+		err = errors.Join(version(h.Version), named("env", h.Env))
+	}
+	for i, hold := range h.Holds {
+		field := fmt.Sprintf("holds[%d].", i)
+		err = errors.Join(err, moment(field+"timestamp", hold.Timestamp),
+			oneOf(field+"cause", string(hold.Cause), string(Frozen), string(Cancelled), string(Failed), string(ReadChanged)))
+	}
+	if err != nil {
+		return Holds{}, fmt.Errorf("reading holds: %w", err)
+	}
+	return h, nil
+}
