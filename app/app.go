@@ -20,6 +20,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -153,6 +154,8 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 		Decode: s.forges.decode, SelfID: s.forges.self, RunsDir: st.Dir, Log: s.log, Metrics: s.metrics,
 		Retention: s.config.Deliveries.Retention.Std(),
 	}
+	to := s.config.Notifications
+	j.Notifier = notify.Sender{SlackURL: string(to.SlackURL.Value()), WebhookURL: string(to.WebhookURL.Value()), WebhookSecret: to.WebhookSecret.Value(), Types: to.Events}
 	j.Reconciler = &reconciling.Reconciler{
 		Stage: st, Store: kept, Queue: j, Requests: j, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
 		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Cache: &reconciling.Cache{},

@@ -148,6 +148,15 @@ drift:
   # as 24h. 0s: never. See drift.md.
   interval: 0s
 
+notifications:
+  # Address of a Slack incoming webhook, such as file:slack-url. See notifications.md.
+  slackUrl: ""
+  # Address that receives each event as JSON, and the key of at least 16 characters that signs it.
+  webhookUrl: ""
+  webhookSecret: ""
+  # Events to send: applied, failed, waiting or drift. Empty: all.
+  events: []
+
 logs:
   # Size limit of one step's log, at least 65536. The middle of a longer log is dropped.
   maxBytes: 4194304

@@ -50,6 +50,12 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 		return err
 	}
 	r := h.reconciler(h.reconcilerJob(where, o.Gate, o.RequireReview))
+	restate := r.WatchHolds(ctx, c.site)
+	defer func() {
+		if err := restate(); err != nil {
+			h.warnf("the notes of open pull requests may not show the current holds: %v", err)
+		}
+	}()
 	for _, change := range changes {
 		err = errors.Join(err, r.JobPull(ctx, c.site, change))
 	}

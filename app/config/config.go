@@ -56,6 +56,8 @@ type Config struct {
 	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`
 	Drift    Drift    `yaml:"drift" help:"Scheduled drift checks."`
 
+	Notifications Notifications `yaml:"notifications" help:"Where to send applies, failures, waiting approvals and drift."`
+
 	SetupKey Secret `yaml:"setupKey" help:"Key of 64 hexadecimal digits that encrypts the settings saved by the setup page. Replicas must share it. Empty: generated as setup.key in the state directory."`
 
 	privateFiles []string

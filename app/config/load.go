@@ -248,6 +248,9 @@ func (c *Config) secrets(secret func(key string, s *Secret)) {
 	secret("databasePassword", &c.DBPassword)
 	secret("groupKey", &c.GroupKey)
 	secret("setupKey", &c.SetupKey)
+	secret("notifications.slackUrl", &c.Notifications.SlackURL)
+	secret("notifications.webhookUrl", &c.Notifications.WebhookURL)
+	secret("notifications.webhookSecret", &c.Notifications.WebhookSecret)
 	for _, f := range c.all() {
 		secret(f.Key+".privateKey", &f.PrivateKey)
 		secret(f.Key+".token", &f.Token)

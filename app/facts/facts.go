@@ -51,6 +51,7 @@ type extras struct {
 	Shown        gating.Shown `json:"shown"`
 	TrustChanged bool         `json:"trustChanged,omitempty"`
 	NothingDue   bool         `json:"nothingDue,omitempty"`
+	Upstream     []string     `json:"upstream,omitempty"`
 }
 
 // SavePlans stores the plans of one head in one transaction, together with what
@@ -82,7 +83,7 @@ func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p p
 	x := extras{TrustChanged: trust.Changed}
 	if p.Set != nil {
 		plan.Document = p.Set.Document.JSON()
-		x.Shown, x.NothingDue = p.Set.Shown(), p.Set.NothingDue()
+		x.Shown, x.NothingDue, x.Upstream = p.Set.Shown(), p.Set.NothingDue(), p.Set.Upstream
 	}
 	if plan.Sources, err = json.Marshal(x); err != nil {
 		return fmt.Errorf("storing what was shown: %w", err)
@@ -176,7 +177,7 @@ func keptPlan(row store.Plan) (k reconciling.Plan, err error) {
 	if err := json.Unmarshal(row.Sources, &x); err != nil {
 		return k, fmt.Errorf("sources of plan %d: %w", row.ID, err)
 	}
-	k.Shown, k.TrustChanged, k.NothingDue = x.Shown, x.TrustChanged, x.NothingDue
+	k.Shown, k.TrustChanged, k.NothingDue, k.Upstream = x.Shown, x.TrustChanged, x.NothingDue, x.Upstream
 	return k, nil
 }
 

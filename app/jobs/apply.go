@@ -89,11 +89,18 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 	if err != nil {
 		return err
 	}
+	notifyApply, err := w.notifyApply(ctx, site, done, a.asked())
+	if err != nil {
+		return err
+	}
 	err = finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
 		if err := journal.SaveTx(ctx, tx, done); err != nil {
 			return err
 		}
 		if err := clearDrift(tx); err != nil {
+			return err
+		}
+		if err := notifyApply(tx, journal.ID()); err != nil {
 			return err
 		}
 		if err := w.audit(ctx, tx, site, journal, done); err != nil {

@@ -150,7 +150,14 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		summarize(&d, *result)
 	}
 	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
+	notifyDrift, err := w.notifyDrift(ctx, site.Repo, d)
+	if err != nil {
+		return err
+	}
 	return w.DB.InTx(ctx, func(tx *sql.Tx) error {
+		if err := notifyDrift(tx); err != nil {
+			return err
+		}
 		if err := w.Facts.SaveDrift(ctx, tx, site.Repo.Key(), d); err != nil || !at.Env.ApplyOnMerge || !needsCorrection(d, last.Apply) {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -74,6 +75,7 @@ type Jobs struct {
 	Log        *slog.Logger
 	Metrics    *metrics.Metrics
 	Retention  time.Duration
+	Notifier   notify.Sender
 	// Set either Reconciler, or Stage, Settler and Commander. Open derives Reconciler or Stage.
 	Reconciler *reconciling.Reconciler
 	Stage      *usecase.Stage
@@ -125,6 +127,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &unreadWorker{Jobs: j})
 	river.AddWorker(workers, &waitingWorker{Jobs: j})
 	river.AddWorker(workers, &driftWorker{Jobs: j})
+	river.AddWorker(workers, &notifyWorker{Jobs: j})
 	config := queue.Config(j.Log)
 	config.Middleware = []rivertype.Middleware{&logged{jobs: j}}
 	config.Workers = workers
@@ -135,6 +138,7 @@ func (j *Jobs) Open(c Config) error {
 		queuePlan:   {MaxWorkers: c.Plans},
 		queueApply:  {MaxWorkers: c.Applies},
 		queueDrift:  {MaxWorkers: 1},
+		queueNotify: {MaxWorkers: 4},
 	}
 	config.PeriodicJobs = []*river.PeriodicJob{river.NewPeriodicJob(
 		river.PeriodicInterval(c.Sweep),

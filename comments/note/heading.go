@@ -15,7 +15,7 @@ import (
 func head(in Input) string {
 	r := in.Report
 	var b strings.Builder
-	fmt.Fprintf(&b, "### %s\n", heading(in))
+	fmt.Fprintf(&b, "### %s\n%s", heading(in), heldLine(in))
 	if weight := weightLine(in, false); weight != "" {
 		b.WriteString("\n" + weight)
 	}
@@ -28,7 +28,7 @@ func head(in Input) string {
 	if r.Resumed != nil && len(r.Resumed.Applied) > 0 {
 		b.WriteString("\nAn earlier attempt applied " + nameList(r.Resumed.Applied, 20) + "; only the rest ran.\n")
 	}
-	b.WriteString(errorBlocks(r))
+	b.WriteString(afterBlock(in) + errorBlocks(r))
 	if r.Status == report.PlanFailed && in.Again != "" {
 		b.WriteString("\n> " + Text(in.Again) + "\n")
 	}

@@ -192,7 +192,7 @@ func longestRun(s string, c byte) int {
 	return longest
 }
 
-var person = regexp.MustCompile(`^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,99})(?:/[A-Za-z0-9][A-Za-z0-9_.-]{0,99})?$`)
+var person = regexp.MustCompile(`^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,99})(?:/[A-Za-z0-9][A-Za-z0-9_.-]{0,99})*$`)
 
 // Mention is the one way to notify somebody: login or org/team, without "@".
 // Anything else is shown inert.

@@ -31,6 +31,9 @@ type Input struct {
 	Progress string
 	// Blocked says why a merge cannot be applied yet, in Markdown that is already inert.
 	Blocked string
+	// Held and After are about an open pull request.
+	Held  Held
+	After After
 
 	BaseBranch string
 	BaseTip    string      // the tip the head was merged into, plan stage

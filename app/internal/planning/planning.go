@@ -114,7 +114,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 		return nil, err
 	}
 	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
-	set.Warnings = append(set.Warnings, warnings...)
+	set.Warnings, set.Upstream = append(set.Warnings, warnings...), p.upstream(selection.Order())
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
 	}

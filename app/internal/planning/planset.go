@@ -36,6 +36,8 @@ type PlanSet struct {
 	// Units and DependsOn are what an apply runs, in order.
 	Units     []run.Unit          `json:"units"`
 	DependsOn map[string][]string `json:"dependsOn"`
+	// Upstream are the members outside the selection that it depends on.
+	Upstream []string `json:"-"`
 	// Positions say, by member, which steps may run at the same time.
 	Positions map[string]project.Position `json:"positions,omitempty"`
 	// Groups and Fallbacks list the groups, and why other components are in none.

@@ -54,8 +54,9 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 		return err
 	}
 	lines, err := gating.GateLines(snap, project.LedgerPrefix(p.Member), project.OpPull(change.Number, p.Member))
-	seen, now := fmt.Sprint(change.Updated.UnixNano(), len(lines)), p.Now()
-	if err != nil || s.Seen == seen && !s.mayHaveMissed(change.Updated, now) {
+	held, heldErr := reconciling.HoldsKey(snap, p.Member, p.Env)
+	seen, now := fmt.Sprint(change.Updated.UnixNano(), len(lines))+held, p.Now()
+	if err := errors.Join(err, heldErr); err != nil || s.Seen == seen && !s.mayHaveMissed(change.Updated, now) {
 		return err
 	}
 	job := p.Job

@@ -40,6 +40,9 @@ func (r *Reconciler) PlanResult(ctx context.Context, client *repository.Client, 
 			r.Job.logf("warning: the note does not name the authors: %v", err)
 		}
 	}
+	if err := addOutlook(ctx, client, number, policy.Env, plan, nil, &in); err != nil {
+		r.Job.logf("warning: the note does not say what blocks this change: %v", err)
+	}
 	return JobResult{in, planView(at, policy, plan, in)}
 }
 
@@ -55,18 +58,23 @@ func (r *Reconciler) Publish(ctx context.Context, client *repository.Client, pul
 	in, heads := result.Note, []string{result.Note.Report.Head}
 	var errs []error
 	for _, number := range pulls {
+		var change engine.Change
 		if in.Report.Stage == report.Apply {
-			change, err := client.Forge.Change(ctx, client.Repo, number)
-			if err != nil {
+			var err error
+			if change, err = client.Forge.Change(ctx, client.Repo, number); err != nil {
 				errs = append(errs, fmt.Errorf("pull request #%d cannot be read: %w", number, err))
 				continue
 			}
 			heads = lists.Union(heads, []string{change.Head})
 		}
 		errs = append(errs, r.Poster.Note(ctx, client, number, in.Marker, in), r.retireOthers(ctx, client, number, in.Marker, "A job with another account has written a new note."))
+		errs = append(errs, r.callPeople(ctx, client, change, result.view))
 	}
 	for _, sha := range heads {
 		errs = append(errs, r.setStatus(ctx, client, sha, result.view.at, result.view.statuses[0], in.RunURL))
+	}
+	if in.Report.Stage == report.Apply {
+		errs = append(errs, r.restateOpen(ctx, client))
 	}
 	for _, err := range slices.DeleteFunc(errs, func(err error) bool { return err == nil }) {
 		r.Job.logf("warning: %v", err)
@@ -118,9 +126,15 @@ func (r *Reconciler) readApproval(ctx context.Context, client *repository.Client
 	return v.Open && v.Basis.Head == change.Head, nil
 }
 
-// restate updates the approval in a job's note and status.
+// restate updates the approval in a job's note and status, and what blocks its roots.
 func (r *Reconciler) restate(ctx context.Context, client *repository.Client, change engine.Change, b repository.Bound, at place) error {
-	if lines, err := gateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member)); err != nil || len(lines) == 0 {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	lines, linesErr := gateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member))
+	held, err := heldAt(snap, at)
+	if err := errors.Join(linesErr, err); err != nil || len(lines) == 0 && !everHeld(held) {
 		return err
 	}
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
@@ -137,29 +151,39 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
 		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
 	}})
-	in.Report.Sources = shown.Sources
-	known, err := r.readApproval(ctx, client, change, policy, &in)
-	body := note.Restate(posted.Body, in)
-	if !known || body == posted.Body {
-		return err
+	in.Report.Sources, in.Held = shown.Sources, held
+	body := posted.Body
+	if len(lines) > 0 {
+		if body, err = r.restateApproval(ctx, client, change, policy, at, in, body); err != nil {
+			return err
+		}
 	}
-	// The status goes first, because an unchanged note is what makes the next read try again.
+	if body = note.RestateHeld(body, in); body != posted.Body {
+		_, err = client.Forge.EditNote(ctx, client.Repo, change.Number, posted.Ref.ID, body)
+	}
+	return err
+}
+
+// restateApproval returns a note with the current approval. It sets the status first, because an
+// unchanged note is what makes the next read try again.
+func (r *Reconciler) restateApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, at place, in note.Input, posted string) (string, error) {
+	known, err := r.readApproval(ctx, client, change, policy, &in)
+	body := note.Restate(posted, in)
+	if !known || body == posted {
+		return posted, err
+	}
 	name := note.Context(at.Context(project.StagePlan))
 	s, err := client.Forge.Status(ctx, client.Repo, change.Head, name)
 	if err != nil && !errors.Is(err, forges.ErrNotFound) {
-		return err
+		return "", err
 	}
-	s.Context, s.State, s.Description = name, forges.StatusSuccess, "planned: plan "+shown.Digest.Short()+" is approved"
+	s.Context, s.State, s.Description = name, forges.StatusSuccess, "planned: plan "+in.Report.Digest.Short()+" is approved"
 	if in.Report.Approval.Status != report.Approved {
-		if s.Description = "waits for approval of plan " + shown.Digest.Short(); at.Env.BlockMerge {
+		if s.Description = "waits for approval of plan " + in.Report.Digest.Short(); at.Env.BlockMerge {
 			s.State = forges.StatusPending
 		}
 	}
-	if err := client.Forge.SetStatus(ctx, client.Repo, change.Head, s); err != nil {
-		return err
-	}
-	_, err = client.Forge.EditNote(ctx, client.Repo, change.Number, posted.Ref.ID, body)
-	return err
+	return body, client.Forge.SetStatus(ctx, client.Repo, change.Head, s)
 }
 
 // updateJobNote is restate for a server, whose environment may have just moved to CI.

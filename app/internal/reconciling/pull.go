@@ -102,6 +102,9 @@ func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, c
 		if err == nil {
 			err = r.addAge(ctx, snap, plan.question(client, change, policy, nil), plan, tip, &in)
 		}
+		if err == nil {
+			err = addOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in)
+		}
 		if errs = append(errs, err); err == nil {
 			views = append(views, planView(at, policy, plan, in).withReplanHint(change))
 		}

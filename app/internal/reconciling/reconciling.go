@@ -57,6 +57,8 @@ type Plan struct {
 	TrustChanged bool
 	// NothingDue reports that every member is planned and has nothing to apply.
 	NothingDue bool
+	// Upstream are the members outside the plan that it depends on.
+	Upstream []string
 }
 
 func (p Plan) question(client *repository.Client, change engine.Change, policy gating.Policy, who *repository.Approvers) recording.PullQuestion {

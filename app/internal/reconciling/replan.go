@@ -74,7 +74,7 @@ func (r *Reconciler) replan(ctx context.Context, client *repository.Client, chan
 	return queue.QueueReplan(ctx, client.Repo, change, views[i].plan.ID)
 }
 
-// raiseOpenPulls reconciles the pull requests into a branch once for each new tip and each apply.
+// raiseOpenPulls reconciles the pull requests into a branch once for each new tip, apply and change of the holds.
 func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
 	target, state := "open-pulls:"+branch, tip
 	for _, at := range places {
@@ -82,6 +82,10 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 			return err
 		} else if applied != nil {
 			state += " " + applied.Commit
+		}
+		held, err := HoldsKey(snap, at.Member, at.Env.Name)
+		if state += held; err != nil {
+			return err
 		}
 	}
 	if last, _, err := r.Poster.Posts.Post(ctx, client.Repo, target); err != nil || last.Hash == state {

@@ -106,6 +106,8 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 	}}
 	if v.note.Report.Message = run.message(retry); run.Status == RunRunning {
 		v.note.Progress = v.statuses[0].description
+	} else {
+		v.ended = a
 	}
 	return v
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -29,9 +30,10 @@ type view struct {
 	policy   gating.Policy
 	plan     Plan // zero without one
 	runID    int64
-	done     bool // nothing more will happen here
-	former   bool // the pull request no longer concerns this place
-	unlinked bool // its merge is recorded as a direct push
+	ended    *applying.Apply // the apply that it shows, once that has ended
+	done     bool            // nothing more will happen here
+	former   bool            // the pull request no longer concerns this place
+	unlinked bool            // its merge is recorded as a direct push
 }
 
 type status struct{ stage, state, description string }
@@ -140,7 +142,7 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 		_, noteErr = r.showNote(ctx, client, change, v, &rejected)
 	}
 	if noteErr == nil {
-		noteErr = r.callApprover(ctx, client, change.Number, v.note)
+		noteErr = errors.Join(r.callApprover(ctx, client, change.Number, v.note), r.callPeople(ctx, client, change, v))
 	}
 	return errors.Join(statusErr, noteErr)
 }
@@ -181,11 +183,11 @@ func (r *Reconciler) setStatus(ctx context.Context, client *repository.Client, s
 	return r.Poster.Status(ctx, client, sha, forges.Status{Context: at.Context(s.stage), State: forges.StatusState(s.state), Description: s.description, TargetURL: url})
 }
 
-// callApprover mentions an environment's only approver once for each plan, because editing the note notifies nobody.
+// callApprover mentions an environment's only approver once for each plan of a pull request, because editing the note notifies nobody.
 func (r *Reconciler) callApprover(ctx context.Context, client *repository.Client, number int, in note.Input) error {
 	line, _ := note.AskedLine(in)
 	who, ok := onlyApprover(client.Repo.Instance, in)
-	if !ok || line.Digest.IsZero() {
+	if !ok || line.Digest.IsZero() || in.Report.Stage != report.Plan {
 		return nil
 	}
 	marker := fmt.Sprintf("%scall:%s:%s:%s:%s -->", repository.CommentMarker, line.Op, line.Gate, in.Report.Env, line.Digest.Hex())
@@ -212,6 +214,9 @@ func (r *Reconciler) logURL(subject steplog.Subject) string {
 	}
 	return r.Pages + subject.Path()
 }
+
+// RunURL returns the address of a run's page.
+func (r *Reconciler) RunURL(id int64) string { return r.pageURL("runs", id) }
 
 func (r *Reconciler) pageURL(kind string, id int64) string {
 	if r.Pages == "" || id == 0 {

@@ -25,8 +25,8 @@ var hosts = map[string]func(*world) func(event, *forgetest.Pull){"server": serve
 func server(w *world) func(event, *forgetest.Pull) {
 	dir := w.t.TempDir()
 	settings := fmt.Sprintf(`{listen: "127.0.0.1:0", externalUrl: "http://chant.test", stateDir: %q, terraform: %q, writablePaths: [%q],
-		isolation: none, sweepInterval: 24h, repositories: [%q], github: {token: %q, webUrl: %q, apiUrl: %q, webhookSecrets: [secret]}}`,
-		filepath.Join(dir, "state"), w.terraform, w.dir, strings.TrimPrefix(w.forge.URL(), "http://")+"/acme/infra", w.token, w.forge.URL(), strings.TrimSuffix(w.forge.APIURL(), "/"))
+		isolation: none, sweepInterval: 24h, repositories: [%q], github: {token: %q, webUrl: %q, apiUrl: %q, webhookSecrets: [secret]}, %s}`,
+		filepath.Join(dir, "state"), w.terraform, w.dir, strings.TrimPrefix(w.forge.URL(), "http://")+"/acme/infra", w.token, w.forge.URL(), strings.TrimSuffix(w.forge.APIURL(), "/"), w.settings)
 	file := filepath.Join(dir, "chant.yaml")
 	w.check(os.WriteFile(file, []byte(settings), 0o600))
 	log := slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))

@@ -26,6 +26,8 @@ type world struct {
 	repo  *forgetest.Repo
 	// dir has the states, and terraform is the stand-in.
 	dir, terraform, token string
+	// settings are further ones for the server, in YAML's flow style.
+	settings string
 	// react does what the host does after an event.
 	react func(event, *forgetest.Pull)
 }

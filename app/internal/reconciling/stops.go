@@ -1,0 +1,222 @@
+package reconciling
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Reasons says by root why an apply needs a person. The key "" is the apply as a whole. A reason names
+// no commit or digest, so it stays the same while a root is stuck.
+type Reasons map[string]string
+
+// The reasons that are failures. Any other names the gate that waits.
+const (
+	applyFailed = "(failed)"
+	planFailed  = "(plan failed)"
+)
+
+// ReasonsOf returns the reasons of an apply that has ended. One that was cancelled or starts again has none.
+func ReasonsOf(a *applying.Apply) Reasons {
+	reasons, rep := Reasons{}, a.Report
+	if a.Fresh || a.Cancelled != "" {
+		return reasons
+	}
+	for at, pass := range a.AllWaiting() {
+		if project.IsRootGate(a.Policy.Env.Gate, at.Gate) {
+			continue
+		}
+		gate, roots := at.Gate, slices.Collect(maps.Keys(pass.Set.Members))
+		if gate == a.Policy.Env.Gate && len(uncovered(rep)) > 0 {
+			roots = lists.Among(roots, uncovered(rep))
+		}
+		if rep.Refusal == report.PlanChanged { // its approver may think that the job is done
+			gate += " again"
+		}
+		for _, root := range roots {
+			reasons[root] = gate
+		}
+	}
+	for _, m := range rep.Members {
+		switch m.Status {
+		case report.MemberFailed:
+			reasons[m.Member] = applyFailed
+		case report.MemberPlanFailed:
+			reasons[m.Member] = planFailed
+		}
+	}
+	if failed, _ := reasons.Split(); len(failed) == 0 && rep.Status == report.Failed {
+		reasons[""] = applyFailed
+	} else if len(failed) == 0 && rep.Status == report.PlanFailed {
+		reasons[""] = planFailed
+	}
+	return reasons
+}
+
+func uncovered(rep report.Report) (roots []string) {
+	if rep.Green != nil {
+		for _, c := range rep.Green.Cover {
+			if c.Status == report.Uncovered {
+				roots = append(roots, c.Member)
+			}
+		}
+	}
+	return roots
+}
+
+// Split returns the roots that failed and those that wait for an approval, sorted.
+func (rs Reasons) Split() (failed, waiting []string) {
+	for _, root := range slices.Sorted(maps.Keys(rs)) {
+		if rs[root] == applyFailed || rs[root] == planFailed {
+			failed = append(failed, root)
+		} else {
+			waiting = append(waiting, root)
+		}
+	}
+	return failed, waiting
+}
+
+// Since returns the reasons that earlier does not have.
+func (rs Reasons) Since(earlier Reasons) Reasons {
+	fresh := maps.Clone(rs)
+	maps.DeleteFunc(fresh, func(root, reason string) bool { return earlier[root] == reason })
+	return fresh
+}
+
+// PullsOf returns the pull requests that a root's part of an apply comes from: those that changed it, or
+// else those that changed what it depends on. applied reports whether the root has a merge already.
+func PullsOf(a *applying.Apply, root string, applied func(commit string) bool) (numbers []int) {
+	merges := slices.DeleteFunc(slices.Clone(a.Merges), func(m record.Merge) bool { return m.Status == string(report.Nothing) || applied(m.Commit) })
+	var upstream []string // components
+	if a.Set != nil && a.Set.Members[root] != nil {
+		upstream = []string{a.Set.Members[root].Component}
+	}
+	for i := 0; i < len(upstream); i++ {
+		upstream = lists.Union(upstream, a.Set.DependsOn[upstream[i]])
+	}
+	for _, concerns := range []func(record.Merge) bool{
+		func(m record.Merge) bool { return slices.Contains(m.Changed, root) },
+		func(m record.Merge) bool {
+			return m.Sources[root] != "" || slices.ContainsFunc(a.Report.Members, func(of report.Member) bool {
+				return slices.Contains(upstream, of.Component) && slices.Contains(m.Changed, of.Member)
+			})
+		},
+		func(m record.Merge) bool { return len(m.Changed) == 0 }, // not known
+		func(record.Merge) bool { return root == "" },
+	} {
+		for _, m := range merges {
+			if m.PR != nil && concerns(m) {
+				numbers = append(numbers, *m.PR)
+			}
+		}
+		if slices.ContainsFunc(merges, concerns) {
+			break
+		}
+	}
+	return numbers
+}
+
+// reasonsOn returns the reasons that concern a pull request.
+func reasonsOn(ctx context.Context, client *repository.Client, a *applying.Apply, number int) (Reasons, error) {
+	reasons := ReasonsOf(a)
+	if len(reasons) == 0 {
+		return nil, nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	roots, err := repository.ReadRoots(snap, a.Prefix, a.Report.Env)
+	var line []string
+	if err == nil && len(roots.Ahead) > 0 {
+		_, commits, historyErr := client.History(ctx, a.Branch)
+		line, err = repository.SHAs(commits), historyErr
+	}
+	maps.DeleteFunc(reasons, func(root, _ string) bool {
+		return !slices.Contains(PullsOf(a, root, func(commit string) bool { return roots.Has(root, commit, line) }), number)
+	})
+	return reasons, err
+}
+
+// callPeople posts a comment if an apply needs a person for a new reason, because editing the note notifies
+// nobody. The markers of these comments say what was told, so that every host agrees without a database.
+func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, change engine.Change, v view) error {
+	if v.ended == nil {
+		return nil
+	}
+	reasons, err := reasonsOn(ctx, client, v.ended, change.Number)
+	if err != nil || len(reasons) == 0 {
+		return err
+	}
+	prefix := fmt.Sprintf("%sstopped:%d:%s:%s ", repository.CommentMarker, change.Number, v.at.Env.Name, v.at.Member)
+	if cached, err := posting.Load[Reasons](ctx, r.Poster.Posts, client.Repo, prefix); err != nil || maps.Equal(cached, reasons) {
+		return err
+	}
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
+	if err != nil {
+		return err
+	}
+	calls, err := recording.TrustedWith(ctx, client, comments, prefix)
+	if err != nil {
+		return err
+	}
+	told := map[string]string{}
+	for _, c := range calls {
+		marker, _, _ := strings.Cut(c.Body, "\n")
+		for word := range strings.FieldsSeq(marker) {
+			root, reason, _ := strings.Cut(word, "=")
+			told[root] = reason
+		}
+	}
+	marker, fresh := fmt.Sprint(prefix, len(calls)+1), Reasons{}
+	for _, name := range slices.Sorted(maps.Keys(reasons)) {
+		if root, reason := posting.Hash(name)[:8], posting.Hash(reasons[name])[:4]; told[root] != reason {
+			marker, fresh[name] = marker+" "+root+"="+reason, reasons[name]
+		}
+	}
+	if len(fresh) > 0 {
+		posted, err := recording.NoteAmong(ctx, client, comments, v.at.Env.Name, v.at.Member)
+		if err == nil {
+			err = r.Poster.Once(ctx, client, change.Number, marker+" -->", note.Stopped(v.note, v.stops(fresh), responsible(change), posted.URL))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, prefix, reasons)
+}
+
+// stops groups roots by what has to be done about them.
+func (v view) stops(reasons Reasons) (stops []note.Stop) {
+	failed, waiting := reasons.Split()
+	for _, reason := range []string{applyFailed, planFailed} {
+		if roots := slices.DeleteFunc(slices.Clone(failed), func(root string) bool { return reasons[root] != reason }); len(roots) > 0 {
+			stops = append(stops, note.Stop{Roots: lists.Without(roots, []string{""}), Failed: true, InPlan: reason == planFailed})
+		}
+	}
+	if len(waiting) > 0 {
+		stops = append(stops, note.Stop{Roots: waiting, Ask: v.note.Ask})
+	}
+	return stops
+}
+
+// responsible is the author, or who merged the pull request of a bot.
+func responsible(change engine.Change) string {
+	if change.Author.Bot && change.MergedBy.Login != "" {
+		return change.MergedBy.Login
+	}
+	return change.Author.Login
+}

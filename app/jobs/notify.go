@@ -1,0 +1,142 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/notify"
+	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// queueNotify has its own workers, so that a destination that hangs delays no other kind of job.
+const queueNotify = "notify"
+
+// notifyArgs delivers one event to one destination.
+type notifyArgs struct {
+	To    notify.Channel `json:"to"`
+	Event notify.Event   `json:"event"`
+}
+
+// Kind implements river.JobArgs.
+func (notifyArgs) Kind() string { return "notify" }
+
+// InsertOpts implements river.JobArgsWithInsertOpts. The tries last about a day.
+func (notifyArgs) InsertOpts() river.InsertOpts {
+	return river.InsertOpts{Queue: queueNotify, MaxAttempts: 36}
+}
+
+type notifyWorker struct {
+	river.WorkerDefaults[notifyArgs]
+	*Jobs
+}
+
+// Timeout implements river.Worker.
+func (*notifyWorker) Timeout(*river.Job[notifyArgs]) time.Duration { return 10 * time.Second }
+
+// NextRetry implements river.Worker.
+func (*notifyWorker) NextRetry(job *river.Job[notifyArgs]) time.Time {
+	return time.Now().Add(min(time.Second<<(job.Attempt-1), time.Hour))
+}
+
+// Work sends to the address that is configured now, so that correcting it delivers the queued events.
+func (w *notifyWorker) Work(ctx context.Context, job *river.Job[notifyArgs]) error {
+	a := job.Args
+	if !slices.Contains(w.Notifier.Channels(a.Event.Type), a.To) {
+		w.Log.WarnContext(ctx, "a notification is dropped, because it is no longer configured", "to", a.To, "event", a.Event.Type)
+		return nil
+	}
+	return w.Notifier.Send(ctx, a.To, a.Event, w.Stage.Now())
+}
+
+// notifyTx queues an event in the transaction that stores what it is about.
+func (j *Jobs) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e notify.Event) error {
+	e.ID, e.Time, e.Repository = j.Stage.NewID(), j.Stage.Now().UTC().Truncate(time.Second), repo.Instance.Host+"/"+repo.FullName()
+	for _, to := range j.Notifier.Channels(e.Type) {
+		if _, err := j.client.InsertTx(ctx, tx, notifyArgs{To: to, Event: e}, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// notifyDrift returns a write that queues an event if a check has found a root that the stored one lacks.
+func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift) (func(*sql.Tx) error, error) {
+	checks, err := j.Facts.Drift(ctx, repo.Key())
+	fresh := d.Roots
+	for _, last := range checks {
+		if last.Env == d.Env && last.Member == d.Member {
+			fresh = lists.Without(fresh, last.Roots)
+		}
+	}
+	return func(tx *sql.Tx) error {
+		if len(fresh) == 0 {
+			return nil
+		}
+		return j.notifyTx(ctx, tx, repo, notify.Event{Type: notify.Drift, Env: d.Env, Member: d.Member, Commit: d.Commit, Roots: d.Roots, URL: j.Reconciler.Pages + "/"})
+	}, err
+}
+
+// notifyApply returns a write that queues the events of an apply. A root that is stuck for the same reason
+// as before has none, unless a person asked for the apply.
+func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *applying.Apply, asked bool) (func(tx *sql.Tx, runID int64) error, error) {
+	rep := a.Report
+	if rep.Status == report.Planned || j.Notifier.SlackURL+j.Notifier.WebhookURL == "" {
+		return func(*sql.Tx, int64) error { return nil }, nil
+	}
+	target, reasons := "notified:"+rep.Env+":"+a.Member, reconciling.ReasonsOf(a)
+	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, target)
+	if err != nil {
+		return nil, err
+	}
+	failed, waiting := reasons.Since(told).Split()
+	if asked {
+		failed, _ = reasons.Split()
+	}
+	stored, err := json.Marshal(reasons)
+	return func(tx *sql.Tx, runID int64) error {
+		for _, e := range []notify.Event{{Type: notify.Applied, Roots: appliedRoots(rep)}, {Type: notify.Failed, Roots: failed}, {Type: notify.Waiting, Roots: waiting}} {
+			if len(e.Roots) == 0 {
+				continue
+			}
+			for _, root := range e.Roots {
+				e.PullRequests = append(e.PullRequests, reconciling.PullsOf(a, root, func(string) bool { return false })...)
+			}
+			slices.Sort(e.PullRequests)
+			e.Roots, e.PullRequests = lists.Without(e.Roots, []string{""}), slices.Compact(e.PullRequests)
+			e.Env, e.Member, e.Commit, e.Correction, e.URL = rep.Env, a.Member, rep.Head, a.Correction != nil, j.Reconciler.RunURL(runID)
+			if err := j.notifyTx(ctx, tx, site.Repo, e); err != nil {
+				return err
+			}
+		}
+		if a.Fresh { // the next run says what is stuck
+			return nil
+		}
+		return j.Facts.Said.Put(ctx, tx, site.Repo.Key(), target, store.Post{Hash: string(stored), PostedAt: j.Stage.Now()})
+	}, err
+}
+
+// appliedRoots returns the roots that a run changed.
+func appliedRoots(rep report.Report) (roots []string) {
+	for _, m := range rep.Members {
+		earlier := rep.Resumed != nil && slices.Contains(rep.Resumed.Applied, m.Component)
+		_, later := rep.LaterOf(m)
+		unchanged := !later && rep.Green != nil && slices.ContainsFunc(rep.Green.Cover, func(c report.Cover) bool { return c.Member == m.Member && c.Status == report.NothingDue })
+		if m.Status == report.MemberApplied && !earlier && !unchanged {
+			roots = append(roots, m.Member)
+		}
+	}
+	return roots
+}

@@ -1,0 +1,136 @@
+package note
+
+import (
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Held is what would stop an open pull request's roots after the merge.
+type Held struct {
+	Holds record.Holds
+	// Roots are those that the pull request changes, and those that they depend on.
+	Roots []string
+	// ByRoot is false if any stopped root blocks all.
+	ByRoot bool
+}
+
+const (
+	heldStart   = "\n**Blocked:** "
+	rootsPrefix = "<!-- chant-roots "
+	// allRoots stands for a list that would take too much of a note.
+	allRoots = "*"
+)
+
+func (h Held) has(root string) bool {
+	return slices.Contains(h.Roots, root) || slices.Contains(h.Roots, allRoots)
+}
+
+// heldLine is one line, directly below the heading, so that RestateHeld finds it without marks.
+func heldLine(in Input) string {
+	h := in.Held
+	if len(h.Roots) == 0 {
+		return ""
+	}
+	parts, then := in.freezes(), "This change waits after the merge."
+	var stopped tally
+	for _, root := range slices.Sorted(maps.Keys(h.Holds.Stopped)) {
+		stop, freeze := h.Holds.Stopped[root], h.Holds.Freeze(root)
+		switch {
+		case h.ByRoot && !h.has(root):
+		case freeze != nil && !h.has(root):
+			stopped.add(in.frozenBy(*freeze), root)
+		case freeze != nil, stop.Cause == record.Frozen: // listed above, or ended since the apply
+		case stop.Cause != record.NotStarted || h.ByRoot:
+			stopped.add(in.stopWords(stop), root)
+		}
+	}
+	for _, words := range stopped.words {
+		parts, then = append(parts, subjects(stopped.names[words])+words), "Unless this change resolves that, it waits after the merge."
+	}
+	const shown = 8
+	if rest := len(parts) - shown; rest > 0 {
+		parts = append(parts[:shown], fmt.Sprintf("and %d more", rest))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return heldStart + strings.Join(parts, "; ") + ". " + then + "\n"
+}
+
+// subjects starts a clause whose verb is singular.
+func subjects(roots []string) string {
+	if len(roots) > 1 {
+		return "each of " + nameList(roots, 5) + " "
+	}
+	return nameList(roots, 1) + " "
+}
+
+func (in Input) freezes() (parts []string) {
+	h := in.Held
+	for i, hold := range h.Holds.Holds {
+		roots := slices.DeleteFunc(slices.Concat(hold.Members, h.Roots), func(root string) bool {
+			return !h.has(root) || h.Holds.Freeze(root) != &h.Holds.Holds[i]
+		})
+		if slices.Sort(roots); len(roots) == 0 {
+			continue
+		}
+		if len(hold.Members) == 0 {
+			roots = []string{in.Report.Env}
+		}
+		parts = append(parts, subjects(slices.Compact(roots))+in.frozenBy(hold))
+	}
+	return parts
+}
+
+func (in Input) frozenBy(hold record.Hold) string {
+	words := in.stopWords(record.Stop{Cause: record.Frozen, By: hold.By})
+	if hold.Reason != "" {
+		words += " (" + Inline(hold.Reason) + ")"
+	}
+	return words
+}
+
+// stopWords is record.Stop.String with inert names.
+func (in Input) stopWords(s record.Stop) string {
+	if s.Cause == record.Frozen {
+		s.By = people(in.here([]string{s.By}))[0]
+	}
+	s.By = Inline(s.By)
+	return s.String()
+}
+
+// rootsLine lets a later job, which does not have the plan, update what blocks it.
+func (h Held) rootsLine() string {
+	const longest = 4000
+	names := strings.Join(h.Roots, "\n")
+	if len(names) > longest {
+		names = allRoots
+	}
+	return rootsPrefix + base64.StdEncoding.EncodeToString([]byte(names)) + " -->"
+}
+
+// RestateHeld returns a job's plan note with the holds in in.Held, whose roots it reads from the note.
+// Any other note is unchanged.
+func RestateHeld(body string, in Input) string {
+	text := strings.ReplaceAll(body, "\r\n", "\n")
+	hidden, rest, _ := strings.Cut(text, "\n### ")
+	_, encoded, marked := strings.Cut(hidden, "\n"+rootsPrefix)
+	names, err := base64.StdEncoding.DecodeString(strings.TrimSuffix(encoded, " -->"))
+	if !marked || err != nil {
+		return body
+	}
+	title, rest, _ := strings.Cut(rest, "\n")
+	if old, found := strings.CutPrefix(rest, heldStart); found {
+		_, rest, _ = strings.Cut(old, "\n")
+	}
+	in.Held.Roots = strings.Split(string(names), "\n")
+	if restated := hidden + "\n### " + title + "\n" + heldLine(in) + rest; restated != text {
+		return restated
+	}
+	return body
+}
