@@ -145,17 +145,24 @@ func TestATagThatAnybodyCanPushOpensNothing(t *testing.T) {
 	w.holds("app", "three")
 }
 
-// settledBranch waits until everything that was raised so far was settled and
-// nothing is queued: then what was to happen has happened.
+// settledBranch waits until the forge has nothing to deliver and the server has nothing to do. Each
+// gives the other work, so the server must be idle between two equal counts of deliveries.
 func (w *world) settledBranch() {
 	w.t.Helper()
-	if err := w.Forge.Quiesce(w.ctx); err != nil {
-		w.t.Fatal(err)
+	delivered := func() int {
+		if err := w.Forge.Quiesce(w.ctx); err != nil {
+			w.t.Fatal(err)
+		}
+		return len(w.Forge.Deliveries())
 	}
 	// The first sweep is queued a moment after the server starts.
 	w.await("the first sweep", func() bool { return w.count(`SELECT count(*) FROM river_job WHERE kind = 'sweep'`) > 0 })
 	w.await("the server to have nothing left to do", func() bool {
-		return w.count(`SELECT count(*) FROM river_job WHERE state IN ('available','pending','retryable','running','scheduled')`) == 0
+		before := delivered()
+		// One query, because a transaction turns a pending delivery into a job.
+		work := w.count(`SELECT (SELECT count(*) FROM deliveries WHERE state = 'pending') +
+			(SELECT count(*) FROM river_job WHERE state IN ('available','pending','retryable','running','scheduled'))`)
+		return work == 0 && delivered() == before
 	})
 }
 
