@@ -33,6 +33,8 @@ type commands struct {
 	Approve    approveCmd    `cmd:"" help:"Approve exactly one plan at a gate."`
 	Revoke     revokeCmd     `cmd:"" help:"Revoke all existing approvals at a gate."`
 	Cancel     cancelCmd     `cmd:"" help:"Cancel a queued or running plan or apply on the server."`
+	Freeze     freezeCmd     `cmd:"" help:"Stop the applies of an environment or some of its roots, on every host."`
+	Unfreeze   unfreezeCmd   `cmd:"" help:"End a freeze."`
 	Unlock     unlockCmd     `cmd:"" help:"Unlock roots after an interrupted apply whose state cannot be recovered."`
 	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
 	Drift      driftCmd      `cmd:"" help:"Plan the last applied commit to find changes made outside chant."`

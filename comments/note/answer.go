@@ -70,6 +70,8 @@ func Help(app string) string {
 		"chant apply                                        resume a waiting or failed apply",
 		"chant cancel                                       stop the queued or running plan or apply",
 		"chant explain [<member>]                           explain the current status",
+		"chant freeze <env> [<root>...] --reason <text>     stop applies (approvers, administrators)",
+		"chant unfreeze <env> [<root>...]                   resume them",
 		"chant unlock                                       release a stale lease (administrators)",
 		"chant unlock <name>                                unlock roots after an interrupted apply (administrators)",
 		"chant help                                         this list",

@@ -58,6 +58,8 @@ const (
 	NotShown         Kind = "not-shown"         // written before the note showed the plan
 	SeveralNotes     Kind = "several-notes"     // one environment has the notes in Names
 	OtherHead        Kind = "other-head"        // a plan of a commit that is not the head
+	NotDone          Kind = "not-done"          // see Detail
+	EnvBusy          Kind = "env-busy"          // a repair needs the lease, which Holder has
 	Internal         Kind = "internal"          // an error of ours; Ref finds it in the log
 )
 
@@ -95,7 +97,7 @@ func Refusal(r Refused) string {
 	what, next := r.explain()
 	var b strings.Builder
 	b.WriteString(what)
-	if r.Detail != "" {
+	if r.Detail != "" && r.Kind != NotDone {
 		b.WriteString(" It says: " + shortenText(r.Detail, 600))
 		if !strings.HasSuffix(b.String(), ".") {
 			b.WriteString(".")
@@ -269,6 +271,10 @@ func (r Refused) explainPerson() (what, next string) {
 // explainSystem: refusals that come from the state of things.
 func (r Refused) explainSystem() (what, next string) {
 	switch r.Kind {
+	case NotDone:
+		return "Not done: " + shortenText(r.Detail, 3000) + ".", ""
+	case EnvBusy:
+		return "Not done: an apply holds the lease, " + Inline(r.Holder) + ".", "Comment again when it has ended. If its holder has died, an administrator can comment " + Inline("chant unlock") + "."
 	case LeaseHeld:
 		s := "Not started: another apply holds the lease, " + Inline(r.Holder)
 		if !r.Since.IsZero() {

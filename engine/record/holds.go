@@ -13,6 +13,8 @@ type Holds struct {
 	Env     string `json:"env"`
 	// Holds are oldest first.
 	Holds []Hold `json:"holds,omitempty"`
+	// Acts are the newest freezes and unfreezes, oldest first.
+	Acts []FreezeAct `json:"acts,omitempty"`
 	// Stopped has the members that the last apply did not finish. Commit is that apply's commit, and
 	// Approvals counts the approvals that it read.
 	Stopped   map[string]Stop `json:"stopped,omitempty"`

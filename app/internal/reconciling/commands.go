@@ -39,6 +39,8 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 		return q.as(ctx, reconcile.Writer, q.apply)
 	case command.Cancel:
 		return q.as(ctx, reconcile.Writer, q.cancel)
+	case command.Freeze, command.Unfreeze:
+		return q.as(ctx, reconcile.Writer, q.inEnv(q.freeze))
 	case command.Unlock:
 		return q.as(ctx, reconcile.Administrator, q.unlock)
 	}

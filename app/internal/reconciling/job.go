@@ -29,6 +29,8 @@ type Job struct {
 	// Polled is set for a stage that a poller runs. Requested is the head that a comment asked it to plan.
 	Polled    bool
 	Requested string
+	// Unfroze is set once the job has run an unfreeze, which can make an apply due from any pull request.
+	Unfroze bool
 	// Progress receives log lines. It may be nil.
 	Progress func(line string)
 
@@ -72,15 +74,22 @@ func (r *Reconciler) jobPlace(ctx context.Context, client *repository.Client) (r
 }
 
 // JobPull runs the new commands on a pull request, and updates the note of an open one. Once a
-// merged one is green, JobGreen reads it.
+// merged one is green, JobGreen reads its commands, except those about an environment.
 func (r *Reconciler) JobPull(ctx context.Context, client *repository.Client, change engine.Change) error {
-	if change.BaseBranch != r.Job.Branch || change.State == engine.Closed {
+	if change.BaseBranch != r.Job.Branch {
 		return nil
 	}
+	over := change.State == engine.Closed
 	if change.State == engine.Merged {
-		if t, err := r.jobTarget(ctx, client); err != nil || t.Commit != "" && t.Refusal == "" && applying.Includes(t, change.MergeCommit) {
+		t, err := r.jobTarget(ctx, client)
+		if err != nil {
 			return err
 		}
+		over = t.Commit != "" && t.Refusal == "" && applying.Includes(t, change.MergeCommit)
+	}
+	if over {
+		comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
+		return thread{Reconciler: r, client: client, change: change, comments: comments, onlyEnv: true}.read(ctx, err)
 	}
 	if err := r.readPull(ctx, client, change, nil); err != nil || change.State != engine.Open {
 		return err

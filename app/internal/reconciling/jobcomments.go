@@ -33,11 +33,13 @@ type thread struct {
 	comments []forges.Comment
 	// greenOps are the ops of the unapplied commits, once the merge is green.
 	greenOps []string
+	// onlyEnv limits it to the commands about an environment.
+	onlyEnv bool
 }
 
 func (r *Reconciler) readPull(ctx context.Context, client *repository.Client, change engine.Change, greenOps []string) error {
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
-	return thread{r, client, change, comments, greenOps}.read(ctx, err)
+	return thread{r, client, change, comments, greenOps, false}.read(ctx, err)
 }
 
 // readGreen reads the comments on the pull requests of a green commit, on the commit, and on earlier
@@ -76,7 +78,7 @@ func (r *Reconciler) readGreen(ctx context.Context, client *repository.Client, t
 	}
 	for _, commit := range commits {
 		comments, err := client.Forge.CommitComments(ctx, client.Repo, commit)
-		if err := (thread{r, client, engine.Change{}, comments, ops}).read(ctx, err); err != nil {
+		if err := (thread{r, client, engine.Change{}, comments, ops, false}).read(ctx, err); err != nil {
 			return err
 		}
 	}
@@ -172,6 +174,8 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 	own := q.places[0].Env
 	hasGate := func(at place) bool { return cmd.Gate != "" && at.Env.Gate == project.BaseGate(cmd.Gate) }
 	switch {
+	case t.onlyEnv && !aboutEnv(cmd) && cmd.Verb != "":
+		return false
 	case own.InCI() && cmd.Verb != command.Revoke: // the server answers, and what it refused must not count here
 		return false
 	case !isGateCommand(cmd):

@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/repairing"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// FreezeOptions are those of `chant freeze` and `chant unfreeze`.
+type FreezeOptions struct {
+	Env      string   `arg:"" help:"Environment."`
+	Roots    []string `arg:"" optional:"" sep:"none" name:"root" help:"Roots or other steps. Default: the whole environment."`
+	Reason   string   `placeholder:"TEXT" help:"Reason to store in the ledger. A freeze needs one."`
+	Approver string   `placeholder:"WHO" help:"Your account, such as github:alice. Default: the job's actor, or else USER."`
+}
+
+// Freeze stops the applies of an environment or some of its roots, on every host.
+func Freeze(ctx context.Context, h *Host, o FreezeOptions) error { return h.freeze(ctx, o, false) }
+
+// Unfreeze ends a freeze.
+func Unfreeze(ctx context.Context, h *Host, o FreezeOptions) error { return h.freeze(ctx, o, true) }
+
+func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
+	c, err := h.open(ctx, "")
+	if err != nil {
+		return err
+	}
+	by, err := h.account(c, o.Approver)
+	if err != nil {
+		return err
+	}
+	env, err := h.findEnv(ctx, c, &stage.Stage{Now: h.Now}, o.Env)
+	var lines []string
+	if err == nil {
+		act := record.FreezeAct{Members: o.Roots, Ends: ends, By: by, Reason: o.Reason, At: h.Now()}
+		lines, err = env.Freeze(ctx, act, func(text string) string { return text })
+	}
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+		return Misuse("%s", refusal.Message)
+	}
+	for _, line := range lines {
+		h.sayf("%s", line)
+	}
+	if err == nil && c.site.Clone.Remote() == "" {
+		h.progress("local only: the checkout has no remote")
+	}
+	return err
+}
+
+// account returns the flag's value, or else the person who runs the command.
+func (h *Host) account(c *checkout, flag string) (string, error) {
+	if flag != "" {
+		return flag, nil
+	}
+	return h.person(c.job)
+}
+
+// findEnv finds an environment from the default branch, whatever is checked out. If none is declared,
+// a name is valid only if the ledger has it, so that a misspelt one is refused.
+func (h *Host) findEnv(ctx context.Context, c *checkout, st *stage.Stage, name string) (repairing.Env, error) {
+	d, err := c.atBase(ctx)
+	if err != nil {
+		return repairing.Env{}, err
+	}
+	snap, err := c.site.Snapshot(ctx)
+	if err != nil {
+		return repairing.Env{}, err
+	}
+	st.DefaultEnv = cmp.Or(h.env("CHANT_ENV"), defaultEnv)
+	prefixes := []string{""}
+	for _, m := range d.Members {
+		prefixes = append(prefixes, project.LedgerPrefix(m.Name))
+	}
+	for _, prefix := range prefixes {
+		roots, rootsErr := repository.ReadRoots(snap, prefix, name)
+		base, baseErr := repository.ReadBase(snap, prefix, name)
+		if rootsErr == nil && roots.Commit != "" || baseErr == nil && base != nil {
+			st.DefaultEnv = name
+		}
+	}
+	where := target{branch: d.Envs(name)[0].Branch}
+	if err := where.pickBranch(ctx, c); err != nil {
+		return repairing.Env{}, err
+	}
+	return repairing.Find(ctx, st, c.site, where.branch, name)
+}

@@ -1,0 +1,141 @@
+// Package repairing does what people ask of a whole environment, by comment or on the command line:
+// freezes, releases of state locks and requests for replacements. Callers check who asks.
+package repairing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Env is an environment as the tip of its branch declares it.
+type Env struct {
+	project.Env
+
+	// Projects are the workspace members; the root project is "".
+	Projects []string
+
+	st    *stage.Stage
+	site  *repository.Site
+	bound repository.Bound
+	tip   string
+}
+
+// Find returns an environment that the default branch declares, or else that branch does. Any writer
+// can declare what they like on a branch of their own.
+func Find(ctx context.Context, st *stage.Stage, site *repository.Site, branch, name string) (Env, error) {
+	e := Env{st: st, site: site}
+	var names []string
+	for _, from := range slices.Compact([]string{cmp.Or(site.DefaultBranch, branch), branch}) {
+		if err := e.read(ctx, from); from != branch && errors.Is(err, project.ErrNoDeclaration) {
+			continue
+		} else if err != nil {
+			return e, err
+		}
+		for _, env := range e.bound.Envs(st.DefaultEnv) {
+			if names = append(names, env.Name); env.Name == name {
+				return e, e.bind(ctx, cmp.Or(env.Branch, from), name)
+			}
+		}
+	}
+	return e, failure.Refusef("there is no environment %q; use one of: %s", name, listed(names))
+}
+
+func (e *Env) read(ctx context.Context, branch string) (err error) {
+	if e.tip, err = e.site.TipOf(ctx, branch); errors.Is(err, repository.ErrGone) {
+		return failure.Refusef("the branch %s does not exist", branch)
+	} else if err == nil {
+		e.bound, err = e.site.BoundAt(ctx, e.tip)
+	}
+	return err
+}
+
+func (e *Env) bind(ctx context.Context, branch, name string) error {
+	if err := e.read(ctx, branch); err != nil {
+		return err
+	}
+	for _, env := range e.bound.EnvsOf(branch, e.st.DefaultEnv) {
+		if env.Name == name {
+			e.Env, e.Projects = env, repository.MembersOf(e.bound)
+			return nil
+		}
+	}
+	return failure.Refusef("the branch %s does not declare its environment %s; merge the declaration into it", branch, name)
+}
+
+// withSteps calls use with a project at a commit, and with the steps that it has in the environment, by member.
+func (e Env) withSteps(ctx context.Context, commit, member string, use func(*planning.Session, map[string]planning.StepRef) error) error {
+	if e.st.Dir != "" {
+		if err := repository.MakeDir(e.st.Dir); err != nil {
+			return err
+		}
+	}
+	dir, err := os.MkdirTemp(e.st.Dir, "plan-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	if err := os.Chmod(dir, 0o711); err != nil { //nolint:gosec // the sandbox user passes through it
+		return err
+	}
+	d, err := e.site.Declaration(ctx, commit)
+	if err != nil {
+		return err
+	}
+	in := planning.PlanInput{Site: e.site, Env: e.Env, Envs: d.Envs(e.Name), Base: commit, Head: commit, RunDir: dir}
+	if i := slices.IndexFunc(in.Envs, func(env project.Env) bool { return env.Name == e.Name }); i >= 0 {
+		in.Env = in.Envs[i]
+	}
+	session, err := planning.SessionAt(ctx, e.st, commit, member, "tree", in)
+	if err != nil {
+		return err
+	}
+	steps := map[string]planning.StepRef{}
+	for _, c := range session.Components() {
+		if !c.Disabled {
+			for _, ref := range planning.MembersOf(c) {
+				steps[ref.Member()] = ref
+			}
+		}
+	}
+	return use(session, steps)
+}
+
+// members returns the roots and other steps of each project.
+func (e Env) members(ctx context.Context) (map[string][]string, error) {
+	all := map[string][]string{}
+	for _, p := range e.Projects {
+		if err := e.withSteps(ctx, e.tip, p, func(_ *planning.Session, steps map[string]planning.StepRef) error {
+			all[p] = slices.Collect(maps.Keys(steps))
+			return nil
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (e Env) checkRoots(roots []string, members map[string][]string) error {
+	valid := slices.Concat(slices.Collect(maps.Values(members))...)
+	for _, root := range roots {
+		if !slices.Contains(valid, root) {
+			return failure.Refusef("%s has no root %q; use one of: %s", e.Name, root, listed(valid))
+		}
+	}
+	return nil
+}
+
+func listed(names []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
+}

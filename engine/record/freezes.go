@@ -1,0 +1,57 @@
+package record
+
+import (
+	"slices"
+	"time"
+)
+
+// FreezeAct is a person's freeze or unfreeze.
+type FreezeAct struct {
+	// Members is empty for the whole environment.
+	Members []string `json:"members,omitempty"`
+	Ends    bool     `json:"ends,omitempty"`
+	By      string   `json:"by"`
+	Reason  string   `json:"reason,omitempty"`
+	// Comment identifies a line of a comment. It is "" for the command line.
+	Comment string    `json:"comment,omitempty"`
+	At      time.Time `json:"at"`
+}
+
+// maxActs bounds Holds.Acts.
+const maxActs = 100
+
+// Act applies a freeze or unfreeze once, in the order in which people gave them. Comments may be read
+// again, late or out of order. overruled reports that a later act decides for some of its members.
+func (h *Holds) Act(act FreezeAct) (overruled bool) {
+	act.At = act.At.UTC().Truncate(time.Second) // the resolution of a comment's time
+	if n := len(h.Acts); n > 0 && act.Comment == "" && h.Acts[n-1].At.After(act.At) {
+		act.At = h.Acts[n-1].At // the command line acts now, whatever its clock says
+	}
+	at := slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.Comment != "" && a.Comment == act.Comment })
+	if at < 0 {
+		if len(h.Acts) >= maxActs && !act.At.After(h.Acts[0].At) {
+			return true // the acts that followed it are no longer known
+		}
+		if at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) }); at < 0 {
+			at = len(h.Acts)
+		}
+		h.Acts = slices.Insert(h.Acts, at, act)
+		for _, a := range h.Acts[at:] {
+			if a.Ends {
+				h.Release(a.Members, Frozen)
+			} else {
+				h.Add(Hold{Cause: Frozen, Members: a.Members, By: a.By, Reason: a.Reason, Timestamp: a.At.Format(time.RFC3339)})
+			}
+		}
+	}
+	overruled = slices.ContainsFunc(h.Acts[at+1:], func(later FreezeAct) bool {
+		return later.Ends != act.Ends && (len(act.Members) == 0 || slices.ContainsFunc(act.Members, Hold{Members: later.Members}.Has))
+	})
+	h.Acts = h.Acts[max(0, len(h.Acts)-maxActs):]
+	return overruled
+}
+
+// Freezes returns the holds that people have set, oldest first.
+func (h Holds) Freezes() []Hold {
+	return slices.DeleteFunc(slices.Clone(h.Holds), func(hold Hold) bool { return hold.Cause != Frozen })
+}

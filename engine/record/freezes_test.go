@@ -1,0 +1,58 @@
+package record
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+func TestFreezesDoNotDependOnHowCommentsAreRead(t *testing.T) {
+	roots := []string{"a", "b", "c"}
+	rapid.Check(t, func(t *rapid.T) {
+		var acts []FreezeAct
+		want := map[string]bool{}
+		for i := range rapid.IntRange(1, 6).Draw(t, "acts") {
+			act := FreezeAct{
+				Members: rapid.SliceOfDistinct(rapid.SampledFrom(roots), rapid.ID).Draw(t, "members"),
+				Ends:    rapid.Bool().Draw(t, "ends"), Comment: fmt.Sprint(i), At: time.Unix(int64(i), 0),
+			}
+			for _, root := range roots {
+				if (Hold{Members: act.Members}).Has(root) {
+					want[root] = !act.Ends
+				}
+			}
+			acts = append(acts, act, act)
+		}
+		h := Holds{Env: "prod"}
+		for _, act := range rapid.Permutation(acts).Draw(t, "order") {
+			h.Act(act)
+			var err error
+			if h, err = ParseHolds(h.JSON()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, root := range roots {
+			if got := h.Freeze(root) != nil; got != want[root] {
+				t.Fatalf("%s frozen: %v; holds: %s", root, got, h.JSON())
+			}
+		}
+	})
+}
+
+func TestAForgottenCommentChangesNothing(t *testing.T) {
+	var h Holds
+	old := FreezeAct{Ends: true, Comment: "old", At: time.Unix(1, 0)}
+	h.Act(old)
+	h.Act(FreezeAct{Members: []string{"a"}, At: time.Unix(2, 0)})
+	for range maxActs {
+		h.Act(FreezeAct{Members: []string{"b"}, At: time.Unix(3, 0)})
+	}
+	if !h.Act(old) || h.Freeze("a") == nil || len(h.Acts) != maxActs {
+		t.Fatalf("%+v, %d acts", h.Holds, len(h.Acts))
+	}
+	if h.Act(FreezeAct{Ends: true, At: time.Unix(0, 0)}) || len(h.Holds) > 0 {
+		t.Fatalf("a command line with a slow clock left %+v", h.Holds)
+	}
+}
