@@ -37,12 +37,18 @@ type Merge struct {
 	Includes  []Included
 	Approvers []string
 	Quorum    int
+	// Timestamp is the approval's, and OnTopOf has the commits whose changes the plan shows too.
+	Timestamp string
+	OnTopOf   []string
 	Side
+
+	older []*Merge // the plans that add up with this one
 }
 
 // Included is an unapplied merge that is part of a later plan.
 type Included struct {
 	Name    string // such as #20
+	Commit  string
 	Authors []string
 	Members []string // those whose inputs it changed; nil means any
 }
@@ -138,14 +144,16 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 	if reason := m.otherCode(then, now, code); reason != "" {
 		return refuse(CodeOtherCode, reason)
 	}
-	reason := otherEffects(then, now, nil)
+	reason := m.effects(then, now)
 	behind := reason != "" && otherEffects(then, now, m.History[now.Member.Member].pending(now.Member.Member)) == ""
 	if reason != "" && !behind {
 		return refuse(CodeOtherEffects, reason)
 	}
 	// Last, because ending a hold does not help a member that is uncovered anyway.
-	if why := m.Held[now.Member.Member]; why != "" {
-		return refuse(CodeHeld, why)
+	for _, plan := range append([]*Merge{m}, m.older...) {
+		if why := plan.Held[now.Member.Member]; why != "" {
+			return refuse(CodeHeld, why)
+		}
 	}
 	return Verdict{Status: Covered, By: m, CodeBy: code, Behind: behind}
 }

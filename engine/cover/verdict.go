@@ -48,7 +48,11 @@ func refuse(code Code, reason string) Verdict {
 func (v Verdict) BySource() bool { return v.Code == CodeOtherCode }
 
 // Report is the coverage of every member of a plan, in the plan's order.
-type Report struct{ Members []Verdict }
+type Report struct {
+	Members []Verdict
+	// Also has, by member, the older approvals that add up with its verdict's; see [Sum].
+	Also map[string][]*Merge
+}
 
 // Uncovered are the members that need an approval of their own.
 func (r Report) Uncovered() []Verdict {

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -29,6 +30,8 @@ type Query struct {
 	// Exclude is a caller's extra rule: it returns why an approval does not count, or "".
 	// chant's own rules are in Facts.
 	Exclude func(Record) string
+
+	merges []cover.Included // of the review rule
 }
 
 // Refusal is an approval of the plan asked about that was not counted.

@@ -31,7 +31,21 @@ func supporters(r Record, ballots []ballot) []Record {
 
 // lacksQuorum reports whether too few people approved what an eligible approval did.
 func (q Query) lacksQuorum(b ballot, ballots []ballot) bool {
-	return q.Rule.MinApprovals > 1 && b.problem.Code == "" && len(supporters(*b.Record, ballots)) < q.Rule.MinApprovals
+	if b.problem.Code != "" || q.Rule.MinApprovals <= 1 && len(q.merges) == 0 {
+		return false
+	}
+	all := supporters(*b.Record, ballots)
+	return len(all) < q.Rule.MinApprovals || len(q.unreviewed(all)) > 0
+}
+
+// unreviewed names the merges that too few of the approvers did not write.
+func (q Query) unreviewed(approvals []Record) (names []string) {
+	for _, m := range q.merges {
+		if !m.ApprovedBy(Names(approvals), q.Rule.MinApprovals) {
+			names = append(names, m.Name+" (by "+strings.Join(m.Authors, ", ")+")")
+		}
+	}
+	return names
 }
 
 // partial returns the approvals that further approvals of the plan would add up with.
@@ -57,6 +71,9 @@ func (q Query) tooFew(partial []Record, refused Reason) Reason {
 	}
 	names := Names(partial)
 	reason := reasonf(CodeTooFew, "%d of %d approvals, by %s", len(partial), q.Rule.MinApprovals, strings.Join(names, ", ")).about(names...)
+	if len(partial) >= q.Rule.MinApprovals {
+		reason.Message = "approvals by " + strings.Join(names, ", ") + ", and needs another by someone who did not write " + strings.Join(q.unreviewed(partial), ", ")
+	}
 	if refused.Code != "" {
 		reason.Message += "; not counted: " + refused.Message
 	}

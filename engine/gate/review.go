@@ -3,6 +3,8 @@ package gate
 import (
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/cover"
 )
 
 // Review is one submitted review, principals spelled as in the ledger. On a
@@ -55,6 +57,8 @@ type ReviewRule struct {
 	// merge record, which would say who wrote them. While there is one, every
 	// approval is refused.
 	Unrecorded []string
+	// Merges each need a quorum of approvers who did not write them. An author of one may approve the others.
+	Merges []cover.Included
 }
 
 // Refuse returns why the rule rejects an approver, or "".

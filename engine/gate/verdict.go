@@ -77,7 +77,10 @@ func (v Verdict) ApprovedBy() []string {
 // after the last pending record or revocation, for the plan's digest and sources, and if enough
 // people approved the same.
 func Decide(q Query, f Facts) Verdict {
-	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint}
+	if f.Approvers.Review != nil {
+		q.merges = f.Approvers.Review.Merges
+	}
+	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint || len(q.merges) > 1}
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)

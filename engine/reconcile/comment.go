@@ -4,6 +4,7 @@ package reconcile
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -135,7 +136,14 @@ func (p Pull) isOwn(op string) bool {
 // also names the green commits of the same project.
 func (p Pull) Names(command, gate report.Line) bool {
 	afterMerge := p.Merged && p.isOwn(command.Op) && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
-	return command.Op == "" || command.Gate == gate.Gate && (command.Op == gate.Op || afterMerge)
+	return command.Op == "" || command.Gate == gate.Gate && (command.Op == gate.Op || afterMerge || samePlanOfOtherCommit(command, gate))
+}
+
+// samePlanOfOtherCommit lets a copied line outlive unrelated merges, each of which asks again under its own op.
+func samePlanOfOtherCommit(command, gate report.Line) bool {
+	green := strings.HasPrefix(command.Op, "green-") && strings.HasPrefix(gate.Op, "green-")
+	return green && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op) && project.DriftOf(gate.Gate) == 0 &&
+		command.Sources != "" && command.Sources == gate.Sources && digest.Same(command.Digest, gate.Digest)
 }
 
 // Revokes is Names for a revocation. That of a merged pull request also reaches the rounds that follow its gate.

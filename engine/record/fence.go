@@ -64,7 +64,7 @@ func notNewer(here int, firstParent []string, other, what string) error {
 // oldest first, without commit itself: what they changed may stand, whole or in part,
 // also where a later commit took it back. firstParent is as for Fence.
 func Unfinished(commit string, firstParent []string, attempt *Attempt, applied *Apply) []string {
-	if attempt == nil {
+	if attempt == nil || attempt.Settled {
 		return nil
 	}
 	finished := len(firstParent)

@@ -16,10 +16,10 @@ type Holds struct {
 	// Acts are the newest freezes and unfreezes, oldest first.
 	Acts []FreezeAct `json:"acts,omitempty"`
 	// Stopped has the members that the last apply did not finish. Commit is that apply's commit, and
-	// Approvals counts the approvals that it read.
-	Stopped   map[string]Stop `json:"stopped,omitempty"`
-	Commit    string          `json:"commit,omitempty"`
-	Approvals int             `json:"approvals,omitempty"`
+	// Seen identifies the approvals that it read.
+	Stopped map[string]Stop `json:"stopped,omitempty"`
+	Commit  string          `json:"commit,omitempty"`
+	Seen    []string        `json:"seen,omitempty"`
 }
 
 // Cause says why a member does not apply. Causes appear in JSON output and never change.
@@ -75,6 +75,8 @@ type Stop struct {
 	Until  time.Time `json:"until,omitzero"`
 	// Started is the newest commit at which the member's apply started without finishing.
 	Started string `json:"started,omitempty"`
+	// Upstream are the members that it depends on or reads.
+	Upstream []string `json:"upstream,omitempty"`
 }
 
 // String completes a sentence that starts with the member's name.

@@ -10,8 +10,10 @@ import (
 type Mark struct {
 	Version int    `json:"version"`
 	Commit  string `json:"commit"`
-	// Approvals counts those of the commit's merges and those at its own gates.
+	// Approvals is negative if a person has asked for an apply.
 	Approvals int `json:"approvals"`
+	// News is a hash of the approvals, and of the stops that had ended.
+	News string `json:"news,omitempty"`
 }
 
 // MarkPath returns the ledger path of an environment's mark.

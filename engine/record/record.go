@@ -118,8 +118,11 @@ type Apply struct {
 	Correction int `json:"correction,omitempty"`
 	// Ahead has the members that are up to date at a newer commit than Commit; see Roots.
 	Ahead map[string]string `json:"ahead,omitempty"`
-	// Members is set at a PartPath, and lists the members that applied or had no changes.
+	// At a PartPath, Members applied or had no changes, Behind did not, and Pending are the
+	// commits of the range that those still have to apply.
 	Members []string `json:"members,omitempty"`
+	Behind  []string `json:"behind,omitempty"`
+	Pending []string `json:"pending,omitempty"`
 }
 
 // Gate is a gate that opened, with what was approved there. Sources may be empty.
@@ -148,8 +151,8 @@ type Attempt struct {
 	Started []string `json:"started,omitempty"`
 	// ApprovedBy are the approvers of what this attempt and those before it have applied.
 	ApprovedBy []string `json:"approvedBy,omitempty"`
-	// Hold is set if the attempt was cancelled.
-	Hold *Hold `json:"hold,omitempty"`
+	// Settled reports that the attempt has recorded each member's outcome; see Roots and Holds.
+	Settled bool `json:"settled,omitempty"`
 }
 
 // JSON is the record as stored: 2 spaces, final LF, no null lists.

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Schema is the $schema of every report; Contract its version.
@@ -153,6 +154,9 @@ type Member struct {
 	// Moved: the step found that its target changed since the plan and applied
 	// nothing; such a failure exits 3. Ours.
 	Moved bool `json:"moved,omitempty"`
+	// Cause says why the member was not allowed to start. Reason continues a sentence that begins with its name.
+	Cause  record.Cause `json:"cause,omitempty"`
+	Reason string       `json:"reason,omitempty"`
 }
 
 // Counts are entries by action; a replacement counts once, under Replace.
@@ -274,6 +278,10 @@ type Round struct {
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
 	Sources    string        `json:"sources,omitempty"` // while it waits
 	Approve    string        `json:"approve,omitempty"`
+	// Roots marks a gate of members that no approval covers, where roots advance separately: that of
+	// one root if Component is set, otherwise of all. Reason says why its approvals do not open it.
+	Roots  bool   `json:"roots,omitempty"`
+	Reason string `json:"reason,omitempty"`
 }
 
 // RoundMember is a held member and the reads that held it.

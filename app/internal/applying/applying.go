@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -88,6 +89,21 @@ type Apply struct {
 	// it, and AtGate the members that wait at one. A promote has its gates in Release.
 	ComponentGates []*Pass  `json:"componentGates,omitempty"`
 	AtGate         []string `json:"atGate,omitempty"`
+	// RootGates are the gates of the members that no approval covers, in an apply by root.
+	RootGates []*Pass `json:"rootGates,omitempty"`
+	// Range has every commit since the base, newest first, and Ahead the members that have applied one of them.
+	Range []string          `json:"range,omitempty"`
+	Ahead map[string]string `json:"ahead,omitempty"`
+	// Members are the environment's. Upstream has those that each planned one depends on or reads.
+	Members  []string            `json:"members,omitempty"`
+	Upstream map[string][]string `json:"upstream,omitempty"`
+	// Holds are as the apply found them, less those that it ignores because it is a Retry.
+	Holds record.Holds `json:"holds,omitzero"`
+	Retry bool         `json:"retry,omitempty"`
+	// Stops has the members that may not start. Seen identifies the approvals that were read.
+	Stops     map[string]record.Stop `json:"stops,omitempty"`
+	Seen      []string               `json:"seen,omitempty"`
+	StartedAt string                 `json:"startedAt,omitempty"`
 	// Release is set for a promote.
 	Release *Release `json:"release,omitempty"`
 	// Correction is set for a drift correction.
@@ -136,8 +152,11 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 		if a, session, err = decideApply(ctx, st, in); err != nil {
 			return err
 		}
-		if err := storeMark(ctx, in, mark); err != nil || a.finished() {
+		if err := storeMark(ctx, in, mark); err != nil {
 			return err
+		}
+		if a.finished() {
+			return storeStops(ctx, in, a, st.Now())
 		}
 		return execute(ctx, in, a, session, held)
 	})
@@ -172,7 +191,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 		a.Report.Status, a.Report.Message = report.Nothing, "this commit is the one last applied"
 		return a, nil, nil
 	}
-	if err := in.waveRecord(); err != nil {
+	if err := in.waveRecord(); err != nil && !a.byRoot() { // by root, the ledger has the earlier waves
 		return nil, nil, err
 	}
 	if err := storeBase(ctx, in, t); err != nil {
@@ -194,7 +213,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := decideCover(ctx, st, in, t, a); err != nil {
 		return nil, nil, err
 	}
-	return a, session, nil
+	return a, session, a.waitAsWhole(ctx, in, t, st.Now())
 }
 
 // listMerges lists the merges of a commit that failed to plan, so that their pull requests show the
@@ -204,7 +223,7 @@ func listMerges(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	if err != nil || a.Release != nil {
 		return err
 	}
-	_, err = readMerges(ctx, st, in.Site, snap, t, a)
+	_, err = readMerges(ctx, st, in, snap, t, a)
 	return err
 }
 
@@ -217,7 +236,7 @@ func (a *Apply) address(t Target) {
 
 // planTarget plans the green commit with plan credentials.
 func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) (*planning.Session, error) {
-	a.Tried = t.tried
+	a.Tried, a.Range, a.Ahead, a.Holds, a.StartedAt = t.tried, Range(t), t.ahead, t.holds, gate.Timestamp(st.Now())
 	session, err := planAll(ctx, st, in, a)
 	if err != nil {
 		problem := failure.ForUser(err)
@@ -234,8 +253,10 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	a.Report.Rounds = a.Before.Rounds
 	a.followRecord(a.Stopped)
 	a.Before.mark(a.Set)
-	a.Open = a.Set.LockIDs()
+	a.Open, a.Members, a.Upstream = a.Set.LockIDs(), session.Members(), session.Upstream(a.Set)
 	switch {
+	case a.byRoot(): // a failed plan stops only its dependents
+		a.Report.Status = report.Planned
 	case len(a.Open) > 0: // also for a wave
 		a.Report.Status, a.Report.Message = report.PlanFailed, a.Set.LockMessage()
 	case a.Report.Status != report.PlanFailed:
@@ -267,6 +288,7 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 func sessionOf(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, dir string) (*planning.Session, error) {
 	session, err := planning.SessionAt(ctx, st, a.Report.Head, in.Member, dir, planning.PlanInput{
 		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Report.Base, Head: a.Report.Head, Tried: a.Tried,
+		Ahead: a.Ahead, Unfinished: a.unfinishedMembers(),
 		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated(), Components: a.Correction.components(),
 	})
 	if err == nil {

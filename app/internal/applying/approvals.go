@@ -3,12 +3,15 @@ package applying
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -57,7 +60,7 @@ func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {
 				unapproved = append(unapproved, recording.Unapproved(*m, valid)...)
 			}
 		}
-		if i > 0 { // the commit's own gates are decided by their digests
+		if i >= r.apply.firstEarlier() {
 			atGates, err := r.atGates(ctx, i)
 			if err != nil {
 				return nil, err
@@ -89,35 +92,46 @@ func (r approvals) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, er
 	return plan, err
 }
 
-// complete adds a gate's verdict, and what earlier attempts did, to an approved plan.
+// complete adds a gate's verdict to an approved plan.
 func (a *Apply) complete(plan *cover.Merge, v gate.Verdict) {
 	plan.Revoked, plan.Invalid = !v.Open, v.Message
 	plan.Approvers, plan.Quorum = gate.Names(v.Counted), a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
-	if a.Unfinished == nil {
+	if !v.Open {
 		return
 	}
-	attempted := a.position(a.Unfinished.Commit)
-	plan.Attempted = attempted >= 0 && attempted <= a.position(plan.Commit)
-	if hold := a.Unfinished.Hold; hold != nil && v.Open && v.Basis.Timestamp <= hold.Timestamp {
-		plan.Held = map[string]string{}
-		for _, member := range hold.Members {
-			plan.Held[member] = "its apply was " + hold.Reason + "; comment `chant apply`, or approve this plan"
-		}
+	base := v.Basis.Base
+	if plan.Timestamp = v.Basis.Timestamp; plan.AtGate {
+		base = plan.Commit
+	}
+	if i := slices.Index(a.Range, base); i >= 0 {
+		plan.OnTopOf = a.Range[i:]
 	}
 }
 
-// earlierLines returns the approvals at the main gate and the rounds of the commit at a position.
+// firstEarlier returns the position of the newest commit whose gates count as approved plans. In an
+// apply as a whole, the commit's own gates are decided by their digests instead.
+func (a *Apply) firstEarlier() int {
+	if a.byRoot() {
+		return 0
+	}
+	return 1
+}
+
+// earlierLines returns the approvals of the commit at a position that count as approved plans: those at
+// its main gate, its rounds and its roots, and those at the apply's own waves.
 func (a *Apply) earlierLines(snap *ledger.Snapshot, position int) ([]gate.Record, error) {
 	env := a.Policy.Env
 	lines, err := gating.GateLines(snap, a.Prefix, project.OpGreen(a.Report.Green.Merges[position].Commit, a.Member))
 	return slices.DeleteFunc(lines, func(l gate.Record) bool {
-		return !l.IsResolution() || l.PlanDigest.IsZero() || l.Environment != env.Name || l.Gate != env.Gate && project.RoundOf(env.Gate, l.Gate) == 0
+		ofWave := position == 0 && a.gated() && strings.HasPrefix(l.Gate, env.WaveGate+"-wave-")
+		counts := l.Gate == env.Gate || project.RoundOf(env.Gate, l.Gate) > 0 || project.IsRootGate(env.Gate, l.Gate) || ofWave
+		return !l.IsResolution() || l.PlanDigest.IsZero() || l.Environment != env.Name || !counts
 	}), err
 }
 
 // countEarlier counts the approvals at the gates of earlier green commits, to notice a new one.
 func (a *Apply) countEarlier(snap *ledger.Snapshot) (n int, err error) {
-	for i := 1; i < len(a.Report.Green.Merges); i++ {
+	for i := a.firstEarlier(); i < len(a.Report.Green.Merges); i++ {
 		lines, err := a.earlierLines(snap, i)
 		if err != nil {
 			return 0, err
@@ -159,7 +173,13 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 	then.Op, then.Report.Green, then.ComponentGates = approval.Op, &green, nil
 	then.Merges = slices.DeleteFunc(slices.Clone(then.Merges), func(m record.Merge) bool { return then.position(m.Commit) < 0 })
 	at := Opened{Gate: approval.Gate, Digest: approval.PlanDigest}
-	q, err := questionAt(ctx, r.Stage, r.site, &then, at, gating.ApprovedDocument(r.snap, then.Prefix, approval))
+	doc := gating.ApprovedDocument(r.snap, then.Prefix, approval)
+	for _, p := range then.RootGates {
+		if doc == nil && digest.Same(p.Asked.Digest, approval.PlanDigest) { // the ledger stores no plan that shows a secret
+			doc = p.Set.Document
+		}
+	}
+	q, err := questionAt(ctx, r.Stage, r.site, &then, at, doc)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
@@ -167,7 +187,7 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 	if err != nil || !v.Open {
 		return v, err
 	}
-	by, err := r.revokedAfter(position, *v.Basis)
+	by, err := r.revokedAfter(position, *v.Basis, doc)
 	if by != "" {
 		v = gate.Verdict{Reason: gate.Reason{Code: gate.CodeRevoked, Message: "the approval was revoked by " + by}}
 	}
@@ -176,10 +196,14 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 
 // revokedAfter names someone who has since revoked a pull request in an approved plan, or a newer
 // commit. People revoke there, because they no longer see the overtaken gate.
-func (r approvals) revokedAfter(position int, approval gate.Record) (string, error) {
+func (r approvals) revokedAfter(position int, approval gate.Record, doc *changeset.Document) (string, error) {
 	a := r.apply
 	for i, row := range a.Report.Green.Merges {
 		op := project.OpGreen(row.Commit, a.Member)
+		if m := a.mergeAt(row.Commit); i >= position && m != nil && doc != nil && a.byRoot() &&
+			!slices.ContainsFunc(doc.Members, func(member changeset.Member) bool { return a.carries(member.Member, *m) }) {
+			continue // the plan does not include it
+		}
 		if i >= position && row.PR != nil {
 			op = project.OpPull(*row.PR, a.Member)
 		} else if i >= position {

@@ -87,7 +87,7 @@ func storeBase(ctx context.Context, in ApplyInput, t Target) error {
 		if stored != nil && repository.Older(t.line, stored.Commit, t.base) {
 			return nil, nil
 		}
-		return []ledger.File{{Path: path, Content: record.Base{Env: in.Env, Commit: t.base}.JSON()}}, nil
+		return []ledger.File{{Path: path, Content: record.FirstRoots{Base: record.Base{Env: in.Env, Commit: t.base}, Ahead: t.ahead}.JSON()}}, nil
 	})
 	return repository.Pushed(written, err)
 }

@@ -30,12 +30,12 @@ func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Ta
 
 // RuleOnLedger is RuleAt for a gate whose plan is stored on the ledger.
 func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, t Target, line report.Line) (*gate.ReviewRule, error) {
-	rows, merges, mergesErr := MergesOf(snap, t)
+	a, mergesErr := FromLedger(snap, t)
 	doc, _, err := gating.WaitingFor(snap, t.Prefix, gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, Env: t.Policy.Env.Name}, Digest: line.Digest, Sources: line.Sources})
 	if err := errors.Join(mergesErr, err); err != nil {
 		return nil, err
 	}
-	return RuleAt(ctx, client, &Apply{Policy: t.Policy, Merges: merges, Correction: t.correction, Report: report.Report{Green: &report.Green{Merges: rows}}}, line.Gate, doc)
+	return RuleAt(ctx, client, a, line.Gate, doc)
 }
 
 // Range returns the target's commit and the unapplied ones before it, newest first.

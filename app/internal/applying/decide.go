@@ -21,9 +21,12 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	}
 	var merges []cover.Merge
 	if a.Release == nil { // otherwise merge approvals do not count
-		if merges, err = readMerges(ctx, st, in.Site, snap, t, a); err != nil {
+		if merges, err = readMerges(ctx, st, in, snap, t, a); err != nil {
 			return err
 		}
+	}
+	if a.byRoot() {
+		return decideRoots(ctx, st, in, t, a, snap, merges)
 	}
 	if a.OnlyWave > 1 {
 		return resumeAtWave(ctx, st, in, a, snap)
@@ -35,7 +38,7 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if taken || err != nil {
 		return err
 	}
-	covered := cover.Decide(merges, a.Set.Side(), a.Set.NotRun())
+	covered := a.cover(merges, a.Set)
 	if a.byComponents() {
 		covered = a.allowed(a.Set)
 	}
@@ -110,7 +113,7 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 		a.Approvers = map[string][]string{}
 	}
 	for _, v := range r.Members {
-		for _, by := range []*cover.Merge{v.By, v.CodeBy} {
+		for _, by := range append([]*cover.Merge{v.By, v.CodeBy}, r.Also[v.Member]...) {
 			if by == nil {
 				continue
 			}

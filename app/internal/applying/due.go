@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -16,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
 
 // ErrNotDue means that an apply with IfDue had no reason to run.
@@ -24,37 +23,23 @@ var ErrNotDue = errors.New("no apply is due")
 
 // OnLedger returns what the ledger says about the apply of a green commit, and the mark that a job
 // leaves there when it runs for that state.
-func OnLedger(snap *ledger.Snapshot, t Target, member string) (mark record.Mark, apply reconcile.Apply, _ error) {
+func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (mark record.Mark, apply reconcile.Apply, _ error) {
 	mark = record.Mark{Version: record.Version, Commit: t.Commit}
 	if apply.Unapplied = !t.Done && t.Refusal == ""; !apply.Unapplied {
 		return mark, apply, nil
 	}
 	env := t.Policy.Env.Name
-	rows, merges, mergesErr := MergesOf(snap, t)
-	earlier, earlierErr := (&Apply{Policy: t.Policy, Prefix: t.Prefix, Member: member, Report: report.Report{Green: &report.Green{Merges: rows}}}).countEarlier(snap)
-	lines, linesErr := gating.GateLines(snap, t.Prefix, project.OpGreen(t.Commit, member))
+	news, newsErr := News(snap, t, now)
 	attempt, _, attemptErr := repository.ReadProgress(snap, t.Prefix, env)
 	last, markErr := repository.ReadMark(snap, t.Prefix, env)
-	if err := errors.Join(mergesErr, earlierErr, linesErr, attemptErr, markErr); err != nil {
+	if err := errors.Join(newsErr, attemptErr, markErr); err != nil {
 		return mark, apply, err
 	}
-	mark.Approvals = earlier
-	for _, m := range merges {
-		if m.Approved != nil && !m.Provisional {
-			mark.Approvals++
-		}
-	}
-	newest := ""
-	for _, l := range lines {
-		if l.IsResolution() && cmp.Or(l.Environment, env) == env {
-			mark.Approvals++
-			newest = max(newest, l.Timestamp)
-		}
-	}
+	mark.News = news.hash()
 	if last != nil && last.Commit == t.Commit {
-		apply.Last, apply.Changed, apply.Requested = reconcile.Stopped, *last != mark, last.Approvals == requested
+		apply.Last, apply.Changed, apply.Requested = reconcile.Stopped, news.Any() && last.News != mark.News, last.Approvals == requested
 	} else if attempt != nil && attempt.Commit == t.Commit { // a server leaves no mark
-		apply.Last, apply.Changed = reconcile.Stopped, newest > attempt.StartedAt
+		apply.Last, apply.Changed = reconcile.Stopped, news.Any() && (news.known || news.newest > attempt.StartedAt)
 	}
 	return mark, apply, nil
 }
@@ -97,7 +82,7 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 	if err != nil {
 		return nil, err
 	}
-	switch mark, apply, err := OnLedger(snap, t, in.Member); {
+	switch mark, apply, err := OnLedger(snap, t, st.Now()); {
 	case err != nil || apply.Due():
 		return &mark, err
 	case !in.IfDue:

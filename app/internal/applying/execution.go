@@ -35,14 +35,15 @@ type execution struct {
 	line    []git.Commit
 }
 
-// newExecution requests the apply credentials, which nothing before the decision may have.
+// newExecution requests the apply credentials, which nothing before the decision may have. An apply
+// by root may have nothing approved, and then only records its progress.
 func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
 	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
 	if _, ex.line, err = in.Site.History(ctx, a.Branch); err == nil {
-		ex.session, err = session.Open(ctx, stage.ForApply)
-	}
-	if err == nil {
 		ex.reader, err = session.Open(ctx, stage.ForPlan)
+	}
+	if ex.session = ex.reader; err == nil && (!a.byRoot() || len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)) {
+		ex.session, err = session.Open(ctx, stage.ForApply)
 	}
 	return ex, err
 }
@@ -117,7 +118,7 @@ func (ex *execution) claim(ctx context.Context) error {
 			Env: a.Policy.Env.Name, Commit: a.State.Commit, Base: a.State.Base,
 			Digest: a.State.Digest, Token: a.Token, StartedAt: gate.Timestamp(ex.Now()),
 			Rounds: a.heldForRounds(), Started: record.Unfinished(a.State.Commit, repository.SHAs(ex.line), attempt, applied),
-			ApprovedBy: a.earlierApprovers(),
+			ApprovedBy: a.earlierApprovers(), Settled: a.Correction != nil && attempt != nil && attempt.Settled,
 		}
 		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: mine.JSON()}}, nil
 	})
@@ -149,6 +150,9 @@ func (ex *execution) checkLedger(ctx context.Context) (string, error) {
 	}
 	if err := record.Fence(a.State.Commit, repository.SHAs(ex.line), attempt, applied, a.Token); err != nil {
 		return err.Error(), nil //nolint:nilerr // the reason is the result
+	}
+	if reason, err := ex.frozenMember(snap); err != nil || reason != "" {
+		return reason, err
 	}
 	return ex.checkPass(ctx, snap)
 }

@@ -2,10 +2,12 @@ package applying
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -26,11 +28,8 @@ import (
 func (ex *execution) finish(ctx context.Context) error {
 	a := ex.apply
 	ctx = context.WithoutCancel(ctx)
-	if err := ex.storeAttempt(ctx); err != nil {
-		return err
-	}
 	open, err := ex.lastGates(ctx)
-	if err != nil {
+	if err := errors.Join(err, ex.storeAttempt(ctx, open && a.Passes().Complete())); err != nil {
 		return err
 	}
 	if open && a.Passes().Complete() {
@@ -49,7 +48,7 @@ func (a *Apply) conclude() {
 	a.updateReport()
 	passes := a.Passes()
 	if a.Report.Message = passes.Halted(); a.Report.Message == "" {
-		a.Report.Message = a.Waits
+		a.Report.Message = strings.Join(slices.DeleteFunc([]string{a.Waits, a.reportStops(), a.reportRootGates()}, func(s string) bool { return s == "" }), " ")
 	}
 	a.Fresh = a.Report.Status == report.Waiting && passes.Halted() != "" || a.hasUnknown()
 	if a.Fresh && a.Again >= len(a.State.Members) {
@@ -64,6 +63,7 @@ func (a *Apply) updateReport() {
 	a.reportGroups()
 	a.endRounds()
 	a.reportComponentGates()
+	a.reportRootGates()
 	a.Report.Waves = a.waveRows()
 }
 
@@ -102,11 +102,11 @@ func (a *Apply) hasUnknown() bool {
 	return false
 }
 
-// writeApplied writes the apply record and its document, unless they exist.
-func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
+// applyRecord describes the apply for the ledger.
+func (a *Apply) applyRecord(via string, now time.Time) record.Apply {
 	done := record.Apply{
 		Env: a.Policy.Env.Name, Commit: a.Report.Head, Base: a.Report.Base, Digest: a.Report.Digest,
-		ApprovedBy: a.approvers(), Via: via, Timestamp: gate.Timestamp(st.Now()),
+		ApprovedBy: a.approvers(), Via: via, Timestamp: gate.Timestamp(now),
 	}
 	if approved := a.Report.Approval.Approved; approved != nil && via == record.ViaGate {
 		done.Digest = *approved
@@ -114,6 +114,12 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 	if via != record.ViaNothing {
 		done.Sources, done.Gates = a.Set.Side().Hash(), a.passedGates()
 	}
+	return done
+}
+
+// writeApplied writes the apply record and its document, unless they exist.
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
+	done := a.applyRecord(via, st.Now())
 	written, err := site.Ledger.Update(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, done.Env)
 		if err != nil {
@@ -137,7 +143,8 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			}
 			files = append(files, more...)
 		}
-		return files, nil
+		holds, err := a.holdsFiles(snap, nil, nil, st.Now())
+		return append(files, holds...), err
 	})
 	return repository.Pushed(written, err)
 }

@@ -1,12 +1,17 @@
 package applying
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -57,6 +62,28 @@ func (a *Apply) greenRule() *gate.ReviewRule {
 		if !recorded[m.Commit] {
 			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
 		}
+	}
+	return rule
+}
+
+// rootsRule is greenRule for some members of an apply by root, or for all if doc is nil. Only the merges
+// that they carry matter, and only a person who wrote all of those is excluded.
+func (a *Apply) rootsRule(doc *changeset.Document) *gate.ReviewRule {
+	rule := &gate.ReviewRule{}
+	for _, row := range a.Report.Green.Merges {
+		m := cmp.Or(a.mergeAt(row.Commit), &record.Merge{Commit: row.Commit})
+		if doc != nil && !slices.ContainsFunc(doc.Members, func(member changeset.Member) bool { return a.carries(member.Member, *m) }) {
+			continue
+		}
+		if m.Status == "" {
+			rule.Unrecorded = append(rule.Unrecorded, project.Short(row.Commit))
+			continue
+		}
+		merge, own := recording.AsIncluded(*m), repository.AuthorsRule(m.Authors)
+		if rule.Authors = lists.Among(rule.Authors, own.Authors); len(rule.Merges) == 0 {
+			rule.Authors = own.Authors
+		}
+		rule.Merges, rule.Unresolved = append(rule.Merges, merge), lists.Union(rule.Unresolved, own.Unresolved)
 	}
 	return rule
 }

@@ -45,6 +45,9 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 	if rule := a.greenRule(); rule != nil {
 		_, waits, ok := a.Waiting()
 		ask.Review = a.Report.Status == report.Waiting && (!ok || len(a.reviewedPulls(waits.Set.Document)) > 0)
+		if ok && a.byRoot() {
+			rule, ask.Review = a.rootsRule(waits.Set.Document), ask.Review && (waits.Wave > 0 || slices.Contains(a.ComponentGates, waits))
+		}
 		ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)
 		slices.Sort(ask.Excluded)
 		ask.Excluded = slices.Compact(ask.Excluded)

@@ -40,6 +40,8 @@ type Pass struct {
 	Unenforced []string `json:"unenforced,omitempty"`
 	// Code says why the pass's gate is closed.
 	Code gate.Code `json:"reasonCode,omitempty"`
+	// Closed explains Code at a root's gate.
+	Closed string `json:"closed,omitempty"`
 }
 
 // waits reports whether the pass's gate is closed.
@@ -79,8 +81,8 @@ func (a *Apply) Passes() run.Passes {
 	return out
 }
 
-// Further returns the plans after the main pass: the later passes, then the component gates.
-func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGates) }
+// Further returns the plans after the main pass: the later passes, then the gates of components and roots.
+func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGates, a.RootGates) }
 
 // begin makes a new pass the current one.
 func (ex *execution) begin(ctx context.Context, p *Pass) error {
@@ -145,7 +147,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 // Opened returns the opened gates of all passes.
 func (a *Apply) Opened() []Opened {
 	out := slices.Clone(a.Gates)
-	for _, p := range a.Further() {
+	for _, p := range slices.Concat(a.Later, a.ComponentGates) { // those of roots count as approved plans
 		out = append(out, p.Gates...)
 	}
 	return out

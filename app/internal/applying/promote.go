@@ -73,7 +73,10 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 	if err := openRelease(ctx, st, in, t, a, session); err != nil || in.DryRun {
 		return a, session, err
 	}
-	return a, session, decideCover(ctx, st, in.ApplyInput, t, a)
+	if err := decideCover(ctx, st, in.ApplyInput, t, a); err != nil {
+		return a, session, err
+	}
+	return a, session, a.waitAsWhole(ctx, in.ApplyInput, t, st.Now())
 }
 
 // planFailure returns the plan failure that blocks the release.

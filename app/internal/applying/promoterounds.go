@@ -92,7 +92,7 @@ func (a *Apply) waitingElsewhere(passes run.Passes) []string {
 	var names []string
 	for _, name := range passes.Held() {
 		asked := slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.waits() && p.Set.Members[name] != nil })
-		if asked || slices.Contains(a.AtGate, name) {
+		if asked || slices.Contains(a.AtGate, name) || a.Stops[name].Cause != "" {
 			names = append(names, name)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 // rejected record changes nothing; unused has the reason.
 func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) (taken bool, unused []string, err error) {
 	r := in.stopped()
-	if r == nil || r.Empty() {
+	if r == nil || r.Empty() || len(a.Ahead) > 0 { // a record does not know which approvals a member has used
 		return false, nil, nil
 	}
 	reason := r.Of(a.place())
@@ -32,7 +32,10 @@ func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a 
 		if err != nil {
 			return false, nil, err
 		}
-		approved.Merges = merges
+		for _, m := range merges {
+			m.Attempted = a.Unfinished != nil && a.position(a.Unfinished.Commit) >= 0 && a.position(a.Unfinished.Commit) <= a.position(m.Commit)
+			approved.Merges = append(approved.Merges, m)
+		}
 		var covered cover.Report
 		if covered, reason = r.Accept(a.freshPlan(), approved); reason == "" {
 			reason = a.needsRound(covered)

@@ -218,7 +218,7 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 	if err != nil {
 		return cover.Report{}, nil, err
 	}
-	return cover.Decide(merges, set.Side(), set.NotRun()), nil, nil
+	return a.cover(merges, set), nil, nil
 }
 
 // coveredPass returns a pass that earlier approvals cover.

@@ -20,6 +20,7 @@ type Target struct {
 	line         []git.Commit // the branch's first-parent line, newest first
 	Policy       gating.Policy
 	Prefix       string
+	member       string
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
 	first        bool   // nothing was applied to the env yet
@@ -31,6 +32,9 @@ type Target struct {
 	tried []string
 	// held has the members that an earlier promote held for rounds.
 	held map[string]int
+	// ahead has the members that have applied a newer commit than base.
+	ahead map[string]string
+	holds record.Holds
 	// correction is set if the commit is applied again to correct drift.
 	correction *Correction
 }
@@ -72,7 +76,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 
 // measure finds the base and the policy of a green commit.
 func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration, counting green.Counting) error {
-	t.Prefix = project.LedgerPrefix(in.Member)
+	t.Prefix, t.member = project.LedgerPrefix(in.Member), in.Member
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return err
@@ -87,6 +91,13 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	first, err := repository.ReadBase(snap, t.Prefix, in.Env)
 	if err == nil && applied == nil && first == nil {
 		first, err = recordedFrom(snap, t.Prefix, in.Env, t.line)
+	}
+	if err != nil {
+		return err
+	}
+	roots, err := repository.ReadRoots(snap, t.Prefix, in.Env)
+	if t.ahead = roots.Ahead; err == nil {
+		t.holds, err = repository.ReadHolds(snap, t.Prefix, in.Env)
 	}
 	if err != nil {
 		return err

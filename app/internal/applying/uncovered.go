@@ -22,7 +22,7 @@ func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Sit
 	}
 	links, revs := recording.DiffLinks{Site: site}, planning.NewRevisions(st, site, a.Policy.Env, a.Member, a.Set.Shown())
 	for i, v := range covered.Members {
-		if v.Status != cover.Uncovered {
+		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue
 		}
 		why, err := a.whyUncovered(ctx, revs, v)
@@ -40,6 +40,9 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 		return record.Uncovered{Reason: v.Reason}, nil
 	}
 	for i, m := range a.Merges {
+		if a.hasApplied(v.Member, m.Commit) {
+			break
+		}
 		if why, ok := m.Uncovered[v.Member]; ok && m.PR != nil {
 			why.Reason = fmt.Sprintf("the approval of #%d did not cover its merge: %s", *m.PR, why.Reason)
 			return why, nil
@@ -48,7 +51,7 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 			continue
 		}
 		if !v.BySource() {
-			if v.Code == cover.CodeOtherEffects && slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
+			if v.Code == cover.CodeOtherEffects && !a.byRoot() && slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
 				v.Reason += "; this commit combines several pull requests on the member, and only the newest, " + m.Op + ", is compared with it"
 			}
 			break

@@ -9,27 +9,31 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// unfinishedAttempt returns the last attempt if no apply has finished since, or nil. Nothing but a
-// person starts a cancelled commit again, so its hold matters only for a newer one.
+// unfinishedAttempt returns the last attempt if its outcome has not been recorded since, or nil.
 func unfinishedAttempt(ctx context.Context, in ApplyInput, t Target) (*record.Attempt, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	attempt, applied, err := repository.ReadProgress(snap, t.Prefix, in.Env)
-	if err != nil || attempt == nil || applied != nil && !repository.Older(t.line, applied.Commit, attempt.Commit) {
+	if err != nil || attempt == nil || attempt.Settled || applied != nil && !repository.Older(t.line, applied.Commit, attempt.Commit) {
 		return nil, err
 	}
-	if attempt.Commit == t.Commit {
-		attempt.Hold = nil
-	}
 	return attempt, nil
+}
+
+// unfinishedMembers returns the members that have to be planned even if their changes were reverted.
+func (a *Apply) unfinishedMembers() (names []string) {
+	for name, stop := range a.Holds.Stopped {
+		if stop.Started != "" && a.Correction == nil {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // attempted reports whether an apply of this commit has started before, and did not finish.
@@ -63,57 +67,36 @@ func (a *Apply) usedApprovers() (names []string) {
 	return names
 }
 
-// storeAttempt leaves on the ledger what the next apply needs to know about this one.
-func (ex *execution) storeAttempt(ctx context.Context) error {
+// storeAttempt leaves on the ledger what the next apply needs to know about this one. complete
+// reports that the commit will be recorded as applied.
+func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 	a := ex.apply
-	if a.Passes().Complete() && !a.byComponents() {
+	if complete && !a.byComponents() {
 		return nil
 	}
-	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	cancelled := runctl.Cancelled(ctx)
+	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 		attempt, _, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
 		if err != nil || attempt == nil || attempt.Token != a.Token {
 			return nil, err
 		}
-		before := attempt.JSON()
+		before, stops := attempt.JSON(), a.finalStops(cancelled != nil)
 		if a.byComponents() {
 			attempt.Rounds = a.heldForRounds()
 		}
-		if !a.Passes().Complete() {
-			attempt.ApprovedBy, attempt.Hold = lists.Union(attempt.ApprovedBy, a.usedApprovers()), ex.hold(ctx)
+		if !complete {
+			attempt.ApprovedBy = lists.Union(attempt.ApprovedBy, a.usedApprovers())
+			files, err = a.holdsFiles(snap, stops, cancelled, ex.Now())
 		}
-		if slices.Equal(before, attempt.JSON()) {
-			return nil, nil
+		if err == nil && a.byRoot() {
+			var part []ledger.File
+			part, err = a.partFiles(snap, stops, ex.Now())
+			files, attempt.Settled, attempt.Started = append(files, part...), true, nil
 		}
-		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: attempt.JSON()}}, nil
+		if !slices.Equal(before, attempt.JSON()) {
+			files = append(files, ledger.File{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: attempt.JSON()})
+		}
+		return files, err
 	})
 	return repository.Pushed(written, err)
-}
-
-// hold returns the hold on the members that a cancel left unfinished, or nil.
-func (ex *execution) hold(ctx context.Context) *record.Hold {
-	cancelled := runctl.Cancelled(ctx)
-	if cancelled == nil {
-		return nil
-	}
-	hold := &record.Hold{Reason: cancelled.Error(), Timestamp: gate.Timestamp(ex.Now())}
-	for _, m := range ex.apply.Passes().Members() {
-		if m.Status != run.Applied && m.Status != run.NoChanges {
-			hold.Members = append(hold.Members, m.Member)
-		}
-	}
-	return hold
-}
-
-// EndHold ends the hold after a cancel, because a person has asked for an apply.
-func EndHold(ctx context.Context, site *repository.Site, member, env string) error {
-	defer repository.SetSnapshot(site, nil)
-	prefix := project.LedgerPrefix(member)
-	return repository.Pushed(site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		attempt, _, err := repository.ReadProgress(snap, prefix, env)
-		if err != nil || attempt == nil || attempt.Hold == nil {
-			return nil, err
-		}
-		attempt.Hold = nil
-		return []ledger.File{{Path: record.AttemptPath(prefix, env), Content: attempt.JSON()}}, nil
-	}))
 }

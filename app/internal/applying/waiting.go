@@ -98,8 +98,13 @@ func (a *Apply) ruleAt(g Opened) project.ApprovalRule {
 // needs an approving review on an approved pull request that planned a member of doc, or on any of them
 // if doc is nil. Without such a pull request nobody could have one, so the main gate's rule applies.
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	rule := a.greenRule()
-	if rule == nil || gateName == a.Policy.Env.Gate {
+	rule, main := a.greenRule(), a.Policy.Env.Gate
+	if rule != nil && a.byRoot() {
+		if rule = a.rootsRule(doc); project.IsRootGate(main, gateName) || project.RoundOf(main, gateName) > 0 {
+			return rule, nil
+		}
+	}
+	if rule == nil || gateName == main {
 		return rule, nil
 	}
 	if site.Forge == nil {
@@ -149,7 +154,7 @@ func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
 			yield(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass)
 			return
 		}
-		for _, p := range append([]*Pass{a.current()}, a.ComponentGates...) {
+		for _, p := range slices.Concat([]*Pass{a.current()}, a.ComponentGates, a.RootGates) {
 			if p.waits() && !yield(*p.Asked, p) {
 				return
 			}

@@ -64,7 +64,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 // a flag of the apply can name the main gate.
 func (in HandApproval) onlyForItsCommit(a gate.Approval) bool {
 	main := in.policy(a).Env.Gate
-	return a.Gate != main && project.RoundOf(main, a.Gate) == 0 && (strings.Contains(a.Gate, "-wave-") || strings.Contains(a.Gate, "."))
+	return a.Gate != main && project.RoundOf(main, a.Gate) == 0 && !project.IsRootGate(main, a.Gate) && (strings.Contains(a.Gate, "-wave-") || strings.Contains(a.Gate, "."))
 }
 
 // commitsSinceGreen lists the branch from its tip down to the commit of a green op. It is empty

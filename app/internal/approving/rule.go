@@ -114,16 +114,16 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if t.Refusal != "" {
 		return nil, &failure.Refusal{Message: t.Refusal}
 	}
-	apply := &applying.Apply{Policy: t.Policy, Report: report.Report{Green: &report.Green{}}}
-	if apply.Report.Green.Merges, apply.Merges, err = applying.MergesOf(snap, t); err != nil {
+	apply, err := applying.FromLedger(snap, t)
+	if err != nil {
 		return nil, err
 	}
 	newer := func(commit string) bool { return repository.Older(line, line[at].SHA, commit) }
 	apply.Report.Green.Merges = slices.DeleteFunc(apply.Report.Green.Merges, func(m report.Merge) bool { return newer(m.Commit) })
 	apply.Merges = slices.DeleteFunc(apply.Merges, func(m record.Merge) bool { return newer(m.Commit) })
 	doc := in.Document
-	if doc != nil && (!doc.Verify() || !gating.BindsDocument(doc, a.Digest)) {
-		doc = nil // of another plan
+	if doc == nil || !doc.Verify() || !gating.BindsDocument(doc, a.Digest) { // of another plan
+		doc = gating.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
 	}
 	return applying.RuleAt(ctx, in.Site, apply, a.Gate, doc)
 }

@@ -97,30 +97,48 @@ type Outcome struct {
 
 // DecideOrWait decides the gate on the remote's ledger. If it is closed, it records that it waits.
 func (q Question) DecideOrWait(ctx context.Context) (Outcome, error) {
-	var out Outcome
-	prefix := project.LedgerPrefix(q.Member)
-	written, err := q.Site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
-		if err != nil {
-			return nil, err
-		}
-		v := gate.Decide(q.Query, facts)
-		out = Outcome{Verdict: v, Pending: v.ByDigest.Standing}
-		if v.Code == gate.CodeOtherDigest && q.Plan != nil {
-			out.Difference = explainMismatch(snap, prefix, v, *q.Plan)
-		}
-		files, err := waitingFiles(snap, prefix, q.Query, v, q.Plan)
-		if err != nil || !v.ByDigest.NeedsPending {
-			return files, err
-		}
-		out.Pending = new(gate.NewPending(q.Query, facts.Lines, cmp.Or(q.Timeout, gate.DefaultTimeout), q.Description))
-		return append(files, ledger.File{Path: gate.Path(prefix, q.Query.Op), Content: out.Pending.Line(), Append: true}), nil
-	})
+	outcomes, err := DecideAllOrWait(ctx, []Question{q})
 	if err != nil {
 		return Outcome{}, err
 	}
-	out.Warning = written.Warning
-	return out, nil
+	return outcomes[0], nil
+}
+
+// DecideAllOrWait is DecideOrWait for different gates of one repository, with one push.
+func DecideAllOrWait(ctx context.Context, questions []Question) ([]Outcome, error) {
+	outcomes := make([]Outcome, len(questions))
+	written, err := questions[0].Site.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) (all []ledger.File, _ error) {
+		for i, q := range questions {
+			files, err := q.decide(ctx, snap, &outcomes[i])
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, files...)
+		}
+		return all, nil
+	})
+	outcomes[0].Warning = written.Warning
+	return outcomes, err
+}
+
+// decide sets out, and returns the files that record a wait.
+func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcome) ([]ledger.File, error) {
+	prefix := project.LedgerPrefix(q.Member)
+	facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
+	if err != nil {
+		return nil, err
+	}
+	v := gate.Decide(q.Query, facts)
+	*out = Outcome{Verdict: v, Pending: v.ByDigest.Standing}
+	if v.Code == gate.CodeOtherDigest && q.Plan != nil {
+		out.Difference = explainMismatch(snap, prefix, v, *q.Plan)
+	}
+	files, err := waitingFiles(snap, prefix, q.Query, v, q.Plan)
+	if err != nil || !v.ByDigest.NeedsPending {
+		return files, err
+	}
+	out.Pending = new(gate.NewPending(q.Query, facts.Lines, cmp.Or(q.Timeout, gate.DefaultTimeout), q.Description))
+	return append(files, ledger.File{Path: gate.Path(prefix, q.Query.Op), Content: out.Pending.Line(), Append: true}), nil
 }
 
 // Ask is DecideOrWait with the result that deployments print.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -136,39 +137,48 @@ func (s *scope) findMoves(ctx context.Context, in PlanInput) error {
 		if !s.onBranch(owner) {
 			continue
 		}
-		commit, files, err := in.sinceApplied(ctx, snap, owner.Name)
+		roots, err := repository.ReadRoots(snap, project.LedgerPrefix(in.Project.Member), owner.Name)
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(files, s.placesState) {
-			continue
-		}
-		if err := in.withCommit(ctx, commit, func(before *scanned) error {
-			if before != nil {
-				s.movesFrom(owner, before)
+		byCommit := map[string][]*project.Component{}
+		for _, c := range s.project.Components {
+			for _, ref := range MembersOf(c)[:min(1, len(MembersOf(c)))] {
+				byCommit[roots.At(ref.Member())] = append(byCommit[roots.At(ref.Member())], c)
 			}
-			return nil
-		}); err != nil {
-			return err
+		}
+		for _, applied := range slices.Sorted(maps.Keys(byCommit)) {
+			if err := s.movesSince(ctx, in, snap, owner, applied, byCommit[applied]); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// sinceApplied returns the commit that an environment applied last, or failing that the
-// base of the change, and the files that differ from it.
-func (in PlanInput) sinceApplied(ctx context.Context, snap *ledger.Snapshot, env string) (commit string, files []string, err error) {
-	prefix := project.LedgerPrefix(in.Project.Member)
-	_, applied, err := repository.ReadProgress(snap, prefix, env)
-	if err != nil {
-		return "", nil, err
+// movesSince finds the moves of the components that an environment last applied at one commit.
+func (s *scope) movesSince(ctx context.Context, in PlanInput, snap *ledger.Snapshot, owner project.Env, applied string, components []*project.Component) error {
+	commit, files, err := in.sinceApplied(ctx, snap, owner.Name, applied)
+	if err != nil || !slices.ContainsFunc(files, s.placesState) {
+		return err
 	}
-	first, err := repository.ReadBase(snap, prefix, env)
+	return in.withCommit(ctx, commit, func(before *scanned) error {
+		if before != nil {
+			s.movesFrom(owner, before, components)
+		}
+		return nil
+	})
+}
+
+// sinceApplied returns the commit that was applied, or failing that the base of the environment or
+// the change, and the files that differ from it.
+func (in PlanInput) sinceApplied(ctx context.Context, snap *ledger.Snapshot, env, applied string) (commit string, files []string, err error) {
+	first, err := repository.ReadBase(snap, project.LedgerPrefix(in.Project.Member), env)
 	switch commit = in.Base; {
 	case err != nil:
 		return "", nil, err
-	case applied != nil:
-		commit = applied.Commit
+	case applied != "":
+		commit = applied
 	case first != nil:
 		commit = first.Commit
 	}
@@ -194,7 +204,7 @@ func (s *scope) placesState(file string) bool {
 	return s.declares(file)
 }
 
-func (s *scope) movesFrom(owner project.Env, before *scanned) {
+func (s *scope) movesFrom(owner project.Env, before *scanned, components []*project.Component) {
 	then, was := slices.Clone(s.envs), before.checkout.Workspace.Declaration
 	for i, env := range then {
 		// Giving their first lists to environments that all had every component is not a move.
@@ -209,7 +219,7 @@ func (s *scope) movesFrom(owner project.Env, before *scanned) {
 		}
 	}
 	owned := before.statesIn(owner)
-	for _, c := range s.project.Components {
+	for _, c := range components {
 		for _, root := range c.Roots() {
 			old := owned[s.stateOf(root)]
 			if old == nil || s.sharesState(c, old.Name, s.stateOf(root)) {

@@ -3,12 +3,14 @@ package planning
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -45,7 +47,14 @@ func appliedEnvs(snap *ledger.Snapshot, member string) (names []string, err erro
 	files, err := snap.List(path.Dir(record.GreenApplyPath(prefix, "env")))
 	for _, file := range files {
 		if name, _ := url.PathUnescape(strings.TrimSuffix(file, ".json")); path.Base(record.GreenApplyPath(prefix, name)) == file {
-			names = append(names, name)
+			names = lists.Union(names, []string{name})
+		} else if name, _ = strings.CutSuffix(name, ".base"); path.Base(record.BasePath(prefix, name)) == file {
+			roots, err := repository.ReadRoots(snap, prefix, name)
+			if err != nil {
+				return nil, err
+			} else if len(roots.Ahead) > 0 {
+				names = lists.Union(names, []string{name})
+			}
 		}
 	}
 	return names, err
@@ -63,7 +72,18 @@ func (s *scope) inheritFrom(ctx context.Context, in PlanInput, snap *ledger.Snap
 			return err
 		}
 	}
-	commit, _, err := in.sinceApplied(ctx, snap, former)
+	roots, err := repository.ReadRoots(snap, project.LedgerPrefix(in.Project.Member), former)
+	for _, commit := range lists.Union([]string{roots.Commit}, slices.Sorted(maps.Values(roots.Ahead))) {
+		if err == nil {
+			err = s.inheritAt(ctx, in, snap, former, commit, gained)
+		}
+	}
+	return err
+}
+
+// inheritAt handles the gained states that a former owner had at a commit that it applied.
+func (s *scope) inheritAt(ctx context.Context, in PlanInput, snap *ledger.Snapshot, former, applied string, gained map[stateID]*project.Component) error {
+	commit, _, err := in.sinceApplied(ctx, snap, former, applied)
 	if err != nil {
 		return err
 	}
@@ -102,7 +122,11 @@ func (s *scope) inheritFrom(ctx context.Context, in PlanInput, snap *ledger.Snap
 // dropOwned deletes the states that this environment has applied since the former owner went. It
 // could not have done so without the approval of their move.
 func (s *scope) dropOwned(ctx context.Context, in PlanInput, snap *ledger.Snapshot, former string, states map[stateID]*project.Component) error {
-	commit, files, err := in.sinceApplied(ctx, snap, s.env.Name)
+	roots, err := repository.ReadRoots(snap, project.LedgerPrefix(in.Project.Member), s.env.Name)
+	if err != nil {
+		return err
+	}
+	commit, files, err := in.sinceApplied(ctx, snap, s.env.Name, roots.Commit)
 	if err != nil {
 		return err
 	}

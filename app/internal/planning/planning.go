@@ -33,6 +33,10 @@ type PlanInput struct {
 	// Tried lists commits in the range with an unfinished apply. Differences from them are selected
 	// too.
 	Tried []string
+	// Ahead has the members that are compared with a newer commit than Base. Unfinished members are
+	// selected whether or not they changed, because their apply has started.
+	Ahead      map[string]string
+	Unfinished []string
 	// Components are selected whether or not they changed.
 	Components []string
 	// Only are the members to plan, of those the change selects; nil is all.

@@ -23,6 +23,13 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 	if s.held != nil && in.KeepTrees {
 		return graph.Selection{}, nil, s.held
 	}
+	var due []string
+	if len(in.Ahead)+len(in.Unfinished) > 0 {
+		if due, err = in.due(ctx); err != nil {
+			return graph.Selection{}, nil, err
+		}
+		changes.Components = append(changes.Components, due...)
+	}
 	reached, indirect := s.reach(changes)
 	changes.Components = append(changes.Components, indirect...)
 	selection, err := graph.SelectChanges(in.Project.Components, changes)
@@ -31,7 +38,9 @@ func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []st
 	}
 	selection.Changed = lists.Without(selection.Changed, indirect)
 	selection.Dependents = append(selection.Dependents, indirect...)
-	slices.Sort(selection.Dependents)
+	if slices.Sort(selection.Dependents); len(in.Ahead) > 0 {
+		selection = s.onlyDue(selection, due)
+	}
 	selection.Indeterminate = slices.DeleteFunc(selection.Indeterminate, func(name string) bool {
 		return !slices.ContainsFunc(StepsOf(s.components[name]), func(r StepRef) bool { return s.steps[r.id()] != nil && s.steps[r.id()].err != nil })
 	})

@@ -95,6 +95,9 @@ func (r *Reconciler) targetDue(ctx context.Context, client *repository.Client, t
 	if found && run.Apply.Report.Head == t.Commit {
 		apply, err = r.ofRun(ctx, client, run)
 	}
+	if err == nil && !apply.Due() && !applying.OpenCorrection(run.Apply) {
+		apply.Changed, err = applying.Resumable(ctx, client, t, r.Now())
+	}
 	return err == nil && apply.Due(), err
 }
 
@@ -116,18 +119,18 @@ func (r *Reconciler) ofRun(ctx context.Context, client *repository.Client, run R
 	if run.Status == RunRunning || a.Fresh || atGate && a.Report.Refusal == report.NotGreen {
 		apply.Last = reconcile.Interrupted
 	}
-	if apply.Last == reconcile.Interrupted || a.Report.Status != report.PlanFailed && (!atGate || !waits) {
+	atGate = (atGate || len(a.RootGates) > 0) && waits // by root, one member may fail while another waits
+	if apply.Last == reconcile.Interrupted || a.Report.Status != report.PlanFailed && !atGate && len(a.Open) == 0 {
 		return apply, nil
 	}
 	snap, err := client.Snapshot(ctx)
 	if err == nil {
 		apply.Changed, err = a.Relinked(snap)
 	}
-	switch {
-	case err != nil || apply.Changed:
-	case atGate:
+	if err == nil && !apply.Changed && atGate {
 		apply.Changed, err = applying.CanResume(ctx, r.Stage, client, snap, a)
-	case len(a.Open) > 0: // locks prevented the plan
+	}
+	if err == nil && !apply.Changed && len(a.Open) > 0 { // locks prevented the plan
 		var groups record.Groups
 		groups, err = statelock.ReadGroups(snap, a.Prefix, a.Report.Env)
 		apply.Changed = !slices.ContainsFunc(a.Open, func(mark string) bool { return mark == "" || groups.IsOpen(mark) })

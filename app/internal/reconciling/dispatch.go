@@ -60,8 +60,9 @@ func (r *Reconciler) requestDispatch(ctx context.Context, repo engine.Repo, at p
 // when the job records a merge.
 type cause struct {
 	Commit    string `json:"commit"`
-	Approvals int    `json:"approvals"` // at the commit's own gates
-	Request   string `json:"request"`   // the last `chant apply` comment
+	Approvals int    `json:"approvals"`      // at the commit's own gates
+	Request   string `json:"request"`        // the last `chant apply` comment
+	News      string `json:"news,omitempty"` // as in a job's mark
 }
 
 func approvalsIn(lines []gate.Record) int {
@@ -119,10 +120,10 @@ func (a *dispatcher) startIfDue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, apply, markErr := applying.OnLedger(snap, t, a.at.Member)
+	mark, apply, markErr := applying.OnLedger(snap, t, a.Now())
 	lines, linesErr := greenLines(ctx, a.client, a.at, t.Commit)
 	request, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, requestTarget(a.at))
-	now := cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request}
+	now := cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request, News: mark.News}
 	apply.Started, apply.Requested = now == a.run.Cause, request != a.run.Cause.Request
 	if err := errors.Join(markErr, linesErr, err); err != nil || !apply.Due() {
 		return err

@@ -117,7 +117,7 @@ func (r *Reconciler) JobGreen(ctx context.Context, client *repository.Client, re
 	if err != nil {
 		return mark, apply, err
 	}
-	return applying.OnLedger(snap, t, r.Job.Member)
+	return applying.OnLedger(snap, t, r.Now())
 }
 
 // jobTarget returns the newest green commit, or the zero Target if none could apply.

@@ -20,13 +20,19 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
-// approval in its record.
-func Unapproved(m record.Merge, valid bool) []cover.Included {
-	in := cover.Included{Name: project.Short(m.Commit), Authors: repository.AuthorsRule(m.Authors).Authors, Members: m.Changed}
+// AsIncluded describes a merge as a part of a later plan.
+func AsIncluded(m record.Merge) cover.Included {
+	in := cover.Included{Name: project.Short(m.Commit), Commit: m.Commit, Authors: repository.AuthorsRule(m.Authors).Authors, Members: m.Changed}
 	if m.PR != nil {
 		in.Name = fmt.Sprintf("#%d", *m.PR)
 	}
+	return in
+}
+
+// Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
+// approval in its record.
+func Unapproved(m record.Merge, valid bool) []cover.Included {
+	in := AsIncluded(m)
 	if valid {
 		in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool { return m.ApprovedSources[member] != "" })
 	}
@@ -55,8 +61,15 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 	} else if err != nil {
 		return nil, nil, err
 	}
+	roots, err := repository.ReadRoots(snap, q.prefix(), q.Policy.Env.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	commits := repository.SHAs(line)
 	planned := func(in cover.Included) bool {
-		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool { return in.Changed(m.Member) && !origin.Nothing[m.Member] })
+		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
+			return in.Changed(m.Member) && !origin.Nothing[m.Member] && !roots.Has(m.Member, in.Commit, commits)
+		})
 	}
 	for _, c := range line {
 		m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, c.SHA)

@@ -37,23 +37,33 @@ func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, erro
 // AppliedSince reports whether an apply that ended after the plan began, and not after now, changed
 // one of a plan's members. The second bound stops a clock that runs ahead from outdating every plan.
 func AppliedSince(snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
-	a, err := LastApplied(snap, q.Member, q.Policy.Env.Name)
-	for i := 0; a != nil && err == nil && i < SearchDepth; i++ {
-		ended := endOf(a)
-		if !ended.After(cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)) {
-			break
+	started := cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)
+	applies, err := appliesSince(snap, q, started)
+	for _, a := range applies {
+		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {
+			continue
 		}
-		if a.Via != record.ViaNothing && !a.Digest.IsZero() && !ended.After(now) {
-			side, err := gating.ApprovedSide(snap, q.prefix(), a.Digest, "")
-			if err != nil || side.Doc == nil || slices.ContainsFunc(side.Doc.Members, func(m changeset.Member) bool {
-				return q.Plan.Shown.Sources[m.Member] != "" && !cover.Nothing(side.Doc, m.Member, true)
-			}) {
-				return err == nil, err
-			}
+		side, err := gating.ApprovedSide(snap, q.prefix(), a.Digest, "")
+		if err != nil || side.Doc == nil || slices.ContainsFunc(side.Doc.Members, func(m changeset.Member) bool {
+			return q.Plan.Shown.Sources[m.Member] != "" && !cover.Nothing(side.Doc, m.Member, true) && !slices.Contains(a.Behind, m.Member)
+		}) {
+			return err == nil, err
 		}
-		a, err = repository.ReadApply(snap, q.prefix(), q.Policy.Env.Name, a.Base)
 	}
 	return false, err
+}
+
+// appliesSince returns the partial applies of the last attempted commit, and the complete ones since a time.
+func appliesSince(snap *ledger.Snapshot, q PullQuestion, since time.Time) (applies []record.Apply, err error) {
+	attempt, a, err := repository.ReadProgress(snap, q.prefix(), q.Policy.Env.Name)
+	if attempt != nil && err == nil {
+		applies, err = repository.ReadParts(snap, q.prefix(), q.Policy.Env.Name, attempt.Commit)
+	}
+	for a != nil && err == nil && len(applies) < SearchDepth && endOf(a).After(since) {
+		applies = append(applies, *a)
+		a, err = repository.ReadApply(snap, q.prefix(), q.Policy.Env.Name, a.Base)
+	}
+	return applies, err
 }
 
 func endOf(a *record.Apply) time.Time {

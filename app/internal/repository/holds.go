@@ -3,7 +3,9 @@ package repository
 import (
 	"bytes"
 	"context"
+	"slices"
 
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -64,4 +66,21 @@ func ReadParts(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Appl
 		}
 		parts = append(parts, *part)
 	}
+}
+
+// FirstWith returns the record of the first apply after which no member had a commit left to apply, or nil.
+// line is the branch, newest first.
+func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, commit string) (*record.Apply, error) {
+	for _, c := range slices.Backward(line[:1+slices.Index(SHAs(line), commit)]) {
+		parts, err := ReadParts(snap, prefix, env, c.SHA)
+		if i := slices.IndexFunc(parts, func(p record.Apply) bool { return !slices.Contains(p.Pending, commit) }); i >= 0 {
+			return &parts[i], nil
+		} else if err != nil {
+			return nil, err
+		}
+		if applied, err := ReadApply(snap, prefix, env, c.SHA); err != nil || applied != nil {
+			return applied, err
+		}
+	}
+	return nil, nil
 }

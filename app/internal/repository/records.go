@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -14,31 +13,24 @@ func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 	return read(snap, record.BasePath(prefix, env), record.ParseBase)
 }
 
-// AppliedWith returns the record of the apply that included a merge, or nil. That is the first apply at
-// or after the merge.
+// AppliedWith returns the record of the apply that included a merge, or nil. That is the first apply
+// that left nothing of it.
 func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, member, env, merge string) (*record.Apply, error) {
 	prefix := project.LedgerPrefix(member)
-	_, newest, err := ReadProgress(snap, prefix, env)
-	if err != nil || newest == nil {
+	attempt, newest, err := ReadProgress(snap, prefix, env)
+	if err != nil || newest == nil && attempt == nil {
 		return nil, err
 	}
 	_, line, err := s.History(ctx, branch)
 	if err != nil {
 		return nil, err
 	}
-	if newest.Commit != merge && !Older(line, merge, newest.Commit) {
-		return nil, nil
+	including, err := FirstWith(snap, prefix, env, line, merge)
+	if including == nil && newest != nil && (newest.Commit == merge || Older(line, merge, newest.Commit)) {
+		including = newest
 	}
-	including := newest
-	for _, c := range line { // newest first: the last one found is the oldest
-		a, err := ReadApply(snap, prefix, env, c.SHA)
-		if err != nil {
-			return nil, err
-		}
-		including = cmp.Or(a, including)
-		if c.SHA == merge {
-			break
-		}
+	if err != nil || including == nil {
+		return nil, err
 	}
 	if !Older(line, including.Base, merge) {
 		return nil, nil

@@ -1,0 +1,227 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// byRoot reports whether members advance separately. A release or a correction applies as a whole.
+func (a *Apply) byRoot() bool { return a.Policy.Env.ByRoot && a.Release == nil && a.Correction == nil }
+
+// decideRoots authorises the members that are covered, and stops each other one with its dependents.
+func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) (err error) {
+	// The ledger has what earlier runs left: each member's commit, and its holds.
+	a.Before.Held, a.Before.Covering, a.Before.Gates = nil, nil, nil
+	if a.Round, err = a.newestRound(snap, nil); err != nil {
+		return err
+	}
+	a.Round = max(1, a.Round)
+	covered := a.cover(merges, a.Set)
+	if a.Report.Green.Cover = coverRows(covered); len(covered.Members) == 0 || allNothing(covered) && !a.endsAtGate() {
+		return nothingToApply(ctx, st, in, t, a)
+	}
+	if err := askRoots(ctx, st, in, a, covered); err != nil {
+		return err
+	}
+	a.Report.Green.Cover = coverRows(covered)
+	if err := explainUncovered(ctx, st, in.Site, a, covered); err != nil {
+		return err
+	}
+	if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
+		return err
+	}
+	if err := a.stopMembers(snap, t, covered, st.Now()); err != nil {
+		return err
+	}
+	if err := a.holdStopped(); err != nil {
+		return err
+	}
+	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Cause != "" })
+	if a.allow(record.ViaMerges, a.rely(covered)); len(a.Covering) == 0 {
+		a.Report.Approval = report.Approval{Status: report.Pending}
+	}
+	return nil
+}
+
+// needsApproval reports whether an approval could let an uncovered member start.
+func (a *Apply) needsApproval(v cover.Verdict) bool {
+	if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" || a.isHole(v.Member) {
+		return false
+	}
+	return v.Code != cover.CodeHeld || a.holdOn(v.Member).Cause == record.ReadChanged
+}
+
+// askRoots decides the environment's gate for all uncovered members and, if there are several, the gate
+// of each. It updates the verdicts of those whose gate is open.
+func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, covered cover.Report) error {
+	var waiting []string
+	for _, v := range covered.Members {
+		if a.needsApproval(v) {
+			waiting = append(waiting, v.Member)
+		}
+	}
+	passes, err := a.rootPasses(a.Set.WithGroups(waiting))
+	if err != nil || len(passes) == 0 {
+		return err
+	}
+	a.RootGates = passes
+	questions := make([]gating.Question, len(passes))
+	for i, p := range passes {
+		if questions[i], err = questionAt(ctx, st, in.Site, a, *p.Asked, p.Set.Document); err != nil {
+			return err
+		}
+		questions[i].Plan, questions[i].Description = gatePlan(p.Set), a.title()+": "+strings.Join(slices.Sorted(maps.Keys(p.Set.Members)), ", ")
+	}
+	outcomes, err := gating.DecideAllOrWait(ctx, questions)
+	if err != nil {
+		return err
+	}
+	opened := false
+	for i, out := range outcomes {
+		p := passes[i]
+		if p.Code = out.Code; out.Warning != "" {
+			a.Warnings = lists.Union(a.Warnings, []string{out.Warning})
+		}
+		if out.Open { // approved just now, or its plan is not stored on the ledger
+			p.Gates, opened = []Opened{*p.Asked}, a.coverByGate(covered, p, out) || opened
+		} else if out.Code != gate.CodeNotApproved && out.Code != gate.CodeOtherDigest {
+			_, p.Closed = report.WhyClosed(out.Verdict)
+		}
+	}
+	if !opened {
+		return nil
+	}
+	open := slices.DeleteFunc(passes, (*Pass).waits)
+	a.RootGates = nil
+	err = askRoots(ctx, st, in, a, covered) // for the members that remain
+	a.RootGates = slices.Concat(a.RootGates, open)
+	return err
+}
+
+// rootPasses returns the plan of all waiting members, then that of each member or group.
+func (a *Apply) rootPasses(waiting []string) (passes []*Pass, err error) {
+	add := func(name, component string, members []string) error {
+		set, err := a.Set.Only(members)
+		if err == nil {
+			passes = append(passes, &Pass{Set: set, Component: component, Asked: &Opened{Gate: name, Digest: set.Document.Digest}})
+		}
+		return err
+	}
+	if len(waiting) == 0 {
+		return nil, nil
+	}
+	slices.Sort(waiting)
+	err = add(a.Policy.Env.Gate, "", waiting)
+	for _, name := range waiting {
+		if unit := a.Set.WithGroups([]string{name}); err == nil && len(unit) < len(waiting) && name == slices.Min(unit) {
+			err = add(project.RootGate(a.Policy.Env.Gate, name), a.Set.Members[name].Component, unit)
+		}
+	}
+	return passes, err
+}
+
+// coverByGate covers the uncovered members of an open gate, and reports whether there was one.
+func (a *Apply) coverByGate(covered cover.Report, p *Pass, out gating.Outcome) (found bool) {
+	by := &cover.Merge{AtGate: true, Commit: a.Report.Head, Op: a.Op, Gate: p.Asked.Gate, Digest: p.Asked.Digest, Approvers: out.ApprovedBy(), Side: p.Set.Side()}
+	for i, v := range covered.Members {
+		if p.Set.Members[v.Member] != nil && a.needsApproval(v) {
+			covered.Members[i], found = cover.Verdict{Member: v.Member, Status: cover.Covered, By: by}, true
+		}
+	}
+	return found
+}
+
+// holdStopped takes the stopped members out of the run. A failed one blocks its dependents.
+func (a *Apply) holdStopped() error {
+	for _, name := range a.State.Order {
+		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
+			if err := a.State.HoldBack(name, nil); err != nil {
+				return err
+			}
+		}
+	}
+	for _, name := range a.State.Order {
+		switch cause := a.Stops[name].Cause; cause {
+		case record.PlanFailed:
+			a.Passes().FailHeld(name, a.Set.Members[name].Error)
+		case record.Failed, record.Cancelled:
+			hold := a.holdOn(name)
+			a.Passes().FailHeld(name, fmt.Sprintf("its apply at %s %s; it is tried again when you ask for an apply, or when its inputs change",
+				project.Short(a.Stops[name].Started), cmp.Or(hold.Reason, "failed")))
+		default:
+		}
+	}
+	return nil
+}
+
+// reportRootGates adds the closed gates of the waiting members to the report's rounds, and returns
+// the message that asks for their approval.
+func (a *Apply) reportRootGates() (message string) {
+	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool { return r.Roots })
+	for _, p := range a.RootGates {
+		if !p.waits() {
+			continue
+		}
+		row := a.roundRow(p, nil)
+		row.Roots, row.Reason = true, p.Closed
+		if a.Report.Rounds = append(a.Report.Rounds, row); p.Component != "" {
+			continue
+		}
+		var reasons []string
+		for _, c := range a.Report.Green.Cover {
+			if p.Set.Members[c.Member] != nil && c.Status == report.Uncovered {
+				reasons = append(reasons, c.Member+" is not covered: "+c.Reason+".")
+			}
+		}
+		if p.Closed != "" {
+			reasons = append(reasons, "The gate is closed: "+strings.TrimSuffix(p.Closed, ".")+".")
+		}
+		if p.Code == gate.CodeUnknownAuthor || p.Code == gate.CodeAuthor {
+			reasons = append(reasons, report.WithoutOutsider)
+		}
+		a.Report.Green.Approve, message = row.Approve, strings.Join(reasons, " ")+a.lineAt(*p.Asked, p.Set).Advice()
+	}
+	return message
+}
+
+// carries reports whether a member has still to apply a merge that changed it, or a member that it reads.
+func (a *Apply) carries(member string, m record.Merge) bool {
+	if a.hasApplied(member, m.Commit) {
+		return false
+	}
+	if len(m.Changed) == 0 { // not known, unless it planned nothing
+		return m.Status != string(report.Nothing)
+	}
+	return m.Sources[member] != "" || slices.Contains(m.Changed, member) || len(lists.Among(a.Upstream[member], m.Changed)) > 0
+}
+
+// carried returns the commits of the range that some of the members carry, newest first.
+func (a *Apply) carried(members ...string) (commits []string) {
+	for _, row := range a.Report.Green.Merges {
+		m := cmp.Or(a.mergeAt(row.Commit), &record.Merge{Commit: row.Commit})
+		if slices.ContainsFunc(members, func(member string) bool { return a.carries(member, *m) }) {
+			commits = append(commits, row.Commit)
+		}
+	}
+	return commits
+}
+
+// hasApplied reports whether a member is ahead of the environment, at a commit or a newer one.
+func (a *Apply) hasApplied(member, commit string) bool {
+	return record.Roots{Ahead: a.Ahead}.Has(member, commit, a.Range)
+}

@@ -1,0 +1,76 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// due returns the components that changed since their own commits, or have an unfinished member.
+func (in PlanInput) due(ctx context.Context) (names []string, err error) {
+	byBase := map[string][]string{}
+	for _, c := range in.Project.Components {
+		for _, ref := range MembersOf(c) {
+			base := cmp.Or(in.Ahead[ref.Member()], in.Base)
+			if byBase[base] = append(byBase[base], c.Name); slices.Contains(in.Unfinished, ref.Member()) {
+				names = append(names, c.Name)
+			}
+		}
+	}
+	for _, base := range slices.Sorted(maps.Keys(byBase)) {
+		since := in
+		since.Base = base
+		changes, err := since.changes(ctx)
+		if err != nil {
+			return nil, err
+		}
+		reached, _ := in.scope.reach(changes)
+		names = lists.Union(names, slices.DeleteFunc(byBase[base], func(name string) bool { return !reached[name] }))
+	}
+	return names, nil
+}
+
+// onlyDue leaves the components that are up to date out of a selection. The waves keep their
+// numbers, which name gates and pipeline jobs.
+func (s *scope) onlyDue(selection graph.Selection, due []string) graph.Selection {
+	reached, _ := s.reach(graph.Changes{Components: due})
+	current := func(name string) bool { return !reached[name] }
+	selection.Changed, selection.Dependents = slices.DeleteFunc(selection.Changed, current), slices.DeleteFunc(selection.Dependents, current)
+	selection.Waves = filterWaves(selection.Waves, func(name string) bool { return reached[name] })
+	return selection
+}
+
+// Members returns the members of the environment, whether or not they are selected.
+func (s *Session) Members() (names []string) {
+	for _, c := range s.components {
+		for _, ref := range MembersOf(c) {
+			if !c.Disabled {
+				names = append(names, ref.Member())
+			}
+		}
+	}
+	return names
+}
+
+// Upstream returns, for each member of a set, the members that it depends on or reads, directly or not.
+func (s *Session) Upstream(set *PlanSet) map[string][]string {
+	all := map[string][]string{}
+	for name, m := range set.Members {
+		components := []string{m.Component}
+		for i := 0; i < len(components); i++ {
+			c := cmp.Or(s.components[components[i]], &project.Component{})
+			components = lists.Union(components, slices.Concat(c.Dependencies(), s.in.scope.unordered[c.Name]))
+			for _, ref := range MembersOf(c) {
+				if i > 0 {
+					all[name] = append(all[name], ref.Member())
+				}
+			}
+		}
+	}
+	return all
+}

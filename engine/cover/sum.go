@@ -1,0 +1,75 @@
+package cover
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+)
+
+// Sum is Decide for roots that advance separately, where the approvals since a root's last apply
+// add up. Each change is compared with the newest plan that changes its address.
+func Sum(approved []Merge, fresh Side, nothing map[string]bool) Report {
+	report := Decide(approved, fresh, nothing)
+	plans, unreadable := byMember(approved)
+	for i, v := range report.Members {
+		if v.Code != CodeOtherEffects || unreadable != nil {
+			continue
+		}
+		if sum, also := addUp(plans[v.Member], fresh.plan(v.Member)); sum.Status != "" {
+			sum.Member = v.Member
+			report.Members[i] = sum
+			if report.Also == nil {
+				report.Also = map[string][]*Merge{}
+			}
+			report.Also[v.Member] = also
+		}
+	}
+	return report
+}
+
+// addUp judges a member by its newest merge with changes, together with the older plans that no
+// newer one shows. The verdict is zero if there are none.
+func addUp(approved []*Merge, now memberPlan) (v Verdict, older []*Merge) {
+	member := now.Member.Member
+	newest := slices.IndexFunc(approved, func(m *Merge) bool { return !m.AtGate && !m.plan(member).idle() })
+	if newest < 0 {
+		return v, nil
+	}
+	shown := approved[newest].OnTopOf
+	for _, m := range approved[newest+1:] {
+		if m.plan(member).idle() || slices.Contains(shown, m.Commit) || m.AtGate && m.objection(member).Status != "" {
+			continue
+		}
+		if v := m.objection(member); v.Status != "" {
+			return v, nil
+		}
+		older, shown = append(older, m), slices.Concat(shown, m.OnTopOf)
+	}
+	if len(older) == 0 {
+		return v, nil
+	}
+	with := *approved[newest]
+	with.older = older
+	if v = decideMember(slices.Concat(approved[:newest], []*Merge{&with}), nil, now); v.Status != Covered {
+		return v, nil
+	}
+	return v, older
+}
+
+// effects returns the first effect of the fresh plan that neither the merge nor its older plans showed.
+func (m *Merge) effects(then, now memberPlan) string {
+	var plans []memberPlan
+	taken := slices.DeleteFunc(slices.Clone(then.Entries), func(e changeset.Entry) bool { return !changes(e) })
+	for _, other := range m.older {
+		p := other.plan(now.Member.Member)
+		if reason := notComparable(p.Member, now.Member); reason != "" {
+			return reason
+		}
+		p.Entries = slices.DeleteFunc(slices.Clone(p.Entries), func(e changeset.Entry) bool {
+			return !changes(e) || slices.ContainsFunc(taken, func(newer changeset.Entry) bool { return newer.Address == e.Address })
+		})
+		plans, taken = append(plans, p), append(taken, p.Entries...)
+		then.SideEffects = slices.Concat(then.SideEffects, p.SideEffects)
+	}
+	return otherEffects(then, now, plans)
+}
