@@ -27,10 +27,9 @@ const (
 
 	Freeze   Verb = "freeze"
 	Unfreeze Verb = "unfreeze"
-	Replace  Verb = "replace"
 )
 
-var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace}
+var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze}
 
 // Command is one line that asks for something.
 type Command struct {
@@ -50,10 +49,8 @@ type Command struct {
 	Mark    string // unlock <mark>, that of a group's apply; else ""
 	Line    int    // 1-based line of the body
 	Raw     string // the line as typed, without surrounding space and HTML comments
-	// Env and Root are what a freeze, a replace or the unlock of a state names, and Lock is that lock's ID.
-	Env, Root, Lock string
-	Reason          string // of a freeze or unfreeze
-	Withdraw        bool   // replace --cancel
+	// Env and Reason are those of a freeze or unfreeze.
+	Env, Reason string
 	// Args has the Names, one a line, so that a Command stays comparable.
 	Args string
 }
@@ -188,11 +185,13 @@ func (c *Command) read(args []string) (why string) {
 		c.Member = strings.Join(args, "")
 		return ""
 	case Unlock:
-		return c.readUnlock(args)
+		if len(args) == 1 && markWord.MatchString(args[0]) {
+			c.Mark = args[0]
+			return ""
+		}
+		return extra(args)
 	case Freeze, Unfreeze:
 		return c.readFreeze(args)
-	case Replace:
-		return c.readReplace(args)
 	default:
 		return extra(args)
 	}

@@ -127,7 +127,7 @@ func TestWhatIsNotPlainTextOfItsOwnNeverRunsAndIsReported(t *testing.T) {
 		"<!-- x --> chant apply":                       "inside an HTML element", // Markdown takes the whole line for HTML
 		"LGTM, chant approve --plan " + full:           "line of its own",
 		"chant apply extra":                            `extra words: "extra"`,
-		"chant cancel now please":                      `extra words: "now", "please"`,
+		"chant unlock now please":                      `extra words: "now", "please"`,
 		"chant approve pr-12 --plan " + full:           "name both",
 		"chant approve a b c --plan " + full:           `extra words: "c"`,
 		"chant approve a b --plan " + full + " --sign": "command line",

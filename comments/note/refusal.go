@@ -59,7 +59,6 @@ const (
 	SeveralNotes     Kind = "several-notes"     // one environment has the notes in Names
 	OtherHead        Kind = "other-head"        // a plan of a commit that is not the head
 	NotDone          Kind = "not-done"          // see Detail
-	EnvBusy          Kind = "env-busy"          // a repair needs the lease, which Holder has
 	Internal         Kind = "internal"          // an error of ours; Ref finds it in the log
 )
 
@@ -273,8 +272,6 @@ func (r Refused) explainSystem() (what, next string) {
 	switch r.Kind {
 	case NotDone:
 		return "Not done: " + shortenText(r.Detail, 3000) + ".", ""
-	case EnvBusy:
-		return "Not done: an apply holds the lease, " + Inline(r.Holder) + ".", "Comment again when it has ended. If its holder has died, an administrator can comment " + Inline("chant unlock") + "."
 	case LeaseHeld:
 		s := "Not started: another apply holds the lease, " + Inline(r.Holder)
 		if !r.Since.IsZero() {

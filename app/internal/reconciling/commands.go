@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/applying"
@@ -198,11 +199,10 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 func (q *request) unlock(ctx context.Context) (a answer, err error) {
 	if q.cmd.Mark != "" {
 		a.rule, err = "unlock of the group "+q.cmd.Mark, q.unlockGroup(ctx)
+		a.reply = "Unlocked the roots of " + note.Inline(q.cmd.Mark) + ".\n"
 	} else {
 		a.rule = "unlock of a dead holder"
-		for _, at := range q.own() {
-			err = cmp.Or(err, q.client.Leases.Unlock(ctx, project.LeaseKey(at.Env.Name, at.Member)))
-		}
+		a.reply, err = q.unlockLeases(ctx)
 	}
 	if held, ok := errors.AsType[*lease.Held](err); ok {
 		since, _ := time.Parse(time.RFC3339Nano, held.Since) // the reply omits a zero time
@@ -215,6 +215,21 @@ func (q *request) unlock(ctx context.Context) (a answer, err error) {
 		return refusal(note.NoSuchGroup, note.Refused{Names: []string{q.cmd.Mark}}), nil
 	}
 	return a, err
+}
+
+// unlockLeases releases the leases of dead applies, and says what it found.
+func (q *request) unlockLeases(ctx context.Context) (reply string, first error) {
+	var lines strings.Builder
+	for _, at := range q.own() {
+		key := project.LeaseKey(at.Env.Name, at.Member)
+		holder, err := q.client.Leases.Read(ctx, key)
+		if first = cmp.Or(first, q.client.Leases.Unlock(ctx, key)); holder == nil && err == nil {
+			fmt.Fprintf(&lines, "No apply held the lease of %s.\n", note.Inline(key))
+		} else { // an unreadable lease is released too
+			fmt.Fprintf(&lines, "Released the lease of %s.\n", note.Inline(key))
+		}
+	}
+	return lines.String() + "\nThis command does not release Terraform state locks; use `terraform force-unlock ID` for those.\n", first
 }
 
 func (q *request) unlockGroup(ctx context.Context) error {

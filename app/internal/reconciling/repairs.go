@@ -12,14 +12,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
 
 // aboutEnv reports whether a command is about an environment, wherever it is written.
 func aboutEnv(cmd command.Command) bool {
-	return slices.Contains([]command.Verb{command.Freeze, command.Unfreeze, command.Unlock, command.Replace}, cmd.Verb)
+	return cmd.Verb == command.Freeze || cmd.Verb == command.Unfreeze
 }
 
 // inEnv runs a command in the environment that it names. Of the branch's jobs, only those of that environment do.
@@ -31,9 +30,6 @@ func (q *request) inEnv(run func(context.Context, repairing.Env) (answer, error)
 		env, err := repairing.Find(ctx, q.Stage, q.client, q.branch, q.cmd.Env)
 		if err == nil {
 			a, err = run(ctx, env)
-		}
-		if held, ok := errors.AsType[*lease.Held](err); ok {
-			return refusal(note.EnvBusy, note.Refused{Holder: held.Holder}), nil
 		}
 		if refused, ok := errors.AsType[*failure.Refusal](err); ok {
 			return refusal(note.NotDone, note.Refused{Detail: refused.Message}), nil

@@ -1,5 +1,4 @@
-// Package repairing does what people ask of a whole environment, by comment or on the command line:
-// freezes, releases of state locks and requests for replacements. Callers check who asks.
+// Package repairing freezes and unfreezes environments, by comment or on the command line. Callers check who asks.
 package repairing
 
 import (

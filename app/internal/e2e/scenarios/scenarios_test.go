@@ -77,7 +77,7 @@ var scenarios = []struct {
 			{"alice", "> " + line, refused("Not run")},
 			{"alice", "chant revoke pr-1 pr-aply", refused("no such gate")},
 			{"alice", "chant unlock", refused("administrators")},
-			{"robot-admin", "chant unlock", counted("")},
+			{"robot-admin", "chant unlock", counted("No apply held the lease")},
 			{"alice", "chant plan " + oldHead, otherHead[w.host]},
 			{"alice", "chant cancel", cancel[w.host]},
 			{"reader", "chant help", counted("chant revoke [<op> <gate>]")},
