@@ -246,15 +246,9 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 	if err := h.keepPass(o.Output, a); err != nil {
 		return errors.Join(failure, err)
 	}
-	var pulls []int
-	if a.Report.Green != nil {
-		for _, m := range a.Report.Green.Merges {
-			if m.PR != nil {
-				pulls = append(pulls, *m.PR)
-			}
-		}
-	}
+	pulls, applied := applying.Pulls(a)
 	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
+		r.PublishApplied(ctx, c.site, applied, where.place(a.Policy.Env), a.Report.Head)
 		r.Publish(ctx, c.site, pulls, result)
 	}
 	err := h.conclude(o.CommonOptions, out)

@@ -178,7 +178,9 @@ func (h *Host) summary(out outcome, dir string) {
 			} else if other != nil {
 				as = ", as the rest of " + other.String()
 			}
-			if shown != r.Digest {
+			if slices.ContainsFunc(r.Rounds, func(round report.Round) bool { return round.Roots }) {
+				as = ", for the roots that do not wait"
+			} else if shown != r.Digest {
 				as = ", for the earlier plan " + r.Digest.String() + as
 			}
 			h.sayf("approved by %s%s", strings.Join(r.Approval.ApprovedBy, ", "), as)

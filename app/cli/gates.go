@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -14,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -139,6 +141,9 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 	if _, _, ofPull := project.PullOf(r.Op); ofPull || !project.OfChange(r.Op) {
 		return false
 	}
+	if holds, err := repository.ReadHolds(snap, prefix, r.Environment); err == nil && passedByRoot(snap, prefix, member, holds, r) {
+		return true
+	}
 	_, applied, err := repository.ReadProgress(snap, prefix, r.Environment)
 	if err != nil || applied == nil {
 		return false
@@ -148,6 +153,22 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 	}
 	corrections, err := repository.ReadCorrections(snap, prefix, r.Environment, applied.Commit)
 	return err == nil && project.DriftOf(r.Gate) <= len(corrections)
+}
+
+// passedByRoot reports whether an apply by root has since asked under a newer commit, or applied a gate's root.
+func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Holds, r gate.Record) bool {
+	if holds.Commit == "" || project.DriftOf(r.Gate) > 0 {
+		return false
+	}
+	parts, err := repository.ReadParts(snap, prefix, r.Environment, holds.Commit)
+	if err != nil || len(parts) == 0 {
+		return false
+	}
+	last, base := parts[len(parts)-1], project.BaseGate(r.Gate)
+	if r.Op != project.OpGreen(holds.Commit, member) {
+		return last.Timestamp > r.Timestamp
+	}
+	return project.IsRootGate(base, r.Gate) && !slices.ContainsFunc(last.Behind, func(root string) bool { return project.RootGate(base, root) == r.Gate })
 }
 
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/comments/note"
@@ -21,7 +22,7 @@ func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sp
 // wave also at the top level.
 func (h *Host) keepPass(output string, a *applying.Apply) error {
 	for at, pass := range a.AllWaiting() {
-		if pass.Component == "" {
+		if pass.Component == "" && !slices.Contains(a.RootGates, pass) {
 			continue
 		}
 		if err := h.keepWaiting(gateDir(output, at.Gate), pass.Set.Document, pass.Set.Shown()); err != nil {
@@ -53,7 +54,7 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 	for _, round := range r.Rounds {
 		h.sayf("%s, %s:", round.Name(), round.Status)
 		from := roundDir(dir, round.Round)
-		if round.Component != "" {
+		if round.Component != "" || round.Roots {
 			from = gateDir(dir, round.Gate)
 		}
 		for _, m := range round.Members {

@@ -57,9 +57,14 @@ func (w Wave) Under() string {
 	return ""
 }
 
-// Name is "round 2", or "component app" for a component's gate.
+// Name is "round 2", "component app" for a component's gate, or "root app" for a root's.
 func (r Round) Name() string {
-	if r.Component != "" {
+	switch {
+	case r.Roots && r.Component == "":
+		return "all waiting roots"
+	case r.Roots:
+		return "root " + r.Component
+	case r.Component != "":
 		return "component " + r.Component
 	}
 	return fmt.Sprintf("round %d", r.Round)

@@ -104,6 +104,8 @@ type Apply struct {
 	Stops     map[string]record.Stop `json:"stops,omitempty"`
 	Seen      []string               `json:"seen,omitempty"`
 	StartedAt string                 `json:"startedAt,omitempty"`
+	// Pending has the commits that stopped members still carry, once an apply by root has ended.
+	Pending []string `json:"pending,omitempty"`
 	// Release is set for a promote.
 	Release *Release `json:"release,omitempty"`
 	// Correction is set for a drift correction.

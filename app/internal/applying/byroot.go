@@ -225,3 +225,18 @@ func (a *Apply) carried(members ...string) (commits []string) {
 func (a *Apply) hasApplied(member, commit string) bool {
 	return record.Roots{Ahead: a.Ahead}.Has(member, commit, a.Range)
 }
+
+// Pulls returns the pull requests that an apply's result is about, and apart from them those that it
+// has applied in full although other roots are stopped.
+func Pulls(a *Apply) (pulls, applied []int) {
+	for _, m := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+		switch {
+		case m.PR == nil:
+		case a.Pending != nil && !slices.Contains(a.Pending, m.Commit):
+			applied = append(applied, *m.PR)
+		default:
+			pulls = append(pulls, *m.PR)
+		}
+	}
+	return pulls, applied
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"reflect"
 	"slices"
 	"time"
 
@@ -74,13 +73,14 @@ func (a *Apply) partFiles(snap *ledger.Snapshot, stops map[string]record.Stop, n
 		part = a.applyRecord(a.State.Via, now)
 	}
 	part.Members = slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return stops[name].Cause != "" })
-	part.Behind, part.Pending = behind, a.carried(behind...)
+	a.Pending = a.carried(behind...)
+	part.Behind, part.Pending = behind, a.Pending
 	parts, partsErr := repository.ReadParts(snap, a.Prefix, env, part.Commit)
 	_, applied, err := repository.ReadProgress(snap, a.Prefix, env)
 	if err := errors.Join(partsErr, err); err != nil {
 		return nil, err
 	}
-	if n := len(parts); n > 0 && len(part.Members) == 0 && reflect.DeepEqual(parts[n-1].Behind, behind) {
+	if n := len(parts); n > 0 && len(part.Members) == 0 && slices.Equal(parts[n-1].Behind, behind) {
 		return nil, nil
 	}
 	ahead := map[string]string{}

@@ -55,7 +55,17 @@ func (r *Reconciler) ApplyResult(repo engine.Repo, at repository.StatusPlace, a 
 // Publish writes a job's note on pull requests, and its status on their heads and its own commit.
 // The job's outcome does not depend on it, so failures are warnings.
 func (r *Reconciler) Publish(ctx context.Context, client *repository.Client, pulls []int, result JobResult) {
-	in, heads := result.Note, []string{result.Note.Report.Head}
+	r.publish(ctx, client, pulls, result, []string{result.Note.Report.Head})
+}
+
+// PublishApplied is Publish for the pull requests that an unfinished apply has applied in full.
+func (r *Reconciler) PublishApplied(ctx context.Context, client *repository.Client, pulls []int, at repository.StatusPlace, commit string) {
+	v := progressView(at, project.StageApply, note.Success, "applied with "+project.Short(commit))
+	r.publish(ctx, client, pulls, JobResult{v.note, v}, nil)
+}
+
+func (r *Reconciler) publish(ctx context.Context, client *repository.Client, pulls []int, result JobResult, heads []string) {
+	in := result.Note
 	var errs []error
 	for _, number := range pulls {
 		var change engine.Change

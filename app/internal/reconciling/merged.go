@@ -182,8 +182,9 @@ func (m *merge) readJob(ctx context.Context) error {
 	if err := errors.Join(lastErr, err); err != nil {
 		return err
 	}
-	if m.facts.Passed = last != nil && reaches(last.Commit); m.facts.Passed {
-		return m.readApplied(ctx)
+	m.facts.Passed = last != nil && reaches(last.Commit)
+	if err := m.readApplied(ctx); err != nil || m.facts.Passed || m.facts.Applied { // by root, it may be applied without the rest
+		return err
 	}
 	// Stored before the job is read, so that no change of the job is missed.
 	if err := posting.Save(ctx, m.Poster.Posts, m.client.Repo, mergedTarget(m.change.Number), true); err != nil {

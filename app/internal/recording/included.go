@@ -66,6 +66,13 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 		return nil, nil, err
 	}
 	commits := repository.SHAs(line)
+	for _, m := range q.Plan.Document.Members {
+		if at := roots.Ahead[m.Member]; at != "" && !slices.Contains(commits, at) {
+			if newer, _ := q.Site.Clone.IsAncestor(ctx, origin.Base, at); newer { // it has applied the plan's whole base
+				commits = slices.Insert(commits, 0, at)
+			}
+		}
+	}
 	planned := func(in cover.Included) bool {
 		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
 			return in.Changed(m.Member) && !origin.Nothing[m.Member] && !roots.Has(m.Member, in.Commit, commits)

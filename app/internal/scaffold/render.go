@@ -18,6 +18,7 @@ type envEntry struct {
 	Name         string   `json:"name"`
 	Branch       string   `json:"branch"`
 	ApplyOnMerge bool     `json:"applyOnMerge"`
+	ApplyBy      string   `json:"applyBy"`
 	Gate         string   `json:"gate,omitempty"`
 	Components   []string `json:"components,omitempty"`
 }
@@ -87,7 +88,7 @@ func (s *scanner) newEnvs() (envs []envEntry) {
 		if slices.ContainsFunc(declared, func(e project.Env) bool { return e.Name == name }) {
 			continue
 		}
-		env := envEntry{Name: name, Branch: s.result.Branch, ApplyOnMerge: s.existing.workspace == nil || s.existing.workspace.Declaration.Green != nil}
+		env := envEntry{Name: name, Branch: s.result.Branch, ApplyBy: "root", ApplyOnMerge: s.existing.workspace == nil || s.existing.workspace.Declaration.Green != nil}
 		several := len(byEnv)+len(declared) > 1
 		if several {
 			env.Gate = project.DefaultGate + "-" + name
