@@ -29,7 +29,7 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 	}
 	at := slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.Comment != "" && a.Comment == act.Comment })
 	if at < 0 {
-		if len(h.Acts) >= maxActs && !act.At.After(h.Acts[0].At) {
+		if act.Comment != "" && len(h.Acts) >= maxActs && !act.At.After(h.Acts[0].At) {
 			return true // the acts that followed it are no longer known
 		}
 		if at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) }); at < 0 {
