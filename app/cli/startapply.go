@@ -52,7 +52,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 		return true, nil
 	}
 	// The comment starts this job again, which must not repeat it.
-	marker := fmt.Sprintf("%spostponed %s %s %d -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.Approvals)
+	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.News)
 	if _, err = c.site.Forge.FindNote(ctx, c.site.Repo, number, marker); errors.Is(err, forges.ErrNotFound) {
 		_, err = c.site.Forge.CreateNote(ctx, c.site.Repo, number, marker+"\n"+text+"\n")
 	}

@@ -161,7 +161,7 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	if err != nil || mark.Commit == "" {
 		return err
 	}
-	key := fmt.Sprint(mark.Commit, " ", mark.Approvals)
+	key := mark.Commit + " " + mark.News
 	if p.OnMerge == nil && !strings.HasPrefix(j.Key, mark.Commit) {
 		return failure.Refusef("the unfinished apply is not run, because %s is now the newest green commit; add --apply-on-merge to apply that one", project.Short(mark.Commit))
 	}
