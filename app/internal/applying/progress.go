@@ -80,7 +80,7 @@ func (a *Apply) partFiles(snap *ledger.Snapshot, stops map[string]record.Stop, n
 	if err := errors.Join(partsErr, err); err != nil {
 		return nil, err
 	}
-	if n := len(parts); n > 0 && len(part.Members) == 0 && slices.Equal(parts[n-1].Behind, behind) {
+	if n := len(parts); n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
 		return nil, nil
 	}
 	ahead := map[string]string{}
