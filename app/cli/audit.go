@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/auditing"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -50,6 +51,12 @@ func (h *Host) printAudit(report auditing.Report) {
 		if a.Via == record.ViaNothing {
 			what = "nothing left to apply"
 		}
+		if len(a.Members) > 0 {
+			what += " (" + strings.Join(a.Members, ", ") + ")"
+		}
+		if a.Partial {
+			what = "partly " + what
+		}
 		if a.Correction > 0 {
 			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
@@ -63,6 +70,16 @@ func (h *Host) printAudit(report auditing.Report) {
 			}
 			h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
 		}
+	}
+	for _, f := range report.Freezes {
+		what, roots, reason := "froze", cmp.Or(strings.Join(f.Members, ", "), "all roots"), ""
+		if f.Ends {
+			what = "unfroze"
+		}
+		if f.Reason != "" {
+			reason = fmt.Sprintf(": %q", f.Reason)
+		}
+		h.sayf("%s: %s %s %s at %s%s", place(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
 	}
 	for _, g := range report.Gaps {
 		h.sayf("gap: %s: %s (%s)", cmp.Or(place(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)

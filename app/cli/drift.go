@@ -70,6 +70,11 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 	}
 	code := Done
 	switch {
+	case out.Drifted && result.Partial:
+		if code = Refused; o.Apply {
+			code = Failed
+		}
+		h.warnf("drift cannot be corrected while a newer commit is partly applied; finish the apply of %s first, or change the code to match", where.env)
 	case out.Drifted && o.Apply:
 		a, err := h.correct(ctx, c, st, where, result)
 		if err != nil {
@@ -136,7 +141,11 @@ func (h *Host) printDrift(env string, result drift.Result) {
 			h.sayf("%s was not checked: %s", m.Member, m.Reason)
 		}
 	}
-	h.sayf("%s at %s: %d drifted, %d in sync, %d not checked", env, project.Short(result.Commit),
+	at := project.Short(result.Commit)
+	if result.Partial {
+		at = "each root's own commit"
+	}
+	h.sayf("%s at %s: %d drifted, %d in sync, %d not checked", env, at,
 		len(result.With(drift.Drifted)), len(result.With(drift.InSync)), len(result.With(drift.Unknown))+len(result.With(drift.Failed)))
 }
 

@@ -144,10 +144,12 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		return errors.Join(err, ctx.Err())
 	}
 	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now()}
+	correctable := at.Env.ApplyOnMerge
 	if err != nil {
 		d.Error = w.Stage.Words(ctx, err)
 	} else {
 		summarize(&d, *result)
+		correctable = correctable && !result.Partial
 	}
 	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
 	notifyDrift, err := w.notifyDrift(ctx, site.Repo, d)
@@ -158,7 +160,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		if err := notifyDrift(tx); err != nil {
 			return err
 		}
-		if err := w.Facts.SaveDrift(ctx, tx, site.Repo.Key(), d); err != nil || !at.Env.ApplyOnMerge || !needsCorrection(d, last.Apply) {
+		if err := w.Facts.SaveDrift(ctx, tx, site.Repo.Key(), d); err != nil || !correctable || !needsCorrection(d, last.Apply) {
 			return err
 		}
 		_, err := w.client.InsertTx(ctx, tx, ApplyArgs{RepoKey: site.Repo.Key(), Branch: branch, Env: d.Env, Member: d.Member, Commit: d.Commit, Drift: true}, nil)

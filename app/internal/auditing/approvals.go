@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/gating"
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/engine/gate"
 )
@@ -41,7 +40,7 @@ func (e *environment) gateFile(op string) (gateFile, error) {
 
 // decide decides a gate as of the apply. A later request for approval does not void what the apply
 // had already used, so only revocations do.
-func (t *tracer) decide(q gate.Query, f gate.Facts, authors []string) (gate.Verdict, error) {
+func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate.Verdict, error) {
 	file, err := t.gateFile(q.Op)
 	applied, _ := time.Parse(time.RFC3339Nano, t.record.Timestamp) // checked when the record was parsed
 	f.Lines = slices.DeleteFunc(slices.Concat(file.approvals[q.Digest.Hex()], file.revocations), func(r gate.Record) bool {
@@ -51,7 +50,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, authors []string) (gate.Verd
 	slices.SortStableFunc(f.Lines, func(a, b gate.Record) int { return strings.Compare(a.Timestamp, b.Timestamp) })
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, t.member) }
 	if t.policy.ReviewRules {
-		f.Approvers.Review = &gate.ReviewRule{Authors: repository.AuthorsRule(authors).Authors}
+		f.Approvers.Review = rule
 	}
 	// Only the forge knows who is in a team.
 	if lists := (gate.Approvers{Env: t.policy.Env}).Lists(); !strings.Contains(strings.Join(slices.Concat(lists...), ""), "/") {

@@ -22,9 +22,10 @@ import (
 
 // Report is the result of an audit.
 type Report struct {
-	Ledger  string  `json:"ledger"` // the commit that was read
-	Applies []Apply `json:"applies"`
-	Gaps    []Gap   `json:"gaps"`
+	Ledger  string   `json:"ledger"` // the commit that was read
+	Applies []Apply  `json:"applies"`
+	Gaps    []Gap    `json:"gaps"`
+	Freezes []Freeze `json:"freezes,omitempty"`
 }
 
 // Apply is one applied commit.
@@ -38,6 +39,9 @@ type Apply struct {
 	Approvals []Approval `json:"approvals"`
 	// Correction numbers a drift correction of the commit, from 1.
 	Correction int `json:"correction,omitempty"`
+	// Partial reports that other members did not finish. Members are those that applied or had no changes.
+	Partial bool     `json:"partial,omitempty"`
+	Members []string `json:"members,omitempty"`
 }
 
 // Approval is one that was valid at the time of an apply.
@@ -115,14 +119,16 @@ func (a *auditor) project(ctx context.Context, member string) error {
 	prefix := project.LedgerPrefix(member)
 	dirs, dirsErr := a.snap.List(prefix + "_applies")
 	files, filesErr := a.snap.List(prefix + "_green-applies")
-	if err := errors.Join(dirsErr, filesErr); err != nil {
+	parts, partsErr := a.snap.List(prefix + "_partial-applies")
+	holds, holdsErr := a.snap.List(prefix + "_holds")
+	if err := errors.Join(dirsErr, filesErr, partsErr, holdsErr); err != nil {
 		return err
 	}
 	var envs []string
-	for _, dir := range dirs {
+	for _, dir := range slices.Concat(dirs, parts) {
 		envs = append(envs, strings.TrimSuffix(dir, "/"))
 	}
-	for _, file := range files {
+	for _, file := range slices.Concat(files, holds) {
 		if env := strings.TrimSuffix(file, ".json"); !strings.HasSuffix(env, ".attempt") && !strings.HasSuffix(env, ".base") {
 			envs = append(envs, env)
 		}
@@ -132,8 +138,8 @@ func (a *auditor) project(ctx context.Context, member string) error {
 		if name, err := url.PathUnescape(env); err == nil {
 			env = name
 		}
-		e := &environment{auditor: a, name: env, member: member, prefix: prefix, gates: map[string]gateFile{}}
-		if err := e.audit(ctx); err != nil {
+		e := &environment{auditor: a, name: env, member: member, prefix: prefix, gates: map[string]gateFile{}, ahead: map[string]string{}}
+		if err := errors.Join(e.audit(ctx), e.listFreezes(ctx)); err != nil {
 			return fmt.Errorf("auditing %s: %w", env, err)
 		}
 	}
@@ -147,7 +153,9 @@ type environment struct {
 	name, member, prefix string
 	line                 []git.Commit   // of its branch, newest first
 	index                map[string]int // into line
-	gates                map[string]gateFile
+	// ahead has the members that a partial apply has brought past the last complete one.
+	ahead map[string]string
+	gates map[string]gateFile
 }
 
 func (e *environment) gap(commit, code, message string) {
@@ -169,11 +177,24 @@ func (e *environment) audit(ctx context.Context) error {
 	} else if first != nil {
 		previous = first.Commit
 	}
+	parts, err := e.readParts()
+	if err != nil {
+		return err
+	}
+	e.checkAhead(parts)
+	applies = slices.Concat(slices.DeleteFunc(parts, func(r record.Apply) bool { return len(r.Members) == 0 }), applies)
 	slices.SortStableFunc(applies, func(x, y record.Apply) int { return cmp.Compare(e.index[y.Commit], e.index[x.Commit]) })
 	for _, r := range applies {
 		at, known := e.index[r.Commit]
 		if base := e.index[r.Base]; !known || base <= at {
 			e.gap(r.Commit, codeOffBranch, "the commit or its base is not in the first-parent history of "+branch+"; fetch that branch, or check whether it was rewritten")
+			continue
+		}
+		if isPart(r) {
+			if err := e.trace(ctx, r); err != nil {
+				return err
+			}
+			e.advance(r)
 			continue
 		}
 		if before, ok := e.index[previous]; ok && before > e.index[r.Base] {
@@ -191,19 +212,18 @@ func (e *environment) audit(ctx context.Context) error {
 				return err
 			}
 		}
+		clear(e.ahead)
 	}
 	return nil
 }
 
-// readApplies returns the environment's apply records. The newest one is stored twice.
-func (e *environment) readApplies() ([]record.Apply, error) {
-	var applies []record.Apply
-	root := path.Dir(path.Dir(record.AppliesPath(e.prefix, e.name, "00"))) + "/"
+// listShards returns the paths of the records beside one, in all its sibling directories.
+func (e *environment) listShards(one string) (paths []string, err error) {
+	root := path.Dir(path.Dir(one)) + "/"
 	dirs, err := e.snap.List(root)
 	if err != nil {
 		return nil, err
 	}
-	paths := []string{record.GreenApplyPath(e.prefix, e.name)}
 	for _, dir := range dirs {
 		files, err := e.snap.List(root + dir)
 		if err != nil {
@@ -213,13 +233,41 @@ func (e *environment) readApplies() ([]record.Apply, error) {
 			paths = append(paths, root+dir+file)
 		}
 	}
+	return paths, nil
+}
+
+// readParts returns the records of the partial applies. Those of one commit are oldest first.
+func (e *environment) readParts() ([]record.Apply, error) {
+	paths, err := e.listShards(record.PartPath(e.prefix, e.name, "00", 1))
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(paths, func(a, b string) int { return len(a) - len(b) }) // 10 follows 9
+	return e.readRecords(paths)
+}
+
+// readApplies returns the environment's apply records. The newest one is stored twice.
+func (e *environment) readApplies() ([]record.Apply, error) {
+	paths, err := e.listShards(record.AppliesPath(e.prefix, e.name, "00"))
+	if err != nil {
+		return nil, err
+	}
+	return e.readRecords(append([]string{record.GreenApplyPath(e.prefix, e.name)}, paths...))
+}
+
+func (e *environment) readRecords(paths []string) (applies []record.Apply, err error) {
 	seen := map[string]bool{}
 	for _, file := range paths {
 		data, found, err := e.snap.Read(file)
 		if err != nil {
 			return nil, err
 		}
-		switch r, err := record.ParseApply(data); {
+		r, err := record.ParseApply(data)
+		if err == nil {
+			r.Ahead = nil // only the newest copy is updated
+			data = r.JSON()
+		}
+		switch {
 		case !found || seen[string(data)]:
 		case err != nil:
 			e.gap("", codeUnreadable, file+": "+err.Error())

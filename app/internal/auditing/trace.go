@@ -32,16 +32,25 @@ type tracer struct {
 	problems map[string]gate.Reason
 	// earlier are the plans approved at the gates of earlier commits of the range.
 	earlier []cover.Merge
+	// members are those that the apply finished. It is empty if all applied together.
+	members        []string
+	declaredByRoot bool
 }
 
 func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 	t := &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
+	if d, err := e.site.Declaration(ctx, r.Commit); err == nil { // policyOf reports an error
+		t.declaredByRoot = slices.ContainsFunc(d.Envs(e.name), func(env project.Env) bool { return env.Name == e.name && env.ByRoot })
+	}
 	if t.policy, err = e.policyOf(ctx, r); err == nil {
+		t.members, err = t.finished()
+	}
+	if err == nil {
 		err = t.check()
 	}
 	e.report.Applies = append(e.report.Applies, Apply{
 		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
-		Correction: r.Correction,
+		Correction: r.Correction, Partial: isPart(r), Members: t.members,
 	})
 	return err
 }
@@ -73,7 +82,11 @@ func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, messa
 
 func (t *tracer) check() error {
 	gaps := len(t.report.Gaps)
-	merges := t.readMerges()
+	all := t.readMerges()
+	merges := all
+	if len(t.members) > 0 && (isPart(t.record) || len(t.ahead) > 0) {
+		merges = t.carried(all, t.members)
+	}
 	gated, err := t.checkGates(merges)
 	if err != nil {
 		return err
@@ -95,7 +108,7 @@ func (t *tracer) check() error {
 		return err
 	}
 	for _, who := range t.record.ApprovedBy {
-		if found, err := t.approvedAnywhere(who, merges); err != nil {
+		if found, err := t.approvedAnywhere(who, all); err != nil {
 			return err
 		} else if !found {
 			t.fail(string(gate.CodeNotApproved), "its record names "+who+" as an approver, but the ledger has no such approval")
@@ -155,10 +168,6 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 	if err != nil {
 		return nil, err
 	}
-	var authors []string
-	for _, m := range merges {
-		authors = append(authors, m.Authors...)
-	}
 	gated = map[string]bool{}
 	for i, g := range slices.Concat(inferred, t.record.Gates) {
 		if at := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); at > 0 {
@@ -175,10 +184,14 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 			continue
 		}
 		q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, OnlyEnv: t.policy.OnlyEnv, Rule: t.policy.Rule(g.Op, g.Gate)}
-		v, err := t.decide(q, gate.Facts{Sources: g.Sources}, authors)
+		v, err := t.decideAt(q, g, merges)
 		switch {
 		case err != nil:
 			return nil, err
+		case v.Open && t.isRootsGate(g):
+			if err := t.addEarlier(q, v, t.record.Commit); err != nil {
+				return nil, err
+			}
 		case v.Open:
 			t.count(q, v)
 			for _, m := range cmp.Or(gating.ApprovedDocument(t.snap, t.prefix, *v.Basis), &changeset.Document{}).Members {
@@ -193,28 +206,37 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 
 // checkEarlierGate verifies an approval at the gate of an overtaken commit, for the coverage test.
 func (t *tracer) checkEarlierGate(g record.Gate, commit string, merges []record.Merge) error {
-	var authors []string
-	for _, m := range merges {
-		if t.index[m.Commit] >= t.index[commit] {
-			authors = append(authors, m.Authors...)
-		}
-	}
+	merges = slices.DeleteFunc(slices.Clone(merges), func(m record.Merge) bool { return t.index[m.Commit] < t.index[commit] })
 	q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, Rule: t.policy.Rule(g.Op, g.Gate)}
-	v, err := t.decide(q, gate.Facts{Sources: g.Sources}, authors)
+	v, err := t.decideAt(q, g, merges)
 	if err != nil || !v.Open {
 		t.fail(string(v.Code), g.Op+" "+g.Gate+": "+v.Message)
 		return err
 	}
+	return t.addEarlier(q, v, commit)
+}
+
+// decideAt decides a gate of an apply, whose plan includes merges.
+func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (gate.Verdict, error) {
+	rule, err := t.reviewRule(g, merges)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	return t.decide(q, gate.Facts{Sources: g.Sources}, rule)
+}
+
+// addEarlier adds the plan of a commit's open gate to the coverage test.
+func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	t.count(q, v)
 	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
-	t.earlier = append(t.earlier, cover.Merge{AtGate: true, Commit: commit, Op: g.Op, Gate: g.Gate, Digest: g.Digest, Side: side})
+	t.earlier = append(t.earlier, cover.Merge{AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, OnTopOf: t.onTopOf(commit)})
 	return err
 }
 
 // inferGates finds gates that a record may not name: those that an earlier attempt passed, and all of
 // them if the first release wrote it.
 func (t *tracer) inferGates() ([]record.Gate, error) {
-	if t.record.Correction > 0 { // it has one attempt's plan and gates
+	if t.record.Correction > 0 || t.byRoot() { // it has one attempt's plan and gates
 		return nil, nil
 	}
 	var gates []record.Gate
@@ -252,7 +274,7 @@ func (t *tracer) inferGates() ([]record.Gate, error) {
 // checkMerge verifies the approval of a merge, and returns it for the coverage test.
 func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	q, facts := recording.MergeQuery(t.policy, m)
-	v, err := t.decide(q, facts, m.Authors)
+	v, err := t.decide(q, facts, excluding(m.Authors))
 	if err != nil {
 		return cover.Merge{}, err
 	}
@@ -266,6 +288,9 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	}
 	side, err := recording.MergeSide(t.snap, t.prefix, t.policy, m)
 	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side}
+	if v.Basis != nil {
+		merge.OnTopOf = t.onTopOf(v.Basis.Base)
+	}
 	return merge, err
 }
 
@@ -305,6 +330,9 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 	if err != nil {
 		return err
 	}
+	if plan.Doc == nil && t.byRoot() && slices.ContainsFunc(t.earlier, func(m cover.Merge) bool { return m.Doc == nil && digest.Same(m.Digest, t.record.Digest) }) {
+		return nil // its own digest was approved, and a plan that shows a secret is not stored
+	}
 	if plan.Doc == nil {
 		t.fail(codeMissing, "the applied plan "+t.record.Digest.String()+" is not on the ledger, or was edited")
 		return nil
@@ -324,7 +352,7 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 	for i := range approved {
 		approved[i].Attempted = true // the ledger has only the last attempt
 	}
-	for _, v := range cover.Decide(approved, plan, nil).Members {
+	for _, v := range t.cover(approved, plan) {
 		m, _ := plan.Doc.Member(v.Member)
 		if v.By == nil && !gated[v.Member] && !m.ReadsUnknown() && !m.Provisional && !cover.Nothing(plan.Doc, v.Member, true) {
 			t.uncovered(v, approved)

@@ -1,4 +1,4 @@
-// Package drift plans the last applied commit of an environment, to find changes made outside chant.
+// Package drift plans each root of an environment at its last applied commit, to find changes made outside chant.
 package drift
 
 import (
@@ -6,14 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
-	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/statelock"
@@ -46,7 +46,8 @@ type Status string
 const (
 	InSync  Status = "in-sync"
 	Drifted Status = "drifted"
-	// Unknown is a step that reads an output which a correction would change, or that has no value.
+	// Unknown is a step that reads an output which a correction would change, or that has no value, or
+	// one that an unfinished apply may have changed.
 	Unknown Status = "unknown"
 	Failed  Status = "failed"
 )
@@ -55,6 +56,7 @@ const (
 type Member struct {
 	Member    string        `json:"member"`
 	Component string        `json:"component"`
+	Commit    string        `json:"commit,omitempty"` // last applied
 	Status    Status        `json:"status"`
 	Counts    report.Counts `json:"counts"`
 	Reason    string        `json:"reason,omitempty"` // for Unknown and Failed
@@ -62,7 +64,10 @@ type Member struct {
 
 // Result is the outcome of a check.
 type Result struct {
+	// Commit is the oldest of the members' commits. Partial reports that a newer one is partly applied, which
+	// rules out a correction.
 	Commit  string
+	Partial bool
 	Members []Member
 	// Report has the plans.
 	Report report.Report
@@ -91,7 +96,7 @@ func (r Result) Unchecked() []Member {
 	return slices.Concat(r.With(Failed), r.With(Unknown))
 }
 
-// Check plans every component at the last applied commit, with plan credentials. It plans without
+// Check plans every member at its last applied commit, with plan credentials. It plans without
 // the lease, so it never delays an apply; instead it refuses a result that an apply overlapped. If it finds
 // no drift, it ends the open correction.
 func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
@@ -102,11 +107,11 @@ func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	result := Result{Commit: before.commit}
-	if err := in.checkSettled(ctx, st, before); err != nil {
-		return result, err
+	line, err := in.checkSettled(ctx, st, before)
+	if err != nil {
+		return Result{Commit: before.roots.Commit}, err
 	}
-	set, err := in.plan(ctx, st, before.commit)
+	result, err := in.survey(ctx, st, before, line)
 	if err != nil {
 		return result, err
 	}
@@ -114,17 +119,10 @@ func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 	if err != nil {
 		return result, err
 	}
-	if after != before {
+	if !reflect.DeepEqual(after, before) {
 		return result, ErrOverlapped
 	}
-	if result.Report, err = set.Report(report.Plan); err != nil {
-		return result, err
-	}
-	nothing := set.Nothing()
-	for _, m := range result.Report.Members {
-		result.Members = append(result.Members, memberOf(m, nothing[m.Member]))
-	}
-	if len(result.With(InSync)) < len(result.Members) {
+	if len(result.With(InSync)) < len(result.Members) || after.roots.Commit == "" {
 		return result, nil
 	}
 	err = in.endCorrection(ctx, st, after)
@@ -142,7 +140,7 @@ func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) error {
 	end := func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		return applying.CorrectionFiles(snap, in.Member, record.Apply{
-			Env: in.Env, Commit: p.commit, Base: p.commit, Via: record.ViaNothing, Correction: p.corrections + 1, Timestamp: gate.Timestamp(st.Now()),
+			Env: in.Env, Commit: p.roots.Commit, Base: p.roots.Commit, Via: record.ViaNothing, Correction: p.corrections + 1, Timestamp: gate.Timestamp(st.Now()),
 		})
 	}
 	snap, err := in.Site.Ledger.Fetched(ctx)
@@ -153,7 +151,7 @@ func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) 
 		return err
 	}
 	return st.WithLease(ctx, in.Site, in.Env, in.Member, func(*lease.Lease) error {
-		if now, err := in.progress(ctx); err != nil || now != p {
+		if now, err := in.progress(ctx); err != nil || !reflect.DeepEqual(now, p) {
 			return cmp.Or(err, ErrOverlapped)
 		}
 		return repository.Pushed(in.Site.Ledger.Update(ctx, "Apply record", end))
@@ -162,72 +160,71 @@ func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) 
 
 // progress is an environment's position on the ledger. Every apply changes it.
 type progress struct {
-	commit           string // last applied
+	roots            record.Roots
 	started, attempt string // commit and token of the last attempt
 	corrections      int
+	// settled reports that the last attempt recorded how far each member got, and stopped has those that it did not finish.
+	settled bool
+	stopped map[string]record.Stop
 }
 
-func (in Input) progress(ctx context.Context) (progress, error) {
+func (in Input) progress(ctx context.Context) (p progress, err error) {
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
-		return progress{}, err
+		return p, err
 	}
 	prefix := project.LedgerPrefix(in.Member)
-	attempt, applied, err := repository.ReadProgress(snap, prefix, in.Env)
+	if p.roots, err = repository.ReadRoots(snap, prefix, in.Env); err != nil {
+		return p, err
+	}
+	if p.roots.Commit == "" && len(p.roots.Ahead) == 0 {
+		return p, ErrNotApplied
+	}
+	attempt, _, err := repository.ReadProgress(snap, prefix, in.Env)
 	if err != nil {
-		return progress{}, err
+		return p, err
 	}
-	if applied == nil {
-		return progress{}, ErrNotApplied
-	}
-	corrections, err := repository.ReadCorrections(snap, prefix, in.Env, applied.Commit)
-	p := progress{commit: applied.Commit, corrections: len(corrections)}
 	if attempt != nil {
-		p.started, p.attempt = attempt.Commit, attempt.Token
+		p.started, p.attempt, p.settled = attempt.Commit, attempt.Token, attempt.Settled
 	}
+	holds, err := repository.ReadHolds(snap, prefix, in.Env)
+	if p.stopped = holds.Stopped; err != nil || p.roots.Commit == "" {
+		return p, err
+	}
+	corrections, err := repository.ReadCorrections(snap, prefix, in.Env, p.roots.Commit)
+	p.corrections = len(corrections)
 	return p, err
 }
 
-// checkSettled refuses an environment that an unfinished apply has changed, which would read as drift.
-func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) error {
-	_, line, err := in.Site.History(ctx, in.Branch)
+// checkSettled refuses an environment with changes of an unfinished apply that the ledger does not
+// account for, which would read as drift. It returns the branch's commits, newest first.
+func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) ([]string, error) {
+	_, commits, err := in.Site.History(ctx, in.Branch)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	line := repository.SHAs(commits)
 	var attempt *record.Attempt
 	if p.started != "" {
 		attempt = &record.Attempt{Commit: p.started}
 	}
-	switch err := record.Fence(p.commit, repository.SHAs(line), attempt, nil, ""); {
-	case errors.Is(err, record.ErrOlder):
-		return failure.Refusef("the apply of %s to %s has not finished; check again when it has", project.Short(p.started), in.Env)
-	case err != nil:
-		return failure.Refusef("%s cannot be compared with %s: %v", in.Env, in.Branch, err)
+	behind := p.roots.Commit == "" && attempt != nil
+	for _, commit := range append(slices.Collect(maps.Values(p.roots.Ahead)), p.roots.Commit) {
+		switch err := record.Fence(commit, line, attempt, nil, ""); {
+		case errors.Is(err, record.ErrOlder):
+			behind = true
+		case err != nil && commit != "":
+			return nil, failure.Refusef("%s cannot be compared with %s: %v", in.Env, in.Branch, err)
+		}
+	}
+	if behind && !p.settled {
+		return nil, failure.Refusef("the apply of %s to %s has not finished; check again when it has", project.Short(p.started), in.Env)
 	}
 	locks, err := statelock.For(st, in.Site, in.Member, in.Env).Read(ctx)
 	if err == nil && len(locks.Open) > 0 {
-		return failure.Refusef("%s is locked by an unfinished apply; resume or unlock it first", strings.Join(locks.Open[0].Members, ", "))
+		return nil, failure.Refusef("%s is locked by an unfinished apply; resume or unlock it first", strings.Join(locks.Open[0].Members, ", "))
 	}
-	return err
-}
-
-func (in Input) plan(ctx context.Context, st *stage.Stage, commit string) (*planning.PlanSet, error) {
-	declaration, err := in.Site.Declaration(ctx, commit)
-	if err != nil {
-		return nil, err
-	}
-	policy, err := gating.ManualPolicy(declaration, in.Env)
-	if err != nil {
-		return nil, err
-	}
-	// Without groups, each root is compared with the outputs that are deployed now.
-	session, err := planning.SessionAt(ctx, st, commit, in.Member, "tree", planning.PlanInput{
-		Site: in.Site, Env: policy.Env, Envs: policy.Envs, Base: commit, Head: commit, RunDir: in.Dir, Progress: in.Progress, WaveByWave: true,
-	})
-	if err != nil {
-		return nil, err
-	}
-	return session.PlanAll(ctx)
+	return line, err
 }
 
 func memberOf(m report.Member, nothing bool) Member {

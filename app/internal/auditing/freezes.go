@@ -1,0 +1,45 @@
+package auditing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Freeze is a person's freeze or unfreeze of an environment.
+type Freeze struct {
+	Env    string `json:"env"`
+	Member string `json:"member,omitempty"`
+	record.FreezeAct
+}
+
+// listFreezes reads every version of the environment's holds, because each has only the newest acts.
+func (e *environment) listFreezes(ctx context.Context) error {
+	path := record.HoldsPath(e.prefix, e.name)
+	if _, found, err := e.snap.Read(path); err != nil || !found {
+		return err
+	}
+	commits, err := e.site.Clone.Changing(ctx, e.snap.Tip(), path)
+	if err != nil {
+		return err
+	}
+	seen := map[string]bool{}
+	for _, c := range slices.Backward(commits) {
+		data, _, err := e.site.Clone.ReadFile(ctx, c.SHA, path)
+		if err != nil {
+			return err
+		}
+		holds, err := record.ParseHolds(data)
+		if err != nil {
+			e.gap("", codeUnreadable, path+" at "+c.SHA+": "+err.Error())
+		}
+		for _, act := range holds.Acts {
+			if key := fmt.Sprint(act); !seen[key] {
+				seen[key], e.report.Freezes = true, append(e.report.Freezes, Freeze{Env: e.name, Member: e.member, FreezeAct: act})
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,38 @@
+package planning
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+)
+
+// PlanOnly is PlanAll for some members.
+func (s *Session) PlanOnly(ctx context.Context, members []string) (*PlanSet, error) {
+	only := *s
+	only.in.Only = append([]string{}, members...)
+	return only.PlanAll(ctx)
+}
+
+// Join combines sets with different members, for a report. The result cannot be applied.
+func Join(sets []*PlanSet, version string) (*PlanSet, error) {
+	if len(sets) == 1 {
+		return sets[0], nil
+	}
+	all := &PlanSet{Members: map[string]*PlannedMember{}, Sources: map[string]string{}}
+	var parts []changeset.Part
+	for _, set := range sets {
+		maps.Copy(all.Members, set.Members)
+		maps.Copy(all.Sources, set.Sources)
+		for _, m := range set.Document.Members {
+			parts = append(parts, changeset.Part{
+				Member: m, Entries: set.Document.EntriesOf(m.Member), SideEffects: set.Document.SideEffectsOf(m.Member),
+				Inexact: slices.DeleteFunc(slices.Clone(set.Document.Inexact), func(n changeset.Inexact) bool { return n.Member != m.Member }),
+			})
+		}
+	}
+	var err error
+	all.Document, err = changeset.Compose(parts, version)
+	return all, err
+}
