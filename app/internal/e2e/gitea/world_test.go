@@ -194,10 +194,15 @@ func (p pull) op() string { return fmt.Sprintf("pr-%d", p.number) }
 // the branch yet.
 func (w *world) propose(branch, title string, files map[string]string) pull {
 	w.t.Helper()
-	p := pull{head: w.commit("bob", branch, files)}
+	return w.proposeAs("bob", branch, title, files)
+}
+
+func (w *world) proposeAs(user, branch, title string, files map[string]string) pull {
+	w.t.Helper()
+	p := pull{head: w.commit(user, branch, files)}
 	var made struct{ Number int }
 	giteatest.Eventually(w.t, "the branch "+branch, func() bool {
-		return w.Try(w.t, "bob", "POST", "repos/"+w.repo+"/pulls", object{"head": branch, "base": "main", "title": title}, &made) == nil
+		return w.Try(w.t, user, "POST", "repos/"+w.repo+"/pulls", object{"head": branch, "base": "main", "title": title}, &made) == nil
 	})
 	p.number = made.Number
 	return p
