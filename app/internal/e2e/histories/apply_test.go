@@ -32,10 +32,10 @@ CHECKPOINT_DISABLE=1 GOGC=off exec %q "$@"
 // tagGreen reports whether the tip of main was green already.
 func (w *world) tagGreen() bool {
 	tip := forgetest.Must(w.repo.Head("main"))
-	if tip == w.green {
+	if slices.Contains(w.greens, tip) {
 		return true
 	}
-	w.green = tip
+	w.greens = append(w.greens, tip)
 	w.check(w.repo.CreateTags(w.forge.User("bot"), tip, "ci/green/"+tip))
 	return false
 }
@@ -64,11 +64,12 @@ func (w *world) apply(s step) *fault {
 	case applyFailing:
 		w.write(".", map[string]string{"fail-" + s.root: ""})
 		out, o.exit = w.run(cmd)
-		o.broken = slices.Contains(w.lines("started"), s.root)
+		o.failing, o.broken = s.root, slices.Contains(w.lines("started"), s.root)
 	default:
 		out, o.exit = w.run(cmd)
 	}
 	o.after, o.ran, o.left = w.states(), w.lines("ran"), map[string]plan{}
+	o.tried, o.positions, o.tip = w.lines("started"), w.positions(), len(w.greens)
 	for _, name := range []string{"ran", "started", "hold", "fail-" + s.root} {
 		w.check(os.RemoveAll(w.path(name)))
 	}
@@ -77,10 +78,42 @@ func (w *world) apply(s step) *fault {
 	}
 	f := w.judge.applied(o)
 	w.exit, w.settled = o.exit, o.exit == 0
-	if gate := w.offered(out, report, w.main); gate != nil {
-		w.waiting, w.settled = gate, o.exit == 0 || o.exit == 3 && o.revokedGate == ""
+	gate, alone := w.offered(out, report, w.main)
+	if gate != nil {
+		w.waiting, w.alone, w.settled = gate, alone, o.exit == 0 || o.exit == 3 && o.revokedGate == ""
+	}
+	if f == nil && w.judge.byRoot {
+		f = missingLine(gate, alone)
 	}
 	return f
+}
+
+// applyOld repeats an overtaken job. Once a root is past its commit, it must change nothing.
+func (w *world) applyOld() *fault {
+	old := len(w.greens) - 1 // as a position
+	if old < 2 || !slices.ContainsFunc(roots, func(root string) bool { return w.judge.positions[root] > old }) {
+		return nil
+	}
+	before := w.states()
+	w.run(w.job("main", "ci", "run", "apply", "--head", w.greens[old-1], "--output", w.newReport()))
+	after, positions := w.states(), w.positions()
+	for _, root := range roots {
+		if done := difference(before[root], after[root]); len(done) > 0 || positions[root] < w.judge.positions[root] {
+			return &fault{backwards, fmt.Sprintf("%s, by an older job: %v", root, done)}
+		}
+	}
+	return nil
+}
+
+// missingLine requires a line for all waiting roots and one for each. A round, or a single root, has one line.
+func missingLine(all *offer, alone map[string]*offer) *fault {
+	switch {
+	case all == nil && len(alone) > 0:
+		return &fault{noLine, "for all waiting roots"}
+	case all != nil && len(all.plans) > 1 && len(alone) != len(all.plans) && strings.HasSuffix(all.gate, " pr-apply"):
+		return &fault{noLine, "for each waiting root"}
+	}
+	return nil
 }
 
 func (w *world) lines(name string) []string {
@@ -120,12 +153,17 @@ func (w *world) interrupt(cmd *exec.Cmd, act func()) (string, int) {
 }
 
 // finish does what chant asks for until the apply is complete. That may take a retry after a
-// failure or a cancel, and an approval for the commit and for each root.
-func (w *world) finish() *fault {
+// failure or a cancel, and an approval for the commit and for each root. If separately is set,
+// it prefers the lines of single roots.
+func (w *world) finish(separately bool) *fault {
 	if len(w.judge.landed) == 0 {
 		return nil
 	}
-	for range len(roots) + 3 {
+	tries := len(roots) + 3
+	if w.judge.byRoot {
+		tries++ // the job after an approval is not a retry
+	}
+	for range tries {
 		if !w.settled {
 			if f := w.apply(step{verb: apply}); f != nil {
 				return f
@@ -135,8 +173,17 @@ func (w *world) finish() *fault {
 			return nil
 		}
 		// A job that found only an ineligible approval does not repeat the line.
-		if justPrinted := w.settled; w.exit == 3 && w.waiting != nil && !w.approve(w.waiting, outsider) && justPrinted {
-			return &fault{deadEnd, "chant refused the approve line that it printed"}
+		justPrinted, lines := w.settled, []*offer{w.waiting}
+		if separately && len(w.alone) > 0 {
+			lines = nil
+			for _, root := range roots {
+				lines = append(lines, w.alone[root])
+			}
+		}
+		for _, line := range lines {
+			if w.exit == 3 && line != nil && !w.approve(line, outsider) && justPrinted {
+				return &fault{deadEnd, "chant refused the approve line that it printed"}
+			}
 		}
 	}
 	return &fault{deadEnd, "approvals and retries do not complete the apply"}

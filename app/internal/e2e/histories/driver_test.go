@@ -31,10 +31,11 @@ type world struct {
 	module  int
 	pulls   map[string]*pull
 	reports int
-	green   string // the commit of the last apply job
-	exit    int    // of that job
-	settled bool   // nothing has happened since that job
-	waiting *offer // the last gate that waited
+	greens  []string          // the commits of the apply jobs, oldest first
+	exit    int               // of the last one
+	settled bool              // nothing has happened since that job
+	waiting *offer            // the last gate that waited
+	alone   map[string]*offer // the gates of its roots
 }
 
 type pull struct {
@@ -47,11 +48,11 @@ type pull struct {
 // play returns the first fault of a history, or nil, and what chant printed.
 func (s *suite) play(t *testing.T, h history) (*fault, string) {
 	t.Helper()
-	w := &world{suite: s, machine: machine{t, t.TempDir()}, judge: judge{review: h.review}, pulls: map[string]*pull{}}
+	w := &world{suite: s, machine: machine{t, t.TempDir()}, judge: judge{review: h.review, byRoot: h.byRoot}, pulls: map[string]*pull{}}
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
-	w.start(h.review)
+	w.start(h)
 	for _, step := range h.steps {
 		fmt.Fprintln(&w.log, "#", step)
 		if f := w.do(step); f != nil {
@@ -59,11 +60,11 @@ func (s *suite) play(t *testing.T, h history) (*fault, string) {
 		}
 	}
 	fmt.Fprintln(&w.log, "#", outsider, "approves whatever waits")
-	f := w.finish()
+	f := w.finish(len(h.steps)%2 == 0)
 	return f, w.log.String()
 }
 
-func (w *world) start(review bool) {
+func (w *world) start(h history) {
 	w.repo = forgetest.Must(w.forge.CreateRepo("acme", "infra"))
 	for _, who := range append([]string{outsider, "bot"}, authors...) {
 		w.repo.SetPermission(w.forge.User(who), "write")
@@ -71,7 +72,7 @@ func (w *world) start(review bool) {
 	w.repo.SetPermission(w.forge.User(reader), "read")
 	w.token = w.forge.Token(w.forge.User("bot"))
 	files := w.main.files(w.dir)
-	maps.Copy(files, declaration(w.dir, review))
+	maps.Copy(files, declaration(w.dir, h))
 	forgetest.Must(w.repo.Commit("main", files, w.forge.User("bot")))
 	w.tagGreen()
 	w.wrapPlanner()
@@ -106,17 +107,29 @@ func (w *world) do(s step) *fault {
 		if w.waiting != nil {
 			w.approve(w.waiting, s.who)
 		}
+	case approveRoot:
+		for _, root := range append([]string{s.root}, roots...) {
+			if o := w.alone[root]; o != nil {
+				w.waiting = o // for revokeGate
+				w.approve(o, s.who)
+				break
+			}
+		}
 	case revokeGate:
 		if w.waiting != nil {
 			w.revoke(w.waiting.gate)
 		}
 	case moveModule:
 		w.module, w.settled = s.version, false
+		w.judge.tick()
+		w.judge.edit("job")
 		w.must("module", "git", "branch", "-f", "main", fmt.Sprint("v", s.version))
 	case record:
 		if out, exit := w.run(w.job("main", "ci", "run", "record")); exit != 0 {
 			return &fault{failed, "the record job: " + out}
 		}
+	case applyOld:
+		return w.applyOld()
 	default:
 		return w.apply(s)
 	}
@@ -144,7 +157,7 @@ func (w *world) push(s step) {
 	if p.landed != 0 || !w.commit(s.pull, s.who, p.head, s.edit) {
 		return
 	}
-	p.head = p.head.with(s.edit)
+	p.head, p.pushed = p.head.with(s.edit), w.judge.tick()
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(w.forge.User(s.who), s.pull, "main", s.pull))
 		w.pulls[s.pull] = p
@@ -175,6 +188,9 @@ func (w *world) land(p *proposal, next tree) {
 	w.judge.land(p, slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
 		return !slices.ContainsFunc(names, func(name string) bool { return next.reads(root, name) })
 	}))
+	if slices.Contains(names, "script") {
+		w.judge.edit("job")
+	}
 	w.main, w.settled = next, false
 }
 
@@ -188,7 +204,7 @@ func (w *world) approvePull(s step, p *pull) *fault {
 	if exit != 0 {
 		return &fault{failed, "the plan job: " + out}
 	}
-	o := w.offered(out, report, next)
+	o, _ := w.offered(out, report, next)
 	if o == nil {
 		return nil
 	}
@@ -196,7 +212,7 @@ func (w *world) approvePull(s step, p *pull) *fault {
 	if p.head["script"] != p.base["script"] { // approved even if no root runs it yet
 		o.code["job"] = append(o.code["job"], fmt.Sprint("script ", next["script"]))
 	}
-	if s.verb == approve {
+	if o.bare = s.verb != approve; !o.bare {
 		o.args = append(o.args, "--from", report)
 	}
 	w.approve(o, s.who)

@@ -160,10 +160,11 @@ func (t tree) files(world string) map[string]string {
 }
 
 // declaration returns the files that only chant needs.
-func declaration(world string, review bool) map[string]string {
+func declaration(world string, h history) map[string]string {
+	applyBy := map[bool]string{true: `, "applyBy": "root"`}[h.byRoot]
 	files := map[string]string{"chant.workspace.json": fmt.Sprintf(`{"name": "infra", "schema": 1, "minReader": "0.108.0",
 "ci": {"green": {"branch": "main", "window": "24h", "phases": {"check": ["lint"]}, "require": ["check"]}},
-"x-bot": {"tick": false, "envs": [{"name": "prod", "branch": "main", "applyOnMerge": true, "requireReview": %t}]}}`, review)}
+"x-bot": {"tick": false, "envs": [{"name": "prod", "branch": "main", "applyOnMerge": true, "requireReview": %t%s}]}}`, h.review, applyBy)}
 	for _, root := range roots {
 		files[root+"/backend.tf"] = fmt.Sprintf("terraform {\nbackend \"local\" {\npath = %q\n}\n}\n", world+"/"+stateFile(root))
 		files[root+".component.json"] = fmt.Sprintf(`{"name": %[1]q, "dependsOn": [],

@@ -31,12 +31,15 @@ type generator struct {
 	*rand.Rand
 	theme
 
-	review bool
-	pulls  int
+	review, byRoot bool
+	pulls          int
 }
 
+// appliesByRoot has its own random stream, chosen so that the older fixed seeds apply by environment.
+func appliesByRoot(seed uint64) bool { return rand.New(rand.NewPCG(seed, 1034)).IntN(2) == 0 }
+
 func generate(seed uint64) history {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), byRoot: appliesByRoot(seed)}
 	g.theme, g.review = pick(g, themes...), g.chance(30)
 	threads := []thread{g.change(g.edit(g.early)), g.change(g.edit(g.late))}
 	if g.chance(25) {
@@ -48,7 +51,23 @@ func generate(seed uint64) history {
 	if slices.Contains(g.early, "module") {
 		threads = append(threads, thread{{{verb: moveModule, version: 1 + g.IntN(len(moduleVersions)-1)}}})
 	}
-	return history{review: g.review, steps: g.interleave(threads)}
+	if g.byRoot {
+		threads = slices.Insert(threads, g.IntN(2), g.elsewhere())
+	}
+	return history{review: g.review, byRoot: g.byRoot, steps: g.interleave(threads)}
+}
+
+// elsewhere changes a root outside the theme, which then often waits or fails.
+func (g *generator) elsewhere() thread {
+	plain := map[string]string{"db": "keep", "job": "label", "net": "zone", "app": "size"}
+	root := pick(g, slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return slices.Contains(g.roots, root) })...)
+	edit := g.edit([]string{plain[root]})
+	if g.chance(40) {
+		return g.direct(edit)
+	}
+	defer func(own theme) { g.theme = own }(g.theme)
+	g.roots, g.mishaps = []string{root}, 70
+	return g.pullRequest(edit)
 }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
@@ -149,6 +168,9 @@ func (g *generator) applied(steps []step) thread {
 	if g.chance(g.mishaps) {
 		run.verb = pick(g, applyFailing, applyCanceled, applyRevoked)
 	}
+	if g.byRoot && run.verb != apply && g.chance(50) {
+		run.verb = applyFailing
+	}
 	if run.verb == applyFailing {
 		run.root = pick(g, g.roots...)
 	}
@@ -159,8 +181,14 @@ func (g *generator) applied(steps []step) thread {
 	if run.verb != apply && g.chance(50) {
 		t = append(t, []step{{verb: apply}})
 	}
-	if g.chance(25) {
+	if g.byRoot && g.chance(25) {
+		t[0] = append(t[0], step{verb: applyOld})
+	}
+	if g.chance(25) || g.byRoot && g.chance(35) {
 		gate := []step{{who: pick(g, outsider, g.approver("")), verb: approveGate}}
+		if g.byRoot && g.chance(60) {
+			gate[0].verb, gate[0].root = approveRoot, pick(g, roots...)
+		}
 		if g.chance(25) {
 			gate = append(gate, step{who: outsider, verb: revokeGate})
 		}

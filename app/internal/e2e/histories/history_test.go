@@ -25,11 +25,14 @@ const (
 	squash      verb = "squashes"
 	pushMain    verb = "pushes to main"
 	approveGate verb = "approves the last gate that waited"
+	approveRoot verb = "approves one root that waited"
 	revokeGate  verb = "revokes the last gate that waited"
 	moveModule  verb = "the module's branch moves to"
+	applyOld    verb = "the apply job of the previous green commit runs again"
 	record      verb = "the record job runs"
 
-	// These run the apply job for the tip of main. A second run for one commit is a retry.
+	// These run the apply job for the tip of main. A second run for one commit is a retry. By root, it
+	// is not if it follows a new approval at a gate.
 	apply         verb = "the apply job runs"
 	applyFailing  verb = "the apply job runs, and Terraform fails in"
 	applyCanceled verb = "the apply job is cancelled in its first root"
@@ -42,7 +45,7 @@ type step struct {
 	verb    verb
 	pull    string // a branch
 	edit    tree
-	root    string
+	root    string // for approveRoot, the first choice
 	version int
 }
 
@@ -59,11 +62,12 @@ func (s step) String() string {
 
 type history struct {
 	review bool // the review rule is on
+	byRoot bool // "applyBy" is "root"
 	steps  []step
 }
 
 func (h history) String() string {
-	lines := []string{fmt.Sprint("review rule: ", h.review)}
+	lines := []string{fmt.Sprint("review rule: ", h.review, ", by root: ", h.byRoot)}
 	for i, s := range h.steps {
 		lines = append(lines, fmt.Sprintf("%2d. %s", i+1, s))
 	}

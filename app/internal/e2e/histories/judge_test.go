@@ -3,6 +3,7 @@ package histories
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -24,6 +25,13 @@ const (
 	notApplied  rule = "success with changes left"
 	failed      rule = "failure without a cause"
 	deadEnd     rule = "dead end"
+
+	// These hold only by root.
+	backwards rule = "root moved backwards"
+	heldBack  rule = "approved root held back"
+	retried   rule = "failed root retried"
+	forgotten rule = "failed root forgotten"
+	noLine    rule = "approve line missing"
 )
 
 // nearness orders the reasons why approvals do not cover something. A fault reports the last.
@@ -37,6 +45,7 @@ type fault struct {
 // A proposal is a pull request or a direct push.
 type proposal struct {
 	author string
+	pushed int      // the judge's time of its last push
 	landed int      // the judge's time when it reached main, or 0
 	roots  []string // whose inputs it changed and that have not applied it
 }
@@ -48,6 +57,7 @@ type showing struct {
 	made  int       // the judge's time
 	plans map[string]plan
 	code  map[string][]string // the versions of scripts and modules, by root
+	bare  bool                // approved without the report
 }
 
 type approval struct {
@@ -66,21 +76,28 @@ type outcome struct {
 	ran           []string        // versions of scripts and modules, all of which belong to the root job
 	left          map[string]plan // what Terraform still plans for the commit
 
+	tried     []string       // the roots whose apply started
+	failing   string         // the root in which Terraform was made to fail
+	positions map[string]int // of each root on the ledger, as counts of green commits
+	tip       int            // the position of the job's commit
+
 	broken, canceled bool     // the history made Terraform fail, or cancelled the job
 	revokedGate      string   // revoked while the job ran
 	started          []string // the roots that were applying by then
 }
 
-// The judge knows only what people did and what Terraform did. It never requires that an approval
-// is enough, so chant may always ask for another.
+// The judge knows only what people did and what Terraform did. By environment, it never requires
+// that an approval is enough, so chant may always ask for another.
 type judge struct {
-	review    bool
-	now       int
-	landed    []*proposal
-	approvals []*approval
-	halves    []string       // IDs of objects that an interrupted replacement destroyed
-	held      map[string]int // when the apply of a root was cancelled
-	troubled  bool           // an apply was stopped, and none has completed since
+	rootHistory
+
+	review, byRoot bool
+	now            int
+	landed         []*proposal
+	approvals      []*approval
+	halves         []string       // IDs of objects that an interrupted replacement destroyed
+	held           map[string]int // when the apply of a root was cancelled
+	troubled       bool           // an apply was stopped, and none has completed since
 }
 
 func (j *judge) tick() int {
@@ -91,13 +108,20 @@ func (j *judge) tick() int {
 func (j *judge) land(p *proposal, roots []string) {
 	p.landed, p.roots = j.tick(), roots
 	j.landed = append(j.landed, p)
+	j.edit(roots...)
 }
 
 func (j *judge) approve(s showing, by string) {
+	j.gateApproved = j.gateApproved || s.pull == nil && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
+		return a.gate == s.gate && a.by == by && !a.revoked && reflect.DeepEqual(a.plans, s.plans)
+	})
 	j.approvals = append(j.approvals, &approval{showing: s, by: by, given: j.tick()})
 }
 
 func (j *judge) revoke(gate string) {
+	if gate != "" {
+		j.revokedAt = j.tick()
+	}
 	for _, a := range j.approvals {
 		a.revoked = a.revoked || a.gate == gate
 	}
@@ -157,8 +181,10 @@ func unless(ok bool, r rule) rule {
 
 // applied judges a run of the apply job. It returns nil if the promise was kept.
 func (j *judge) applied(o outcome) *fault {
+	o.retry, j.gateApproved = o.retry && (!j.byRoot || !j.gateApproved), false
 	if o.retry {
 		j.held = nil
+		clear(j.failed)
 	}
 	rest := slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return slices.Contains(o.started, root) })
 	if f := j.changes(o, o.started); f != nil {
@@ -171,6 +197,11 @@ func (j *judge) applied(o outcome) *fault {
 	stopped := o.broken || o.canceled || o.revokedGate != ""
 	if o.exit != 0 && o.exit != 3 && !stopped && (o.retry || !j.troubled) {
 		return &fault{failed, fmt.Sprint("the apply job exited with ", o.exit)}
+	}
+	if j.byRoot {
+		if f := j.separately(o); f != nil {
+			return f
+		}
 	}
 	j.troubled = o.exit != 0 && (j.troubled || stopped)
 	if o.canceled {
@@ -253,7 +284,11 @@ func (j *judge) output(root, address string, done change) rule {
 // isHeld reports whether a cancel stopped a root, and no approval of it was given or merged since.
 func (j *judge) isHeld(root string) bool {
 	since, held := j.held[root]
-	return held && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
+	return held && !j.approvedSince(root, since)
+}
+
+func (j *judge) approvedSince(root string, since int) bool {
+	return slices.ContainsFunc(j.approvals, func(a *approval) bool {
 		_, shown := a.plans[root]
 		return shown && j.void(a, root) == "" && (a.given > since || a.pull != nil && a.pull.landed > since)
 	})

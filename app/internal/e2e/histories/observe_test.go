@@ -3,6 +3,7 @@
 package histories
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -61,26 +62,84 @@ type offer struct {
 
 var approveLine = regexp.MustCompile(`chant (approve \S+ \S+ --plan [^;\n]*)`)
 
-// offered returns the last plan that a job's output asks to approve, or nil.
-// Of chant's report it uses only the names of the roots.
-func (w *world) offered(out, report string, t tree) *offer {
-	lines := approveLine.FindAllStringSubmatch(out, -1)
-	if lines == nil {
-		return nil
+var rootGate = regexp.MustCompile(`-root-(\w+)\.`)
+
+// offered returns the last plan that a job's output asks to approve, or nil, and the lines that
+// approve one root each. Of chant's report it uses only the names of the roots.
+func (w *world) offered(out, report string, t tree) (all *offer, alone map[string]*offer) {
+	alone = map[string]*offer{}
+	var args []string
+	for _, line := range approveLine.FindAllStringSubmatch(out, -1) {
+		words := strings.Fields(strings.Replace(line[1], "--approver <you>", "", 1))
+		if root := rootGate.FindStringSubmatch(words[2]); root != nil {
+			alone[root[1]] = w.show(words, t, root[1:])
+		} else {
+			args = words
+		}
 	}
-	args := strings.Fields(strings.Replace(lines[len(lines)-1][1], "--approver <you>", "", 1))
-	if i := slices.Index(args, "--from"); i >= 0 {
-		report = args[i+1]
+	if args == nil {
+		return nil, alone
 	}
-	var document struct{ Members []struct{ Member string } }
-	w.check(json.Unmarshal(w.read(filepath.Join(forgetest.Must(filepath.Rel(w.dir, report)), "change-set.json")), &document))
-	s := showing{gate: args[1] + " " + args[2], made: w.judge.tick(), plans: map[string]plan{}, code: map[string][]string{}}
+	return w.show(args, t, w.shownRoots(report, args)), alone
+}
+
+func (w *world) shownRoots(report string, args []string) (names []string) {
+	type shown struct {
+		Gate    string
+		Members []struct{ Member string }
+	}
+	read := func(dir, name string) []byte {
+		return w.read(filepath.Join(forgetest.Must(filepath.Rel(w.dir, dir)), name))
+	}
+	var document shown
+	if w.judge.byRoot && strings.HasPrefix(args[1], "green-") && args[2] == "pr-apply" { // the gate has only the waiting roots
+		var apply struct{ Rounds []shown }
+		w.check(json.Unmarshal(read(report, "pr-apply.json"), &apply))
+		if i := slices.IndexFunc(apply.Rounds, func(r shown) bool { return r.Gate == args[2] }); i >= 0 {
+			document = apply.Rounds[i]
+		}
+	} else {
+		if i := slices.Index(args, "--from"); i >= 0 {
+			report = args[i+1]
+		}
+		w.check(json.Unmarshal(read(report, "change-set.json"), &document))
+	}
 	for _, m := range document.Members {
-		s.plans[m.Member] = w.plan(t, m.Member)
-		s.code[m.Member] = []string{fmt.Sprint("script ", t["script"])}
+		names = append(names, m.Member)
+	}
+	return names
+}
+
+func (w *world) show(args []string, t tree, shown []string) *offer {
+	s := showing{gate: args[1] + " " + args[2], made: w.judge.tick(), plans: map[string]plan{}, code: map[string][]string{}}
+	for _, root := range shown {
+		s.plans[root] = w.plan(t, root)
+		s.code[root] = []string{fmt.Sprint("script ", t["script"])}
 		if t["module"] != 0 {
-			s.code[m.Member] = append(s.code[m.Member], fmt.Sprint("module ", w.module))
+			s.code[root] = append(s.code[root], fmt.Sprint("module ", w.module))
 		}
 	}
 	return &offer{s, args}
+}
+
+// positions returns each root's commit on the ledger, as a count of green commits. It is 0 for none.
+func (w *world) positions() map[string]int {
+	if !w.judge.byRoot {
+		return nil
+	}
+	var applied struct {
+		Commit string
+		Ahead  map[string]string
+	}
+	for _, file := range []string{"prod.json", "prod.base.json"} {
+		if text, err := w.command(".", "git", "--git-dir", w.repo.Dir(), "show", "chant/lifecycle:_green-applies/"+file).Output(); err == nil {
+			w.check(json.Unmarshal(text, &applied))
+			break
+		}
+	}
+	positions := map[string]int{}
+	for _, root := range roots {
+		positions[root] = 1 + slices.Index(w.greens, cmp.Or(applied.Ahead[root], applied.Commit))
+	}
+	return positions
 }

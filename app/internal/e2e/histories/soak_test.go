@@ -4,14 +4,22 @@ package histories
 
 import (
 	"fmt"
+	"os"
 	"testing"
 )
 
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	s := newSuite(t)
-	for i := range setting("HISTORIES", 200) {
-		seed := setting("RAPID_SEED", 1) + i
+	only := os.Getenv("HISTORIES_APPLY_BY")
+	if only != "" && only != "root" && only != "environment" {
+		t.Fatalf("HISTORIES_APPLY_BY is %q, want root or environment", only)
+	}
+	for seed, left := setting("RAPID_SEED", 1), setting("HISTORIES", 200); left > 0; seed++ {
+		if only != "" && appliesByRoot(seed) != (only == "root") {
+			continue
+		}
+		left--
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			s.try(t, seed)

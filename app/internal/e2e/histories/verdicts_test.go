@@ -75,7 +75,7 @@ func TestJudgeFollowsApprovals(t *testing.T) {
 	plans := map[string]plan{"job": difference(before["job"], after["job"])}
 	approved := func(j *judge, author, approver string) *proposal {
 		p := &proposal{author: author}
-		j.approve(showing{"pr", p, j.tick(), plans, map[string][]string{"job": {"script 1"}}}, approver)
+		j.approve(showing{"pr", p, j.tick(), plans, map[string][]string{"job": {"script 1"}}, false}, approver)
 		return p
 	}
 	merged := func(j *judge, author, approver string) { j.land(approved(j, author, approver), []string{"job"}) }
@@ -109,6 +109,58 @@ func TestJudgeFollowsApprovals(t *testing.T) {
 		merged(j, "alice", "bob")
 		c.play(j, o)
 		wantRule(t, c.name, j.applied(*o), c.want)
+	}
+}
+
+func TestJudgeFollowsEachRoot(t *testing.T) {
+	before, after := state{"x": value(`{"id": "a"}`)}, state{"x": value(`{"id": "b"}`)}
+	due := difference(before, after)
+	merged := func(j *judge, root string) {
+		p := &proposal{author: "alice"}
+		j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{root: due}}, "bob")
+		j.land(p, []string{root})
+	}
+	atGate := func(j *judge, root string) {
+		j.approve(showing{gate: root, made: j.tick(), plans: map[string]plan{root: due}}, outsider)
+	}
+	waits := func(roots ...string) outcome {
+		o := outcome{exit: 3, left: map[string]plan{}}
+		for _, root := range roots {
+			o.left[root] = due
+		}
+		return o
+	}
+	failing := outcome{exit: 1, broken: true, failing: "db", tried: []string{"db"}, left: map[string]plan{"db": due}}
+	fails := func(j *judge) { merged(j, "db"); wantRule(t, "the failure", j.applied(failing), "") }
+	again := failing
+	again.retry = true
+	for _, c := range []struct {
+		name string
+		play func(*judge) outcome
+		want rule
+	}{
+		{"unapproved", func(*judge) outcome { return waits("db") }, ""},
+		{"behind another root", func(j *judge) outcome { merged(j, "job"); return waits("db", "job") }, heldBack},
+		{"behind its upstream", func(j *judge) outcome { merged(j, "app"); return waits("net", "app") }, ""},
+		{"edited since", func(j *judge) outcome { merged(j, "db"); j.land(&proposal{}, []string{"db"}); return waits("db") }, ""},
+		{"approved at its gate", func(j *judge) outcome { atGate(j, "job"); return waits("db", "job") }, heldBack},
+		{"retried by a merge", func(j *judge) outcome { fails(j); merged(j, "job"); return failing }, retried},
+		{"retried by another's approval", func(j *judge) outcome { fails(j); atGate(j, "job"); return again }, retried},
+		{"retried by its approval", func(j *judge) outcome { fails(j); atGate(j, "db"); return again }, ""},
+		{"retried by a person", func(j *judge) outcome { fails(j); return again }, ""},
+		{"retried with new inputs", func(j *judge) outcome { fails(j); merged(j, "db"); return failing }, ""},
+		{"failure hidden", func(j *judge) outcome { fails(j); return waits("db") }, forgotten},
+		{"older record", func(j *judge) outcome { j.positions = map[string]int{"db": 2}; return waits() }, backwards},
+		{"recorded too early", func(*judge) outcome {
+			return outcome{exit: 3, left: failing.left, tip: 2, positions: map[string]int{"db": 2}}
+		}, notApplied},
+		{"older state", func(j *judge) outcome {
+			merged(j, "db")
+			return outcome{exit: 3, left: failing.left, before: map[string]state{"db": before}, after: map[string]state{"db": after}}
+		}, backwards},
+	} {
+		j := &judge{byRoot: true}
+		wantRule(t, c.name, j.applied(c.play(j)), c.want)
 	}
 }
 
