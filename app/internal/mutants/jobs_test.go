@@ -10,7 +10,7 @@ var jobs = []mutant{
 	},
 	{
 		name: "jobs: a schedule retries a failed apply", function: "OnLedger",
-		old: "*last != mark", new: "true", killers: "./app/cli", run: "TestScheduledApplyRunsOncePerApproval",
+		old: "news.Any() && last.News != mark.News", new: "true", killers: "./app/cli", run: "TestScheduledApplyRunsOncePerApproval",
 	},
 	{
 		name: "jobs: a request covers a fork's later heads", function: "planHeld",

@@ -38,7 +38,7 @@ var gates = []mutant{
 	},
 	{
 		name: "one approval is a quorum", function: "lacksQuorum",
-		old: `q.Rule.MinApprovals > 1 &&`, new: `q.Rule.MinApprovals > 99 &&`, killers: "./engine/gate",
+		old: `q.Rule.MinApprovals <= 1 &&`, new: `q.Rule.MinApprovals <= 99 &&`, killers: "./engine/gate",
 	},
 	{
 		name: "one key makes a quorum", function: "supporters",

@@ -33,7 +33,7 @@ var overlapping = []mutant{
 	{name: "a revocation misses an overtaken gate", function: "revokedAfter", old: `if l.RevokedBy != "" &&`, new: "if false &&", killers: "./app/usecase", run: overlaps},
 	{name: "approvals are checked once for a wave", function: "ready", old: "err != nil || ex.Approved == nil", new: "err != nil || true", killers: "./app/usecase", run: overlaps},
 	{name: "outputs are read with apply credentials", function: "executor", old: "ex.reader.Outputs()", new: "ex.session.Outputs()", killers: "./app/usecase", run: "TestUnapprovedCodeGetsNoApply"},
-	{name: "a cancel holds nothing", function: "hold", old: "if cancelled == nil {", new: "if true {", killers: "./app/usecase", run: overlaps},
+	{name: "a cancel holds nothing", function: "stopInRun", old: "cancelled && !done", new: "cancelled && !done && false", killers: "./app/usecase", run: overlaps},
 	{name: "an attempt forgets its approvers", function: "earlierApprovers", old: "if a.Unfinished == nil {", new: "if true {", killers: "./app/usecase", run: overlaps},
 	{name: "a group runs the unapproved code of a member without changes", function: "NotRun", old: "delete(nothing, name)", new: "_ = name", killers: "./app/internal/planning", run: "TestAGroupRuns"},
 	{name: "a module's files are not hashed", function: "hashFiles", old: "strings.TrimPrefix(name, dir), content)", new: "strings.TrimPrefix(name, dir), content[:0])", killers: "./engine/drivers/terraform", run: "TestADownloadedModuleIsEvidence"},

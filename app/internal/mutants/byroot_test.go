@@ -1,0 +1,14 @@
+//go:build e2e || soak
+
+package mutants
+
+const separately = "TestRootsAdvanceSeparately|TestTheReviewRuleByRoot"
+
+// byRoot break the rules of roots that advance separately, of freezes, and of environments in order.
+var byRoot = []mutant{
+	{name: "a root that is ahead is compared with the base", function: "due", old: "since.Base = base", new: "_ = base", killers: "./app/usecase", run: separately},
+	{name: "every run retries a failed root", function: "readHolds", old: "c.known && !c.Any() &&", new: "", killers: "./app/usecase", run: separately},
+	{name: "an author's approval is enough for their own merge", function: "lacksQuorum", old: " || len(q.unreviewed(all)) > 0", new: "", killers: "./app/usecase", run: separately},
+	{name: "a freeze does not stop a running apply", function: "frozenMember", old: "len(holds.Holds) == 0", new: "true", killers: "./app/usecase", run: "TestAFreezeStops"},
+	{name: "an environment does not wait", function: "afterStop", old: "env.Wait > 0 &&", new: "false &&", killers: "./app/usecase", run: "TestAnEnvironmentWaits"},
+}
