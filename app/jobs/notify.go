@@ -112,7 +112,7 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 				continue
 			}
 			for _, root := range e.Roots {
-				e.PullRequests = append(e.PullRequests, reconciling.PullsOf(a, root, func(string) bool { return false })...)
+				e.PullRequests = append(e.PullRequests, reconciling.PullsOf(a, root)...)
 			}
 			slices.Sort(e.PullRequests)
 			e.Roots, e.PullRequests = lists.Without(e.Roots, []string{""}), slices.Compact(e.PullRequests)

@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/comments/changes"
@@ -70,6 +71,9 @@ func foldedParts(in Input, alike shared, open diff) []foldedPart {
 	waiting, _ := waitingAt(in.Report)
 	for _, a := range in.Asked { // what is to be decided comes first
 		what, shown := nameOf(in.Report, a.Gate), diff{}
+		if slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Roots && r.Gate == a.Gate }) {
+			continue // a part of the main plan
+		}
 		if a.Gate == waiting.line.Gate {
 			shown = diffOf(a.Document, a.Details, askedRoom)
 		}

@@ -32,9 +32,9 @@ func head(in Input) string {
 	if r.Status == report.PlanFailed && in.Again != "" {
 		b.WriteString("\n> " + Text(in.Again) + "\n")
 	}
-	b.WriteString("\n")
+	b.WriteString("\n" + stopsBlock(in))
 	if a, ok := waitingAt(r); ok {
-		b.WriteString(a.block(in) + "**The apply as first planned**: " + countsLine(r) + "\n\n")
+		b.WriteString(a.block(in) + rootsBlock(in) + "**The apply as first planned**: " + countsLine(r) + "\n\n")
 	}
 	return b.String()
 }
@@ -125,8 +125,13 @@ func refusedVerdict(in Input) string {
 
 // waitsAt names the first gate a started apply waits at.
 func waitsAt(in Input) string {
-	if a, ok := waitingAt(in.Report); ok {
+	if a, ok := waitingAt(in.Report); a.round.Roots {
+		return wanted(in) + " for " + nameList(rootsOf(a.round), 3)
+	} else if ok {
 		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
+	}
+	if words := stoppedWords(in.Report); words != "" {
+		return words
 	}
 	for _, w := range in.Report.Waves {
 		if w.Wave > 1 && w.Status == report.WaveNotStarted {

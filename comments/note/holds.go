@@ -10,10 +10,10 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Held is what would stop an open pull request's roots after the merge.
+// Held is what stops the roots of an apply, or would stop those of an open pull request.
 type Held struct {
 	Holds record.Holds
-	// Roots are those that the pull request changes, and those that they depend on.
+	// Roots are those that an open pull request changes, and those that they depend on.
 	Roots []string
 	// ByRoot is false if any stopped root blocks all.
 	ByRoot bool

@@ -53,7 +53,9 @@ const askedRoom = 4000
 // block says why something was planned again, all that its plan destroys or runs by
 // name, and the line to copy.
 func (a asked) block(in Input) string {
-	const namesRoom = 4000
+	if a.round.Roots {
+		return ""
+	}
 	why := capital(a.name) + " was planned again with the outputs of the earlier waves, and no approval covers the new plan."
 	if a.round.Round > 0 {
 		why = "These were held back: a value they read changed after they were planned. " + capital(a.name) + " is their plan with the current value.\n\n" + reads(a.round)
@@ -62,16 +64,21 @@ func (a asked) block(in Input) string {
 		why = "Component " + Inline(a.round.Component) + " has a gate of its own. The steps behind it need a separate approval."
 	}
 	var b strings.Builder
-	b.WriteString(strings.TrimRight(why, "\n") + "\n\n")
-	if plan, ok := in.askedAt(a.line.Gate, a.line.Digest); ok {
-		b.WriteString(namesOf(plan).render(namesRoom, in.RunURL))
-		b.WriteString(diffOf(plan.ChangeSet, plan.Details, askedRoom).text)
-		b.WriteString(detailLists(plan, namesRoom, in.RunURL))
-	}
+	b.WriteString(strings.TrimRight(why, "\n") + "\n\n" + in.askedPlan(a.line))
 	if ask := in.toApprove(a.name, a.line); ask != "" {
 		b.WriteString(ask + "\n")
 	}
 	return b.String()
+}
+
+// askedPlan shows the plan that a line approves.
+func (in Input) askedPlan(line report.Line) string {
+	const namesRoom = 4000
+	plan, ok := in.askedAt(line.Gate, line.Digest)
+	if !ok {
+		return ""
+	}
+	return namesOf(plan).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL)
 }
 
 // rounds tells of those that are decided which members were held back, and why.

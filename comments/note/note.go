@@ -31,7 +31,7 @@ type Input struct {
 	Progress string
 	// Blocked says why a merge cannot be applied yet, in Markdown that is already inert.
 	Blocked string
-	// Held and After are about an open pull request.
+	// Held is what stops roots, and After the plan of the environment that applies first.
 	Held  Held
 	After After
 
@@ -75,6 +75,8 @@ type Asked struct {
 	Document *changeset.Document
 	RunsCode map[string]report.RunsCode
 	Details  map[string]report.Details
+	// Excluded replaces Ask.Excluded at the gate of one root.
+	Excluded []string
 }
 
 // Ask is what the gate asks for.

@@ -80,15 +80,21 @@ func TestWhoIsMentionedWhenAnApplyStops(t *testing.T) {
 	in := greenApply(t)
 	in.Forge.Kind, in.Forge.Host = "github", "github.com"
 	listed := []string{"github:alice", "github:bob", "github:@org/ops", "gitlab:eve"}
-	for want, stop := range map[string]Stop{
-		"@bob: the apply of `@all` for `prod` failed, at":                {Roots: []string{"@all"}, Failed: true},
-		"@bob: the apply for `prod` failed to plan, at":                  {Failed: true, InPlan: true},
-		"@bob: the apply of `a` for `prod` waits for an approval":        {Roots: []string{"a"}},
-		"@alice @org/ops: the apply of `a`":                              {Roots: []string{"a"}, Ask: Ask{Approvers: listed, Excluded: listed[1:2]}},
-		"@bob: the apply of `a` for `prod` needs an approval that no on": {Roots: []string{"a"}, Ask: Ask{Approvers: listed[:2], Excluded: listed[1:2], MinApprovals: 2}},
+	waits := Stop{Roots: []string{"a"}}
+	for _, c := range []struct {
+		stop Stop
+		ask  Ask
+		want string
+	}{
+		{Stop{Roots: []string{"@all"}, Failed: true}, Ask{Approvers: listed}, "@bob: the apply of `@all` for `prod` failed, at"},
+		{Stop{Failed: true, InPlan: true}, Ask{}, "@bob: the apply for `prod` failed to plan, at"},
+		{waits, Ask{}, "@bob: the apply of `a` for `prod` waits for an approval"},
+		{waits, Ask{Approvers: listed, Excluded: listed[1:2]}, "@alice @org/ops: the apply of `a`"},
+		{waits, Ask{Approvers: listed[:2], Excluded: listed[1:2], MinApprovals: 2}, "@bob: the apply of `a` for `prod` needs an approval that no one"},
 	} {
-		if got := Stopped(in, []Stop{stop}, "bob", ""); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want %q", got, want)
+		in.Ask = c.ask
+		if got := Stopped(in, []Stop{c.stop}, "bob", ""); !strings.HasPrefix(got, c.want) {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

@@ -159,9 +159,15 @@ func waitingStatus(r report.Report) string {
 		}
 	}
 	for _, round := range r.Rounds {
+		if round.Status == report.WaveWaiting && round.Roots {
+			return "waits for approval of plan " + round.Digest.Short() + ": " + strings.Join(rootsOf(round), ", ")
+		}
 		if round.Status == report.WaveWaiting {
 			return fmt.Sprintf("waits: %s held back, approval at %s, plan %s", plural(len(round.Members), "member"), round.Gate, round.Digest.Short())
 		}
+	}
+	if words := stoppedWords(r); words != "" {
+		return "waits: " + words
 	}
 	if r.Message != "" {
 		return "waits: " + oneLineOf(r.Message)

@@ -9,9 +9,8 @@ import (
 type Stop struct {
 	// Roots is empty if the apply failed as a whole.
 	Roots []string
-	// Failed is false if the roots wait for an approval, which Ask describes.
+	// Failed is false if the roots wait for an approval.
 	Failed, InPlan bool
-	Ask            Ask
 }
 
 // Stopped is the comment that mentions who has to act: the author after a failure, and the approvers at a gate.
@@ -23,11 +22,13 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 		where += " in member " + Inline(in.Report.Member)
 	}
 	for _, s := range stops {
+		in := in.local()
+		in.Ask.Excluded = in.excludedFor(s.Roots)
 		who, roots, what := []string{author}, "", "failed"
 		if len(s.Roots) > 0 {
 			roots = " of " + nameList(s.Roots, 10)
 		}
-		switch in.Ask = s.Ask; {
+		switch {
 		case s.InPlan:
 			what = "failed to plan"
 		case s.Failed:
@@ -51,6 +52,5 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 
 // eligible returns the listed approvers and teams of this forge who did not write the change.
 func (in Input) eligible() []string {
-	excluded := in.here(in.Ask.Excluded)
-	return slices.DeleteFunc(in.here(in.Ask.Approvers), func(who string) bool { return slices.Contains(excluded, who) || !person.MatchString(who) })
+	return slices.DeleteFunc(slices.Clone(in.Ask.Approvers), func(who string) bool { return slices.Contains(in.Ask.Excluded, who) || !person.MatchString(who) })
 }

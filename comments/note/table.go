@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -198,6 +199,9 @@ func remarks(in Input, m report.Member) string {
 	r := in.Report
 	_, asked := r.LaterOf(m)
 	parts := []string{decidedRemark(r, m)}
+	if stop := in.Held.Holds.Stopped[m.Member]; r.Stage == report.Apply && (waitsOutside(stop.Cause) || stop.Cause == record.NotApproved) {
+		parts, m.BlockedBy = []string{in.stopWords(stop)}, "" // the details are above the table
+	}
 	switch m.Status {
 	case report.MemberPlanFailed:
 		if r.Stage == report.Plan { // else its status says so

@@ -2,6 +2,7 @@ package applying
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
@@ -15,9 +16,26 @@ func (a *Apply) Asked() []note.Asked {
 	for _, p := range a.Further() {
 		if p.Asked != nil {
 			out = append(out, note.Asked{Gate: p.Asked.Gate, Document: p.Set.Document, RunsCode: p.Set.RunsCode(), Details: p.Set.Details()})
+			if a.greenRule() != nil && slices.Contains(a.RootGates, p) {
+				rule := a.rootsRule(p.Set.Document)
+				out[len(out)-1].Excluded = slices.Concat(rule.Authors, rule.Unresolved)
+			}
 		}
 	}
 	return out
+}
+
+// NoteMessage is the report's message without the stops and gates of roots, which a note lays out itself.
+func (a *Apply) NoteMessage() string {
+	message, own := a.Report.Message, *a
+	own.Report.Members = slices.Clone(a.Report.Members)
+	if a.Report.Green != nil {
+		own.Report.Green = new(*a.Report.Green)
+	}
+	for _, part := range []string{own.reportStops(), own.reportRootGates()} {
+		message = strings.Replace(message, part, "", 1)
+	}
+	return strings.TrimSpace(message)
 }
 
 // lineAt returns the line that approves a set at one of the apply's gates.

@@ -111,6 +111,7 @@ func (r *Reconciler) restateOpen(ctx context.Context, client *repository.Client)
 	if r.Job.Polled {
 		return nil
 	}
+	repository.SetSnapshot(client, nil) // it predates the apply's writes
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -53,13 +54,13 @@ func (run Run) failed() bool {
 const retryHint = "comment `chant apply` to try again"
 
 // Message returns the report's message, and how to retry a failed run.
-func (run Run) Message() string { return run.message(retryHint) }
+func (run Run) Message() string { return run.withRetry(run.Apply.Report.Message, retryHint) }
 
-func (run Run) message(retry string) string {
+func (run Run) withRetry(message, retry string) string {
 	if !run.failed() {
-		return run.Apply.Report.Message
+		return message
 	}
-	return strings.TrimSpace(run.Apply.Report.Message + "\n\nIt is not retried automatically: " + retry + ".")
+	return strings.TrimSpace(message + "\n\nIt is not retried automatically: " + retry + ".")
 }
 
 // Verdict is the run's state in one line. It omits the hint to retry, which a later run makes wrong.
@@ -104,7 +105,8 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 		RunURL: r.pageURL("runs", run.ID), LogURL: r.logURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: then,
 	}}
-	if v.note.Report.Message = run.message(retry); run.Status == RunRunning {
+	v.note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
+	if v.note.Report.Message = run.withRetry(a.NoteMessage(), retry); run.Status == RunRunning {
 		v.note.Progress = v.statuses[0].description
 	} else {
 		v.ended = a

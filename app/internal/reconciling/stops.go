@@ -51,16 +51,19 @@ func ReasonsOf(a *applying.Apply) Reasons {
 		}
 	}
 	for _, m := range rep.Members {
-		switch m.Status {
-		case report.MemberFailed:
-			reasons[m.Member] = applyFailed
-		case report.MemberPlanFailed:
+		switch {
+		case m.Status == report.MemberPlanFailed || m.Cause == record.PlanFailed:
 			reasons[m.Member] = planFailed
+		case m.Status == report.MemberFailed && m.Cause != record.Cancelled:
+			reasons[m.Member] = applyFailed
 		}
 	}
-	if failed, _ := reasons.Split(); len(failed) == 0 && rep.Status == report.Failed {
+	whole := !slices.ContainsFunc(rep.Members, func(m report.Member) bool {
+		return m.Status == report.MemberFailed || m.Status == report.MemberPlanFailed
+	})
+	if whole && rep.Status == report.Failed {
 		reasons[""] = applyFailed
-	} else if len(failed) == 0 && rep.Status == report.PlanFailed {
+	} else if whole && rep.Status == report.PlanFailed {
 		reasons[""] = planFailed
 	}
 	return reasons
@@ -97,22 +100,15 @@ func (rs Reasons) Since(earlier Reasons) Reasons {
 }
 
 // PullsOf returns the pull requests that a root's part of an apply comes from: those that changed it, or
-// else those that changed what it depends on. applied reports whether the root has a merge already.
-func PullsOf(a *applying.Apply, root string, applied func(commit string) bool) (numbers []int) {
-	merges := slices.DeleteFunc(slices.Clone(a.Merges), func(m record.Merge) bool { return m.Status == string(report.Nothing) || applied(m.Commit) })
-	var upstream []string // components
-	if a.Set != nil && a.Set.Members[root] != nil {
-		upstream = []string{a.Set.Members[root].Component}
-	}
-	for i := 0; i < len(upstream); i++ {
-		upstream = lists.Union(upstream, a.Set.DependsOn[upstream[i]])
-	}
+// else those that changed what it depends on.
+func PullsOf(a *applying.Apply, root string) (numbers []int) {
+	merges := slices.DeleteFunc(slices.Clone(a.Merges), func(m record.Merge) bool {
+		return m.Status == string(report.Nothing) || record.Roots{Ahead: a.Ahead}.Has(root, m.Commit, a.Range)
+	})
 	for _, concerns := range []func(record.Merge) bool{
 		func(m record.Merge) bool { return slices.Contains(m.Changed, root) },
 		func(m record.Merge) bool {
-			return m.Sources[root] != "" || slices.ContainsFunc(a.Report.Members, func(of report.Member) bool {
-				return slices.Contains(upstream, of.Component) && slices.Contains(m.Changed, of.Member)
-			})
+			return m.Sources[root] != "" || len(lists.Among(a.Upstream[root], m.Changed)) > 0
 		},
 		func(m record.Merge) bool { return len(m.Changed) == 0 }, // not known
 		func(record.Merge) bool { return root == "" },
@@ -129,37 +125,16 @@ func PullsOf(a *applying.Apply, root string, applied func(commit string) bool) (
 	return numbers
 }
 
-// reasonsOn returns the reasons that concern a pull request.
-func reasonsOn(ctx context.Context, client *repository.Client, a *applying.Apply, number int) (Reasons, error) {
-	reasons := ReasonsOf(a)
-	if len(reasons) == 0 {
-		return nil, nil
-	}
-	snap, err := client.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	roots, err := repository.ReadRoots(snap, a.Prefix, a.Report.Env)
-	var line []string
-	if err == nil && len(roots.Ahead) > 0 {
-		_, commits, historyErr := client.History(ctx, a.Branch)
-		line, err = repository.SHAs(commits), historyErr
-	}
-	maps.DeleteFunc(reasons, func(root, _ string) bool {
-		return !slices.Contains(PullsOf(a, root, func(commit string) bool { return roots.Has(root, commit, line) }), number)
-	})
-	return reasons, err
-}
-
 // callPeople posts a comment if an apply needs a person for a new reason, because editing the note notifies
 // nobody. The markers of these comments say what was told, so that every host agrees without a database.
 func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, change engine.Change, v view) error {
 	if v.ended == nil {
 		return nil
 	}
-	reasons, err := reasonsOn(ctx, client, v.ended, change.Number)
-	if err != nil || len(reasons) == 0 {
-		return err
+	reasons := ReasonsOf(v.ended)
+	maps.DeleteFunc(reasons, func(root, _ string) bool { return !slices.Contains(PullsOf(v.ended, root), change.Number) })
+	if len(reasons) == 0 {
+		return nil
 	}
 	prefix := fmt.Sprintf("%sstopped:%d:%s:%s ", repository.CommentMarker, change.Number, v.at.Env.Name, v.at.Member)
 	if cached, err := posting.Load[Reasons](ctx, r.Poster.Posts, client.Repo, prefix); err != nil || maps.Equal(cached, reasons) {
@@ -190,7 +165,7 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 	if len(fresh) > 0 {
 		posted, err := recording.NoteAmong(ctx, client, comments, v.at.Env.Name, v.at.Member)
 		if err == nil {
-			err = r.Poster.Once(ctx, client, change.Number, marker+" -->", note.Stopped(v.note, v.stops(fresh), responsible(change), posted.URL))
+			err = r.Poster.Once(ctx, client, change.Number, marker+" -->", note.Stopped(v.note, fresh.stops(), responsible(change), posted.URL))
 		}
 		if err != nil {
 			return err
@@ -200,15 +175,15 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 }
 
 // stops groups roots by what has to be done about them.
-func (v view) stops(reasons Reasons) (stops []note.Stop) {
-	failed, waiting := reasons.Split()
+func (rs Reasons) stops() (stops []note.Stop) {
+	failed, waiting := rs.Split()
 	for _, reason := range []string{applyFailed, planFailed} {
-		if roots := slices.DeleteFunc(slices.Clone(failed), func(root string) bool { return reasons[root] != reason }); len(roots) > 0 {
+		if roots := slices.DeleteFunc(slices.Clone(failed), func(root string) bool { return rs[root] != reason }); len(roots) > 0 {
 			stops = append(stops, note.Stop{Roots: lists.Without(roots, []string{""}), Failed: true, InPlan: reason == planFailed})
 		}
 	}
 	if len(waiting) > 0 {
-		stops = append(stops, note.Stop{Roots: waiting, Ask: v.note.Ask})
+		stops = append(stops, note.Stop{Roots: waiting})
 	}
 	return stops
 }

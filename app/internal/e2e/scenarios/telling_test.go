@@ -99,3 +99,53 @@ func TestPeopleAreToldOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestNotesByRoot(t *testing.T) {
+	t.Parallel()
+	for host, start := range hosts {
+		t.Run(host, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
+			w.react = start(w)
+			forgetest.Must(w.repo.Commit("main", map[string]string{"README.md": "text"}, w.forge.User("alice")))
+			w.await("the first apply", func() bool {
+				return host != "server" || w.repo.Status(forgetest.Must(w.repo.Head("main")), "chant/apply").State == "success"
+			})
+			a, b := w.propose("a", "second"), w.propose("b", "second")
+			w.line(a, "prod", "pr-1")
+			w.line(b, "prod", "pr-2")
+			w.merge(a, b)
+			body := w.noted(a, "prod", "To approve all 2 waiting roots")
+			if strings.Contains(body, "--approver") || strings.Contains(body, "run the apply again") || !strings.Contains(body, "- `b` is not covered: ") {
+				t.Errorf("the note is\n%s", body)
+			}
+			open := w.propose("a", "third")
+			w.noted(open, "prod", "**Blocked:** `a` waits for an approval. Unless")
+
+			_, only, _ := strings.Cut(body, "Only `a`:\n\n```\n")
+			line, _, _ := strings.Cut(only, "\n")
+			repair := w.failApplies("a")
+			w.say(a, remark{"alice", line, counted("")})
+			w.told(a, "@bob: the apply of `a` for `prod` waits", "@bob: the apply of `a` for `prod` failed")
+			w.noted(open, "prod", "**Blocked:** `a` failed to apply. Unless")
+			w.noted(b, "prod", "To approve `b`, comment")
+			w.told(b, "@bob: the apply of `b` for `prod` waits")
+
+			repair()
+			w.say(a, remark{"alice", "chant apply", applyAgain[host]})
+			w.await("the open pull request to be free", func() bool { return !strings.Contains(w.noted(open, "prod", "chant plan"), "**Blocked:**") })
+		})
+	}
+}
+
+func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
+	t.Parallel()
+	for host, start := range hosts {
+		t.Run(host, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, host, []string{`"dev", "gate": "dev-apply"`, `"prod", "after": "dev"`})
+			w.react = start(w)
+			w.noted(w.propose("a", "second"), "prod", "**The same resource changes as in `dev`**")
+		})
+	}
+}

@@ -1,0 +1,164 @@
+package note
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// rootGates returns the gate of all roots that wait in an apply by root, and the gate of each.
+func rootGates(r report.Report) (all report.Round, each []report.Round) {
+	for _, round := range r.Rounds {
+		switch {
+		case !round.Roots || round.Status != report.WaveWaiting:
+		case round.Component == "":
+			all = round
+		default:
+			each = append(each, round)
+		}
+	}
+	return all, each
+}
+
+func rootsOf(round report.Round) (names []string) {
+	for _, m := range round.Members {
+		names = append(names, m.Member)
+	}
+	return names
+}
+
+// stopsBlock says why roots did not start, where no approval would start them.
+func stopsBlock(in Input) string {
+	if in.Report.Stage != report.Apply {
+		return ""
+	}
+	var stops tally
+	for _, m := range in.Report.Members {
+		stop, freeze := in.Held.Holds.Stopped[m.Member], in.Held.Holds.Freeze(m.Member)
+		switch {
+		case stop.Cause == record.Frozen && freeze != nil:
+			stops.add(in.frozenBy(*freeze)+". To end that, comment "+Inline("chant unfreeze "+strings.Join(append([]string{in.Report.Env}, freeze.Members...), " ")), m.Member)
+		case waitsOutside(stop.Cause):
+			stops.add(in.stopWords(stop), m.Member)
+		}
+	}
+	var lines []string
+	for _, words := range stops.words {
+		lines = append(lines, capital(subjects(stops.names[words]))+words+".")
+	}
+	return bullets(lines)
+}
+
+func waitsOutside(c record.Cause) bool {
+	return c == record.Frozen || c == record.After || c == record.Dependency
+}
+
+// bullets is a list of the first few lines, with a blank line after it.
+func bullets(lines []string) string {
+	const shown = 10
+	if rest := len(lines) - shown; rest > 0 {
+		lines = append(lines[:shown:shown], fmt.Sprintf("and %d more", rest))
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	return "- " + strings.Join(lines, "\n- ") + "\n\n"
+}
+
+// stoppedWords describes an apply that waits at no gate, or is "".
+func stoppedWords(r report.Report) string {
+	causes := map[record.Cause]int{}
+	for _, m := range r.Members {
+		causes[m.Cause]++
+	}
+	var parts []string
+	if n := causes[record.Frozen]; n > 0 {
+		parts = append(parts, plural(n, "root")+" frozen")
+	}
+	if n := causes[record.After]; n > 0 {
+		parts = append(parts, plural(n, "root")+" waiting for an earlier environment")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// rootsBlock says why roots need an approval and what they change, with the line for all and for each.
+func rootsBlock(in Input) string {
+	all, each := rootGates(in.Report)
+	if !all.Roots {
+		return ""
+	}
+	var why []string
+	for _, name := range rootsOf(all) {
+		if c, _ := coverOf(in.Report, report.Member{Member: name}); c.Status == report.Uncovered {
+			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(c))
+		}
+	}
+	what := nameList(rootsOf(all), 3)
+	if len(each) > 0 {
+		what = "all " + plural(len(all.Members), "waiting root")
+	}
+	var b strings.Builder
+	b.WriteString(bullets(why) + in.askedPlan(all.Line()) + closedLine(all))
+	ask := in.toApprove(what, all.Line())
+	if ask == "" {
+		return b.String()
+	}
+	b.WriteString(ask + "\n")
+	const room = 16_000 // for about 60 lines
+	start := b.Len()
+	for i, gate := range each {
+		if b.Len()-start > room {
+			fmt.Fprintf(&b, "The lines of %s more are on the run page and in the report.\n\n", plural(len(each)-i, "root"))
+			break
+		}
+		one := in
+		one.Ask.Excluded = in.excludedFor(rootsOf(gate))
+		line := Fence("", gate.Line().Comment())
+		if in.Ask.SignFlags != "" {
+			signed := gate.Line()
+			signed.Env, signed.Sign, signed.Approver = in.Report.Env, true, in.placeholder()
+			line = Fence("", signed.Command())
+		}
+		b.WriteString("Only " + nameList(rootsOf(gate), 10) + ":")
+		if one.whyNobody() != "" {
+			b.WriteString(" too few approvers are left without its authors.\n\n")
+			continue
+		}
+		if b.WriteString("\n\n" + line + "\n" + closedLine(gate)); len(one.Ask.Excluded) > len(in.Ask.Excluded) {
+			b.WriteString(needs(one.Ask) + "\n\n")
+		}
+	}
+	return b.String()
+}
+
+func closedLine(gate report.Round) string {
+	if gate.Reason == "" {
+		return ""
+	}
+	return "The gate is closed: " + shortenText(strings.TrimSuffix(gate.Reason, "."), 500) + ".\n\n"
+}
+
+// excludedFor returns who may approve none of some waiting roots.
+func (in Input) excludedFor(roots []string) []string {
+	_, each := rootGates(in.Report)
+	var excluded []string
+	found := 0
+	for _, gate := range each {
+		i := slices.IndexFunc(in.Asked, func(a Asked) bool { return a.Gate == gate.Gate })
+		if i < 0 || !slices.ContainsFunc(rootsOf(gate), func(name string) bool { return slices.Contains(roots, name) }) {
+			continue
+		}
+		own := in.here(in.Asked[i].Excluded)
+		if found++; found == 1 {
+			excluded = own
+		}
+		excluded = slices.DeleteFunc(excluded, func(who string) bool { return !slices.Contains(own, who) })
+	}
+	if found == 0 {
+		return in.Ask.Excluded
+	}
+	return excluded
+}
