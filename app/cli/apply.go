@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -160,6 +161,7 @@ func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Sta
 		if err != nil || !a.Fresh {
 			return a, err
 		}
+		repository.SetSnapshot(in.Site, nil) // the next run follows this one's attempt
 		in.Earlier, in.Resume = a, nil
 		if in.Wave > 1 { // which goes on with nothing else
 			r := a.ResumeRecord()

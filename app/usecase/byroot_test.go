@@ -175,6 +175,25 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.revoke("pr-1")
 			e.ends(3, "11111")
 		},
+		"asking for another root does not void an approval": func(e *estate) {
+			e.freeze()
+			e.mergeApproved(1, rootB, "1", "2")
+			e.mergeUnapproved(2, rootC, "1", "2")
+			e.check(e.approveRoot("alice", "", e.ends(3, "11111")))
+			e.planner.state["b"] = "5"
+			e.editHolds(func(h *record.Holds) { h.Release(nil, record.Frozen) })
+			e.check(e.approveRoot("alice", "", e.ends(3, "11152")))
+			e.ends(0, "11122")
+		},
+		"a revocation at the main gate ends a root's approval": func(e *estate) {
+			e.mergeUnapproved(1, rootB, "1", "2")
+			e.mergeUnapproved(2, rootC, "1", "2")
+			a := e.ends(3, "11111")
+			e.check(e.approveRoot("alice", "c", a))
+			e.revoke(a.Op)
+			e.check(e.approveRoot("alice", "c", e.ends(3, "11111")))
+			e.ends(3, "11112")
+		},
 		"a frozen root collects its approval": func(e *estate) {
 			e.freeze("b")
 			e.mergeUnapproved(1, rootB, "1", "2")

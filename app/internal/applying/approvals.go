@@ -195,27 +195,30 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 }
 
 // revokedAfter names someone who has since revoked a pull request in an approved plan, or a newer
-// commit. People revoke there, because they no longer see the overtaken gate.
+// commit. People revoke there, because they no longer see the overtaken gate. The gate of a root also
+// ends with a revocation at its commit's main gate.
 func (r approvals) revokedAfter(position int, approval gate.Record, doc *changeset.Document) (string, error) {
 	a := r.apply
 	for i, row := range a.Report.Green.Merges {
-		op := project.OpGreen(row.Commit, a.Member)
-		if m := a.mergeAt(row.Commit); i >= position && m != nil && doc != nil && a.byRoot() &&
-			!slices.ContainsFunc(doc.Members, func(member changeset.Member) bool { return a.carries(member.Member, *m) }) {
-			continue // the plan does not include it
+		var ops []string
+		if i < position || i == position && project.IsRootGate(a.Policy.Env.Gate, approval.Gate) {
+			ops = append(ops, project.OpGreen(row.Commit, a.Member))
 		}
-		if i >= position && row.PR != nil {
-			op = project.OpPull(*row.PR, a.Member)
-		} else if i >= position {
-			continue
+		m := a.mergeAt(row.Commit)
+		leftOut := a.byRoot() && m != nil && doc != nil && !slices.ContainsFunc(doc.Members, func(member changeset.Member) bool { return a.carries(member.Member, *m) })
+		if i >= position && row.PR != nil && !leftOut {
+			ops = append(ops, project.OpPull(*row.PR, a.Member))
 		}
-		lines, err := gating.GateLines(r.snap, a.Prefix, op)
-		if err != nil {
-			return "", err
-		}
-		for _, l := range lines {
-			if l.RevokedBy != "" && (l.Environment == "" || l.Environment == approval.Environment) && l.Timestamp > approval.Timestamp {
-				return l.RevokedBy, nil
+		for _, op := range ops {
+			lines, err := gating.GateLines(r.snap, a.Prefix, op)
+			if err != nil {
+				return "", err
+			}
+			for _, l := range lines {
+				otherRoot := l.Op == approval.Op && l.Gate != approval.Gate && project.IsRootGate(a.Policy.Env.Gate, l.Gate)
+				if l.RevokedBy != "" && !otherRoot && (l.Environment == "" || l.Environment == approval.Environment) && l.Timestamp > approval.Timestamp {
+					return l.RevokedBy, nil
+				}
 			}
 		}
 	}

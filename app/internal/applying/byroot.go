@@ -75,7 +75,7 @@ func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, cov
 			waiting = append(waiting, v.Member)
 		}
 	}
-	passes, err := a.rootPasses(a.Set.WithGroups(waiting))
+	passes, err := a.rootPasses(a.Set.WithGroups(waiting), covered)
 	if err != nil || len(passes) == 0 {
 		return err
 	}
@@ -114,7 +114,7 @@ func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, cov
 }
 
 // rootPasses returns the plan of all waiting members, then that of each member or group.
-func (a *Apply) rootPasses(waiting []string) (passes []*Pass, err error) {
+func (a *Apply) rootPasses(waiting []string, covered cover.Report) (passes []*Pass, err error) {
 	add := func(name, component string, members []string) error {
 		set, err := a.Set.Only(members)
 		if err == nil {
@@ -126,7 +126,11 @@ func (a *Apply) rootPasses(waiting []string) (passes []*Pass, err error) {
 		return nil, nil
 	}
 	slices.Sort(waiting)
-	err = add(a.Policy.Env.Gate, "", waiting)
+	all := a.Policy.Env.Gate
+	if slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.By != nil && v.By.Op == a.Op && v.By.Gate == all }) {
+		all = project.RootGate(all, strings.Join(waiting, "+")) // asking at the same gate would void the approval in use
+	}
+	err = add(all, "", waiting)
 	for _, name := range waiting {
 		if unit := a.Set.WithGroups([]string{name}); err == nil && len(unit) < len(waiting) && name == slices.Min(unit) {
 			err = add(project.RootGate(a.Policy.Env.Gate, name), a.Set.Members[name].Component, unit)

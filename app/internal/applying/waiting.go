@@ -82,6 +82,21 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
 		}
 	}
+	if project.IsRootGate(a.Policy.Env.Gate, g.Gate) {
+		snap, err := site.Snapshot(ctx)
+		if err != nil {
+			return gating.Question{}, err
+		}
+		q.Exclude = func(approval gate.Record) string {
+			by, err := approvals{snap: snap, apply: a}.revokedAfter(0, approval, doc)
+			if err != nil {
+				return err.Error()
+			} else if by != "" {
+				return "the approval was revoked by " + by
+			}
+			return ""
+		}
+	}
 	rule, err := RuleAt(ctx, site, a, g.Gate, doc)
 	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
 }
