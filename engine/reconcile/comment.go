@@ -75,6 +75,8 @@ type Gate struct {
 	Since time.Time
 	// Unenforced and Signed close the gate to comments.
 	Unenforced, Signed bool
+	// ByRoot reports that the environment's roots advance separately.
+	ByRoot bool
 }
 
 // Approval is an approve command. Its Op, Gate and Sources may be empty.
@@ -100,7 +102,7 @@ func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
 		refusal Refusal
 		passes  func(g Gate) bool
 	}{
-		{NothingWaits, func(g Gate) bool { return p.Names(a.Line, g.Line) }},
+		{NothingWaits, func(g Gate) bool { return p.Names(a.Line, g.Line) || g.ByRoot && samePlanOfOtherCommit(a.Line, g.Line) }},
 		{NoDigest, func(Gate) bool { return !a.Digest.IsZero() }},
 		{UnknownPlan, func(g Gate) bool { return digest.Same(g.Digest, a.Digest) }},
 		{OtherSources, func(g Gate) bool { return a.Sources == "" || g.Sources == "" || a.Sources == g.Sources }},
@@ -136,13 +138,13 @@ func (p Pull) isOwn(op string) bool {
 // also names the green commits of the same project.
 func (p Pull) Names(command, gate report.Line) bool {
 	afterMerge := p.Merged && p.isOwn(command.Op) && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
-	return command.Op == "" || command.Gate == gate.Gate && (command.Op == gate.Op || afterMerge || samePlanOfOtherCommit(command, gate))
+	return command.Op == "" || command.Gate == gate.Gate && (command.Op == gate.Op || afterMerge)
 }
 
 // samePlanOfOtherCommit lets a copied line outlive unrelated merges, each of which asks again under its own op.
 func samePlanOfOtherCommit(command, gate report.Line) bool {
 	green := strings.HasPrefix(command.Op, "green-") && strings.HasPrefix(gate.Op, "green-")
-	return green && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op) && project.DriftOf(gate.Gate) == 0 &&
+	return green && command.Gate == gate.Gate && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op) && project.DriftOf(gate.Gate) == 0 &&
 		command.Sources != "" && command.Sources == gate.Sources && digest.Same(command.Digest, gate.Digest)
 }
 

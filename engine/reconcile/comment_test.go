@@ -25,6 +25,10 @@ func TestPick(t *testing.T) {
 		}
 		return gates
 	}
+	exact := func(op, sources string) report.Line {
+		return report.Line{Op: op, Gate: "apply", Digest: d, Sources: sources}
+	}
+	byRoot := []Gate{{Line: exact("green-b", "one"), Since: shown, ByRoot: true}}
 	open, merged, unnamed := Pull{Number: 1}, Pull{Number: 1, Merged: true}, report.Line{Digest: d}
 	for name, c := range map[string]struct {
 		pull     Pull
@@ -43,6 +47,9 @@ func TestPick(t *testing.T) {
 		"another pull request's op":             {merged, at("green-a"), Approval{line("pr-2"), after}, 0, NothingWaits},
 		"no op, before the commit waited":       {merged, at("green-a"), Approval{unnamed, before}, 0, NotShown},
 		"the commit's op, by a slow clock":      {merged, at("green-a"), Approval{line("green-a"), before}, 0, ""},
+		"by root, an older commit's line":       {merged, byRoot, Approval{exact("green-a", "one"), after}, 0, ""},
+		"the same, for other sources":           {merged, byRoot, Approval{exact("green-a", "two"), after}, 0, NothingWaits},
+		"the same, written earlier":             {merged, byRoot, Approval{exact("green-a", "one"), before}, 0, NotShown},
 		"a signed gate":                         {open, []Gate{{Line: line("pr-1"), Signed: true}}, Approval{line("pr-1"), after}, 0, NeedsSignature},
 		"an unenforced setting":                 {open, []Gate{{Line: line("pr-1"), Unenforced: true}}, Approval{line("pr-1"), after}, 0, Unenforced},
 	} {

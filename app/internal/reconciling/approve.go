@@ -35,7 +35,7 @@ func (q *request) approve(ctx context.Context) (answer, error) {
 func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote string) (answer, error) {
 	facts := make([]reconcile.Gate, len(gates))
 	for i, g := range gates {
-		facts[i] = reconcile.Gate{Line: g.line, Since: g.since, Unenforced: len(g.policy.Refuse) > 0, Signed: g.policy.Rule(g.line.Op, g.line.Gate).Signed()}
+		facts[i] = reconcile.Gate{Line: g.line, Since: g.since, Unenforced: len(g.policy.Refuse) > 0, Signed: g.policy.Rule(g.line.Op, g.line.Gate).Signed(), ByRoot: g.policy.Env.ByRoot}
 	}
 	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
 	i, why := q.pull().Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
