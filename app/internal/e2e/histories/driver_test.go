@@ -61,7 +61,24 @@ func (s *suite) play(t *testing.T, h history) (*fault, string) {
 	}
 	fmt.Fprintln(&w.log, "#", outsider, "approves whatever waits")
 	f := w.finish(len(h.steps)%2 == 0)
+	if f == nil && h.byRoot {
+		f = w.audit(h)
+	}
 	return f, w.log.String()
+}
+
+// audit requires that chant can trace what the judge has accepted. An approval that was revoked during
+// an apply is a gap by design.
+func (w *world) audit(h history) *fault {
+	if len(w.judge.landed) == 0 || slices.ContainsFunc(h.steps, func(s step) bool { return s.verb == applyRevoked }) {
+		return nil
+	}
+	w.must("laptop", "git", "fetch", "-q")
+	w.checkout("laptop", "main")
+	if out, exit := w.run(w.command("laptop", w.chant, "audit")); exit != 0 {
+		return &fault{unaudited, out}
+	}
+	return nil
 }
 
 func (w *world) start(h history) {

@@ -31,6 +31,7 @@ const (
 	heldBack  rule = "approved root held back"
 	retried   rule = "failed root retried"
 	forgotten rule = "failed root forgotten"
+	unaudited rule = "gap in the audit"
 	noLine    rule = "approve line missing"
 )
 

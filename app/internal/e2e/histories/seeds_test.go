@@ -4,7 +4,7 @@ package histories
 
 import "testing"
 
-// Each of these seeds found the named fault in commit ec6d493.
+// Each of these seeds but the last found the named fault in commit ec6d493.
 func TestHistoriesThatFoundFaults(t *testing.T) {
 	t.Parallel()
 	s := newSuite(t)
@@ -20,6 +20,7 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"cancelled apply resumed":            51,
 		"round that nobody can approve":      65,
 		"merge before the first recording":   1798271841,
+		"roots that are approved separately": 26,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
