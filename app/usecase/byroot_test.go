@@ -158,6 +158,17 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.merge(2)
 			e.ends(0, "11131")
 		},
+		"a late push uncovers only the root that it changed": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.edit(1, rootC, "1", "2")
+			e.check(e.approvePull("alice", 1))
+			e.edit(1, rootC, "2", "3")
+			e.merge(1)
+			a := e.ends(3, "11121")
+			e.contains(a.Report.Message, "the approval of #1 did not cover its merge")
+			e.check(e.approveRoot("alice", "", a))
+			e.ends(0, "11123")
+		},
 		"approvals add up": func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.approved(2, "y = 1", "y = 2")

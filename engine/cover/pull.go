@@ -2,6 +2,7 @@ package cover
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -77,6 +78,20 @@ func (p Pull) Counts() bool { return p.Complete() && (len(p.Sources) > 0 || p.co
 
 func (p Pull) coversAny() bool {
 	return slices.ContainsFunc(p.Members, func(v Verdict) bool { return v.Status == Covered })
+}
+
+// CoveredPart leaves out the uncovered members, unless no member is covered.
+func (p Pull) CoveredPart() Pull {
+	if !p.coversAny() {
+		return p
+	}
+	p.Sources, p.Downloads = maps.Clone(p.Sources), maps.Clone(p.Downloads)
+	for _, v := range p.Uncovered() {
+		delete(p.Sources, v.Member)
+		delete(p.Downloads, v.Member)
+	}
+	p.Members = slices.DeleteFunc(slices.Clone(p.Members), func(v Verdict) bool { return v.Status == Uncovered })
+	return p
 }
 
 // ByPull is ForPull for an approval that includes no other merge.

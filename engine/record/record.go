@@ -54,7 +54,7 @@ type Merge struct {
 	// differ from Sources only by the code whose approvals ReliesOn lists.
 	ApprovedSources map[string]string `json:"approvedSources,omitempty"`
 	ReliesOn        []Reliance        `json:"reliesOn,omitempty"`
-	// Uncovered says by member why the pull request's approval did not count.
+	// Uncovered says by member why the pull request's approval did not count. By root, it may count for the others.
 	Uncovered map[string]Uncovered `json:"uncovered,omitempty"`
 	// Evidence is the hash of the approved sources and evidence, if the plan has any. Downloads
 	// are the modules and providers that only the approvals in ReliesOn had.

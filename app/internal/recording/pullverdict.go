@@ -35,6 +35,8 @@ type PullQuestion struct {
 	// reproduced is the plan of an approved head, where the approval stored none.
 	reproduced StoredPlan
 	mergedAt   string // see gate.Facts
+	// partly lets an approval count for the members that it covers, although others are uncovered.
+	partly bool
 }
 
 // pullVerdict answers a PullQuestion.
@@ -107,6 +109,13 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		m, _ := q.Plan.Document.Member(c.Member)
 		return m.Status == changeset.Failed
 	})
+	v.uncovered = map[string]record.Uncovered{}
+	for _, u := range comparison.Uncovered() {
+		v.uncovered[u.Member] = WithCause(u.Reason, traces[u.Member].cause)
+	}
+	if q.partly {
+		comparison = comparison.CoveredPart()
+	}
 	v.decide(comparison)
 	for _, name := range slices.Sorted(maps.Keys(v.facts.Pull.Sources)) {
 		for _, r := range traces[name].reliesOn {
@@ -114,10 +123,6 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 				v.reliesOn = append(v.reliesOn, r)
 			}
 		}
-	}
-	v.uncovered = map[string]record.Uncovered{}
-	for _, u := range v.facts.Pull.Uncovered() {
-		v.uncovered[u.Member] = WithCause(u.Reason, traces[u.Member].cause)
 	}
 	return v, nil
 }

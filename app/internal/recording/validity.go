@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -74,6 +75,12 @@ func MergeSide(snap *ledger.Snapshot, prefix string, p gating.Policy, m record.M
 	if err != nil || side.Doc == nil || m.Evidence != "" && side.Evidence == nil {
 		return cover.Side{}, err
 	}
+	covered := *side.Doc
+	covered.Members = slices.DeleteFunc(slices.Clone(covered.Members), func(member changeset.Member) bool {
+		_, uncovered := m.Uncovered[member.Member]
+		return uncovered
+	})
+	side.Doc = &covered
 	if side.Code = nil; m.Evidence == "" {
 		side.Sources = m.Sources
 	}

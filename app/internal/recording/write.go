@@ -61,7 +61,7 @@ func (r *recording) provisional(d draftRecord) bool { return d.uncertain && !r.i
 func (r *recording) question(d draftRecord) PullQuestion {
 	return PullQuestion{
 		Site: r.in.Site, Policy: r.policy, Member: d.member, Number: r.change.Number,
-		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, r.rule), reproduced: d.reproduced,
+		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, r.rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
 	}
 }
 
@@ -99,8 +99,8 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	if m.Timestamp = gate.Timestamp(at); earlier != nil {
 		m.Timestamp = earlier.Timestamp
 	}
-	if !v.Open {
-		if m.Uncovered = v.uncovered; v.ByDigest.Mismatch != nil {
+	if m.Uncovered = v.uncovered; !v.Open {
+		if v.ByDigest.Mismatch != nil {
 			m.Approval.Status = "changed"
 		}
 		return m, nil, nil
