@@ -36,10 +36,10 @@ func ReasonsOf(a *applying.Apply) Reasons {
 		return reasons
 	}
 	for at, pass := range a.AllWaiting() {
-		if project.IsRootGate(a.Policy.Env.Gate, at.Gate) {
-			continue
-		}
 		gate, roots := at.Gate, slices.Collect(maps.Keys(pass.Set.Members))
+		if project.IsRootGate(a.Policy.Env.Gate, gate) {
+			gate = a.Policy.Env.Gate
+		}
 		if gate == a.Policy.Env.Gate && len(uncovered(rep)) > 0 {
 			roots = lists.Among(roots, uncovered(rep))
 		}

@@ -110,7 +110,7 @@ func missingLine(all *offer, alone map[string]*offer) *fault {
 	switch {
 	case all == nil && len(alone) > 0:
 		return &fault{noLine, "for all waiting roots"}
-	case all != nil && len(all.plans) > 1 && len(alone) != len(all.plans) && strings.HasSuffix(all.gate, " pr-apply"):
+	case all != nil && len(all.plans) > 1 && len(alone) != len(all.plans) && !strings.Contains(all.gate, "-round-"):
 		return &fault{noLine, "for each waiting root"}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -71,16 +72,18 @@ func (w *world) offered(out, report string, t tree) (all *offer, alone map[strin
 	var args []string
 	for _, line := range approveLine.FindAllStringSubmatch(out, -1) {
 		words := strings.Fields(strings.Replace(line[1], "--approver <you>", "", 1))
-		if root := rootGate.FindStringSubmatch(words[2]); root != nil {
+		if root := rootGate.FindStringSubmatch(words[2]); root != nil && slices.Contains(roots, root[1]) {
 			alone[root[1]] = w.show(words, t, root[1:])
 		} else {
 			args = words
 		}
 	}
-	if args == nil {
-		return nil, alone
+	if args != nil {
+		all = w.show(args, t, w.shownRoots(report, args))
+	} else if len(alone) == 1 { // the only waiting root needs no second line
+		all = slices.Collect(maps.Values(alone))[0]
 	}
-	return w.show(args, t, w.shownRoots(report, args)), alone
+	return all, alone
 }
 
 func (w *world) shownRoots(report string, args []string) (names []string) {
@@ -92,7 +95,7 @@ func (w *world) shownRoots(report string, args []string) (names []string) {
 		return w.read(filepath.Join(forgetest.Must(filepath.Rel(w.dir, dir)), name))
 	}
 	var document shown
-	if w.judge.byRoot && strings.HasPrefix(args[1], "green-") && args[2] == "pr-apply" { // the gate has only the waiting roots
+	if w.judge.byRoot && strings.HasPrefix(args[1], "green-") && (args[2] == "pr-apply" || rootGate.MatchString(args[2])) { // the gate has only the waiting roots
 		var apply struct{ Rounds []shown }
 		w.check(json.Unmarshal(read(report, "pr-apply.json"), &apply))
 		if i := slices.IndexFunc(apply.Rounds, func(r shown) bool { return r.Gate == args[2] }); i >= 0 {

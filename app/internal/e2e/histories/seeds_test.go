@@ -4,7 +4,7 @@ package histories
 
 import "testing"
 
-// Each of these seeds but the last found the named fault in commit ec6d493.
+// Each of these seeds found the named fault, most of them in commit ec6d493.
 func TestHistoriesThatFoundFaults(t *testing.T) {
 	t.Parallel()
 	s := newSuite(t)
@@ -21,6 +21,8 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"round that nobody can approve":      65,
 		"merge before the first recording":   1798271841,
 		"roots that are approved separately": 26,
+		"root held by its reader's merge":    31,
+		"approval voided by another root":    50,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
