@@ -8,9 +8,11 @@ import (
 	"sync/atomic"
 
 	"github.com/chant-bot/chant/app/internal/executor"
+	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
@@ -108,10 +110,25 @@ func (j *job) admit(ctx context.Context, t *executor.Task) error {
 		if err := j.own.admit(ctx, j.Deployment, t); err != nil {
 			return err
 		}
+	} else if err := j.refuseFrozen(ctx, t.Member()); err != nil {
+		return err
 	}
 	j.session.RemoveWorktree(t.Member()) // a later plan of the same root starts from the commit
 	j.applied.Store(true)
 	return nil
+}
+
+// refuseFrozen reads the ledger again, so that a freeze also stops a deployment that is running.
+func (j *job) refuseFrozen(ctx context.Context, member string) error {
+	snap, err := j.in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	holds, err := repository.ReadHolds(snap, project.LedgerPrefix(j.in.Member), j.in.Env)
+	if freeze := holds.Freeze(member); freeze != nil {
+		return failure.Refusef("%s is frozen by %s (%q); run this again after `chant unfreeze %s %s`", member, freeze.By, freeze.Reason, j.in.Env, member)
+	}
+	return err
 }
 
 // result sums up one component's steps. complete is false if the run was interrupted first.
