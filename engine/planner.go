@@ -47,6 +47,8 @@ type Target struct {
 	Made func() `json:"-"`
 	// Destroy plans the end of everything in the state.
 	Destroy bool `json:"-"`
+	// Replace has the addresses to replace even if they have not changed.
+	Replace []string `json:"-"`
 	// Ready is asked right before the process that applies starts, which may be
 	// long after Apply was called: an error keeps it from starting and is what
 	// Apply returns. nil is ready.

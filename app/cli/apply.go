@@ -102,6 +102,17 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	if err != nil {
 		return err
 	}
+	var codes []int
+	if newest && o.Wave <= 1 && c.site.Forge != nil {
+		if codes, err = h.repair(ctx, c, st, in, h.poster(where, o.served, runs.notIsolated())); err != nil {
+			return err
+		}
+	}
+	in.IfDue = in.IfDue || len(codes) > 0 // a job for a repair retries no failed root
+	return h.withRepairs(codes, h.applyMerges(ctx, c, st, in, o, where, runs.notIsolated()))
+}
+
+func (h *Host) applyMerges(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput, o ApplyOptions, where target, notIsolated bool) error {
 	f, err := h.followApply(ctx, c, &in, o.FollowOptions, o.ResumeOptions, applyRecord)
 	if err != nil {
 		return err
@@ -115,7 +126,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 		return err
 	}
 	f.end(a.Report)
-	return h.finishApply(ctx, c, o, where, a, err, runs.notIsolated())
+	return h.finishApply(ctx, c, o, where, a, err, notIsolated)
 }
 
 // commitBefore resolves --base, "" for none: a push that made the branch says 40

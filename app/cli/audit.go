@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/auditing"
@@ -61,15 +62,11 @@ func (h *Host) printAudit(report auditing.Report) {
 			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
 		h.sayf("%s: %s at %s", place(a.Env, a.Member, a.Commit), what, a.Timestamp)
-		for _, approval := range a.Approvals {
-			signature := "not signed"
-			if approval.Listed {
-				signature = "signed with " + approval.Key
-			} else if approval.Key != "" {
-				signature = "signed with " + approval.Key + ", whose owner was not checked"
-			}
-			h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
-		}
+		h.printApprovals(a.Approvals)
+	}
+	for _, r := range report.Repairs {
+		h.sayf("%s: %s asked at %s to %s: %s", place(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), r.Status)
+		h.printApprovals(r.Approvals)
 	}
 	for _, f := range report.Freezes {
 		what, roots, reason := "froze", cmp.Or(strings.Join(f.Members, ", "), "all roots"), ""
@@ -85,4 +82,16 @@ func (h *Host) printAudit(report auditing.Report) {
 		h.sayf("gap: %s: %s (%s)", cmp.Or(place(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
 	}
 	h.sayf("audited: applies %d, gaps %d, ledger %s", len(report.Applies), len(report.Gaps), project.Short(report.Ledger))
+}
+
+func (h *Host) printApprovals(approvals []auditing.Approval) {
+	for _, approval := range approvals {
+		signature := "not signed"
+		if approval.Listed {
+			signature = "signed with " + approval.Key
+		} else if approval.Key != "" {
+			signature = "signed with " + approval.Key + ", whose owner was not checked"
+		}
+		h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
+	}
 }

@@ -63,7 +63,7 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 		return err
 	}
 	mark, apply, err := r.JobGreen(ctx, c.site, o.PR == 0 || changes[0].State == engine.Merged)
-	if err != nil || !apply.Due() || o.PR > 0 && changes[0].State != engine.Merged && !apply.Requested && !r.Job.Unfroze {
+	if err != nil || !apply.Due() || o.PR > 0 && changes[0].State != engine.Merged && !apply.Requested && !apply.Repair && !r.Job.Unfroze {
 		return err
 	}
 	return start(c, where, mark)

@@ -141,6 +141,10 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 	if _, _, ofPull := project.PullOf(r.Op); ofPull || !project.OfChange(r.Op) {
 		return false
 	}
+	if project.RepairOf(r.Op) > 0 {
+		open, err := repository.OpenRepairOf(snap, r.Op)
+		return err == nil && open == nil
+	}
 	if holds, err := repository.ReadHolds(snap, prefix, r.Environment); err == nil && passedByRoot(snap, prefix, member, holds, r) {
 		return true
 	}
@@ -168,7 +172,9 @@ func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Hol
 	if r.Op != project.OpGreen(holds.Commit, member) {
 		return last.Timestamp > r.Timestamp
 	}
-	return project.IsRootGate(base, r.Gate) && !slices.ContainsFunc(last.Behind, func(root string) bool { return project.RootGate(base, root) == r.Gate })
+	return slices.ContainsFunc(parts, func(p record.Apply) bool {
+		return slices.ContainsFunc(p.Members, func(root string) bool { return project.RootGate(base, root) == r.Gate })
+	})
 }
 
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit

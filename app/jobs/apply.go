@@ -158,6 +158,13 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 		return w.resume(ctx, in, kept)
 	}
+	in.Found = func(commit string) error {
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		return nil
+	}
+	if err := w.repair(ctx, in); err != nil {
+		return nil, nil, err
+	}
 	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
 		return nil, nil, err
 	}
@@ -168,10 +175,6 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		if err := applying.EndHold(ctx, site, a.Member, a.Env); err != nil {
 			return nil, nil, err
 		}
-	}
-	in.Found = func(commit string) error {
-		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
-		return nil
 	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))

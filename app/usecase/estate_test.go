@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +64,8 @@ type valuePlanner struct {
 	down      string
 	// before runs as a root's apply starts. Its error fails the apply.
 	before func(root string) error
+	// replaced counts the replacements that have started.
+	replaced int
 }
 
 // memoryForge has comments on pull request 1 only. Everyone but mallory may write.
@@ -218,9 +221,11 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 				Member: t.Member, Lexicon: "terraform", Planner: "terraform", Address: "a." + m[1], Type: "a", Action: changeset.Update,
 				Attributes: []changeset.Attribute{{Path: "value", Before: digest.StringOf(p.state[m[1]]), After: digest.StringOf(m[2])}},
 			})
+		} else if slices.Contains(t.Replace, "a."+m[1]) {
+			part.Entries = append(part.Entries, changeset.Entry{Member: t.Member, Lexicon: "terraform", Planner: "terraform", Address: "a." + m[1], Type: "a", Action: changeset.Replace})
 		}
 	}
-	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(state, next)))
+	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(state, next, t.Replace)))
 	code := terraform.RunsCode{Provisioners: []terraform.Provisioner{{Address: "a.x", Type: "local-exec"}}}
 	return engine.Planned{Part: part, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}, err
 }
@@ -228,6 +233,9 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 func (p *valuePlanner) Apply(_ context.Context, plan engine.Planned, _ engine.Sink) (engine.Outcome, error) {
 	if err := plan.Target.Ready(); err != nil {
 		return engine.Outcome{}, err
+	}
+	if slices.ContainsFunc(plan.Part.Entries, func(e changeset.Entry) bool { return e.Action == changeset.Replace }) {
+		p.replaced++
 	}
 	if p.before != nil {
 		if err := p.before(plan.Target.Member); err != nil {

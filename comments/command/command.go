@@ -27,9 +27,10 @@ const (
 
 	Freeze   Verb = "freeze"
 	Unfreeze Verb = "unfreeze"
+	Replace  Verb = "replace"
 )
 
-var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze}
+var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace}
 
 // Command is one line that asks for something.
 type Command struct {
@@ -45,12 +46,14 @@ type Command struct {
 	// Sources is the full hash that followed --sources, or "". Any other value leaves Digest zero.
 	Sources string
 	Head    string // plan <sha>: 40 or 64 hex digits, lower case; else ""
-	Member  string // explain <member>; else ""
+	Member  string // explain <member>, or --member of a repair; else ""
 	Mark    string // unlock <mark>, that of a group's apply; else ""
 	Line    int    // 1-based line of the body
 	Raw     string // the line as typed, without surrounding space and HTML comments
-	// Env and Reason are those of a freeze or unfreeze.
+	// Env is set by the commands about an environment, and Reason by a freeze or unfreeze.
 	Env, Reason string
+	// Root is the one to replace resources in, or whose state lock has LockID.
+	Root, LockID string
 	// Args has the Names, one a line, so that a Command stays comparable.
 	Args string
 }
@@ -189,7 +192,9 @@ func (c *Command) read(args []string) (why string) {
 			c.Mark = args[0]
 			return ""
 		}
-		return extra(args)
+		return c.readUnlock(args)
+	case Replace:
+		return c.readReplace(args)
 	case Freeze, Unfreeze:
 		return c.readFreeze(args)
 	default:
@@ -271,6 +276,8 @@ func flagWhy(word string) string {
 	switch name, _, _ := strings.Cut(word, "="); name {
 	case "--approver", "--actor", "--sign", "--role", "--agent", "--env", "--url", "--note":
 		return quote(name) + " is only for the command line; a comment's author is the approver"
+	case "-replace", "--replace":
+		return "to replace a resource, " + replaceUsage
 	case "—plan", "–plan", "-plan":
 		return quote(name) + " needs two plain hyphens: --plan"
 	}

@@ -1,11 +1,12 @@
 package command
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// Names returns the roots of a freeze or unfreeze.
+// Names returns the roots of a freeze or unfreeze, or the addresses to replace.
 func (c Command) Names() []string {
 	return strings.FieldsFunc(c.Args, func(r rune) bool { return r == '\n' })
 }
@@ -32,3 +33,61 @@ func (c *Command) readFreeze(args []string) (why string) {
 
 // isFlag includes the dashes that phones make of two hyphens.
 func isFlag(word string) bool { return strings.IndexAny(word, "-–—") == 0 }
+
+const (
+	replaceUsage = `write "chant replace ENV ROOT ADDRESS..."`
+	identifier   = `[\pL_][\pL\pN_-]*`
+	instance     = identifier + `(?:\[(?:[0-9]+|"(?:[^"\\\pC]|\\.)*")\])?`
+)
+
+var (
+	// The key of an instance may have spaces.
+	nextAddress = regexp.MustCompile(`^((?:module\.` + instance + `\.)*` + identifier + `\.` + instance + `)(?: |$)`)
+	lockID      = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/:-]{0,199}$`)
+)
+
+// takeFlag removes a flag and its value from args.
+func takeFlag(args []string, flag string) (rest []string, value string) {
+	for i, arg := range args {
+		if value, inline := strings.CutPrefix(arg, flag+"="); inline {
+			return slices.Concat(args[:i], args[i+1:]), value
+		} else if arg == flag && i+1 < len(args) {
+			return slices.Concat(args[:i], args[i+2:]), args[i+1]
+		}
+	}
+	return args, ""
+}
+
+// readReplace reads ENV ROOT ADDRESS... [--member NAME].
+func (c *Command) readReplace(args []string) (why string) {
+	if args, c.Member = takeFlag(args, "--member"); len(args) < 3 {
+		return replaceUsage
+	}
+	var addresses []string
+	for rest := strings.Join(args[2:], " "); rest != ""; {
+		m := nextAddress.FindStringSubmatch(rest)
+		if m == nil {
+			return quote(rest) + " is not the address of a managed resource; " + replaceUsage
+		}
+		addresses, rest = append(addresses, m[1]), rest[len(m[0]):]
+	}
+	if len(addresses) > 20 {
+		return "one request replaces at most 20 resources; put the rest into another"
+	}
+	c.Env, c.Root, c.Args = args[0], args[1], strings.Join(addresses, "\n")
+	return ""
+}
+
+// readUnlock reads nothing, or ENV ROOT --lock-id ID [--member NAME].
+func (c *Command) readUnlock(all []string) (why string) {
+	if len(all) == 0 {
+		return ""
+	}
+	args, member := takeFlag(all, "--member")
+	args, id := takeFlag(args, "--lock-id")
+	if len(args) != 2 || !lockID.MatchString(id) {
+		return extra(all) + `; to release a state lock, write "chant unlock ENV ROOT --lock-id ID"`
+	}
+	c.Env, c.Root, c.LockID, c.Member = args[0], args[1], id, member
+	return ""
+}

@@ -72,6 +72,8 @@ func Help(app string) string {
 		"chant explain [<member>]                           explain the current status",
 		"chant freeze <env> [<root>...] --reason <text>     stop applies (approvers, administrators)",
 		"chant unfreeze <env> [<root>...]                   resume them",
+		"chant replace <env> <root> <address>...            plan a replacement (approvers)",
+		"chant unlock <env> <root> --lock-id <id>           release a Terraform state lock (administrators)",
 		"chant unlock                                       release a stale lease (administrators)",
 		"chant unlock <name>                                unlock roots after an interrupted apply (administrators)",
 		"chant help                                         this list",

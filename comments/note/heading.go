@@ -319,9 +319,12 @@ func placeLine(in Input) string {
 		return ""
 	}
 	var b strings.Builder
-	if r.Stage == report.Apply && r.Green != nil {
+	switch {
+	case in.repair:
+		b.WriteString("Applied commit " + sha(r.Head))
+	case r.Stage == report.Apply && r.Green != nil:
 		fmt.Fprintf(&b, "Green commit %s, with all changes since %s", sha(r.Head), sha(r.Base))
-	} else {
+	default:
 		fmt.Fprintf(&b, "Head %s", sha(r.Head))
 		switch {
 		case in.BaseTip != "" && in.BaseBranch != "":
@@ -370,7 +373,7 @@ func notices(in Input) []string {
 	if len(in.TrustChanged) > 0 {
 		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
-	if g := r.Green; g != nil && r.Stage == report.Apply {
+	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair {
 		out = append(out, coverage(r), carries(g))
 	}
 	out = append(out, includes(r.Approval, in.Ask.MinApprovals)...)

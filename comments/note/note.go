@@ -66,7 +66,8 @@ type Input struct {
 	// apply's alone.
 	Asked []Asked
 
-	byJob bool // a later job may replace the approval
+	byJob  bool // a later job may replace the approval
+	repair bool // the apply has no merges
 }
 
 // Asked is the plan that the gate of a round or a wave binds.

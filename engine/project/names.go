@@ -24,6 +24,18 @@ func OpGreen(sha, member string) string {
 	return withMember("green-"+Short(sha), member)
 }
 
+// OpRepair is the op of a project's nth repair. It names no commit, so that its approval outlives
+// unrelated merges, and it has the prefix that declared Ops cannot have.
+func OpRepair(n int, member string) string { return withMember("green-repair"+strconv.Itoa(n), member) }
+
+// RepairOf returns the number in the op of a repair, or 0 for another op.
+func RepairOf(op string) (n int) {
+	if _, err := fmt.Sscanf(op, "green-repair%d", &n); err != nil || n < 1 || OpRepair(n, MemberOfOp(op)) != op {
+		return 0
+	}
+	return n
+}
+
 func withMember(op, member string) string {
 	if member == "" {
 		return op

@@ -21,12 +21,16 @@ type Apply struct {
 	// leaves nothing on the ledger.
 	Started   bool
 	Requested bool // by a person
+	// Repair reports that a repair is due, which the same job runs.
+	Repair bool
 }
 
 // Due reports whether to start an apply job. A stopped apply is not repeated for the same state,
 // because a failed step may have partly run.
 func (a Apply) Due() bool {
 	switch {
+	case a.Repair && !a.Started:
+		return true
 	case !a.Unapplied:
 		return false
 	case a.Requested:

@@ -20,6 +20,8 @@ type Holds struct {
 	Stopped map[string]Stop `json:"stopped,omitempty"`
 	Commit  string          `json:"commit,omitempty"`
 	Seen    []string        `json:"seen,omitempty"`
+	// Repairs has the numbers of the open repairs.
+	Repairs []int `json:"repairs,omitempty"`
 }
 
 // Cause says why a member does not apply. Causes appear in JSON output and never change.

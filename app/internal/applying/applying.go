@@ -56,6 +56,8 @@ type ApplyInput struct {
 	Progress func(line string)
 	// Found is called as soon as the commit is known. It may be nil.
 	Found func(commit string) error
+
+	repair *record.Repair
 }
 
 // Apply is the state of one apply. It is stored as JSON, to resume after a crash.
@@ -108,7 +110,7 @@ type Apply struct {
 	Pending []string `json:"pending,omitempty"`
 	// Release is set for a promote.
 	Release *Release `json:"release,omitempty"`
-	// Correction is set for a drift correction.
+	// Correction is set for a drift correction or a replacement.
 	Correction *Correction `json:"correction,omitempty"`
 	// OnlyWave is the only gated wave to apply; 0 means all.
 	OnlyWave int `json:"onlyWave,omitempty"`
@@ -180,6 +182,9 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	}
 	a := &Apply{Branch: in.Branch, Policy: t.Policy, Member: in.Member, Prefix: t.Prefix, Token: st.NewID(), Follows: t.follows, Dir: in.Dir, Stopped: in.stopped(), Round: 1, OnlyWave: in.Wave}
 	a.Op, a.Correction = project.OpGreen(t.Commit, in.Member), t.correction
+	if in.repair != nil {
+		a.Op = project.OpRepair(in.repair.Number, in.Member)
+	}
 	if a.Report, err = report.New(report.Apply, nil, nil); err != nil {
 		return nil, nil, err
 	}
@@ -276,6 +281,9 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 		return nil, err
 	}
 	plan := session.Input()
+	if err := a.Correction.narrow(session, &plan); err != nil {
+		return nil, err
+	}
 	if plan.Open, err = in.recovery(session).Run(ctx, ""); err != nil {
 		return nil, err
 	}
@@ -290,8 +298,8 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 func sessionOf(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, dir string) (*planning.Session, error) {
 	session, err := planning.SessionAt(ctx, st, a.Report.Head, in.Member, dir, planning.PlanInput{
 		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Report.Base, Head: a.Report.Head, Tried: a.Tried,
-		Ahead: a.Ahead, Unfinished: a.unfinishedMembers(),
-		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated(), Components: a.Correction.components(),
+		Ahead: a.Ahead, Unfinished: a.unfinishedMembers(), Components: a.Correction.components(), Roots: a.Correction.addresses(),
+		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated() || in.repair != nil,
 	})
 	if err == nil {
 		a.components = session.Components()

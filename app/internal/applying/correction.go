@@ -25,11 +25,15 @@ type Correction struct {
 	// an approval is not used again when the same drift returns.
 	Number     int      `json:"number"`
 	Components []string `json:"components"`
+	// Repair is set instead for a replacement, which is never stored as a run.
+	Repair *record.Repair `json:"-"`
+
+	roots record.Roots
 }
 
 // gate returns the name of a declared gate in the correction. c may be nil.
 func (c *Correction) gate(name string) string {
-	if c == nil || name == "" {
+	if c == nil || c.Repair != nil || name == "" {
 		return name
 	}
 	return project.DriftGate(name, c.Number)
@@ -51,6 +55,9 @@ func (c *Correction) components() []string {
 
 // target is GreenTarget, but for a correction it reopens the last applied commit.
 func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error) {
+	if in.repair != nil {
+		return in.replacementTarget(ctx, st)
+	}
 	t, err := GreenTarget(ctx, st, in)
 	if err != nil || len(in.Correct) == 0 {
 		return t, err
@@ -80,9 +87,13 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 
 // explainDrift replaces the reasons that would speak of merges.
 func (a *Apply) explainDrift(covered cover.Report) {
+	what := "a drift correction"
+	if a.Correction.Repair != nil {
+		what = "a replacement"
+	}
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
-			covered.Members[i].Reason = "a drift correction needs its own approval"
+			covered.Members[i].Reason = what + " needs its own approval"
 		}
 	}
 	a.Report.Green.Cover = coverRows(covered)

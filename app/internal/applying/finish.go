@@ -152,6 +152,8 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 // recordFiles returns the files that record an apply, or none if the ledger has them.
 func (a *Apply) recordFiles(snap *ledger.Snapshot, done record.Apply, last *record.Apply) ([]ledger.File, error) {
 	switch {
+	case a.Correction.repair() != nil: // its request has the result
+		return nil, nil
 	case a.Correction != nil:
 		return a.correctionFiles(snap, done)
 	case last != nil && last.Commit == done.Commit:

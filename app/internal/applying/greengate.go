@@ -46,8 +46,12 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 }
 
 // greenRule excludes the authors of the commit's merges and requires no review. While a merge has no
-// record, its authors are unknown and no approval counts. A correction has no authors or reviews.
+// record, its authors are unknown and no approval counts. A correction has no authors or reviews,
+// except for the person who asked for a replacement.
 func (a *Apply) greenRule() *gate.ReviewRule {
+	if r := a.Correction.repair(); r != nil && a.Policy.ReviewRules {
+		return repository.AuthorsRule([]string{r.By})
+	}
 	if !a.Policy.ReviewRules || a.Correction != nil {
 		return nil
 	}
@@ -110,7 +114,9 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 	case gate.CodeUnknownAuthor: // no one is eligible
 		message = "No approval counts, so nothing was applied: " + out.Message + ". " + report.WithoutOutsider
 	case gate.CodeAuthor:
-		message += line.Advice() + " " + report.WithoutOutsider
+		if message += line.Advice(); a.Correction == nil {
+			message += " " + report.WithoutOutsider
+		}
 	default:
 		message += line.Advice()
 	}

@@ -258,6 +258,9 @@ func (a *Apply) title() string {
 	if a.Release != nil {
 		return "the release of " + project.Short(a.Report.Head)
 	}
+	if r := a.Correction.repair(); r != nil {
+		return "the replacement that " + r.By + " asked for"
+	}
 	if a.Correction != nil {
 		return "the drift correction of " + project.Short(a.Report.Head)
 	}

@@ -195,7 +195,7 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		if err != nil {
 			return err
 		}
-		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") {
+		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {
 			return failure.Refusef("not recorded, as it would not count: %s. %s %s", reason.Message, report.NeedsEligibleApprover, report.WithoutOutsider)
 		}
 		if reason.Code != "" {

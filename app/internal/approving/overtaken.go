@@ -19,6 +19,12 @@ import (
 // overtaken refuses an approval at a green commit's gate that no apply would use. Otherwise it returns
 // the command that approves a newer commit, if one waits.
 func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) (next string, err error) {
+	if project.RepairOf(a.Op) > 0 {
+		if r, err := repository.OpenRepairOf(snap, a.Op); err != nil || r != nil {
+			return "", err
+		}
+		return "", failure.Refusef("not recorded: %s is not an open request; ask for the replacement again", a.Op)
+	}
 	since, err := in.commitsSinceGreen(ctx, a)
 	if err != nil || len(since) == 0 {
 		return "", err

@@ -31,12 +31,27 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 		return nil, &failure.Refusal{Message: report.NotEnforcedMessage([]string{gating.NoReviewsRule})}
 	case in.Site.Forge == nil, ofGreen && project.DriftOf(a.Gate) > 0:
 		return nil, nil
+	case project.RepairOf(a.Op) > 0:
+		return in.repairRule(ctx, a)
 	case ofPull:
 		return in.pullRule(ctx, env, number)
 	case ofGreen && env.RequireReview:
 		return greenRuleOf(ctx, st, in, env, a)
 	}
 	return nil, nil
+}
+
+// repairRule excludes the person who asked for a replacement.
+func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil || !in.policy(a).ReviewRules {
+		return nil, err
+	}
+	r, err := repository.OpenRepairOf(snap, a.Op)
+	if r == nil {
+		return nil, err
+	}
+	return repository.AuthorsRule([]string{r.By}), nil
 }
 
 // pullRule returns the review rule of a pull request, which must be open.

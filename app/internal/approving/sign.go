@@ -50,7 +50,7 @@ func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) er
 	case !rule.Signed() || a.Agent:
 	case in.Approval.Digest.IsZero():
 		return failure.Refusef("a signed approval names its plan; add --plan with the digest that you reviewed")
-	case !named && (ofPull || !project.OfChange(a.Op) && a.Sources != ""):
+	case !named && (ofPull || project.RepairOf(a.Op) > 0 || !project.OfChange(a.Op) && a.Sources != ""):
 		return failure.Refusef("a signed approval names its sources; use the line that the plan printed, which has --sources, or name the plan's report with --from")
 	}
 	return nil

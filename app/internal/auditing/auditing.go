@@ -26,6 +26,7 @@ type Report struct {
 	Applies []Apply  `json:"applies"`
 	Gaps    []Gap    `json:"gaps"`
 	Freezes []Freeze `json:"freezes,omitempty"`
+	Repairs []Repair `json:"repairs,omitempty"`
 }
 
 // Apply is one applied commit.
@@ -139,7 +140,7 @@ func (a *auditor) project(ctx context.Context, member string) error {
 			env = name
 		}
 		e := &environment{auditor: a, name: env, member: member, prefix: prefix, gates: map[string]gateFile{}, ahead: map[string]string{}}
-		if err := errors.Join(e.audit(ctx), e.listFreezes(ctx)); err != nil {
+		if err := errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx)); err != nil {
 			return fmt.Errorf("auditing %s: %w", env, err)
 		}
 	}

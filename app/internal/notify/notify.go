@@ -42,6 +42,8 @@ type Event struct {
 	// Roots is empty if an apply failed as a whole.
 	Roots        []string `json:"roots,omitempty"`
 	PullRequests []int    `json:"pullRequests,omitempty"`
+	// Replace has the addresses of a requested replacement.
+	Replace []string `json:"replace,omitempty"`
 	// Correction reports that the apply corrects drift.
 	Correction bool   `json:"correction,omitempty"`
 	URL        string `json:"url"`

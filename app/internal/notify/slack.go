@@ -28,7 +28,7 @@ func slackMessage(e Event) ([]byte, error) {
 		text += ", member " + code(e.Member)
 	}
 	text += " at " + code(project.Short(e.Commit))
-	text += line("Roots", e.Roots, code) + line("Pull requests", e.PullRequests, func(n int) string { return fmt.Sprint("#", n) })
+	text += line("Roots", e.Roots, code) + line("Replace", e.Replace, code) + line("Pull requests", e.PullRequests, func(n int) string { return fmt.Sprint("#", n) })
 	text += "\n<" + slackEscape.Replace(e.URL) + "|Open in chant>"
 	return json.Marshal(struct {
 		Text   string `json:"text"`

@@ -39,6 +39,8 @@ type PlanInput struct {
 	Unfinished []string
 	// Components are selected whether or not they changed.
 	Components []string
+	// Roots are selected in the same way, each with the addresses to replace in it. They need WaveByWave.
+	Roots map[string][]string
 	// Only are the members to plan, of those the change selects; nil is all.
 	Only []string
 	// WaveByWave plans each wave after the previous one applies, which disables groups.

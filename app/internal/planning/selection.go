@@ -88,7 +88,7 @@ func (s *scanned) stepTouched(c *project.Component, files []string) bool {
 // changes finds the roots and components whose inputs differ, in any environment.
 func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 	s := in.scope
-	ch := graph.Changes{Components: append(slices.Sorted(maps.Keys(s.moves)), in.Components...)}
+	ch := graph.Changes{Components: append(slices.Sorted(maps.Keys(s.moves)), in.Components...), Roots: slices.Collect(maps.Keys(in.Roots))}
 	for _, from := range append([]string{in.Base}, in.Tried...) {
 		files, err := in.Site.Clone.ChangedFiles(ctx, from, in.Head)
 		if err != nil {

@@ -68,8 +68,11 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	target.Made = m.made
+	target.Made, target.Replace = m.made, p.in.Roots[m.name]
 	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
+	if err == nil {
+		err = checkReplaced(planned.Part, target.Replace)
+	}
 	if err == nil {
 		m.planned.Planned, m.part = planned, planned.Part
 	}

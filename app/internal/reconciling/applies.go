@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/statelock"
 	"github.com/chant-bot/chant/comments/note"
@@ -47,7 +48,7 @@ func (r *Reconciler) unapplied(ctx context.Context, client *repository.Client, a
 	return t, true, nil
 }
 
-// queueApplies queues the applies and drift corrections that are due, unless their commit is still
+// queueApplies queues the applies, drift corrections and repairs that are due, unless their commit is still
 // to be recorded, and shows each run on its commit.
 func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client, places []place, unrecorded map[string][]git.Commit) error {
 	for _, at := range places {
@@ -63,6 +64,9 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 		if err == nil && queue && !includes(unrecorded[at.Env.Name], commit) {
 			err = r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
 		}
+		if err == nil {
+			err = r.queueRepair(ctx, client, at)
+		}
 		if err == nil && found {
 			s := run.status(retryHint)
 			if due && current && run.stopped() {
@@ -75,6 +79,19 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 		}
 	}
 	return nil
+}
+
+// queueRepair queues an apply job, because each of those first runs the repairs that are due.
+func (r *Reconciler) queueRepair(ctx context.Context, client *repository.Client, at place) error {
+	due, err := repairing.Due(ctx, client, at.Member, at.Env.Name, r.Now())
+	if due == nil {
+		return err
+	}
+	tip, err := client.TipOf(ctx, at.Env.Branch)
+	if err != nil {
+		return err
+	}
+	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, tip)
 }
 
 // applyDue returns the newest green commit of a place, and whether to apply it now.

@@ -42,7 +42,12 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 		return q.as(ctx, reconcile.Writer, q.cancel)
 	case command.Freeze, command.Unfreeze:
 		return q.as(ctx, reconcile.Writer, q.inEnv(q.freeze))
+	case command.Replace:
+		return q.as(ctx, reconcile.Writer, q.inEnv(q.replace))
 	case command.Unlock:
+		if q.cmd.LockID != "" {
+			return q.as(ctx, reconcile.Administrator, q.inEnv(q.repair))
+		}
 		return q.as(ctx, reconcile.Administrator, q.unlock)
 	}
 	return refusal(note.NotRun, note.Refused{Lines: parsed.Near}), nil
@@ -229,7 +234,7 @@ func (q *request) unlockLeases(ctx context.Context) (reply string, first error) 
 			fmt.Fprintf(&lines, "Released the lease of %s.\n", note.Inline(key))
 		}
 	}
-	return lines.String() + "\nThis command does not release Terraform state locks; use `terraform force-unlock ID` for those.\n", first
+	return lines.String() + "\nNo Terraform state lock was released. For that, comment `chant unlock ENV ROOT --lock-id ID`.\n", first
 }
 
 func (q *request) unlockGroup(ctx context.Context) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -108,7 +109,36 @@ func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
 			return err
 		}
 	}
-	return a.startIfDue(ctx)
+	started := a.run.Number
+	if err := a.startIfDue(ctx); err != nil || a.run.Number > started {
+		return err
+	}
+	return a.startRepair(ctx)
+}
+
+// startRepair starts one job for each state of a repair. It is not followed, because it posts its own
+// result and changes no commit's status.
+func (a *dispatcher) startRepair(ctx context.Context) error {
+	due, err := repairing.Due(ctx, a.client, a.at.Member, a.at.Env.Name, a.Now())
+	if due == nil {
+		return err
+	}
+	target := "repair-" + dispatchTarget(a.at)
+	if seen, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, target); err != nil || seen == due.Seen {
+		return err
+	}
+	t, err := a.greenTarget(ctx, a.client, a.at)
+	if a.run.Cause.Commit = t.Commit; err != nil || t.Commit == "" { // GitLab runs it on a green tag
+		return err
+	}
+	last, err := a.last(ctx)
+	if err == nil && !last.Running {
+		err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+	}
+	if err != nil || last.Running {
+		return err
+	}
+	return posting.Save(ctx, a.Poster.Posts, a.client.Repo, target, due.Seen)
 }
 
 func (a *dispatcher) startIfDue(ctx context.Context) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
@@ -50,6 +51,9 @@ func (q *request) pull() reconcile.Pull {
 
 // gates returns the gates of the comment's pull request, or else those of the branch's applies.
 func (q *request) gates(ctx context.Context) ([]openGate, error) {
+	if project.RepairOf(q.cmd.Op) > 0 {
+		return q.repairGates(ctx)
+	}
 	stored, ofJob := q.runGates, q.ledgerGates
 	if q.aboutPull() {
 		stored, ofJob = q.planGates, q.noteGates
@@ -205,23 +209,33 @@ func (q *request) ledgerGates(ctx context.Context, at place) (gates []openGate, 
 		return nil, err
 	}
 	lines, err := greenLines(ctx, q.client, at, t.Commit)
+	if err != nil {
+		return nil, err
+	}
+	return pendingGates(snap, at.Member, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
+		if q.Job != nil && q.Job.silent {
+			return nil, nil // the apply's report says why an approval does not count
+		}
+		return applying.RuleOnLedger(ctx, q.client, snap, t, line)
+	})
+}
+
+// pendingGates returns each gate in an op's records, with its newest plan.
+func pendingGates(snap *ledger.Snapshot, member string, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
 	for _, l := range slices.Backward(lines) {
 		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
 			continue
 		}
-		plan, err := gating.CurrentPlan(snap, t.Prefix, l)
+		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(member), l)
 		if err != nil {
 			return nil, err
 		}
-		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: at.Member}
-		gates = append(gates, openGate{line: line, policy: t.Policy, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-			if q.Job != nil && q.Job.silent {
-				return nil, nil // the apply's report says why an approval does not count
-			}
-			return applying.RuleOnLedger(ctx, q.client, snap, t, line)
+		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: member}
+		gates = append(gates, openGate{line: line, policy: policy, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+			return rule(ctx, line)
 		}})
 	}
-	return gates, err
+	return gates, nil
 }
 
 // greenLines returns the gate records of a green commit in one place.

@@ -105,19 +105,27 @@ func (r *Reconciler) JobPull(ctx context.Context, client *repository.Client, cha
 // the new commands about that commit.
 func (r *Reconciler) JobGreen(ctx context.Context, client *repository.Client, read bool) (mark record.Mark, apply reconcile.Apply, err error) {
 	t, err := r.jobTarget(ctx, client)
-	if err != nil || t.Commit == "" || t.Done || t.Refusal != "" {
+	if err != nil || t.Commit == "" {
 		return mark, apply, err
 	}
-	if read && client.Forge != nil {
+	unapplied := !t.Done && t.Refusal == ""
+	if unapplied && read && client.Forge != nil {
 		if err := r.readGreen(ctx, client, t); err != nil {
 			return mark, apply, err
 		}
+	}
+	repair, err := r.dueRepair(ctx, client)
+	if err != nil || repair == nil && !unapplied {
+		return mark, apply, err
 	}
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return mark, apply, err
 	}
-	return applying.OnLedger(snap, t, r.Now())
+	if mark, apply, err = applying.OnLedger(snap, t, r.Now()); repair != nil {
+		mark.News, apply.Repair = mark.News+repair.Seen, true
+	}
+	return mark, apply, err
 }
 
 // jobTarget returns the newest green commit, or the zero Target if none could apply.

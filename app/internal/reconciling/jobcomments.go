@@ -33,18 +33,22 @@ type thread struct {
 	comments []forges.Comment
 	// greenOps are the ops of the unapplied commits, once the merge is green.
 	greenOps []string
-	// onlyEnv limits it to the commands about an environment.
-	onlyEnv bool
+	// onlyEnv limits it to the commands about an environment, and to the revocations since a repair was requested.
+	onlyEnv     bool
+	repairSince time.Time
 }
 
 func (r *Reconciler) readPull(ctx context.Context, client *repository.Client, change engine.Change, greenOps []string) error {
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
-	return thread{r, client, change, comments, greenOps, false}.read(ctx, err)
+	return thread{Reconciler: r, client: client, change: change, comments: comments, greenOps: greenOps}.read(ctx, err)
 }
 
 // readGreen reads the comments on the pull requests of a green commit, on the commit, and on earlier
 // ones that reached a gate.
 func (r *Reconciler) readGreen(ctx context.Context, client *repository.Client, t applying.Target) error {
+	if repair := applying.ReplacementOf(t); repair != nil {
+		return r.readRepair(ctx, client, *repair)
+	}
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return err
@@ -78,7 +82,7 @@ func (r *Reconciler) readGreen(ctx context.Context, client *repository.Client, t
 	}
 	for _, commit := range commits {
 		comments, err := client.Forge.CommitComments(ctx, client.Repo, commit)
-		if err := (thread{r, client, engine.Change{}, comments, ops, false}).read(ctx, err); err != nil {
+		if err := (thread{Reconciler: r, client: client, comments: comments, greenOps: ops}).read(ctx, err); err != nil {
 			return err
 		}
 	}
@@ -173,8 +177,9 @@ func isGateCommand(cmd command.Command) bool {
 func (t thread) concerns(q *request, cmd command.Command) bool {
 	own := q.places[0].Env
 	hasGate := func(at place) bool { return cmd.Gate != "" && at.Env.Gate == project.BaseGate(cmd.Gate) }
+	revokesRepair := cmd.Verb == command.Revoke && !t.repairSince.IsZero() && !q.comment.CreatedAt.Before(t.repairSince)
 	switch {
-	case t.onlyEnv && !aboutEnv(cmd) && cmd.Verb != "":
+	case t.onlyEnv && !aboutEnv(cmd) && !revokesRepair && cmd.Verb != "":
 		return false
 	case own.InCI() && cmd.Verb != command.Revoke: // the server answers, and what it refused must not count here
 		return false

@@ -5,73 +5,121 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/approving"
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
-// aboutEnv reports whether a command is about an environment, wherever it is written.
-func aboutEnv(cmd command.Command) bool {
-	return cmd.Verb == command.Freeze || cmd.Verb == command.Unfreeze
-}
-
-// inEnv runs a command in the environment that it names. Of the branch's jobs, only those of that environment do.
-func (q *request) inEnv(run func(context.Context, repairing.Env) (answer, error)) func(context.Context) (answer, error) {
-	return func(ctx context.Context) (a answer, err error) {
-		if q.Job != nil && q.Job.Env != q.cmd.Env && slices.ContainsFunc(q.places, func(at place) bool { return at.Env.Name == q.cmd.Env }) {
-			return answer{elsewhere: true}, nil
-		}
-		env, err := repairing.Find(ctx, q.Stage, q.client, q.branch, q.cmd.Env)
-		if err == nil {
-			a, err = run(ctx, env)
-		}
-		if refused, ok := errors.AsType[*failure.Refusal](err); ok {
-			return refusal(note.NotDone, note.Refused{Detail: refused.Message}), nil
-		}
-		return a, err
-	}
-}
-
-// unlessApprover returns a refusal if the comment's author may not approve in an environment.
-func (q *request) unlessApprover(ctx context.Context, env repairing.Env) (answer, error) {
-	reason, err := repository.CheckApprover(ctx, q.client.Approvers(env.Env, nil), q.principal())
-	if err != nil || reason.Code == "" {
-		return answer{}, err
-	}
-	return refusal(replyTo(reason), note.Refused{Names: reason.Names, Forge: q.client.Repo.Instance}), nil
-}
-
-// commentLine identifies the command on the ledger.
-func (q *request) commentLine() string {
-	return fmt.Sprintf("%s-%d-%d", q.comment.Ref.Kind, q.comment.Ref.ID, q.cmd.Line)
-}
-
-// freeze freezes or unfreezes, for an approver or an administrator.
-func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error) {
-	permission, err := repository.PermissionOf(ctx, q.client.Forge, q.client.Repo, q.comment.Author.Login)
+// repairGates returns the gates of the replacement that a command names. Every host reads them from the ledger.
+func (q *request) repairGates(ctx context.Context) ([]openGate, error) {
+	snap, err := q.client.Snapshot(ctx)
 	if err != nil {
-		return answer{}, err
+		return nil, err
 	}
-	if permission != forges.Admin {
-		if a, err := q.unlessApprover(ctx, env); err != nil || a.refused != nil {
-			return a, err
+	repair, err := repository.OpenRepairOf(snap, q.cmd.Op)
+	member := project.MemberOfOp(q.cmd.Op)
+	i := slices.IndexFunc(q.places, func(at place) bool { return repair != nil && at.Env.Name == repair.Env && at.Member == member })
+	if i < 0 {
+		return nil, err
+	}
+	policy := gating.PolicyOf(q.base.Declaration, q.places[i].Env)
+	policy.Env.ByRoot = false
+	lines, err := gateLines(ctx, q.client, member, q.cmd.Op)
+	if err != nil {
+		return nil, err
+	}
+	return pendingGates(snap, member, policy, lines, func(context.Context, report.Line) (*gate.ReviewRule, error) {
+		if !policy.ReviewRules {
+			return nil, nil
+		}
+		return repository.AuthorsRule([]string{repair.By}), nil
+	})
+}
+
+// repairRevocations are at the gates of the replacement that a command names, and of those on its pull request.
+func (q *request) repairRevocations(ctx context.Context) (out []approving.Revocation, _ error) {
+	var ops []string
+	if project.RepairOf(q.cmd.Op) > 0 {
+		ops = append(ops, q.cmd.Op)
+	}
+	for _, at := range q.places {
+		open, err := openRepairs(ctx, q.client, at.Member, at.Env.Name)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range open {
+			if r.PR == q.change.Number {
+				ops = append(ops, project.OpRepair(r.Number, at.Member))
+			}
 		}
 	}
-	ends := q.cmd.Verb == command.Unfreeze
-	lines, err := env.Freeze(ctx, record.FreezeAct{
-		Members: q.cmd.Names(), Ends: ends, By: q.principal(), Reason: q.cmd.Reason, Comment: q.commentLine(), At: repository.CommentTime(q.comment),
-	}, note.Inline)
-	if err == nil {
-		err = errors.Join(q.raiseAffected(ctx), q.raise(ctx, q.client.Repo, BranchOf(env.Branch)))
+	for _, op := range ops {
+		lines, err := gateLines(ctx, q.client, project.MemberOfOp(op), op)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range lines {
+			out = append(out, q.revocation(project.MemberOfOp(op), op, l.Gate, l.Environment))
+		}
 	}
-	if q.Job != nil && ends {
-		q.Job.Unfroze = true
+	return out, nil
+}
+
+func openRepairs(ctx context.Context, client *repository.Client, member, env string) ([]record.Repair, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return answer{rule: string(q.cmd.Verb) + " of " + env.Name, reply: strings.Join(lines, "\n\n") + "\n"}, err
+	return repository.OpenRepairs(snap, project.LedgerPrefix(member), env)
+}
+
+// readRepair reads the commands on a repair's pull request, which may have been closed or applied since.
+func (r *Reconciler) readRepair(ctx context.Context, client *repository.Client, repair record.Repair) error {
+	change, err := client.Forge.Change(ctx, client.Repo, repair.PR)
+	if errors.Is(err, forges.ErrNotFound) || err == nil && change.BaseBranch != r.Job.Branch {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, repair.PR)
+	return thread{Reconciler: r, client: client, change: change, comments: comments, onlyEnv: true, repairSince: repair.At}.read(ctx, err)
+}
+
+// dueRepair runs the new commands about open repairs, and returns one that is due, or nil.
+func (r *Reconciler) dueRepair(ctx context.Context, client *repository.Client) (*record.Repair, error) {
+	if client.Forge == nil { // its result could not be posted
+		return nil, nil
+	}
+	open, err := openRepairs(ctx, client, r.Job.Member, r.Job.Env)
+	for i := 0; i < len(open) && err == nil; i++ {
+		err = r.readRepair(ctx, client, open[i])
+	}
+	if err != nil {
+		return nil, err
+	}
+	return repairing.Due(ctx, client, r.Job.Member, r.Job.Env, r.Now())
+}
+
+// PublishRepair posts the result of a run on the repair's pull request. Each new state gets a new
+// comment, so that people are notified. runURL is a job's, or "".
+func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Client, member, runURL string, result repairing.Result) error {
+	in := note.Input{Report: report.Report{Env: result.Env, Member: member}, Forge: client.Repo.Instance}
+	if a := result.Apply; a != nil {
+		in = r.runView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, Run{Apply: a, Status: RunEnded}).note
+		in.Report.Message, in.Then = a.NoteMessage(), "Once approved, it applies automatically."
+	}
+	marker := repository.CommentMarker + project.OpRepair(result.Number, member) + " %.8s -->"
+	limit := note.Limit(client.Repo.Instance.Kind) - len(marker) - 8
+	state := posting.Hash(note.Repair(in, result.Repair, result.Problem, limit))
+	in.RunURL = runURL
+	return r.Poster.Once(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, result.Repair, result.Problem, limit))
 }

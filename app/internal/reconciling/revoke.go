@@ -21,14 +21,17 @@ import (
 // The gates are also looked up in the ledger, because the declaration may name others by now.
 func (q *request) revoke(ctx context.Context) (answer, error) {
 	snap, err := q.client.Snapshot(ctx)
-	var ofApplies, ofPull, acts []approving.Revocation
+	var ofApplies, ofPull, ofRepairs, acts []approving.Revocation
 	if err == nil && !q.aboutPull() {
 		ofApplies, err = q.applyRevocations(ctx, snap)
 	}
 	if err == nil && q.change.Number > 0 {
 		ofPull, err = q.pullRevocations(ctx, snap)
 	}
-	for _, r := range slices.Concat(ofApplies, ofPull) {
+	if err == nil {
+		ofRepairs, err = q.repairRevocations(ctx)
+	}
+	for _, r := range slices.Concat(ofApplies, ofPull, ofRepairs) {
 		if q.pull().Revokes(report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate}, report.Line{Op: r.Op, Gate: r.Gate}) && !slices.Contains(acts, r) {
 			acts = append(acts, r)
 		}

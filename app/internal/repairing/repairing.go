@@ -1,4 +1,4 @@
-// Package repairing freezes and unfreezes environments, by comment or on the command line. Callers check who asks.
+// Package repairing freezes environments, replaces resources and releases state locks. Callers check who asks.
 package repairing
 
 import (
@@ -73,54 +73,38 @@ func (e *Env) bind(ctx context.Context, branch, name string) error {
 	return failure.Refusef("the branch %s does not declare its environment %s; merge the declaration into it", branch, name)
 }
 
-// withSteps calls use with a project at a commit, and with the steps that it has in the environment, by member.
-func (e Env) withSteps(ctx context.Context, commit, member string, use func(*planning.Session, map[string]planning.StepRef) error) error {
-	if e.st.Dir != "" {
-		if err := repository.MakeDir(e.st.Dir); err != nil {
-			return err
-		}
-	}
-	dir, err := os.MkdirTemp(e.st.Dir, "plan-")
+// sessionAt opens a project as a commit declares it. env is used if that commit lacks the environment.
+func sessionAt(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, commit, member, dir string) (*planning.Session, error) {
+	d, err := site.Declaration(ctx, commit)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer func() { _ = git.RemoveWorktree(dir) }()
-	if err := os.Chmod(dir, 0o711); err != nil { //nolint:gosec // the sandbox user passes through it
-		return err
-	}
-	d, err := e.site.Declaration(ctx, commit)
-	if err != nil {
-		return err
-	}
-	in := planning.PlanInput{Site: e.site, Env: e.Env, Envs: d.Envs(e.Name), Base: commit, Head: commit, RunDir: dir}
-	if i := slices.IndexFunc(in.Envs, func(env project.Env) bool { return env.Name == e.Name }); i >= 0 {
+	in := planning.PlanInput{Site: site, Env: env, Envs: d.Envs(env.Name), Base: commit, Head: commit, RunDir: dir}
+	if i := slices.IndexFunc(in.Envs, func(e project.Env) bool { return e.Name == env.Name }); i >= 0 {
 		in.Env = in.Envs[i]
 	}
-	session, err := planning.SessionAt(ctx, e.st, commit, member, "tree", in)
-	if err != nil {
-		return err
-	}
-	steps := map[string]planning.StepRef{}
-	for _, c := range session.Components() {
-		if !c.Disabled {
-			for _, ref := range planning.MembersOf(c) {
-				steps[ref.Member()] = ref
-			}
-		}
-	}
-	return use(session, steps)
+	return planning.SessionAt(ctx, st, commit, member, "tree-"+member, in)
 }
 
 // members returns the roots and other steps of each project.
 func (e Env) members(ctx context.Context) (map[string][]string, error) {
-	all := map[string][]string{}
-	for _, p := range e.Projects {
-		if err := e.withSteps(ctx, e.tip, p, func(_ *planning.Session, steps map[string]planning.StepRef) error {
-			all[p] = slices.Collect(maps.Keys(steps))
-			return nil
-		}); err != nil {
+	if e.st.Dir != "" {
+		if err := repository.MakeDir(e.st.Dir); err != nil {
 			return nil, err
 		}
+	}
+	dir, err := os.MkdirTemp(e.st.Dir, "plan-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	all := map[string][]string{}
+	for _, p := range e.Projects {
+		session, err := sessionAt(ctx, e.st, e.site, e.Env, e.tip, p, dir)
+		if err != nil {
+			return nil, err
+		}
+		all[p] = session.Members()
 	}
 	return all, nil
 }

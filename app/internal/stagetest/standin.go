@@ -23,10 +23,11 @@ quoted() { sed -n 's/^  input = \(".*"\)$/\1/p' main.tf; }
 value() { printf '{"id":"6f1c","input":%s,"output":%s,"triggers_replace":null}' "$1" "$1"; }
 paused() { while [ -e "$1" ]; do sleep 0.1; done; }
 
-command=$1
+command=$1 replace=
 for last; do
 	case $last in
 	-backend-config=path=*) path=${last#-backend-config=path=} ;;
+	-replace=terraform_data.service) replace=yes ;;
 	-out=*) out=${last#-out=} ;;
 	esac
 done
@@ -42,8 +43,8 @@ plan)
 	paused "$file.plan"
 	from=$(cat "$file") to=$(quoted)
 	if [ -z "$to" ]; then echo 'Error: main.tf sets no input' >&2; exit 1; fi
-	printf '%s\n%s\n' "$from" "$to" >"$out"
-	if [ "$from" != "$to" ]; then exit 2; fi # terraform's code for changes
+	printf '%s\n%s\n%s\n' "$from" "$to" "$replace" >"$out"
+	if [ "$from" != "$to$replace" ]; then exit 2; fi # terraform's code for changes
 	;;
 apply)
 	paused "$(state).apply"
@@ -53,10 +54,13 @@ apply)
 	if [ "$(cat "$(state)")" != "$from" ]; then echo 'Error: Saved plan is stale' >&2; exit 1; fi
 	printf '%s' "$to" >"$(state)"
 	;;
+untaint) if [ -e "$(state).lock" ]; then printf 'Error acquiring the state lock\nID: %s\n' "$(cat "$(state).lock")" >&2; exit 1; fi ;;
+force-unlock) rm "$(state).lock" ;;
 show)
-	{ read -r from; read -r to; } <"$last"
+	{ read -r from; read -r to; read -r replace; } <"$last"
 	actions='["update"]' applyable=true
 	if [ "$from" = "$to" ]; then actions='["no-op"]' applyable=false; fi
+	if [ -n "$replace" ]; then actions='["delete","create"]' applyable=true; fi
 	printf '{"format_version":"1.2","terraform_version":"1.11.4","timestamp":"2026-01-01T00:00:00Z","complete":true,"errored":false,'
 	printf '"applyable":%s,"resource_changes":[{"address":"terraform_data.service","mode":"managed","type":"terraform_data",' "$applyable"
 	printf '"name":"service","provider_name":"terraform.io/builtin/terraform","change":{"actions":%s,"before":' "$actions"
@@ -75,7 +79,7 @@ esac
 `
 
 // StandIn writes the stand-in for terraform into dir, and returns its path. Beside a state file,
-// the suffixes .plan and .apply pause those commands, and .fail fails an apply.
+// the suffixes .plan and .apply pause those commands, .fail fails an apply, and .lock has a lock's ID.
 func StandIn(t testing.TB, dir, terraform string) string {
 	t.Helper()
 	path := filepath.Join(dir, "terraform")

@@ -95,6 +95,9 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 	if w.t.Destroy {
 		args = append(args, "-destroy")
 	}
+	for _, address := range w.t.Replace {
+		args = append(args, "-replace="+address)
+	}
 	out := filepath.Join(w.scratch, savedPlan)
 	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink)}
 	res, err := w.run(ctx, c)

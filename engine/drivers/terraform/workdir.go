@@ -317,7 +317,7 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	err := res.Err(w.name(c))
 	// Without who holds it, it is a backend that gives nobody the lock.
 	if text := err.Error(); says(text, "acquiring the state lock") && says(text, "lock info:") {
-		err = fmt.Errorf("its state is locked by another process, so nothing was changed; try again later, or release a stale lock with %s force-unlock: %w", w.d.planner, err)
+		err = fmt.Errorf("its state is locked by another process, so nothing was changed; try again later, or release a stale lock with the comment `chant unlock ENV %s --lock-id ID` or with %s force-unlock: %w", w.t.Root.Name, w.d.planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
 	if w.t.Base != "" && says(err.Error(), readOnly) {

@@ -111,7 +111,7 @@ func TestExecutionInCI(t *testing.T) {
 			p := newPipeline(t, d, setup{terraform: "none"}, object{"execution": "ci", "blockMerge": true})
 			must(p.repo.Commit("main", p.workflow(), p.alice))(t)
 			p.approvedMerge()
-			p.waitingMerge()
+			p.replacement(p.waitingMerge())
 			if plans, records, applies := p.jobs("plan"), p.jobs("record"), p.jobs("apply"); plans+records+applies > 0 {
 				t.Errorf("the server ran %d plans, %d records and %d applies", plans, records, applies)
 			}
@@ -147,7 +147,7 @@ func (p pipeline) approvedMerge() {
 
 // waitingMerge is approved at the green gate: on the ledger after the job has ended, or by a
 // comment before that.
-func (p pipeline) waitingMerge() {
+func (p pipeline) waitingMerge() (*forgetest.Pull, string) {
 	pr := p.propose("third")
 	sha := p.merges(pr, "squash")
 	p.green(sha)
@@ -177,6 +177,23 @@ func (p pipeline) waitingMerge() {
 	p.answered(pr, p.says(p.bob, pr, "chant apply"), "no green commit is waiting")
 	p.reacted(pr, p.says(p.alice, pr, "chant revoke "+greenOp(sha)+" pr-apply"), "+1")
 	p.started(4, sha)
+	return pr, sha
+}
+
+// replacement takes one job to plan and one to apply. The approval arrives while the first still runs.
+func (p pipeline) replacement(pr *forgetest.Pull, sha string) {
+	newest := func() string { all := p.repo.Comments(pr.Number); return all[len(all)-1].Body }
+	p.answered(pr, p.says(p.bob, pr, "chant replace prod app terraform_data.service"), "Queued")
+	run := p.started(5, sha)
+	if exit, ok := errors.AsType[*cli.ExitError](p.applyJob(sha)); !ok || exit.Code != cli.Refused {
+		p.t.Fatalf("an unapproved replacement ended with %v: %s", exit, newest())
+	}
+	p.reacted(pr, p.says(p.alice, pr, approveLine.FindString(newest())), "+1")
+	run.End("failure")
+	p.started(6, sha)
+	if err := p.applyJob(sha); err != nil || !strings.Contains(newest(), "is done.") {
+		p.t.Fatalf("%v: %s", err, newest())
+	}
 }
 
 func TestAJobsNoteCountsOnlyForTheHeadOnItsBase(t *testing.T) {

@@ -96,11 +96,14 @@ func run[Options any](c *checkout, command func(context.Context, *cli.Host, Opti
 	c.t.Helper()
 	var o Options
 	forgetest.Must(kong.Must(&o).Parse(strings.Fields(flags)))
-	h := &cli.Host{Stdout: c.t.Output(), Stderr: c.t.Output(), Dir: c.dir, Now: c.forge.Now, Environ: append(gittest.Env(c.dir),
-		"CHANT_FORGE_TOKEN="+c.token, "GITHUB_REPOSITORY=acme/infra", "GITHUB_API_URL="+c.forge.APIURL(), "GITHUB_SERVER_URL="+c.forge.URL(), "GITHUB_OUTPUT="+c.outputs,
-	)}
-	err := command(c.t.Context(), h, o)
+	err := command(c.t.Context(), c.cliHost(), o)
 	if exit, ok := errors.AsType[*cli.ExitError](err); !ok || exit.Err != nil {
 		c.check(err)
 	}
+}
+
+func (c *checkout) cliHost() *cli.Host {
+	return &cli.Host{Stdout: c.t.Output(), Stderr: c.t.Output(), Dir: c.dir, Now: c.forge.Now, Environ: append(gittest.Env(c.dir),
+		"CHANT_FORGE_TOKEN="+c.token, "GITHUB_REPOSITORY=acme/infra", "GITHUB_API_URL="+c.forge.APIURL(), "GITHUB_SERVER_URL="+c.forge.URL(), "GITHUB_OUTPUT="+c.outputs,
+	)}
 }

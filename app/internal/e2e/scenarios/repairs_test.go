@@ -1,6 +1,10 @@
 package scenarios_test
 
 import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,6 +44,60 @@ func TestFreezeComments(t *testing.T) {
 			w.frozen("prod", map[string]bool{"a": true, "b": false})
 			w.say(p, remark{"alice", "chant unfreeze prod", counted("Nothing is frozen in `prod`")})
 			w.frozen("prod", map[string]bool{"a": false})
+		})
+	}
+}
+
+// repaired waits for a comment with text about the nth repair, and returns its approve line, if any.
+func (w *world) repaired(p *forgetest.Pull, n int, text string) (line string) {
+	w.t.Helper()
+	if w.host == "poller" { // it reads open pull requests last
+		w.react(commented, p)
+	}
+	w.await(fmt.Sprintf("%q about repair %d", text, n), func() bool {
+		return slices.ContainsFunc(w.repo.Comments(p.Number), func(c forgetest.Comment) bool {
+			line = regexp.MustCompile(`(?m)^chant approve .*`).FindString(c.Body)
+			return strings.HasPrefix(c.Body, fmt.Sprintf("<!-- chant-green-repair%d ", n)) && strings.Contains(c.Body, text)
+		})
+	})
+	return line
+}
+
+func TestRepairComments(t *testing.T) {
+	t.Parallel()
+	for name, start := range hosts {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, name, []string{`"prod", "applyBy": "root", "requireReview": true`})
+			w.react = start(w)
+			waiting, p := w.propose("b", "second"), w.open(w.forge.User("bob"), "docs", map[string]string{"README.md": "text"})
+			w.line(waiting, "prod", "pr-1")
+			w.merge(waiting)
+			lineOfB := w.line(waiting, "prod", "green-")
+			w.say(p, []remark{
+				{"reader", "chant replace prod a terraform_data.service", refused("write permission")},
+				{"alice", "chant replace prod c terraform_data.service", refused("one of: a, b")},
+				{"alice", "chant unlock prod a --lock-id 12", refused("administrator")},
+				{"alice", "chant replace prod a terraform_data.service", counted("Queued")},
+			}...)
+			line := w.repaired(p, 1, "1 to replace")
+			w.say(p, remark{"alice", line, refused("wrote part of this change")}, remark{"bob", "chant revoke", counted("")})
+			w.revoked("green-repair1")
+			w.say(p, remark{"bob", line, counted("")})
+			w.repaired(p, 1, "is done.")
+
+			w.check(os.WriteFile(w.state("a")+".lock", []byte("12"), 0o600))
+			w.say(p, remark{"bob", line, refused("")}, remark{"robot-admin", "chant unlock prod a --lock-id 12", counted("Queued")})
+			w.repaired(p, 2, "is done.")
+			if _, err := os.Stat(w.state("a") + ".lock"); err == nil {
+				t.Error("the state is still locked")
+			}
+			w.holds("b", "first")
+			w.say(waiting, remark{"alice", lineOfB, counted("")})
+			w.status(waiting, "chant/apply", "success", "applied")
+			if applies := string(forgetest.Must(os.ReadFile(w.state("a") + ".applies"))); applies != "\"first\"\n" {
+				t.Errorf("a applied %q, want one replacement", applies)
+			}
 		})
 	}
 }

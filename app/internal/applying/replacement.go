@@ -1,0 +1,105 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Replace is Run for a replacement, which is a correction with its own op. The caller holds the lease
+// and records the result. starting is called once the plan is authorised.
+func Replace(ctx context.Context, st *stage.Stage, in ApplyInput, r record.Repair, held *lease.Lease, starting func(*Apply) error) (*Apply, error) {
+	in.repair = &r
+	a, session, err := decideApply(ctx, st, in)
+	if err != nil || a.finished() {
+		return a, err
+	}
+	if err := starting(a); err != nil {
+		return a, err
+	}
+	return a, execute(ctx, in, a, session, held)
+}
+
+// PassedGates lists the gates that have opened for an apply.
+func PassedGates(a *Apply) []record.Gate { return a.passedGates() }
+
+// ReplacementOf returns the request that a target carries out, or nil.
+func ReplacementOf(t Target) *record.Repair { return t.correction.repair() }
+
+// repair returns the request of a replacement, or nil. c may be nil.
+func (c *Correction) repair() *record.Repair {
+	if c == nil {
+		return nil
+	}
+	return c.Repair
+}
+
+// replacementTarget reopens the commit that a root has applied. Any other would apply merges too.
+func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Target, error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return Target{}, err
+	}
+	roots, err := upToDate(snap, project.LedgerPrefix(in.Member), in.Env, in.repair.Root)
+	if err != nil {
+		return Target{}, err
+	}
+	in.Commit = roots.At(in.repair.Root)
+	t, err := GreenTarget(ctx, st, in)
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok || t.Refusal != "" {
+		why := cmp.Or(refusal, &failure.Refusal{Message: t.Refusal})
+		err = failure.Refusef("the commit that %s has applied cannot be planned again (%v); finish the apply of the newest green commit first", in.repair.Root, why)
+	}
+	t.correction = &Correction{Repair: in.repair, roots: roots}
+	t.base, t.Done, t.first, t.ahead, t.tried = t.Commit, false, false, nil, nil
+	return t, err
+}
+
+// upToDate refuses a root that the environment's last apply did not finish.
+func upToDate(snap *ledger.Snapshot, prefix, env, root string) (record.Roots, error) {
+	roots, err := repository.ReadRoots(snap, prefix, env)
+	if err != nil {
+		return roots, err
+	}
+	holds, err := repository.ReadHolds(snap, prefix, env)
+	switch stop := holds.Stopped[root]; {
+	case err != nil:
+	case stop.Cause != "":
+		err = failure.Refusef("%s has a merged change that is not applied: it %s. Apply or revert that change first", root, stop)
+	case roots.At(root) == "":
+		err = failure.Refusef("%s has not been applied to %s yet", root, env)
+	}
+	return roots, err
+}
+
+// narrow limits the plan of a replacement to the members that are at its commit. The others have
+// changes of their own left, and read the new outputs when they apply those.
+func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput) (err error) {
+	if r := c.repair(); r != nil {
+		plan.Only = slices.DeleteFunc(session.Members(), func(name string) bool { return c.roots.At(name) != plan.Head })
+		_, err = session.Root(r.Root)
+	}
+	return err
+}
+
+// addresses returns the root of a replacement, with what is still to be replaced in it. c may be nil.
+func (c *Correction) addresses() map[string][]string {
+	switch r := c.repair(); {
+	case r == nil:
+		return nil
+	case r.Replaced:
+		return map[string][]string{r.Root: nil}
+	default:
+		return map[string][]string{r.Root: r.Replace}
+	}
+}

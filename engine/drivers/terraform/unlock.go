@@ -1,0 +1,60 @@
+package terraform
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+)
+
+// ReleaseLock runs force-unlock, if the root's state is locked with that ID.
+func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) error {
+	hold, err := d.holdFile(t.Member)
+	if err != nil {
+		return err
+	}
+	if hold != "" { // an apply outlives the process that started it, and so its lease
+		running := engine.Tell(fmt.Errorf("an earlier apply of root %s is still running on this machine; wait until it ends", t.Root.Name))
+		waiting, cancel := context.WithTimeoutCause(ctx, 2*time.Second, running)
+		defer cancel()
+		lock, err := exec.LockFile(waiting, hold)
+		if err != nil {
+			return err
+		}
+		defer lock.Unlock()
+	}
+	w, err := d.open(ctx, t)
+	if err != nil {
+		return err
+	}
+	defer w.close()
+	if err := w.init(ctx, nil); err != nil {
+		return err
+	}
+	if err := w.checkLock(ctx, id); err != nil {
+		return err
+	}
+	_, err = w.succeed(ctx, call{args: []string{"force-unlock", "-no-color", "-force", "--", id}})
+	return err
+}
+
+// checkLock compares the ID, which the http backend does not. It reads it from the error of a command
+// that takes the lock and changes nothing.
+func (w *workdir) checkLock(ctx context.Context, id string) error {
+	probe := call{args: []string{"untaint", "-no-color", "-allow-missing", "-lock-timeout=0s", "chant_probe.lock"}}
+	res, err := w.run(ctx, probe)
+	switch text := string(res.Stderr); {
+	case err != nil:
+		return err
+	case res.ExitCode == 0:
+		return engine.Tell(fmt.Errorf("the state of root %s is not locked, so nothing was released", w.t.Root.Name))
+	case !says(text, "acquiring the state lock"):
+		return w.failure(probe, res)
+	case !regexp.MustCompile(`\bID[:=]\s*"?` + regexp.QuoteMeta(id) + `(?:["\s]|$)`).MatchString(text):
+		return engine.Tell(fmt.Errorf("the lock has another ID, so it was not released: %w", w.failure(probe, res)))
+	}
+	return nil
+}

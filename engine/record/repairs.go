@@ -1,0 +1,99 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Repair is a request to replace resources of a root, or to release its state lock, and what became of it.
+type Repair struct {
+	Version int `json:"version"`
+	// Number counts the repairs of a project, from 1.
+	Number int    `json:"number"`
+	Env    string `json:"env"`
+	Root   string `json:"root"`
+	// Either Replace has addresses, or LockID is set.
+	Replace []string `json:"replace,omitempty"`
+	LockID  string   `json:"lockId,omitempty"`
+	By      string   `json:"by"`
+	// PR has the request and gets the results. Comment identifies the request's line.
+	PR      int       `json:"pr"`
+	Comment string    `json:"comment"`
+	At      time.Time `json:"at"`
+
+	Status RepairStatus `json:"status"`
+	// Replaced reports that the root has applied, so that only its dependents are left.
+	Replaced bool `json:"replaced,omitempty"`
+	// Seen identifies the approvals and freezes that the last run read.
+	Seen string `json:"seen,omitempty"`
+	// Passed are the gates that opened.
+	Passed []PassedGate `json:"passed,omitempty"`
+}
+
+// PassedGate is a gate that opened for a plan of a commit.
+type PassedGate struct {
+	Gate
+
+	Commit string    `json:"commit"`
+	At     time.Time `json:"at"`
+}
+
+// RepairStatus says how far a repair is.
+type RepairStatus string
+
+// The statuses of a repair. One that is running without the environment's lease was interrupted.
+const (
+	RepairWaiting RepairStatus = "waiting"
+	RepairRunning RepairStatus = "running"
+	RepairDone    RepairStatus = "done"
+	RepairFailed  RepairStatus = "failed"
+	RepairExpired RepairStatus = "expired"
+)
+
+// Open reports whether the repair has not ended.
+func (r Repair) Open() bool { return r.Status == RepairWaiting || r.Status == RepairRunning }
+
+// Expired reports whether the request is too old to act on.
+func (r Repair) Expired(now time.Time) bool { return now.After(r.At.AddDate(0, 0, 7)) }
+
+// Describe says what was asked for, with the texts of users passed through quote.
+func (r Repair) Describe(quote func(string) string) string {
+	if r.LockID != "" {
+		return "release the state lock " + quote(r.LockID) + " of " + quote(r.Root)
+	}
+	addresses := make([]string, len(r.Replace))
+	for i, address := range r.Replace {
+		addresses[i] = quote(address)
+	}
+	return "replace " + strings.Join(addresses, ", ") + " in " + quote(r.Root)
+}
+
+// RepairPath returns the ledger path of a project's nth repair.
+func RepairPath(prefix string, n int) string { return prefix + "_repairs/" + strconv.Itoa(n) + ".json" }
+
+// JSON returns the repair as stored.
+func (r Repair) JSON() []byte {
+	r.Version = Version
+	return encode(r)
+}
+
+// ParseRepair reads the record of a repair.
+func ParseRepair(data []byte) (Repair, error) {
+	var r Repair
+	err := decode(data, &r)
+	if err == nil {
+		err = errors.Join(version(r.Version), named("env", r.Env), named("root", r.Root), named("by", r.By),
+			named("replace or lockId", strings.Join(r.Replace, "")+r.LockID),
+			oneOf("status", string(r.Status), string(RepairWaiting), string(RepairRunning), string(RepairDone), string(RepairFailed), string(RepairExpired)))
+	}
+	for _, g := range r.Passed {
+		err = errors.Join(err, sha("passed.commit", g.Commit))
+	}
+	if err != nil {
+		return Repair{}, fmt.Errorf("reading a repair: %w", err)
+	}
+	return r, nil
+}
