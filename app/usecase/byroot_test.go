@@ -17,17 +17,22 @@ import (
 
 const rootB, rootC = "roots/b/main.tf", "roots/c/main.tf"
 
+func newEstateByRoot(t *testing.T, settings string, roots ...string) *estate {
+	t.Helper()
+	e := newEstate(t, roots...)
+	e.edit(99, workspaceFile, `"applyOnMerge": true`, `"applyOnMerge": true, "applyBy": "root"`+settings)
+	e.merge(99)
+	e.apply("111")
+	return e
+}
+
 // runByRoot plays histories on the roots app, b and c, which advance separately.
 func runByRoot(t *testing.T, settings string, cases map[string]func(e *estate)) {
 	t.Helper()
 	for name, play := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := newEstate(t, "b", "c")
-			e.edit(99, workspaceFile, `"applyOnMerge": true`, `"applyOnMerge": true, "applyBy": "root"`+settings)
-			e.merge(99)
-			e.apply("111")
-			play(e)
+			play(newEstateByRoot(t, settings, "b", "c"))
 		})
 	}
 }
@@ -168,6 +173,16 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.contains(a.Report.Message, "the approval of #1 did not cover its merge")
 			e.check(e.approveRoot("alice", "", a))
 			e.ends(0, "11123")
+		},
+		"a plan that shows a secret is not stored, and the other roots are audited": func(e *estate) {
+			e.planner.state["b"] = "--token=x"
+			e.mergeUnapproved(1, rootB, "1", "2")
+			e.mergeApproved(2, rootC, "1", "2")
+			e.check(e.approveRoot("alice", "", e.ends(3, "111--token=x2")))
+			e.ends(0, "11122")
+			if gaps := e.audit().Gaps; len(gaps) > 0 || strings.Contains(e.git("log", "-p", "chant/lifecycle"), "--token=x") {
+				e.t.Errorf("the ledger has the secret, or gaps: %+v", gaps)
+			}
 		},
 		"approvals add up": func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")

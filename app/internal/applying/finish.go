@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -112,9 +113,28 @@ func (a *Apply) applyRecord(via string, now time.Time) record.Apply {
 		done.Digest = *approved
 	}
 	if via != record.ViaNothing {
-		done.Sources, done.Gates = a.Set.Side().Hash(), a.passedGates()
+		stored := a.storable()
+		if done.Sources, done.Gates = stored.Side().Hash(), a.passedGates(); stored != a.Set {
+			done.Digest = stored.Document.Digest
+		}
 	}
 	return done
+}
+
+// storable returns the plan to record. By root it leaves out the members that seem to show a secret,
+// so that the others can be audited. Only a gate covers such a member, and the record names that.
+func (a *Apply) storable() *planning.PlanSet {
+	if !a.byRoot() || gating.Withheld(a.Set.Document) == "" {
+		return a.Set
+	}
+	rest, err := a.Set.Only(slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool {
+		own, err := a.Set.Only(a.Set.WithGroups([]string{name}))
+		return err != nil || gating.Withheld(own.Document) != ""
+	}))
+	if err != nil || len(rest.Members) == 0 {
+		return a.Set // which is not stored
+	}
+	return rest
 }
 
 // writeApplied writes the apply record and its document, unless they exist.
@@ -137,7 +157,8 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			return nil, &failure.Refusal{Message: err.Error()}
 		}
 		if len(a.Report.Members) > 0 && via != record.ViaNothing {
-			more, _, err := gating.ApprovalFiles(a.Prefix, a.Set.Document, a.Set.Shown())
+			stored := a.storable()
+			more, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
 			if err != nil {
 				return nil, err
 			}

@@ -99,7 +99,8 @@ func (a *Apply) partFiles(snap *ledger.Snapshot, stops map[string]record.Stop, n
 	if part.Via == record.ViaNothing {
 		return files, nil
 	}
-	plan, _, err := gating.ApprovalFiles(a.Prefix, a.Set.Document, a.Set.Shown())
+	stored := a.storable()
+	plan, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
 	return append(files, plan...), err
 }
 
