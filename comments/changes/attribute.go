@@ -124,6 +124,7 @@ const oneLine = 60
 // indented, keys in order. Every element ends in a comma, so that adding one
 // changes no other line. unknown has true at the leaves that are known after apply.
 func pretty(v, unknown digest.Value) []string {
+	v = redact.Value(v)
 	if s := compact(v, unknown); len(s) <= oneLine {
 		return []string{s}
 	}

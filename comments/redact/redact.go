@@ -1,7 +1,7 @@
 // Package redact is the net that lies over everything people see: it hides
 // what looks like a secret by its format or by the name it stands under. It
 // comes after the marks a planner sets, never in their place, and it never
-// touches a document, a digest or a ledger line.
+// changes a digest.
 package redact
 
 import (

@@ -14,6 +14,13 @@ func Withheld(doc *changeset.Document) string {
 	if doc == nil {
 		return ""
 	}
+	for _, e := range doc.Entries {
+		for _, a := range e.Attributes {
+			if len(redact.Secrets(a.Before, a.After)) > 0 {
+				return e.Address + ", " + a.Path
+			}
+		}
+	}
 	// The summary counts by names such as random_password, which read as assignments.
 	values := *doc
 	values.Summary = changeset.Summary{}

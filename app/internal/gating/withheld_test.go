@@ -28,6 +28,7 @@ func TestWithheldNamesTheSecretsLocation(t *testing.T) {
 		"nothing secret":         {of("name", "main"), ""},
 		"credentials in a URL":   {of("url", "postgres://chant:hunter2@db/main?a=1&b=2"), "aws_db.main, url"},
 		"a token":                {of("token", "ghp_0123456789abcdefghijABCDEFGHIJ012345"), "aws_db.main, token"},
+		"a name and value pair":  {of("containers", `[{"env": [{"name": "DB_PASSWORD", "value": "hunter2"}]}]`), "aws_db.main, containers"},
 		"a token outside values": {id, "aws_db.main"},
 	} {
 		t.Run(name, func(t *testing.T) {

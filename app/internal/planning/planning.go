@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
@@ -221,7 +222,7 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 	for _, m := range members {
 		unit := m.Unit()
 		unit.Group = m.planned.Group
-		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret)
+		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
 		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
 		set.Units, parts = append(set.Units, unit), append(parts, m.part)
 		set.DependsOn[m.Component.Name] = m.Component.Dependencies()

@@ -127,15 +127,16 @@ func objectOf(address string, before digest.Value, own, shown marks) string {
 	return hashOf(digest.ObjectOf(values).String())
 }
 
-// Masked returns the evidence with a hash in place of each text that is secret under its key.
-func (e *Evidence) Masked(secret func(key, text string) bool) *Evidence {
+// Masked returns the evidence with a hash in place of each text that is secret under its key, and of
+// each that replace finds in a value.
+func (e *Evidence) Masked(secret func(key, text string) bool, replace func(digest.Value, func(string) string) digest.Value) *Evidence {
 	if e == nil {
 		return nil
 	}
 	mask := func(values []ValueEvidence) []ValueEvidence {
 		values = slices.Clone(values)
 		for i, v := range values {
-			values[i].Before, values[i].After = masked(v.Path, v.Before, secret), masked(v.Path, v.After, secret)
+			values[i].Before, values[i].After = masked(v.Path, replace(v.Before, hashOf), secret), masked(v.Path, replace(v.After, hashOf), secret)
 		}
 		return values
 	}

@@ -25,7 +25,7 @@ func TestEvidenceHoldsNoSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	isToken := func(_, text string) bool { return strings.HasPrefix(text, "token-") }
-	for name, e := range map[string]*Evidence{"masked": EvidenceOf(plan, plan, nil, nil).Masked(isToken), "hidden": EvidenceOf(plan, Hide(plan), nil, nil)} {
+	for name, e := range map[string]*Evidence{"masked": EvidenceOf(plan, plan, nil, nil).Masked(isToken, func(v digest.Value, _ func(string) string) digest.Value { return v }), "hidden": EvidenceOf(plan, Hide(plan), nil, nil)} {
 		data, err := json.Marshal(e)
 		if text := string(data); err != nil || strings.Contains(text, "secret-") || strings.Contains(text, "token-") || strings.Contains(text, "visible") != (name == "masked") {
 			t.Errorf("%s: %s, %v", name, data, err)

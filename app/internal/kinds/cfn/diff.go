@@ -34,6 +34,7 @@ type diff struct {
 	before, after  *evaluator
 	exact          *evaluator // after, with the values of NoEcho parameters
 	inlinedSecrets bool
+	secrets        []string // whose names are not in their paths
 
 	entries []changeset.Entry // not redacted
 	// replaced resources get a new identity, and uncertain ones may.
@@ -49,6 +50,7 @@ func (d *diff) compareResources() {
 	for _, id := range slices.Compact(ids) {
 		change, listed := d.set.changes[id]
 		old, next := before[id], after[id]
+		d.secrets = append(d.secrets, redact.Secrets(old, next)...)
 		e := changeset.Entry{Address: id, Name: id, Type: cmp.Or(aws.ToString(change.ResourceType), typeOf(next))}
 		if e.Action, e.Disruption = actionOf(change); e.Action == changeset.Create {
 			old, change = value{}, types.ResourceChange{}
@@ -204,13 +206,14 @@ func flatten(leaves fields, path string, v value) {
 }
 
 // redacted returns an entry without markers and secrets, or with hideAll without any value.
-func redacted(e changeset.Entry, hideAll bool) changeset.Entry {
+func redacted(e changeset.Entry, hideAll bool, secrets []string) changeset.Entry {
 	if e.Attributes = slices.Clone(e.Attributes); hideAll {
 		e.ID = ""
 	}
 	for i, a := range e.Attributes {
 		switch {
-		case hideAll || a.Sensitive || redact.SecretName(a.Path) || isSecret(a.Before) || isSecret(a.After):
+		case hideAll || a.Sensitive || redact.SecretName(a.Path) || isSecret(a.Before) || isSecret(a.After),
+			redact.Leaf(a.Path, a.Before, secrets), redact.Leaf(a.Path, a.After, secrets):
 			a = changeset.Attribute{Path: a.Path, Sensitive: true, ForcesReplacement: a.ForcesReplacement}
 		case a.Unknown || calls(a.After, fnUnknown):
 			a.After, a.Unknown = value{}, true

@@ -249,7 +249,7 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 	}
 	p.Part.Member = changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &c.Digest}
 	for _, e := range d.entries {
-		e = redacted(e, len(t.Secrets) > 0 || d.inlinedSecrets)
+		e = redacted(e, len(t.Secrets) > 0 || d.inlinedSecrets, d.secrets)
 		e.Member, e.Planner, e.Lexicon, e.Region = t.Member, planner, lexicon, d.where.Region
 		p.Part.Entries = append(p.Part.Entries, e)
 		c.log(fmt.Sprintf("%s %s (%s)", e.Action, e.Address, e.Type))

@@ -188,6 +188,14 @@ func TestNoEchoIsHiddenAndStillAChange(t *testing.T) {
 	}
 }
 
+func TestSecretsBesideTheirNamesAreHidden(t *testing.T) {
+	t.Parallel()
+	p := newAccount(t).plan(item("Value: {Args: [--token, hunter2], Env: [{name: PASSWORD, value: hunter3}]}"), "")
+	if shown := fmt.Sprint(p.Part.Entries); strings.Contains(shown, "hunter") || !strings.Contains(shown, "PASSWORD") {
+		t.Error(shown)
+	}
+}
+
 func TestTransformsAndLargeTemplates(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)

@@ -18,6 +18,7 @@ type change struct {
 	object     object
 	action     changeset.Action
 	attributes []changeset.Attribute
+	secrets    []string // whose names are not in their paths
 }
 
 func unchanged(all []change) bool {
@@ -30,7 +31,7 @@ var allocated = regexp.MustCompile(`^spec\.(clusterIPs?|healthCheckNodePort|port
 // newChange compares the live object with its dry run. A create shows the manifest instead,
 // because its dry run has generated values that differ each time.
 func newChange(desired, live, dryRun object) change {
-	ch := change{object: desired, action: changeset.Create}
+	ch := change{object: desired, action: changeset.Create, secrets: redact.Secrets(desired.Value, live.Value, dryRun.Value)}
 	written := leaves(desired)
 	before, after := fields{}, written
 	if !live.IsAbsent() {
@@ -137,7 +138,7 @@ func (ch change) entry(member string, hideAll bool) changeset.Entry {
 		e.Disruption = "destroy"
 	}
 	for _, a := range ch.attributes {
-		if hideAll || e.Type == "Secret" && secretField.MatchString(a.Path) || looksSecret(a.Path, a.Before) || looksSecret(a.Path, a.After) {
+		if hideAll || e.Type == "Secret" && secretField.MatchString(a.Path) || ch.looksSecret(a.Path, a.Before) || ch.looksSecret(a.Path, a.After) {
 			a = changeset.Attribute{Path: a.Path, Sensitive: true}
 		}
 		e.Attributes = append(e.Attributes, a)
@@ -150,8 +151,8 @@ var secretField = regexp.MustCompile(`^(data|metadata\.annotations)\b`)
 
 // looksSecret finds credentials outside Secrets. A change set that showed one could not be
 // stored with its approval.
-func looksSecret(path string, v digest.Value) bool {
-	if v.Kind() == digest.String && redact.SecretName(path) {
+func (ch change) looksSecret(path string, v digest.Value) bool {
+	if v.Kind() == digest.String && redact.SecretName(path) || redact.Leaf(path, v, ch.secrets) {
 		return true
 	}
 	return slices.ContainsFunc(append(scalars(v), v.String()), func(s string) bool { return redact.Text(s) != s })

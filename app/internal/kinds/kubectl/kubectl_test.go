@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"path/filepath"
@@ -177,6 +178,15 @@ func TestNestedDifferences(t *testing.T) {
 		`+ spec.containers[app].image: "v2"`,
 	}, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestSecretsBesideTheirNamesAreHidden(t *testing.T) {
+	t.Parallel()
+	objects, err := render(t, "{apiVersion: v1, kind: App, metadata: {name: a}, spec: {args: [--token, hunter2], vars: [{key: PASSWORD, value: hunter3}]}}")
+	check(t, err)
+	if shown := fmt.Sprint(newChange(objects[0], object{}, object{}).entry("web", false)); strings.Contains(shown, "hunter") || !strings.Contains(shown, "PASSWORD") {
+		t.Error(shown)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -114,7 +115,8 @@ var secretPath = regexp.MustCompile(`(?i)(password|connectionstring|(client|shar
 func (s session) shown(c Change) []changeset.Attribute {
 	shown, secrets := slices.Clone(c.Attributes), s.secrets()
 	for i, a := range shown {
-		named := secretPath.MatchString(a.Path) && a.After.Kind() != digest.Bool
+		shown[i].Before, shown[i].After = hideTexts("", redact.Value(a.Before)), hideTexts("", redact.Value(a.After))
+		named := (secretPath.MatchString(a.Path) || redact.SecretName(a.Path)) && a.After.Kind() != digest.Bool
 		switch unknown := Contains(a.After, Unknown); {
 		case a.Sensitive || named || len(s.target.Secrets) > 0 || Contains(a.After, secrets...) || Contains(a.Before, secrets...):
 			shown[i] = changeset.Attribute{Path: s.mask(a.Path), Sensitive: true, Unknown: unknown}
@@ -123,6 +125,29 @@ func (s session) shown(c Change) []changeset.Attribute {
 		}
 	}
 	return shown
+}
+
+// hideTexts redacts each string by itself, so that a reviewer still sees the rest of a list.
+func hideTexts(key string, v digest.Value) digest.Value {
+	switch text, _ := v.Text(); {
+	case text != "" && redact.SecretName(key):
+		return digest.StringOf(redact.Mark)
+	case text != "":
+		return digest.StringOf(redact.Text(text))
+	case v.Kind() == digest.Object:
+		fields := Fields(v)
+		for name, field := range fields {
+			fields[name] = hideTexts(name, field)
+		}
+		return digest.ObjectOf(fields)
+	case v.Kind() == digest.Array:
+		items := Items(v)
+		for i, item := range items {
+			items[i] = hideTexts(key, item)
+		}
+		return digest.ArrayOf(items...)
+	}
+	return v
 }
 
 // Apply implements kinds.Driver.
