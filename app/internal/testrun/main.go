@@ -45,7 +45,8 @@ type goTest struct{ env, flags, packages []string }
 func (g goTest) execute(ctx context.Context, r *report) error {
 	// make lint vets every package once.
 	// One more package than there are cores uses the time that tests spend waiting.
-	common := []string{"test", "-json", "-vet=off", "-timeout=30m", fmt.Sprint("-p=", runtime.GOMAXPROCS(0)+1)}
+	// A package of serial tests gets a small share of the cores, so its timeout is that of the whole suite.
+	common := []string{"test", "-json", "-vet=off", "-timeout=1h", fmt.Sprint("-p=", runtime.GOMAXPROCS(0)+1)}
 	cmd := exec.CommandContext(ctx, "go", slices.Concat(common, g.flags, g.packages)...)
 	cmd.Env, cmd.Stderr = append(cmd.Environ(), g.env...), os.Stderr
 	if g.env != nil {
