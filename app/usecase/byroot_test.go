@@ -153,7 +153,16 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.ends(1, "11112")
 			e.ends(0, "11122")
 		},
-		"or when its inputs change": func(e *estate) {
+		"its error outlives other merges": func(e *estate) {
+			e.mergeApproved(1, rootB, "1", "2")
+			e.failRoot("b")
+			for n := 2; n < 5; n++ {
+				e.mergeDocs(n)
+				e.earlier = e.ends(1, "11111")
+				e.contains(e.earlier.Report.Members[0].Error, "it broke")
+			}
+		},
+		"it is retried when its inputs change": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.edit(2, rootB, "2", "3")
 			e.check(e.approvePull("alice", 2))
@@ -314,6 +323,45 @@ func TestAnEnvironmentWaitsForTheEarlierOne(t *testing.T) {
 			e.Now = func() time.Time { return time.Now().Add(time.Hour) }
 			e.due(true)
 			e.ends(0, "21122")
+		})
+	}
+}
+
+func TestAChangeThatTheEarlierEnvironmentNeverApplied(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		mode, from, to, dev string
+		asks                bool
+	}{
+		"reverted":         {"root", "x = 2", "x = 1", "111", true},
+		"edited":           {"environment", "x = 2", "x = 3", "311", true},
+		"another resource": {"root", "z = 1", "z = 2", "212", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newEstate(t, "b", "c")
+			e.declare(`{"name": "prod", "applyOnMerge": true, "components": ["b", "c"], "after": "dev", "applyBy": "`+tt.mode+`"}`,
+				`{"name": "dev", "gate": "dev", "applyOnMerge": true, "components": ["app"]}`)
+			e.mergeDocs(1)
+			e.applyIn("dev", report.Nothing)
+			e.applyIn("prod", report.Nothing)
+			e.edit(2, estateTF, "x = 1", "x = 2")
+			e.mergeApproved(2, rootC, "1", "2")
+			e.ends(3, "11111")
+			if e.mergeUnapproved(3, estateTF, tt.from, tt.to); tt.dev == "111" {
+				e.applyIn("dev", report.Nothing)
+			} else {
+				e.check(e.approveAs("alice", e.applyIn("dev", report.Refused)))
+				e.applyIn("dev", report.Applied)
+			}
+			if tt.asks {
+				a := e.ends(3, tt.dev+"11")
+				e.contains(a.Report.Message, "which #3 reverted or changed in dev")
+				e.due(false)
+				_, err := e.tryApprove(a.Op, a.Report.Digest, HandApproval{})
+				e.check(err)
+			}
+			e.ends(0, tt.dev+"12")
 		})
 	}
 }

@@ -106,6 +106,8 @@ type Apply struct {
 	Stops     map[string]record.Stop `json:"stops,omitempty"`
 	Seen      []string               `json:"seen,omitempty"`
 	StartedAt string                 `json:"startedAt,omitempty"`
+	// Errors has those of the members that failed in an earlier run.
+	Errors map[string]string `json:"errors,omitempty"`
 	// Pending has the commits that stopped members still carry, once an apply by root has ended.
 	Pending []string `json:"pending,omitempty"`
 	// Release is set for a promote.

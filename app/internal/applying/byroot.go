@@ -48,6 +48,7 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if err := a.stopMembers(snap, t, covered, st.Now()); err != nil {
 		return err
 	}
+	a.inheritErrors(in.Earlier)
 	if err := a.holdStopped(); err != nil {
 		return err
 	}
@@ -63,7 +64,8 @@ func (a *Apply) needsApproval(v cover.Verdict) bool {
 	if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" || a.isHole(v.Member) {
 		return false
 	}
-	return v.Code != cover.CodeHeld || a.holdOn(v.Member).Cause == record.ReadChanged
+	cause := a.holdOn(v.Member).Cause
+	return v.Code != cover.CodeHeld || cause == record.ReadChanged || cause == record.NotApproved
 }
 
 // askRoots decides the environment's gate for all uncovered members and, if there are several, the gate
@@ -150,6 +152,20 @@ func (a *Apply) coverByGate(covered cover.Report, p *Pass, out gating.Outcome) (
 	return found
 }
 
+// inheritErrors copies why members failed from the previous run, because the ledger has no text from a log.
+func (a *Apply) inheritErrors(earlier *Apply) {
+	a.Errors = map[string]string{}
+	for _, m := range cmp.Or(earlier, &Apply{}).Report.Members {
+		switch {
+		case a.Stops[m.Member].Cause != record.Failed:
+		case earlier.Stops[m.Member].Cause == "":
+			a.Errors[m.Member] = m.Error
+		default:
+			a.Errors[m.Member] = earlier.Errors[m.Member]
+		}
+	}
+}
+
 // holdStopped takes the stopped members out of the run. A failed one blocks its dependents.
 func (a *Apply) holdStopped() error {
 	for _, name := range a.State.Order {
@@ -165,8 +181,8 @@ func (a *Apply) holdStopped() error {
 			a.Passes().FailHeld(name, a.Set.Members[name].Error)
 		case record.Failed, record.Cancelled:
 			hold := a.holdOn(name)
-			a.Passes().FailHeld(name, fmt.Sprintf("its apply at %s %s; it is tried again when you ask for an apply, or when its inputs change",
-				project.Short(a.Stops[name].Started), cmp.Or(hold.Reason, "failed")))
+			a.Passes().FailHeld(name, strings.TrimSpace(fmt.Sprintf("its apply at %s %s; it is tried again when you ask for an apply, or when its inputs change\n\n%s",
+				project.Short(a.Stops[name].Started), cmp.Or(hold.Reason, "failed"), a.Errors[name])))
 		default:
 		}
 	}
@@ -230,12 +246,18 @@ func (a *Apply) hasApplied(member, commit string) bool {
 	return record.Roots{Ahead: a.Ahead}.Has(member, commit, a.Range)
 }
 
+// AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
+func AppliedEarlier(a *Apply, commit string) bool {
+	reached := slices.ContainsFunc(a.Members, func(member string) bool { return a.hasApplied(member, commit) })
+	return reached && !slices.Contains(a.carried(a.Members...), commit)
+}
+
 // Pulls returns the pull requests that an apply's result is about, and apart from them those that it
 // has applied in full although other roots are stopped.
 func Pulls(a *Apply) (pulls, applied []int) {
 	for _, m := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
 		switch {
-		case m.PR == nil:
+		case m.PR == nil || AppliedEarlier(a, m.Commit):
 		case a.Pending != nil && !slices.Contains(a.Pending, m.Commit):
 			applied = append(applied, *m.PR)
 		default:

@@ -40,7 +40,7 @@ func (a *Apply) plansFor(member string, approved []cover.Merge) (plans []cover.M
 		p.Attempted = started >= 0 && started <= slices.Index(a.Range, p.Commit)
 		if hold.Cause != "" && p.Timestamp <= hold.Timestamp {
 			p.Held = map[string]string{member: "its apply " + hold.Reason + "; comment `chant apply`, or approve this plan"}
-			if a.byRoot() {
+			if a.byRoot() || hold.Cause == record.NotApproved {
 				p.Held[member] = "its apply " + hold.Reason
 			}
 		}

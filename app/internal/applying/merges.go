@@ -51,6 +51,9 @@ func readMerges(ctx context.Context, st *stage.Stage, in ApplyInput, snap *ledge
 	if err := a.readHolds(snap, in, t, st.Now()); err != nil {
 		return nil, err
 	}
+	if err := a.holdUntried(ctx, in.Site, snap, t); err != nil {
+		return nil, err
+	}
 	plans, err := approvedPlans(ctx, st, in.Site, snap, a)
 	for _, p := range plans {
 		if m := a.mergeAt(p.Commit); p.Revoked && !p.AtGate && p.LostReliance == "" {

@@ -151,7 +151,8 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 		return nil
 	}
 	// A run that is in progress or applied describes the merge best.
-	if m.run, m.facts.Run, err = m.Store.RunCarrying(ctx, m.client.Repo, env, m.at.Member, commit); err != nil || m.facts.Run && !m.run.CanRetry() {
+	m.run, m.facts.Run, err = m.Store.RunCarrying(ctx, m.client.Repo, env, m.at.Member, commit)
+	if m.facts.Run = m.facts.Run && !applying.AppliedEarlier(m.run.Apply, commit); err != nil || m.facts.Run && !m.run.CanRetry() {
 		return err
 	}
 	if err := m.readApplied(ctx); err != nil || m.facts.State() != reconcile.Waiting && (m.facts.Applied || !m.run.stopped()) {

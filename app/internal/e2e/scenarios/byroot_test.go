@@ -26,6 +26,7 @@ func TestAHotfixPassesAWaitingRoot(t *testing.T) {
 			w.say(waiting, remark{"alice", "chant unfreeze prod", counted("")})
 			w.status(waiting, "chant/apply", "success", "applied")
 			w.holds("a", "second")
+			w.noted(hotfix, "prod", "applied with") // not the result of the other root
 		})
 	}
 }
