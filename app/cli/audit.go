@@ -65,7 +65,11 @@ func (h *Host) printAudit(report auditing.Report) {
 		h.printApprovals(a.Approvals)
 	}
 	for _, r := range report.Repairs {
-		h.sayf("%s: %s asked at %s to %s: %s", place(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), r.Status)
+		status := string(r.Status)
+		if r.Replaced && r.Status != record.RepairDone {
+			status = "replaced; its dependents: " + status
+		}
+		h.sayf("%s: %s asked at %s to %s: %s", place(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
 		h.printApprovals(r.Approvals)
 	}
 	for _, f := range report.Freezes {

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repairing"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/record"
@@ -18,7 +19,8 @@ import (
 
 // repair runs the repairs that are due, and returns the exit code of each.
 func (h *Host) repair(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput, r *reconciling.Reconciler) (codes []int, _ error) {
-	in.Wave, in.Base, in.Found = 0, "", nil // those of the job are about merges
+	defer repository.SetSnapshot(c.site, nil) // the apply must read the ledger under its lease
+	in.Wave, in.Base, in.Found = 0, "", nil   // those of the job are about merges
 	for runctl.Cancelled(ctx) == nil {
 		dir, remove, err := c.runDir()
 		if err != nil {

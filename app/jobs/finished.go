@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
@@ -31,7 +32,10 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 		if judged && at.Env.ApplyOnMerge && !s.applied(ctx, at, tip) {
 			return false
 		}
-		if at.Env.InCI() { // a job records it
+		if at.Env.InCI() { // a job records it, and a repair may wait for another job to end
+			if due, err := repairing.Due(ctx, s.site, at.Member, at.Env.Name, s.Stage.Now()); err != nil || due != nil {
+				return false
+			}
 			continue
 		}
 		if due, err := (recording.RecordInput{Site: s.site, Branch: branch, Tip: tip}).Unrecorded(ctx, b, at.Env); err != nil || len(due) > 0 {

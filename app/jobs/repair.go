@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/app/internal/reconciling"
@@ -37,21 +38,33 @@ func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput) error 
 func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
 	row := reconciling.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: r.Env + ": " + r.Describe(strconv.Quote)}
 	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.DB.InTx(ctx, func(tx *sql.Tx) error {
-		if err := w.Facts.AuditTx(ctx, tx, client.Repo, row); err != nil || r.Apply == nil {
-			return err
+		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)
+		for _, e := range repairEvents(r) {
+			if err == nil && len(e.Roots) > 0 {
+				e.Env, e.Member, e.PullRequests, e.Replace, e.URL = r.Env, member, []int{r.PR}, r.Replace, w.Reconciler.Pages+"/"
+				err = w.notifyTx(ctx, tx, client.Repo, e)
+			}
 		}
-		e := notify.Event{
-			Type: notify.Failed, Env: r.Env, Member: member, Commit: r.Apply.Report.Head, Roots: []string{r.Root},
-			PullRequests: []int{r.PR}, Replace: r.Replace, URL: w.Reconciler.Pages + "/",
-		}
-		switch _, _, atGate := r.Apply.Waiting(); {
-		case r.Status == record.RepairDone:
-			e.Type = notify.Applied
-		case r.Open() && atGate:
-			e.Type = notify.Waiting
-		case r.Open(): // frozen
-			return nil
-		}
-		return w.notifyTx(ctx, tx, client.Repo, e)
+		return err
 	}))
+}
+
+// repairEvents returns the events of a replacement that was planned now, or had started before.
+func repairEvents(r repairing.Result) []notify.Event {
+	if r.Apply == nil {
+		if n := len(r.Passed); n > 0 {
+			return []notify.Event{{Type: notify.Failed, Roots: []string{r.Root}, Commit: r.Passed[n-1].Commit}}
+		}
+		return nil
+	}
+	commit := r.Apply.Report.Head
+	failed, waiting := reconciling.ReasonsOf(r.Apply).Split()
+	if failed = lists.Without(failed, []string{""}); r.Status == record.RepairFailed && len(failed) == 0 {
+		failed = []string{r.Root}
+	}
+	return []notify.Event{
+		{Type: notify.Applied, Roots: appliedRoots(r.Apply.Report), Commit: commit},
+		{Type: notify.Failed, Roots: failed, Commit: commit},
+		{Type: notify.Waiting, Roots: waiting, Commit: commit},
+	}
 }

@@ -103,7 +103,7 @@ func nameOf(r report.Report, gate string) string {
 			return fmt.Sprintf("wave %d", w.Wave)
 		}
 	}
-	return "what is asked"
+	return "the approved plan"
 }
 
 // titlesPerBlock keeps the summary of one large member from being all or nothing.

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -230,6 +231,9 @@ func (r Refused) explainPerson() (what, next string) {
 	case NoReview:
 		return "Not counted: this gate requires your current approving review on the pull request.", "Submit an approving review, with this line in its text:"
 	case WroteChange:
+		if project.RepairOf(r.Op) > 0 {
+			return "Not counted: " + nameList(handles(r.Names), 5) + " asked for this replacement, and so cannot approve it.", "Ask another approver."
+		}
 		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change, and authors cannot approve it.", "Ask another approver."
 	case AuthorsUnknown:
 		return "Not counted: cannot identify the author for " + nameList(r.Names, 5) + ".", "Link these addresses to accounts, or rewrite the commits, and approve the new plan."

@@ -6,9 +6,19 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
+// RepairResult is a repair after one of its runs.
+type RepairResult struct {
+	record.Repair
+
+	// Problem is why it failed, unless the report says so.
+	Problem string
+	// Behind are the dependents that it leaves out, because they have merges to apply.
+	Behind []string
+}
+
 // Repair is the comment with the result of a repair's run, at most limit code points long. It mentions
-// who has to act. problem is why the repair failed, unless the report says so.
-func Repair(in Input, r record.Repair, problem string, limit int) string {
+// who has to act.
+func Repair(in Input, r RepairResult, limit int) string {
 	who, outcome := []string{r.By[strings.LastIndex(r.By, ":")+1:]}, "is done."
 	switch {
 	case r.Open():
@@ -25,6 +35,8 @@ func Repair(in Input, r record.Repair, problem string, limit int) string {
 		outcome = "is done, but the roots that depend on it were not updated. Update them with a drift correction or a pull request; a new request would replace again."
 	case r.Status == record.RepairExpired:
 		outcome = "has expired. Ask again if it is still needed."
+	case len(r.Passed) > 0:
+		outcome = "did not finish, so the resources may be missing or tainted. It is not retried; check them, and ask again if needed."
 	default:
 		outcome = "has failed. It is not retried; ask again once the cause is fixed."
 	}
@@ -32,8 +44,11 @@ func Repair(in Input, r record.Repair, problem string, limit int) string {
 		who[i] = Mention(name)
 	}
 	text := strings.Join(who, " ") + ": the request for " + Inline(r.Env) + " to " + r.Describe(Inline) + " " + outcome + "\n"
-	if problem != "" {
-		text += "\n" + Fence("", shorten(visible(problem), 1500))
+	if len(r.Behind) > 0 {
+		text += "\n**Not updated:** " + subjects(r.Behind) + "depends on it, but has a merge to apply first. It gets the new outputs with that merge; see its note.\n"
+	}
+	if r.Problem != "" {
+		text += "\n" + Fence("", shorten(visible(r.Problem), 1500))
 	}
 	if in.Report.Head == "" {
 		return text

@@ -56,8 +56,8 @@ const (
 // Open reports whether the repair has not ended.
 func (r Repair) Open() bool { return r.Status == RepairWaiting || r.Status == RepairRunning }
 
-// Expired reports whether the request is too old to act on.
-func (r Repair) Expired(now time.Time) bool { return now.After(r.At.AddDate(0, 0, 7)) }
+// Expired reports whether the request is too old to act on. It lasts as long as a waiting gate is listed.
+func (r Repair) Expired(now time.Time) bool { return now.After(r.At.Add(48 * time.Hour)) }
 
 // Describe says what was asked for, with the texts of users passed through quote.
 func (r Repair) Describe(quote func(string) string) string {

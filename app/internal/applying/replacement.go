@@ -92,6 +92,17 @@ func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput)
 	return err
 }
 
+// LeftOut returns the dependents of a replacement's root that narrow has left out.
+func LeftOut(a *Apply) (names []string) {
+	for name, stop := range a.Holds.Stopped {
+		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != a.Report.Head {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // addresses returns the root of a replacement, with what is still to be replaced in it. c may be nil.
 func (c *Correction) addresses() map[string][]string {
 	switch r := c.repair(); {

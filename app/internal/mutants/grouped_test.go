@@ -51,7 +51,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "group: a wave gate leaves it whole", function: "sessionOf",
-		old: "WaveByWave: a.gated(),", new: "WaveByWave: false,", killers: "./app/internal/e2e/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
+		old: "WaveByWave: a.gated() || in.repair != nil,", new: "WaveByWave: false,", killers: "./app/internal/e2e/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
 	},
 	{
 		name: "group: what an apply left that nobody saw end is not given back", function: "RecoverGroup",

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/approving"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/posting"
@@ -113,13 +114,15 @@ func (r *Reconciler) dueRepair(ctx context.Context, client *repository.Client) (
 // comment, so that people are notified. runURL is a job's, or "".
 func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Client, member, runURL string, result repairing.Result) error {
 	in := note.Input{Report: report.Report{Env: result.Env, Member: member}, Forge: client.Repo.Instance}
+	shown := note.RepairResult{Repair: result.Repair, Problem: result.Problem}
 	if a := result.Apply; a != nil {
+		shown.Behind = applying.LeftOut(a)
 		in = r.runView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, Run{Apply: a, Status: RunEnded}).note
 		in.Report.Message, in.Then = a.NoteMessage(), "Once approved, it applies automatically."
 	}
 	marker := repository.CommentMarker + project.OpRepair(result.Number, member) + " %.8s -->"
 	limit := note.Limit(client.Repo.Instance.Kind) - len(marker) - 8
-	state := posting.Hash(note.Repair(in, result.Repair, result.Problem, limit))
+	state := posting.Hash(note.Repair(in, shown, limit))
 	in.RunURL = runURL
-	return r.Poster.Once(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, result.Repair, result.Problem, limit))
+	return r.Poster.Once(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit))
 }

@@ -53,7 +53,7 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 		}
 	}
 	if len(lines) == 0 {
-		lines = []string{"Nothing is frozen in " + quote(e.Name) + "."}
+		lines = []string{"Nothing is frozen in " + quote(e.Name) + " now."}
 	}
 	if overruled {
 		lines = append(lines, "A later freeze or unfreeze takes precedence over this one.")

@@ -41,6 +41,9 @@ func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) er
 	return err
 }
 
+// lockID is first in the backend's own message. The lock's details that follow may be those of the refused attempt.
+var lockID = regexp.MustCompile(`(?m)(?:locked:\s+ID=|lock ID:\s+"|^\s*ID:\s+)([^\s"]+)`)
+
 // checkLock compares the ID, which the http backend does not. It reads it from the error of a command
 // that takes the lock and changes nothing.
 func (w *workdir) checkLock(ctx context.Context, id string) error {
@@ -53,8 +56,12 @@ func (w *workdir) checkLock(ctx context.Context, id string) error {
 		return engine.Tell(fmt.Errorf("the state of root %s is not locked, so nothing was released", w.t.Root.Name))
 	case !says(text, "acquiring the state lock"):
 		return w.failure(probe, res)
-	case !regexp.MustCompile(`\bID[:=]\s*"?` + regexp.QuoteMeta(id) + `(?:["\s]|$)`).MatchString(text):
-		return engine.Tell(fmt.Errorf("the lock has another ID, so it was not released: %w", w.failure(probe, res)))
+	}
+	switch found := lockID.FindSubmatch(res.Stderr); {
+	case found == nil:
+		return w.failure(probe, res)
+	case string(found[1]) != id:
+		return engine.Tell(fmt.Errorf("the lock of root %s has another ID, %s, so it was not released; check who holds it", w.t.Root.Name, found[1]))
 	}
 	return nil
 }

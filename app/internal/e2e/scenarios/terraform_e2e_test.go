@@ -105,7 +105,7 @@ func TestRepairsWithTerraform(t *testing.T) {
 	w.merge(w.open(w.forge.User("bob"), "more", map[string]string{"roots/b/more.tf": `resource "terraform_data" "more" {}`}))
 	w.say(p, remark{"bob", `chant replace prod a terraform_data.node["x y"]`, counted("Queued")})
 	w.say(p, remark{"alice", w.repaired(p, 6, "1 to replace"), counted("")})
-	if w.repaired(p, 6, "is done."); a.output() == second || b.output() != second {
+	if w.repaired(p, 6, "is done.\n\n**Not updated:** `b`"); a.output() == second || b.output() != second {
 		t.Fatalf("a has %s and b has %s; only b should have %s", a.output(), b.output(), second)
 	}
 	w.check(cli.Audit(t.Context(), newCheckout(w).cliHost(), cli.AuditOptions{}))
