@@ -108,7 +108,7 @@ func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *con
 	if err != nil {
 		return nil, err
 	}
-	handler, err := l.pages(ctx, stored, l.beforeSetup(s))
+	handler, err := l.pages(ctx, stored, l.beforeSetup(s, stored.Changed))
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *con
 }
 
 // beforeSetup reports ready, because a load balancer must pass the setup pages on.
-func (l *lifecycle) beforeSetup(s *Server) http.Handler {
+func (l *lifecycle) beforeSetup(s *Server, saved func(context.Context) (bool, error)) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
@@ -142,7 +142,14 @@ func (l *lifecycle) beforeSetup(s *Server) http.Handler {
 		}
 		fmt.Fprintln(w, "ready for setup")
 	})
-	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		// The last setup page links here, and a click can arrive before the new server has started.
+		if starting, err := saved(r.Context()); err == nil && starting && r.URL.Path == "/" {
+			time.Sleep(time.Second)
+			w.Header().Set("Connection", "close")
+			http.Redirect(w, r, "/", http.StatusSeeOther)
+			return
+		}
 		http.Error(w, "chant is not set up yet: open the link in the server's log, or run chant setup to print it", http.StatusServiceUnavailable)
 	})
 	return mux
