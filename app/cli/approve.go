@@ -40,26 +40,31 @@ func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
 	if o.Op == "" || o.Gate == "" {
 		return gate.Act{}, errors.New("name the op and the gate, as in: chant approve pr-12 pr-apply --plan <digest>")
 	}
-	a := gate.Act{Op: o.Op, Gate: o.Gate, Env: env, By: o.Approver, Note: o.Note, URL: o.URL, Origin: "cli"}
-	if a.By == "" {
-		a.By = o.Actor
-	}
-	if strings.ContainsAny(a.By, "<>") {
-		return a, fmt.Errorf("--approver: %q is not an account; replace <you> with yours, such as github:alice", a.By)
-	}
+	a := gate.Act{Op: o.Op, Gate: o.Gate, Env: env, Note: o.Note, URL: o.URL, Origin: "cli"}
 	j, err := h.job(forge)
 	if err != nil {
 		return a, err
 	}
-	if a.By == "" {
-		if a.By, err = h.person(j); err != nil {
-			return a, err
-		}
+	if a.By, err = h.account(j, cmp.Or(o.Approver, o.Actor)); err != nil {
+		return a, err
 	}
 	if a.URL == "" {
 		a.URL = j.pullURL
 	}
 	return a, nil
+}
+
+// account checks the value of --approver, or returns its default.
+func (h *Host) account(j job, flag string) (string, error) {
+	switch {
+	case flag == "":
+		return h.person(j)
+	case strings.ContainsAny(flag, "<>"):
+		return "", fmt.Errorf("--approver: %q is not an account; replace <you> with yours, such as github:alice", flag)
+	case strings.TrimSpace(flag[strings.LastIndex(flag, ":")+1:]) == "":
+		return "", fmt.Errorf("--approver: %q has no login; name your account, such as github:alice", flag)
+	}
+	return flag, nil
 }
 
 // person is who acts when nobody says. A forge's login becomes the principal that

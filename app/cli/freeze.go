@@ -32,7 +32,7 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 	if err != nil {
 		return err
 	}
-	by, err := h.account(c, o.Approver)
+	by, err := h.account(c.job, o.Approver)
 	if err != nil {
 		return err
 	}
@@ -52,14 +52,6 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 		h.progress("local only: the checkout has no remote")
 	}
 	return err
-}
-
-// account returns the flag's value, or else the person who runs the command.
-func (h *Host) account(c *checkout, flag string) (string, error) {
-	if flag != "" {
-		return flag, nil
-	}
-	return h.person(c.job)
 }
 
 // findEnv finds an environment from the default branch, whatever is checked out. If none is declared,

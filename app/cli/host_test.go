@@ -182,6 +182,11 @@ func TestNobodyActsUnderNoName(t *testing.T) {
 func TestAPlaceholderIsNobody(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host()
+	for _, unset := range []string{"github:", "github@example.com:8443:", "gitlab: ", " "} {
+		if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: unset}, "", ""); err == nil || !strings.Contains(err.Error(), "has no login") {
+			t.Errorf("--approver %q: got %v, want a refusal", unset, err)
+		}
+	}
 	if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: "<you>"}, "", ""); err == nil || !strings.Contains(err.Error(), "replace <you>") {
 		t.Errorf("got %v", err)
 	}

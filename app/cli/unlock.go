@@ -24,11 +24,9 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	if err != nil {
 		return err
 	}
-	by := o.Approver
-	if by == "" {
-		if by, err = h.person(c.job); err != nil {
-			return err
-		}
+	by, err := h.account(c.job, o.Approver)
+	if err != nil {
+		return err
 	}
 	var done statelock.UnlockedGroup
 	st := &stage.Stage{Now: h.Now}

@@ -185,7 +185,7 @@ func (g *generator) applied(steps []step) thread {
 		t[0] = append(t[0], step{verb: applyOld})
 	}
 	if g.chance(25) || g.byRoot && g.chance(35) {
-		gate := []step{{who: pick(g, outsider, g.approver("")), verb: approveGate}}
+		gate := []step{{who: pick(g, outsider, g.approver(outsider)), verb: approveGate}}
 		if g.byRoot && g.chance(60) {
 			gate[0].verb, gate[0].root = approveRoot, pick(g, roots...)
 		}
