@@ -67,6 +67,8 @@ var scenarios = []struct {
 		quotedNote := w.write("alice", p, "<!-- chant-pr:other -->\n"+line)
 		w.say(p, []remark{
 			{"reader", line, refused("write permission")},
+			{"reader", "chant revoke", refused("write permission")},
+			{"reader", "chant unlock", refused("write permission")},
 			{"bob", line, refused("wrote part of this change")},
 			{"alice", line, refused("approving review")},
 			{"alice", earlier, earlierPlan[w.host]},
