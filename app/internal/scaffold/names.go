@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // The environment of a repository that names none, and of the roots that are outside the named ones.
@@ -33,6 +35,17 @@ func isEnvParent(s string) bool { return envParent.MatchString(s) }
 
 // slug turns text into a valid component name of at most n bytes, or "".
 func slug(s string, n int) string {
+	return asciiSlug(plainLetters.Replace(accents.ReplaceAllString(strings.ToLower(norm.NFKD.String(s)), "")), n)
+}
+
+var (
+	accents = regexp.MustCompile(`\p{Mn}`)
+	// plainLetters spells the letters that Unicode does not decompose.
+	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
+)
+
+// asciiSlug drops other letters. It names workspaces, where a new spelling would be another state.
+func asciiSlug(s string, n int) string {
 	s = strings.Trim(notAlphanum.ReplaceAllString(strings.ToLower(s), "-"), "-")
 	return strings.TrimRight(s[:min(n, len(s))], "-")
 }

@@ -212,7 +212,7 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 	}
 	for _, r := range roots {
 		if r.Workspace, r.assumed = r.label, !d.UsesWorkspace; !workspaceName.MatchString(r.label) {
-			r.Workspace = slug(r.label, 63)
+			r.Workspace = asciiSlug(r.label, 63)
 		}
 		if err := s.scanRoot(r); err != nil {
 			return nil, err
