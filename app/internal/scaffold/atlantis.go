@@ -82,6 +82,7 @@ func (s *scanner) importAtlantis() (*atlantis, error) {
 	}
 	s.warn("atlantis", "Atlantis and chant would both plan each pull request, and both can apply. See docs/atlantis.md for running them side by side.")
 	projects, discovery := looseyaml.List(a.top.Get("projects")), a.top.Get("autodiscover")
+	a.checkAllRead(data, names[i], len(projects))
 	mode := cmp.Or(looseyaml.Text(discovery.Get("mode")), "auto")
 	a.discover, a.ignored = mode == "enabled" || mode == "auto" && len(projects) == 0, looseyaml.Texts(discovery.Get("ignore_paths"))
 	for _, f := range a.top.Fields {
@@ -102,7 +103,7 @@ func (s *scanner) importAtlantis() (*atlantis, error) {
 func (a *atlantis) dirsOf(n *project.Node) []string {
 	dir := path.Join(".", looseyaml.Text(n.Get("dir")))
 	if looseyaml.Text(n.Get("dir")) == "" {
-		a.lose(fmt.Sprintf("the project on line %d", n.Line), "it has no dir")
+		a.leaveOut(fmt.Sprintf("the project on line %d", n.Line), "it has no dir")
 		return nil
 	}
 	if !strings.ContainsAny(dir, "*?") {
@@ -125,16 +126,20 @@ func (a *atlantis) importProject(n *project.Node, dir string) error {
 	if text("workspace") != "default" {
 		r.Workspace, r.label = text("workspace"), text("workspace")
 	}
+	if p.name == "" && r.Workspace != "" {
+		p.shown += " (workspace " + r.Workspace + ")"
+	}
 	d, known := a.scanner.dirs[dir], a.dirs[dir]
 	a.dirs[dir] = true
 	if why := a.excluded(dir); why != "" {
 		if !known {
 			a.skip(dir, why)
 		}
+		a.lose(p.shown, why)
 		return nil
 	}
 	if why := a.unusable(r, d, text("branch")); why != "" {
-		a.lose(p.shown, why)
+		a.leaveOut(p.shown, why)
 		return nil
 	}
 	if !a.parses(d.path, d.Problem) {
@@ -143,14 +148,17 @@ func (a *atlantis) importProject(n *project.Node, dir string) error {
 	for _, f := range n.Fields {
 		a.importField(r, f)
 	}
-	a.importWorkflow(r, d, text("workflow"))
+	if why := a.importWorkflow(r, d, text("workflow")); why != "" {
+		a.leaveOut(p.shown, why)
+		return nil
+	}
 	if err := a.scanRoot(r); err != nil {
 		return err
 	}
 	if known && slices.ContainsFunc(a.result.Roots, func(o *Root) bool {
 		return o.Dir == dir && o.state() == r.state() && slices.Equal(o.VarFiles, r.VarFiles)
 	}) {
-		a.lose(p.shown, "an earlier project has the same directory, state and var files")
+		a.leaveOut(p.shown, "as imported, it has the directory, state and var files of an earlier project; if they differ, declare its root by hand")
 		return nil
 	}
 	a.result.Roots = append(a.result.Roots, r)
@@ -166,8 +174,6 @@ func (a *atlantis) unusable(r *Root, d *directory, branch string) string {
 		return r.Dir + " holds shared Terragrunt configuration; declare the units below it with --include"
 	case !onBranch:
 		return fmt.Sprintf("it is for branch %s, and only %s is deployed", branch, a.result.Branch)
-	case r.Workspace != "" && !workspaceName.MatchString(r.Workspace):
-		return fmt.Sprintf("chant does not accept %q as the name of a workspace", r.Workspace)
 	}
 	return ""
 }

@@ -133,7 +133,7 @@ func (s *scanner) matchesExclude(dir string) bool {
 
 // keepExcludedAsDeclared adds no root to an excluded directory, and names those that it has already.
 func (s *scanner) keepExcludedAsDeclared() {
-	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return !r.Declared && s.matchesExclude(r.Dir) })
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return s.drops(r, !r.Declared && s.matchesExclude(r.Dir), "excluded") })
 	roots := s.existing.project.Roots
 	for _, name := range slices.Sorted(maps.Keys(roots)) {
 		if s.matchesExclude(roots[name].Dir) {

@@ -120,14 +120,16 @@ func (e *existing) envOf(component string) string {
 // Otherwise the user has arranged the directory differently.
 func (s *scanner) matchDeclared() {
 	matched := map[string]bool{}
+	s.matchProjects(matched)
 	for _, r := range s.result.Roots {
 		declared := s.existing.byDir[r.Dir]
-		if i := slices.IndexFunc(declared, func(d project.Root) bool { return !matched[d.Name] && r.is(d) }); i >= 0 {
+		if i := slices.IndexFunc(declared, func(d project.Root) bool { return !matched[d.Name] && r.is(d) }); i >= 0 && !r.Declared {
 			r.Name, r.Declared, matched[declared[i].Name] = declared[i].Name, true, true
 		}
 	}
 	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
-		return !r.Declared && slices.ContainsFunc(s.existing.byDir[r.Dir], func(d project.Root) bool { return !matched[d.Name] })
+		rearranged := slices.ContainsFunc(s.existing.byDir[r.Dir], func(d project.Root) bool { return !matched[d.Name] })
+		return s.drops(r, !r.Declared && rearranged, "its directory has a declared root that matches no project; correct that root, or declare this one by hand")
 	})
 }
 
@@ -136,7 +138,7 @@ func (r *Root) is(d project.Root) bool {
 		return len(own) > 0 && slices.ContainsFunc(theirs, func(file string) bool { return path.Clean(file) == own[len(own)-1] })
 	}
 	switch {
-	case r.project != nil && slug(r.project.name, 150) == d.Name, r.label == "" && r.project == nil:
+	case r.label == "" && r.project == nil:
 		return true
 	case r.Workspace != "" && d.Workspace != "":
 		return r.Workspace == d.Workspace
