@@ -1,7 +1,6 @@
 package tfscan
 
 import (
-	"bytes"
 	"maps"
 	"path"
 	"slices"
@@ -9,8 +8,9 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // config is the parsed configuration of one directory.
@@ -49,27 +49,13 @@ func (c *config) ofKind(kind string) []*block {
 	return slices.DeleteFunc(slices.Clone(c.order), func(b *block) bool { return b.kind != kind })
 }
 
-func isConfig(name string) bool {
-	ext := path.Ext(strings.TrimSuffix(name, ".json"))
-	return ext == ".tf" || ext == ".tofu"
-}
-
-func isOverride(name string) bool {
-	stem, _, _ := strings.Cut(path.Base(name), ".")
-	return stem == "override" || strings.HasSuffix(stem, "_override")
-}
-
 func (t *Tree) config(dir string) *config {
 	if c := t.configs[dir]; c != nil {
 		return c
 	}
 	c := &config{blocks: map[string]*block{}}
 	t.configs[dir] = c
-	entries := t.list(dir)
-	for _, name := range slices.Sorted(maps.Keys(entries)) {
-		if !isConfig(name) || strings.HasPrefix(name, ".") || entries[name].IsDir() {
-			continue
-		}
+	for _, name := range tffiles.ConfigFiles(t.names(dir), tffiles.AnyPlanner) {
 		file := path.Join(dir, name)
 		c.files = append(c.files, file)
 		if body, ok := t.parse(file); !ok || !c.addFile(file, body) {
@@ -87,28 +73,8 @@ func (c *config) sort() {
 }
 
 func (t *Tree) parse(name string) (hcl.Body, bool) {
-	src := bytes.TrimPrefix(t.text(name), []byte("\ufeff"))
-	if strings.HasSuffix(name, ".json") {
-		file, diags := json.Parse(src, name)
-		return file.Body, !diags.HasErrors()
-	}
-	file, diags := hclsyntax.ParseConfig(src, name, hcl.InitialPos)
-	return file.Body, !diags.HasErrors()
-}
-
-// jsonSchema gives the labels of each block, which JSON syntax does not show.
-func jsonSchema() *hcl.BodySchema {
-	schema := &hcl.BodySchema{}
-	for labels, kinds := range [][]string{
-		{"terraform", "locals", "import", "moved", "removed"},
-		{"variable", "output", "module", "provider", "check"},
-		{"resource", "data", "ephemeral", "action"},
-	} {
-		for _, kind := range kinds {
-			schema.Blocks = append(schema.Blocks, hcl.BlockHeaderSchema{Type: kind, LabelNames: make([]string, labels)})
-		}
-	}
-	return schema
+	body, diags := tffiles.Parse(name, t.text(name))
+	return body, !diags.HasErrors()
 }
 
 func (c *config) addFile(file string, body hcl.Body) bool {
@@ -119,7 +85,7 @@ func (c *config) addFile(file string, body hcl.Body) bool {
 			blocks = append(blocks, b.AsHCLBlock())
 		}
 	} else {
-		content, diags := body.Content(jsonSchema())
+		content, diags := body.Content(tffiles.Schema())
 		blocks, complete = content.Blocks, !diags.HasErrors()
 	}
 	for _, b := range blocks {
@@ -140,9 +106,6 @@ func (c *config) addFile(file string, body hcl.Body) bool {
 }
 
 func (c *config) addBackend(file string, settings arguments) {
-	if isOverride(c.backendFile) && !isOverride(file) {
-		return
-	}
 	for _, e := range settings["backend"] {
 		c.backend, c.backendFile = e, file
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -115,8 +116,8 @@ func (in *Inputs) addMention(m mention, dirs ...string) {
 
 // search adds the paths that a script, a template or a data file below top mentions.
 func (in *Inputs) search(top, file string) {
-	// Terraform did not load this file, so only another program could.
-	unused := !in.runsPrograms && (isConfig(file) || path.Ext(file) == ".tfvars")
+	// Terraform did not load this file, so only another program could. That includes hidden files.
+	unused := !in.runsPrograms && (tffiles.IsConfig("_"+path.Base(file)) || path.Ext(file) == ".tfvars")
 	if in.parsed[file] || top != file && (unused || isDoc(file) || project.IsDeclaration(file)) {
 		return
 	}

@@ -2,13 +2,14 @@ package tfscan
 
 import (
 	"cmp"
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // module is the root module or one call of a local module.
@@ -45,13 +46,7 @@ func (s *scan) newModule(dir string) *module {
 func (s *scan) rootModule() *module {
 	m := s.newModule(s.inputs.rootDir)
 	m.given = map[string]value{}
-	files := []string{"terraform.tfvars", "terraform.tfvars.json"}
-	for _, name := range slices.Sorted(maps.Keys(s.tree.list(m.dir))) {
-		if strings.HasSuffix(strings.TrimSuffix(name, ".json"), ".auto.tfvars") {
-			files = append(files, name)
-		}
-	}
-	for _, name := range append(files, s.req.Root.VarFiles...) {
+	for _, name := range append(tffiles.VarFiles(s.tree.names(m.dir)), s.req.Root.VarFiles...) {
 		file := path.Join(m.dir, name)
 		if s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true; !s.tree.exists(file) {
 			continue

@@ -1,7 +1,6 @@
 package tfscan
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -11,7 +10,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // Outline is a scan of a directory that may or may not be a root. Its lists are sorted.
@@ -44,7 +44,7 @@ type Outline struct {
 }
 
 // IsConfig reports whether a file is named like Terraform configuration.
-func IsConfig(file string) bool { return isConfig(file) && !strings.HasPrefix(path.Base(file), ".") }
+func IsConfig(file string) bool { return tffiles.IsConfig(file) }
 
 // Outline scans a directory like Scan, and says what kind of directory it is.
 func (t *Tree) Outline(req Request) (*Outline, error) {
@@ -118,11 +118,7 @@ func (t *Tree) syntaxError(file string) string {
 	if _, ok := t.parse(file); ok && path.Base(file) == unitName {
 		return ""
 	}
-	src := bytes.TrimPrefix(t.text(file), []byte("\ufeff"))
-	_, diags := hclsyntax.ParseConfig(src, file, hcl.InitialPos)
-	if strings.HasSuffix(file, ".json") {
-		_, diags = json.Parse(src, file)
-	}
+	_, diags := tffiles.Parse(file, t.text(file))
 	if len(diags) > 0 && diags[0].Subject != nil {
 		return fmt.Sprintf("%s:%d: %s", file, diags[0].Subject.Start.Line, diags[0].Summary)
 	}

@@ -8,9 +8,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"sync"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // Tree reads one checkout, which must not change, and caches what roots share. It follows
@@ -57,6 +61,12 @@ func (t *Tree) list(dir string) map[string]fs.FileMode {
 	}
 	t.dirs[dir] = entries
 	return entries
+}
+
+// names lists the files and links of a directory.
+func (t *Tree) names(dir string) []string {
+	entries := t.list(dir)
+	return slices.DeleteFunc(slices.Collect(maps.Keys(entries)), func(name string) bool { return entries[name].IsDir() })
 }
 
 // stat follows no link.
@@ -116,7 +126,7 @@ func (t *Tree) text(name string) []byte {
 	}
 	defer f.Close()
 	r := bufio.NewReader(f)
-	if head, _ := r.Peek(r.Size()); bytes.IndexByte(head, 0) >= 0 && !isConfig(name) {
+	if head, _ := r.Peek(r.Size()); bytes.IndexByte(head, 0) >= 0 && !tffiles.IsConfig(name) {
 		return nil
 	}
 	data, err := io.ReadAll(r)

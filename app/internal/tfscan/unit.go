@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 const unitName = "terragrunt.hcl"
@@ -154,12 +155,12 @@ func markStates(v value, seen map[*term]bool) {
 }
 
 func (m *module) addGenerated(contents string) {
-	file, diags := hclsyntax.ParseConfig([]byte(contents), "", hcl.InitialPos)
-	if diags.HasErrors() || len(file.Body.(*hclsyntax.Body).Attributes) > 0 { //nolint:forcetypeassert // it always is
+	body, diags := tffiles.Parse("", []byte(contents))
+	if diags.HasErrors() || len(body.(*hclsyntax.Body).Attributes) > 0 { //nolint:forcetypeassert // it always is
 		m.consume(text(contents), asArgument)
 		return
 	}
-	m.config.addFile("", file.Body)
+	m.config.addFile("", body)
 }
 
 var remoteSource = regexp.MustCompile(`::|://|^[\w-]+@|^[\w-]+(\.[\w-]+)+/|\?(ref|version)=`)

@@ -8,7 +8,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // unitConfig is a Terragrunt configuration with its includes: a unit's own, or one that
@@ -67,10 +68,9 @@ func (c *unitConfig) parse(file string) *module {
 	m := &module{scan: c.scan, dir: path.Dir(c.file), config: &config{blocks: map[string]*block{}}, values: map[string]value{}}
 	m.unit = &unitFile{unitConfig: c, top: &block{kind: "file"}, parentDir: path.Dir(file)}
 	c.inputs.parsed[c.inputs.require(file, withoutDocs)] = true
-	body, ok := c.tree.parse(file)
-	if !ok {
+	body, diags := tffiles.Parse(file, c.tree.text(file))
+	if diags.HasErrors() {
 		c.inputs.addUnparsed(file)
-		_, diags := hclsyntax.ParseConfig(c.tree.text(file), file, hcl.InitialPos)
 		c.refuse("%v; correct the file", diags)
 		return m
 	}

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclparse"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -59,16 +59,11 @@ func (l *loader) backendFile(root project.Root, file string) (map[string]string,
 // ParseBackendFile reads a file for init -backend-config as KEY=VALUE settings. Its errors
 // quote no value.
 func ParseBackendFile(data []byte, file string) (map[string]string, error) {
-	parser := hclparse.NewParser()
-	parse := parser.ParseHCL
-	if strings.HasSuffix(file, ".json") {
-		parse = parser.ParseJSON
-	}
-	parsed, diags := parse(UTF8(data), file)
+	body, diags := tffiles.Parse(file, UTF8(data))
 	if diags.HasErrors() {
 		return nil, backendFault(file, diags)
 	}
-	attributes, diags := parsed.Body.JustAttributes()
+	attributes, diags := body.JustAttributes()
 	settings := map[string]string{}
 	for name, a := range attributes {
 		value, more := a.Expr.Value(nil)

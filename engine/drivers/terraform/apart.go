@@ -5,19 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 )
-
-// backends finds the backend that a root declares, by text.
-var backends = scan{isConfig, regexp.MustCompile(`backend\s+"(\w+)"`)}
 
 // backendConfig are the settings that init is given. For a workspace that is to be
 // apart, the folder that its backend keeps workspaces in is one of that workspace
@@ -27,21 +22,17 @@ func (w *workdir) backendConfig() (map[string]string, error) {
 	if len(w.t.Apart) == 0 {
 		return root.BackendConfig, nil
 	}
-	kinds, err := textMatches(os.DirFS(w.dir), ".", []scan{backends})
-	if err != nil {
-		return nil, fmt.Errorf("reading the backend of root %s: %w", root.Name, err)
-	}
 	settings := maps.Clone(root.BackendConfig)
-	switch kinds = slices.Compact(kinds); {
-	case slices.Equal(kinds, []string{"s3"}):
+	switch kind := w.config.Backend; {
+	case kind == "s3":
 		if settings == nil {
 			settings = map[string]string{}
 		}
 		settings["workspace_key_prefix"] = root.Workspace
-	case slices.Equal(kinds, []string{"local"}) && settings["workspace_dir"] != "":
+	case kind == "local" && settings["workspace_dir"] != "":
 		settings["workspace_dir"] = filepath.Join(settings["workspace_dir"], root.Workspace)
 	default:
-		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig of the root in chant.config.json: only these are known to separate its state from the declared environments", strings.Join(kinds, ", "))
+		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig of the root in chant.config.json: only these are known to separate its state from the declared environments", kind)
 	}
 	return settings, nil
 }

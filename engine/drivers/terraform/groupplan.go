@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 	"github.com/chant-bot/chant/engine/report"
@@ -188,16 +189,11 @@ func (m *member) given(ids map[string]string) (composed.Given, error) {
 	for _, r := range m.Reads {
 		given.Reads = append(given.Reads, composed.Read{Call: ids[r.Member], Output: r.Output, Path: r.Path})
 	}
-	entries, err := os.ReadDir(m.w.dir)
+	names, err := tffiles.Names(os.DirFS(m.w.dir), ".")
 	if err != nil {
 		return composed.Given{}, fmt.Errorf("looking for the variables of root %s: %w", m.w.t.Root.Name, err)
 	}
-	names := []string{"terraform.tfvars", "terraform.tfvars.json"}
-	for _, e := range entries { // sorted, as the tool takes them
-		if strings.HasSuffix(e.Name(), ".auto.tfvars") || strings.HasSuffix(e.Name(), ".auto.tfvars.json") {
-			names = append(names, e.Name())
-		}
-	}
+	names = tffiles.VarFiles(names)
 	for i, name := range append(names, m.Target.Root.VarFiles...) {
 		text, found, err := m.w.readSmall(filepath.Join(m.w.rel, filepath.FromSlash(name)))
 		if err != nil || !found && i >= len(names) {

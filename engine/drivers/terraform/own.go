@@ -3,12 +3,14 @@ package terraform
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -26,16 +28,16 @@ func (d *Driver) Own(checkout, projectDir string, root project.Root) ([]string, 
 	if isUnit(tree, path.Join(projectDir, root.Dir)) { // Terragrunt writes in its dependencies too
 		return all, nil
 	}
-	dirs, err := moduleDirs(tree, path.Join(projectDir, root.Dir), moduleCalls, jsonModuleCalls)
-	if err != nil {
-		return nil, fmt.Errorf("reading the modules of root %s: %w", root.Name, err)
+	start := path.Join(projectDir, root.Dir)
+	if !fs.ValidPath(start) {
+		return nil, fmt.Errorf("reading the modules of root %s: %s is outside the checkout", root.Name, start)
 	}
 	if slices.ContainsFunc(root.VarFiles, func(file string) bool { return namesParent(tree, path.Join(projectDir, root.Dir, file)) }) {
 		return all, nil
 	}
-	slices.Sort(dirs) // a directory comes before those in it
+	modules, _ := tffiles.Reachable(tree, start, tffiles.AnyPlanner)
 	var own []string
-	for _, dir := range dirs {
+	for _, dir := range slices.Sorted(maps.Keys(modules)) { // a directory comes before those in it
 		if dir == "." || !plainDir(tree, dir) || writesAbove(tree, dir) {
 			return all, nil
 		}

@@ -20,7 +20,8 @@ type scan struct {
 }
 
 // moduleCalls finds local module calls by text: a
-// commented-out one is found too. A bare ".." counts besides.
+// commented-out one is found too. A bare ".." counts besides. Source hash version 1 depends on
+// these exact matches; other code reads configuration with tffiles.
 var moduleCalls = scan{isConfig, regexp.MustCompile(`source\s*=\s*"(\.{1,2}(?:/[^"]*)?)"`)}
 
 func isConfig(name string) bool {

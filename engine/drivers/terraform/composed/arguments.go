@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // Given is what a member's variables are given, each source winning over those
@@ -144,11 +145,11 @@ func (c Config) fromFile(file File, arguments map[string]string) error {
 		}
 		return nil
 	}
-	parsed, diags := hclsyntax.ParseConfig(file.Text, file.Name, startOf)
+	body, diags := tffiles.Parse(file.Name, file.Text)
 	if diags.HasErrors() {
 		return fmt.Errorf("reading %s: %w", file.Name, diags)
 	}
-	attributes, diags := parsed.Body.JustAttributes()
+	attributes, diags := body.JustAttributes()
 	if diags.HasErrors() {
 		return fmt.Errorf("reading %s: %w", file.Name, diags)
 	}

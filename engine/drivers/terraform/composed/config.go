@@ -5,6 +5,7 @@
 package composed
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"path"
@@ -13,7 +14,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // Config is what a member's configuration says, as far as calling it needs that.
@@ -60,17 +62,13 @@ type Module struct {
 func ReadConfig(tree fs.FS, modules []Module, planner string) (Config, error) {
 	c := Config{Variables: map[string]Parsing{}, Outputs: map[string]bool{}}
 	for _, m := range modules {
-		names, err := configFiles(tree, m.Path, planner)
+		files, err := tffiles.Load(tree, m.Path, cmp.Or(planner, "terraform"))
 		if err != nil {
-			return Config{}, err
+			return Config{}, fmt.Errorf("reading configuration: %w", err)
 		}
 		r := reader{config: &c, root: m.Root, planner: planner, sources: map[string]string{}}
-		for _, name := range names {
-			src, err := fs.ReadFile(tree, path.Join(m.Path, name))
-			if err != nil {
-				return Config{}, fmt.Errorf("reading configuration: %w", err)
-			}
-			if err := r.file(name, src); err != nil {
+		for _, file := range files {
+			if err := r.file(file); err != nil {
 				return Config{}, err
 			}
 		}
@@ -79,46 +77,6 @@ func ReadConfig(tree fs.FS, modules []Module, planner string) (Config, error) {
 	slices.Sort(c.Problems)
 	c.Problems = slices.Compact(c.Problems)
 	return c, nil
-}
-
-// configFiles are the names of a directory's files of configuration, overrides
-// last as the tool reads them. Where there is a .tofu file, tofu does not read the
-// .tf file of the same name.
-func configFiles(tree fs.FS, dir, planner string) ([]string, error) {
-	entries, err := fs.ReadDir(tree, dir)
-	if err != nil {
-		return nil, fmt.Errorf("reading configuration: %w", err)
-	}
-	var names, overrides []string
-	for _, e := range entries {
-		name := e.Name()
-		base, ok := cutConfig(name, planner)
-		switch {
-		case !ok || e.IsDir() || strings.HasPrefix(name, "."):
-		case base == "override" || strings.HasSuffix(base, "_override"):
-			overrides = append(overrides, name)
-		default:
-			names = append(names, name)
-		}
-	}
-	all := slices.Concat(names, overrides)
-	return slices.DeleteFunc(all, func(name string) bool {
-		tofu := strings.Replace(name, ".tf", ".tofu", 1)
-		return (planner == "tofu" || planner == "choudoufu") && tofu != name && slices.Contains(all, tofu)
-	}), nil
-}
-
-func cutConfig(name, planner string) (base string, ok bool) {
-	endings := []string{".tf.json", ".tf"}
-	if planner == "tofu" || planner == "choudoufu" {
-		endings = append(endings, ".tofu.json", ".tofu")
-	}
-	for _, ending := range endings {
-		if base, ok := strings.CutSuffix(name, ending); ok {
-			return base, true
-		}
-	}
-	return "", false
 }
 
 // reader reads the files of one module.
@@ -132,34 +90,18 @@ type reader struct {
 	configs [][2]string
 }
 
-var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
-	{Type: "terraform"}, {Type: "import"},
-	{Type: "variable", LabelNames: []string{"name"}},
-	{Type: "output", LabelNames: []string{"name"}},
-	{Type: "provider", LabelNames: []string{"name"}},
-	{Type: "data", LabelNames: []string{"type", "name"}},
-	{Type: "resource", LabelNames: []string{"type", "name"}},
-}}
-
-func (r *reader) file(name string, src []byte) error {
-	var body hcl.Body
-	if strings.HasSuffix(name, ".json") {
-		file, diags := json.Parse(src, name)
-		if diags.HasErrors() {
-			return fmt.Errorf("reading configuration: %w", diags)
-		}
-		body = file.Body
-		r.problems(textProblems(name, src))
-	} else {
-		file, diags := hclsyntax.ParseConfig(src, name, hcl.InitialPos)
-		native, ok := file.Body.(*hclsyntax.Body)
-		if diags.HasErrors() || !ok {
-			return fmt.Errorf("reading configuration: %w", diags)
-		}
-		body = native
-		r.problems(syntaxProblems(name, native))
+func (r *reader) file(file tffiles.File) error {
+	body, diags := file.Body()
+	if diags.HasErrors() {
+		return fmt.Errorf("reading configuration: %w", diags)
 	}
-	content, _, diags := body.PartialContent(fileSchema)
+	name := path.Base(file.Path)
+	if native, ok := body.(*hclsyntax.Body); ok {
+		r.problems(syntaxProblems(name, native))
+	} else {
+		r.problems(textProblems(name, file.Text))
+	}
+	content, _, diags := body.PartialContent(tffiles.Schema())
 	if diags.HasErrors() {
 		return fmt.Errorf("reading configuration: %w", diags)
 	}
@@ -202,13 +144,7 @@ func declared(variables map[string]Parsing, name string) bool {
 }
 
 // attribute is an argument of a block, nil for none.
-func attribute(b *hcl.Block, name string) hcl.Expression {
-	content, _, _ := b.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: name}}})
-	if content == nil || content.Attributes[name] == nil {
-		return nil
-	}
-	return content.Attributes[name].Expr
-}
+func attribute(b *hcl.Block, name string) hcl.Expression { return tffiles.Argument(b.Body, name) }
 
 // isTrue takes what can't be read for true: too much is hidden then, not too little.
 func isTrue(e hcl.Expression) bool {

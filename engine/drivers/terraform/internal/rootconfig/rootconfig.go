@@ -5,15 +5,15 @@ package rootconfig
 import (
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/gohcl"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // Root describes a root module and its variable files.
@@ -48,39 +48,14 @@ func (r Root) HasEphemeral() bool {
 	return false
 }
 
-var (
-	configFile = regexp.MustCompile(`^[^.].*\.(tf|tofu)(\.json)?$`)
-	override   = regexp.MustCompile(`(^|_)override\.(tf|tofu)(\.json)?$`)
-	autoVars   = regexp.MustCompile(`(^terraform|\.auto)\.tfvars(\.json)?$`)
-)
-
 // Read reads the root in dir. planner is terraform or a fork of it; env holds KEY=VALUE pairs.
 func Read(tree fs.FS, dir, planner string, varFiles, env []string) Root {
 	r := reader{Root{Variables: map[string]Variable{}}, map[string][]string{}}
-	var files, overrides, auto []string
-	entries, _ := fs.ReadDir(tree, dir)
-	for _, e := range entries {
-		switch m := configFile.FindStringSubmatch(e.Name()); {
-		case autoVars.MatchString(e.Name()):
-			auto = append(auto, e.Name())
-		case m == nil || e.IsDir() || m[1] == "tofu" && planner == "terraform":
-		case override.MatchString(e.Name()):
-			overrides = append(overrides, e.Name())
-		default:
-			files = append(files, e.Name())
-		}
-	}
-	for _, name := range slices.Concat(files, overrides) {
-		body := parse(tree, path.Join(dir, name))
-		r.config(body)
-		for _, settings := range blocks(body, "terraform") {
-			for _, live := range blocks(settings.Body, "live") {
-				r.estate(live.Body)
-			}
-		}
-	}
+	module, _ := tffiles.Load(tree, dir, planner)
+	names, _ := tffiles.Names(tree, dir)
+	r.config(module)
 	r.estate(parse(tree, path.Join(dir, "estate.chdf.hcl")))
-	for _, file := range slices.Concat(auto, varFiles) {
+	for _, file := range slices.Concat(tffiles.VarFiles(names), varFiles) {
 		attributes, _ := parse(tree, path.Join(dir, file)).JustAttributes()
 		for name, a := range attributes {
 			if _, ok := r.Variables[name]; !ok {
@@ -104,30 +79,24 @@ type reader struct {
 
 func parse(tree fs.FS, name string) hcl.Body {
 	text, _ := fs.ReadFile(tree, name)
-	if strings.HasSuffix(name, ".json") {
-		file, _ := json.Parse(text, name)
-		return file.Body
-	}
-	file, _ := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
-	return file.Body
+	body, _ := tffiles.Parse(name, text)
+	return body
 }
 
-func blocks(body hcl.Body, kind string, labels ...string) hcl.Blocks {
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: kind, LabelNames: labels}}})
-	return content.Blocks
-}
-
-func (r *reader) config(body hcl.Body) {
-	r.Files++
-	for _, settings := range blocks(body, "terraform") {
-		for _, b := range blocks(settings.Body, "backend", "type") {
+func (r *reader) config(module tffiles.Module) {
+	r.Files = len(module)
+	for settings := range slices.Chunk(module.Blocks("terraform"), 1) {
+		for _, b := range tffiles.Nested(settings, "backend", "type") {
 			r.Backend = b.Labels[0]
 		}
-		if len(blocks(settings.Body, "cloud")) > 0 {
+		if len(tffiles.Nested(settings, "cloud")) > 0 {
 			r.Backend = "cloud"
 		}
+		for _, live := range tffiles.Nested(settings, "live") {
+			r.estate(live.Body)
+		}
 	}
-	for _, b := range blocks(body, "variable", "name") {
+	for _, b := range module.Blocks("variable") {
 		name := b.Labels[0]
 		v := r.Variables[name]
 		content, _, _ := b.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "sensitive"}, {Name: "ephemeral"}, {Name: "default"}}})
@@ -175,8 +144,7 @@ func leaves(e hcl.Expression) []string {
 }
 
 func (r *reader) estate(body hcl.Body) {
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "estate"}}})
-	if a := content.Attributes["estate"]; a != nil {
-		r.Estate = strings.Join(leaves(a.Expr), "")
+	if e := tffiles.Argument(body, "estate"); e != nil {
+		r.Estate = strings.Join(leaves(e), "")
 	}
 }
