@@ -108,7 +108,7 @@ func (c Config) fromValue(name string, v digest.Value) (string, error) {
 			return "", fmt.Errorf("the variable %s: %w", name, err)
 		}
 		return expression, nil
-	case v.Kind() != digest.Null && (kind == Untyped || kind == Primitive):
+	case v.Kind() != digest.Null && kind == Primitive:
 		return quote(v.String()), nil
 	}
 	return literal(v), nil
@@ -165,9 +165,9 @@ func (c Config) fromFile(file File, arguments map[string]string) error {
 	return nil
 }
 
-// fromReads adds the variables that get outputs of other members. One without a
-// type would get a text in a root of its own and something else here; what "any"
-// makes of a text can't be known.
+// fromReads adds the variables that get outputs of other members. Without a type, a set
+// or a map would be a tuple or an object in a root of its own; what "any" makes of a
+// text can't be known.
 func (c Config) fromReads(g Given, arguments map[string]string) error {
 	for _, read := range g.Reads {
 		name := read.Path[0]

@@ -189,7 +189,7 @@ func TestArgumentsAreWhatTheVariablesGetAlone(t *testing.T) {
 		want  map[string]string
 	}{
 		"of the step": {Given{Vars: vars}, map[string]string{
-			"text": `"$${x} %%{y} $$${z} \"q\" \\ é\u0001\n"`, "number": `"1.50"`, "list": `["$${1+1}", 12345678901234567890.5]`, "plain": `"[1]"`, "any": "null",
+			"text": `"$${x} %%{y} $$${z} \"q\" \\ é\u0001\n"`, "number": `"1.50"`, "list": `["$${1+1}", 12345678901234567890.5]`, "plain": `[1]`, "any": "null",
 		}},
 		"of the environment": {
 			Given{Env: []string{"TF_VAR_text=[1]", "TF_VAR_list=[1, 2]", "TF_VAR_any=1", "TF_VAR_other=x", "HOME=x"}},
