@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -70,6 +71,11 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	}
 	target.Made, target.Replace = m.made, p.in.Roots[m.name]
 	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
+	if errors.Is(err, terraform.ErrExcluded) && !target.Destroy && len(target.Replace) == 0 {
+		m.rejected, m.planned.Reads = false, nil
+		m.planned.Planned = engine.Planned{NoChanges: true, Warnings: []string{"An exclude block skips this unit, so it is neither planned nor applied."}}
+		return p.planComposition(m, "")
+	}
 	if err == nil {
 		err = checkReplaced(planned.Part, target.Replace)
 	}
@@ -148,6 +154,9 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 	if step.RootOf() == "" {
 		return target, nil
 	}
+	if values == nil {
+		target.Vars = in.fixedVars(step)
+	}
 	var declared bool
 	if target.Root, declared = in.Project.Roots[name]; !declared {
 		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
@@ -159,6 +168,18 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 		}
 	}
 	return target, in.scope.refuseRoot(name)
+}
+
+// fixedVars are the variables of a step that read no output. OpenTofu may need them to find the state.
+func (in PlanInput) fixedVars(step project.Step) map[string]digest.Value {
+	values, unresolved, _ := upstream{}.resolve(step, in.Env) // planning reports an invalid step
+	vars := stepVars(values)
+	for _, read := range unresolved {
+		if len(read.Path) > 1 && read.Path[0] == "vars" {
+			delete(vars, read.Path[1])
+		}
+	}
+	return vars
 }
 
 // stepVars picks the vars object out of a resolved step.

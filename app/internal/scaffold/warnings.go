@@ -40,6 +40,9 @@ func (s *scanner) warnAboutRoots() {
 		if r.Terragrunt && o.Unit.Problem != "" {
 			s.warn("terragrunt", "chant will refuse to plan these units: "+o.Unit.Problem+".", r.Name)
 		}
+		if r.Terragrunt && o.Unit.OnlyAlone {
+			s.warn("terragrunt", "These units have an exclude block that affects only run --all, so chant plans and applies them. Set no_run = true in the block to skip them.", r.Name)
+		}
 		providers[r.Env] = append(providers[r.Env], r.needsCredentials()...)
 	}
 	for _, env := range slices.Sorted(maps.Keys(providers)) {

@@ -31,6 +31,8 @@ type Unit struct {
 	Empty bool
 	// Plain says that Terragrunt only prepares a directory and an environment for its plan.
 	Plain bool
+	// OnlyAlone says that an exclude block may leave it out of run --all, but lets it run by itself.
+	OnlyAlone bool
 	// Problem is why the unit cannot be planned safely, or "".
 	Problem string
 }
@@ -61,7 +63,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 	c := u.load(path.Join(u.dir, unitName))
 	unit := &Unit{Dir: u.dir, Empty: true, Plain: true}
 	generated := &module{scan: s, dir: u.dir, config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
-	var source, inputs, state value
+	var source, inputs, state, exclude value
 	for _, m := range c.merged {
 		m.exposed()
 		inputs = append(inputs, m.setting("inputs")...)
@@ -81,6 +83,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 			unit.Generated = append(unit.Generated, path.Clean(t.text))
 		}
 		state = lastSet(state, m.setting("remote_state"))
+		exclude = lastSet(exclude, m.setting("exclude"))
 		if binary, _ := m.setting("terraform_binary").certain(); path.Base(binary) == "terraform" || path.Base(binary) == "tofu" {
 			unit.Binary = path.Base(binary)
 		}
@@ -94,6 +97,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 			}
 		}
 	}
+	unit.OnlyAlone = onlyAlone(exclude)
 	generated.config.sort()
 	modules := append([]*module{own, generated}, u.sources(unit, source)...)
 	for _, m := range modules {
@@ -117,6 +121,20 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 	unit.Dependencies = u.dependencies()
 	unit.Problem, root.Unit = u.problem, unit
 	return modules
+}
+
+func onlyAlone(exclude value) bool {
+	return mayBeTrue(field(exclude, "if")) && !mayBeTrue(field(exclude, "no_run")) && slices.ContainsFunc(field(exclude, "actions"), func(list *term) bool {
+		return list.kind != listTerm || slices.ContainsFunc(list.keys(), func(key string) bool {
+			action, certain := list.items[key].certain()
+			return !certain || slices.Contains([]string{"plan", "apply", "all", "all_except_output"}, action)
+		})
+	})
+}
+
+func mayBeTrue(v value) bool {
+	s, _ := v.certain()
+	return v != nil && s != "false"
 }
 
 func lastSet(earlier, later value) value {

@@ -107,3 +107,17 @@ EOT
 		t.Errorf("got %+v, %+v", root, root.Unit)
 	}
 }
+
+func TestExcludeThatOnlyRunAllObeys(t *testing.T) {
+	for block, want := range map[string]bool{
+		"if = true\nactions = [\"all\"]":                true,
+		"if = feature.off.value\nactions = [\"apply\"]": true,
+		"if = true\nactions = [\"all\"]\nno_run = true": false,
+		"if = true\nactions = [\"destroy\"]":            false,
+		"if = \"dev\" == \"prod\"\nactions = [\"all\"]": false,
+	} {
+		if got := (files{unitFileName: "exclude {\n" + block + "\n}"}).scan(t, Request{}).Unit.OnlyAlone; got != want {
+			t.Errorf("%q: got %t", block, got)
+		}
+	}
+}

@@ -22,6 +22,9 @@ import (
 // UnitsRunAlone is why a Terragrunt unit joins no group.
 const UnitsRunAlone = "it is a Terragrunt unit, which Terragrunt plans and applies by itself"
 
+// ErrExcluded is returned for a unit that Terragrunt refuses to run.
+var ErrExcluded = errors.New("its Terragrunt configuration excludes it; remove the exclude block to run it")
+
 // A unit takes two runs of Terragrunt. The first downloads the source, generates files and is
 // stopped when it calls init. Its working directory is then an ordinary root, which the driver
 // initialises and checks. The second run plans or applies there, with the unit's hooks.
@@ -79,7 +82,7 @@ func (w *workdir) enterUnit(ctx context.Context, saved bool) error {
 	args, err := w.recorded("call")
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && res.ExitCode == 0:
-		return engine.Tell(fmt.Errorf("%s:%d: Terragrunt does not run root %s; remove the exclude block that skips it, or its component", root.File, root.Line, root.Name))
+		return engine.Tell(fmt.Errorf("%s:%d: root %s: %w", root.File, root.Line, root.Name, ErrExcluded))
 	case errors.Is(err, fs.ErrNotExist):
 		return w.failure(c, res)
 	case err == nil:
@@ -198,8 +201,9 @@ func (w *workdir) recorded(name string) ([]string, error) {
 
 var (
 	// sameInit matches the options that do not change the result of init in a new directory.
-	sameInit    = regexp.MustCompile(`^--?(no-color|input|lock|lock-timeout|reconfigure|compact-warnings)(=|$)`)
-	roleSecrets = []string{"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}
+	sameInit     = regexp.MustCompile(`^--?(no-color|input|lock|lock-timeout|reconfigure|compact-warnings)(=|$)`)
+	variableFlag = regexp.MustCompile(`^--?var(-file)?(=|$)`)
+	roleSecrets  = []string{"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}
 )
 
 // adopt takes over the directory, backend settings and environment of Terragrunt's init.
@@ -213,6 +217,8 @@ func (w *workdir) adopt(dir string, args []string) error {
 		switch {
 		case strings.HasPrefix(strings.TrimLeft(arg, "-"), "backend-config"), strings.TrimLeft(args[i], "-") == "backend-config":
 			w.unit.backendArgs = append(w.unit.backendArgs, arg)
+		case w.rereadsVariables() && (variableFlag.MatchString(arg) || variableFlag.MatchString(args[i]) && !strings.Contains(args[i], "=")):
+			w.earlyVars = append(w.earlyVars, arg)
 		case !sameInit.MatchString(arg):
 			option, _, _ := strings.Cut(arg, "=")
 			w.warnings = append(w.warnings, warning{text: fmt.Sprintf("chant runs init without %s, which the Terragrunt configuration adds.", option)})

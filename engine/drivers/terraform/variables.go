@@ -3,6 +3,7 @@ package terraform
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
@@ -33,6 +34,20 @@ func (w *workdir) variables() ([]string, error) {
 		return flags, nil
 	}
 	return append(flags, "-var-file="+filepath.Join(w.scratch, stepVariables)), replaceFile(w.private, stepVariables, []byte(w.stepVars))
+}
+
+// withEarlyVariables adds the variables to a command that does not plan. OpenTofu evaluates them
+// in the backend, in module sources and in its encryption settings.
+func (w *workdir) withEarlyVariables(args []string) []string {
+	words := 1
+	switch args[0] {
+	case "state", "workspace":
+		words = 2
+	case "init", "show", "output", "validate", "console", "untaint", "force-unlock":
+	default:
+		return args
+	}
+	return slices.Concat(args[:words], w.earlyVars, args[words:])
 }
 
 // variablesAgain are the flags that an apply needs besides the saved plan, which does not

@@ -42,6 +42,7 @@ type workdir struct {
 	committed    providers.Lock // the repository's lock file
 	lockText     []byte         // the working copy of the lock file
 	stepVars     string         // text of the step's variable file
+	earlyVars    []string       // flags for OpenTofu's other commands
 	warnings     []warning
 	handover     handover // from the plan, when applying
 	unit         *unit    // nil unless the root is a Terragrunt unit
@@ -156,6 +157,10 @@ func (w *workdir) readConfig() error {
 			w.addSecrets(scalarsIn(value))
 		}
 	}
+	if w.rereadsVariables() && w.config.Early {
+		flags, _ := w.variables() // the plan reports a wrong one
+		w.earlyVars = append(w.earlyVars, flags...)
+	}
 	return nil
 }
 
@@ -221,7 +226,7 @@ type call struct {
 
 // command builds the walled command of a call.
 func (w *workdir) command(c call) (exec.Cmd, error) {
-	cmd := exec.Cmd{Args: append([]string{w.d.binary}, c.args...), Dir: w.dir, Env: slices.Clone(w.env)}
+	cmd := exec.Cmd{Args: append([]string{w.d.binary}, w.withEarlyVariables(c.args)...), Dir: w.dir, Env: slices.Clone(w.env)}
 	rel := w.rel
 	if w.needsTerragrunt(c) {
 		if err := w.throughTerragrunt(&cmd); err != nil {

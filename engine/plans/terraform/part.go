@@ -113,6 +113,8 @@ func actionOf(actions digest.Value) (action changeset.Action, createFirst bool, 
 		return changeset.Replace, true, nil
 	case isList && actions.Len() == 2 && first == "delete" && second == "create":
 		return changeset.Replace, false, nil
+	case isList && actions.Len() == 1 && first == "open": // OpenTofu lists ephemeral resources in every plan
+		return changeset.NoOp, false, nil
 	case isList && actions.Len() == 1:
 		switch a := changeset.Action(first); a {
 		case changeset.Create, changeset.Update, changeset.Delete, changeset.Read, changeset.NoOp, changeset.Forget:

@@ -22,6 +22,8 @@ type Root struct {
 	Backend   string // empty for none
 	Estate    string // of a live choudoufu root
 	Variables map[string]Variable
+	// Early says that OpenTofu may need variables to load the configuration.
+	Early bool
 	// Undeclared are the assignments in variable files that match no variable.
 	Undeclared []Assignment
 	// Secrets are the strings and numbers that defaults, variable files and the
@@ -85,6 +87,7 @@ func parse(tree fs.FS, name string) hcl.Body {
 
 func (r *reader) config(module tffiles.Module) {
 	r.Files = len(module)
+	r.Early = len(module.Blocks("module")) > 0 || slices.ContainsFunc(slices.Concat(module.Blocks("terraform"), module.Blocks("provider")), hasReference)
 	for settings := range slices.Chunk(module.Blocks("terraform"), 1) {
 		for _, b := range tffiles.Nested(settings, "backend", "type") {
 			r.Backend = b.Labels[0]
@@ -112,6 +115,20 @@ func (r *reader) config(module tffiles.Module) {
 		}
 		r.Variables[name] = v
 	}
+}
+
+// hasReference assumes that a block in JSON has one.
+func hasReference(b *hcl.Block) (found bool) {
+	native, ok := b.Body.(*hclsyntax.Body)
+	if !ok {
+		return true
+	}
+	_ = hclsyntax.VisitAll(native, func(n hclsyntax.Node) hcl.Diagnostics {
+		_, is := n.(*hclsyntax.ScopeTraversalExpr)
+		found = found || is
+		return nil
+	})
+	return found
 }
 
 func fromEnv(env []string, name string) []string {
