@@ -39,6 +39,7 @@ type Node struct {
 	Bool   bool
 	Items  []*Node // of an array
 	Fields []Field // of an object, in the order written
+	Blank  bool    // of a null: nothing was written, as YAML allows
 }
 
 // Field is one member of an object.

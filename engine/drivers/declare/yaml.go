@@ -153,7 +153,7 @@ func (c *converter) scalar(n *project.Node, y *yaml.Node) error {
 	case "!!str", "!!timestamp": // a bare date is the text it is
 		n.Kind = project.String
 	case "!!null":
-		n.Kind, n.Text = project.Null, ""
+		n.Kind, n.Text, n.Blank = project.Null, "", y.Value == ""
 	case "!!bool":
 		n.Kind, n.Text = project.Bool, ""
 		n.Bool = strings.EqualFold(y.Value, "true")
