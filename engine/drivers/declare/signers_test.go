@@ -41,6 +41,15 @@ func TestSignersFile(t *testing.T) {
 	wantProblem(t, err, project.SignersFile+":2", "github:alice ssh-ed25519")
 }
 
+func TestSignersWithBareCR(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]int{"# keys\ra KEY\rb KEY\r": 2, "a KEY\n# old\rb KEY\n": 1, "# keys\rnote": 0} {
+		if got, err := parseSigners(strings.ReplaceAll(text, "KEY", publicKey), "keys"); err != nil || len(got) != want {
+			t.Errorf("%q: %v, %v", text, got, err)
+		}
+	}
+}
+
 func TestTrustFile(t *testing.T) {
 	t.Parallel()
 	d, err := withSigners("", `{"schema":1,"signers":"keys","roles":{"service":["Moved"],"dba":["other"]}}`)
