@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"sort"
 	"time"
@@ -20,6 +21,7 @@ type credentials struct {
 	config *config.Config
 	// listedAs gives a repository the name that the configuration has for it.
 	listedAs func(engine.Repo) (engine.Repo, bool)
+	log      *slog.Logger // may be nil
 }
 
 // mintTimeout bounds a command that makes credentials.
@@ -28,6 +30,9 @@ const mintTimeout = time.Minute
 // For implements stage.Credentials.
 func (c credentials) For(ctx context.Context, repo engine.Repo, env string, kind stage.CredentialKind) ([]string, error) {
 	listed, _ := c.listedAs(repo)
+	if written := c.config.MiscasedEnv(listed, env); written != "" && c.log != nil {
+		c.log.WarnContext(ctx, "the environment gets no credentials because their entry differs in case; correct credentials[].env", "repo", listed.FullName(), "env", env, "entry", written)
+	}
 	sets := c.config.CredentialsOf(listed, env)
 	set := sets.Plan
 	if kind == stage.ForApply {

@@ -158,8 +158,11 @@ func (h *Host) ownCredentials(flag, file string) (jobCredentials, error) {
 	}
 	var pairs jobCredentials
 	for _, v := range vars {
-		if v.Value == "" || !handedOn(v.Name) {
+		if !handedOn(v.Name) {
 			return nil, fmt.Errorf("%s: %s:%d: want NAME=VALUE, with a name that is not reserved by chant, the forge or the runner", flag, file, v.Line)
+		}
+		if v.Value == "" { // the name is not shown: it may be the end of a base64 secret
+			return nil, fmt.Errorf("%s: %s:%d: the value is empty; give one, or remove the line", flag, file, v.Line)
 		}
 		pairs = append(pairs, v.Name+"="+v.Value)
 	}

@@ -67,7 +67,7 @@ func TestCredentialsOfAnEnvironmentAreWhatItsFileSays(t *testing.T) {
 	}{
 		"pairs":             {text: "# of pull requests\nAWS_REGION=eu\r\n\nTF_VAR_a=b=c d\n", want: jobCredentials{"AWS_REGION=eu", "TF_VAR_a=b=c d"}},
 		"nothing":           {text: "# none\n"},
-		"no value":          {text: "AWS_REGION=\n", err: ":1: want NAME=VALUE"},
+		"no value":          {text: "AWS_REGION=\n", err: ":1: the value is empty"},
 		"no pair":           {text: "A=b\nhunter2\n", err: ":2: want NAME=VALUE"},
 		"the forge's token": {text: "GITHUB_TOKEN=t\n", err: ":1: want NAME=VALUE"},
 		"chant's own":       {text: "CHANT_FORGE_TOKEN=t\n", err: ":1: want NAME=VALUE"},

@@ -181,6 +181,20 @@ func (c *Config) CredentialsOf(r engine.Repo, env string) Credentials {
 	return Credentials{Repository: r.FullName(), Env: env}
 }
 
+// MiscasedEnv returns the env of a credentials entry that was probably meant for an environment
+// which has none, or "". Such an entry is not used: Prod and prod may be two environments.
+func (c *Config) MiscasedEnv(r engine.Repo, env string) (written string) {
+	for _, set := range c.Credentials {
+		if strings.EqualFold(set.Env, env) && foldRepo(c.qualified(set.Repository)) == foldRepo(r.Instance.Host+"/"+r.FullName()) {
+			if set.Env == env {
+				return ""
+			}
+			written = set.Env
+		}
+	}
+	return written
+}
+
 // qualified is host/owner/name, "" for a name that stands for nothing.
 func (c *Config) qualified(name string) string {
 	repo, err := c.Named(name)

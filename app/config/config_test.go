@@ -69,6 +69,7 @@ func TestAMistakeIsNamed(t *testing.T) {
 		"an unknown key inside":                           {text: minimal + "github:\n  appID: 1\n", want: `line 5: unknown key "appID"; known here: appId, `},
 		"a key given twice":                               {text: minimal + "workers: 1\nworkers: 2\n", want: `"workers" already defined`},
 		"a text for a number":                             {text: minimal + "workers: many\n", want: "line 4: workers: want a whole number"},
+		"a bad environment":                               {text: minimal + "credentials: [{repository: acme/infra, env: my prod}]\n", want: `"my prod" is not an environment's name`},
 		"two documents":                                   {text: minimal + "---\nworkers: 1\n", want: "more than one document"},
 		"a list for a text":                               {text: minimal + "github: {appId: 1, webUrl: [a]}\n", want: "line 4: github.webUrl: want one text"},
 		"a text for a list":                               {text: minimal + "writablePaths: /srv\n", want: "line 4: writablePaths: want a list"},
@@ -317,6 +318,11 @@ func TestCredentialsAreOfOneRepositoryAndEnvironment(t *testing.T) {
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 1, Owner: "acme", Name: "infra"}
 	if got := c.CredentialsOf(repo, "prod"); got.Plan.File != "/plan" || got.Apply.File != "/apply" {
 		t.Errorf("prod: %+v", got)
+	}
+	for env, want := range map[string]string{"Prod": "prod", "prod": "", "staging": ""} {
+		if got := c.MiscasedEnv(repo, env); got != want {
+			t.Errorf("%s is miscased as %q, want %q", env, got, want)
+		}
 	}
 	for _, got := range []config.Credentials{c.CredentialsOf(repo, "staging"), c.CredentialsOf(engine.Repo{Owner: "acme", Name: "infra"}, "prod")} {
 		if got.Plan.File != "" || got.Apply.File != "" {

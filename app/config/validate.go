@@ -122,7 +122,7 @@ func (c *Config) credentials(v *validator) {
 		key := fmt.Sprintf("credentials[%d]", i)
 		folded := foldRepo(c.qualified(set.Repository))
 		v.check(c.allowed[folded], key+".repository", "%q is not among repositories", set.Repository)
-		v.check(envPattern.MatchString(set.Env), key+".env", "name the environment")
+		v.check(envPattern.MatchString(set.Env), key+".env", "%q is not an environment's name; copy it from x-bot.envs or defaultEnv: at most 63 letters, digits, dots, dashes and underscores, starting with a letter or digit", set.Env)
 		v.check(!seen[folded+"\n"+set.Env], key, "%s has two entries for %s", set.Repository, set.Env)
 		seen[folded+"\n"+set.Env] = true
 		set.Plan.validate(v, key+".plan")
