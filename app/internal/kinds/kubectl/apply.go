@@ -65,7 +65,9 @@ func outcome(ctx context.Context, err error) engine.Outcome {
 // so it is safe to interrupt at any point.
 func (c *client) execute(ctx context.Context, p *plan, all []change) error {
 	var namespaces, crds, access, rest, deletes []object
+	rewrites := map[string]object{}
 	for _, ch := range all {
+		rewrites[ch.object.address()] = ch.rewrite
 		switch o, typ := ch.object, ch.object.typ(); {
 		case ch.action == changeset.Delete:
 			deletes = append(deletes, o)
@@ -79,7 +81,7 @@ func (c *client) execute(ctx context.Context, p *plan, all []change) error {
 			rest = append(rest, o)
 		}
 	}
-	if err := c.report(c.apply(ctx, p.step, slices.Concat(namespaces, crds, access))); err != nil {
+	if err := c.applyInOrder(ctx, p.step, slices.Concat(namespaces, crds, access), rewrites); err != nil {
 		return err
 	}
 	if len(crds) > 0 {
@@ -91,10 +93,27 @@ func (c *client) execute(ctx context.Context, p *plan, all []change) error {
 			return err
 		}
 	}
-	if err := c.report(c.apply(ctx, p.step, rest)); err != nil || len(deletes) == 0 {
+	if err := c.applyInOrder(ctx, p.step, rest, rewrites); err != nil || len(deletes) == 0 {
 		return err
 	}
 	return c.report(c.run(ctx, deletes, "delete", "--filename=-", "--ignore-not-found", "--wait=false"))
+}
+
+func (c *client) applyInOrder(ctx context.Context, s step, objects []object, rewrites map[string]object) error {
+	s.TakeOver = nil // the rewrites are the only takeovers that the plan listed
+	next := 0
+	for i, o := range objects {
+		if whole := rewrites[o.address()]; !whole.IsAbsent() {
+			if err := c.report(c.apply(ctx, s, objects[next:i])); err != nil {
+				return err
+			}
+			if err := c.rewrite(ctx, whole); err != nil {
+				return err
+			}
+			next = i + 1
+		}
+	}
+	return c.report(c.apply(ctx, s, objects[next:]))
 }
 
 // report logs what kubectl did, even if it then failed.

@@ -19,6 +19,7 @@ type change struct {
 	action     changeset.Action
 	attributes []changeset.Attribute
 	secrets    []string // whose names are not in their paths
+	rewrite    object   // absent if server-side apply makes the change
 }
 
 func unchanged(all []change) bool {

@@ -142,10 +142,10 @@ func (c *client) decode(res exec.Result, err error) (map[string]object, error) {
 
 var (
 	conflict    = regexp.MustCompile(`conflicts? with "([^"]*)"`)
-	errConflict = errors.New("another field manager owns fields that the manifest sets")
+	errConflict = errors.New("another field manager owns fields that the manifest changes")
 )
 
-// apply runs a server-side apply. It takes fields over only from chant's other stacks.
+// apply runs a server-side apply. It takes fields over only from chant's other stacks and s.TakeOver.
 func (c *client) apply(ctx context.Context, s step, objects []object, flags ...string) (exec.Result, error) {
 	if len(objects) == 0 {
 		return exec.Result{}, nil
@@ -156,14 +156,18 @@ func (c *client) apply(ctx context.Context, s step, objects []object, flags ...s
 	if err == nil || len(conflicts) == 0 {
 		return res, err
 	}
+	var foreign []string
 	for _, match := range conflicts {
-		if owner := match[1]; owner != "chant" && !strings.HasPrefix(owner, "chant:") {
-			return res, userError("%w; remove them from the manifest, or take them over with kubectl apply --server-side --force-conflicts --field-manager=%s\n%w",
-				errConflict, s.manager(), err)
+		switch owner := match[1]; {
+		case s.takesOver(owner):
+		case owner == "chant" || strings.HasPrefix(owner, "chant:"):
+			c.warn("This step takes objects over from " + owner + ". Remove them from that stack's manifest.")
+		case !slices.Contains(foreign, strconv.Quote(owner)):
+			foreign = append(foreign, strconv.Quote(owner))
 		}
 	}
-	for _, match := range conflicts {
-		c.warn("This step takes objects over from " + match[1] + ". Remove them from that stack's manifest.")
+	if len(foreign) > 0 {
+		return res, userError("%w; remove them from the manifest, or add %s to the step's \"takeOver\"\n%w", errConflict, strings.Join(foreign, ", "), err)
 	}
 	return c.run(ctx, objects, append(args, "--force-conflicts")...)
 }

@@ -40,6 +40,7 @@ func TestCluster(t *testing.T) {
 	for name, test := range map[string]func(cluster, *testing.T){
 		"conformance": cluster.conformance, "application": cluster.application, "prune": cluster.prune,
 		"ownership": cluster.ownership, "limited rights": cluster.limitedRights, "errors": cluster.errors,
+		"takeover": cluster.takeover, "recreate": cluster.recreate,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -172,11 +173,10 @@ func (c cluster) ownership(t *testing.T) {
 	manifest := filepath.Join(first.ProjectDir, "a.yaml")
 	c.Kubectl(t, "apply", "-f", manifest)
 	_, err := c.Plan(t.Context(), first, nil)
-	wantError(t, err, "kubectl apply --server-side --field-manager=chant:first")
-	c.Kubectl(t, "apply", "--server-side", "--field-manager=chant:first", "-f", manifest)
+	wantError(t, err, `add "kubectl-client-side-apply" to`)
 	const label = `metadata.labels["` + stackLabel + `"]`
-	c.apply(t, c.plan(t, c.target(t, "first", texts{"a.yaml": configMap("owned", "two")}),
-		`~ ConfigMap/default/owned: data.a, metadata.labels["`+managedByLabel+`"], `+label))
+	c.apply(t, c.plan(t, takingOver(c.target(t, "first", texts{"a.yaml": configMap("owned", "two")}), "kubectl-client-side-apply"),
+		`~ ConfigMap/default/owned: data.a, metadata.labels["`+managedByLabel+`"], `+label+", @takeOver[kubectl-client-side-apply]"))
 
 	p := c.plan(t, c.target(t, "second", files), "~ ConfigMap/default/owned: data.a, "+label)
 	wantWarning(t, p, "over from chant:first")

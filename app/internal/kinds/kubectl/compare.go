@@ -3,6 +3,7 @@ package kubectl
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -34,12 +35,10 @@ func (c *client) compare(ctx context.Context, p *plan) ([]change, error) {
 	var all []change
 	// A controller's write between the read and the dry run would look like a planned change.
 	for tries, raced := 0, true; raced && tries < 3; tries++ {
-		if all, raced, err = c.dryRun(ctx, p, types, declared); err != nil {
-			return nil, err
-		}
+		all, raced, err = c.dryRun(ctx, p, types, declared)
 	}
-	if p.Delete == "never" {
-		return all, nil
+	if err != nil || p.Delete == "never" {
+		return all, err
 	}
 	deletes, err := c.prunable(ctx, p, types, declared)
 	return append(all, deletes...), err
@@ -58,16 +57,17 @@ func (c *client) dryRun(ctx context.Context, p *plan, types map[string]resource,
 		switch now := live[o.address()]; {
 		case now.meta("deletionTimestamp") != "":
 			return nil, false, userError("%s is being deleted; plan again when it is gone", o.address())
-		case now.appliedClientSide():
-			return nil, false, userError("%s is managed by client-side apply, so a dry run cannot show every change; "+
-				"migrate it once by applying the deployed manifest with kubectl apply --server-side --field-manager=%s", o.address(), p.manager())
+		case p.clientSideManager(now) != "":
+			return nil, false, userError(`%s is managed by client-side apply; add %q to the step's "takeOver"`, o.address(), p.clientSideManager(now))
+		case p.dropsRollingUpdate(o, now):
+			testable = append(testable, p.labelled(o, now).withStrategy(digest.ObjectOf(fields{"type": digest.StringOf("RollingUpdate")})))
 		case now.IsAbsent() && missing >= 0:
 			c.warn("New objects that need " + needs[missing] + " are not validated, because it does not exist yet.")
 		default:
-			testable = append(testable, o)
+			testable = append(testable, p.labelled(o, now))
 		}
 	}
-	results, err := c.decode(c.apply(ctx, p.step, testable, "--dry-run=server", "--output=json"))
+	results, err := c.decode(c.apply(ctx, p.step, testable, "--dry-run=server", "--output=json", "--show-managed-fields"))
 	if err != nil {
 		return nil, false, err
 	}
@@ -76,7 +76,10 @@ func (c *client) dryRun(ctx context.Context, p *plan, types map[string]resource,
 		if !before.IsAbsent() && after.IsAbsent() {
 			return nil, false, fmt.Errorf("kubectl's dry run did not return %s", o.address())
 		}
-		ch := newChange(o, before, after)
+		ch, err := c.planChange(ctx, p.step, p.labelled(o, before), before, after)
+		if err != nil {
+			return nil, errors.Is(err, errRaced), err
+		}
 		raced = raced || ch.action != changeset.NoOp && before.meta("resourceVersion") != after.meta("resourceVersion")
 		all = append(all, ch)
 	}

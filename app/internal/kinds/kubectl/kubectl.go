@@ -67,6 +67,8 @@ type step struct {
 	Stack    string `json:"stack"`
 	Context  string `json:"context"`
 	Delete   string `json:"delete"`
+	// TakeOver names the field managers whose fields become the step's.
+	TakeOver []string `json:"takeOver,omitempty"`
 }
 
 func (s step) manager() string { return "chant:" + s.Stack }
@@ -77,8 +79,12 @@ func parseStep(input map[string]digest.Value) (step, error) {
 	for _, name := range slices.Sorted(maps.Keys(input)) {
 		switch field, value := fields[name], input[name]; {
 		case name == "kind" || name == "noRollback":
+		case name == "takeOver":
+			if s.TakeOver = scalars(value); !value.IsAbsent() && (value.Kind() != digest.Array || len(s.TakeOver) != value.Len()) {
+				return s, userError(`the field "takeOver" of kubectl-apply must be a list of field managers, such as [helm]`)
+			}
 		case field == nil:
-			return s, userError("kubectl-apply has no field %q; use manifest, stack, context or delete", name)
+			return s, userError("kubectl-apply has no field %q; use manifest, stack, context, delete or takeOver", name)
 		case text(value) != "":
 			*field = text(value)
 		case !value.IsAbsent():

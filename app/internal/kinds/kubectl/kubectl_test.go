@@ -56,6 +56,7 @@ func TestManifestForms(t *testing.T) {
 		"utf-16":     "\xff\xfe" + strings.Join(strings.Split(plain, ""), "\x00") + "\x00",
 		"empty":      "# a\n---\n---\n# b\n--- # c\n" + plain + "...\n---\n",
 		"merge":      strings.Replace(plain, "name: a", "<<: {name: a}", 1),
+		"repeated":   strings.Replace(plain, "name: a", "name: b\n  name: a", 1),
 		"exported":   strings.Replace(plain, "name: a", "name: a\n  uid: x\n  resourceVersion: '1'\nstatus: {}", 1),
 		"list":       "kind: List\nitems:\n- " + json,
 		"typed list": "apiVersion: v1\nkind: XList\nitems:\n- {" + body,
@@ -139,6 +140,7 @@ func TestRefusedBeforeKubectlStarts(t *testing.T) {
 		{kubeconfig: "state/config", want: "chant's own files"},
 		{kubeconfig: "serverless", field: "context", value: "other", want: `no context "other"`},
 		{field: "delete", value: "always", want: "owned-only"},
+		{field: "takeOver", value: "helm", want: "list of field managers"},
 		{field: "stack", value: "a,b", want: "label value"},
 		{config: "k8s: {profiles: {prod: {context: a}}}", want: "k8s.profiles"},
 		{config: "ownership: {stack: a}", want: "ownership.stack"},
@@ -198,4 +200,15 @@ E0102 09:54:32.2 12 run.go:72] "command failed" err="unknown field \"resourcez\"
 	if got != "unknown field \"resourcez\"\n" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestHelmHooks(t *testing.T) {
+	t.Parallel()
+	const job = "{apiVersion: batch/v1, kind: Job, metadata: {name: a, annotations: {helm.sh/hook: '%s'}}}"
+	for _, hook := range []string{"pre-delete", "post-rollback,post-delete", "test", "test-success"} {
+		_, err := render(t, fmt.Sprintf(job, hook))
+		wantError(t, err, "a.yaml:1: Job.batch/a is a Helm "+hook+" hook")
+	}
+	_, err := render(t, fmt.Sprintf(job, "pre-upgrade,pre-rollback"))
+	check(t, err)
 }

@@ -66,14 +66,6 @@ func (o object) appliedBy(manager string) bool {
 	})
 }
 
-// appliedClientSide reports whether kubectl would migrate the object to server-side apply.
-// That removes fields, which a dry run does not show.
-func (o object) appliedClientSide() bool {
-	return slices.ContainsFunc(items(o.Get("metadata").Get("managedFields")), func(m digest.Value) bool {
-		return text(m, "operation") == "Update" && !m.Get("fieldsV1").Get("f:metadata").Get("f:annotations").Get("f:"+lastApplied).IsAbsent()
-	})
-}
-
 // secrets returns a Secret's values, encoded and decoded.
 func (o object) secrets() []string {
 	if text(o.Value, "kind") != "Secret" {
@@ -101,7 +93,7 @@ func newObject(doc document, stack string) (object, error) {
 	case !namespace.IsNull() && namespace.Kind() != digest.String:
 		return object{}, userError("%s: metadata.namespace must be a string; put it in quotes", doc.position)
 	}
-	labels = with(labels, fields{managedByLabel: digest.StringOf("chant"), stackLabel: digest.StringOf(stack)})
+	labels = with(labels, fields{stackLabel: digest.StringOf(stack)})
 	o := object{doc.Value}.normalized().withMeta(fields{"labels": labels})
 	plain := o.Get("stringData")
 	if o.typ() != "Secret" || plain.IsNull() {

@@ -124,6 +124,12 @@ func (c *client) render(ctx context.Context, src *source, stack string) ([]objec
 			if err != nil {
 				return nil, err
 			}
+			switch hook := strings.ToLower(text(o.Value, "metadata", "annotations", "helm.sh/hook")); {
+			case strings.Contains(hook, "-install") || strings.Contains(hook, "-upgrade"):
+				c.warn(o.address() + " is a Helm hook (" + hook + "). It is applied as an ordinary object, and nothing waits for it.")
+			case hook != "":
+				return nil, userError("%s: %s is a Helm %s hook, and would run now; remove it, or render with helm template --no-hooks", doc.position, o.address(), hook)
+			}
 			objects = append(objects, o)
 		}
 	}

@@ -15,12 +15,12 @@ var commonTypes = []string{
 	"ConfigMap", "Secret", "Service", "ServiceAccount", "PersistentVolumeClaim", "Pod",
 	"Deployment.apps", "StatefulSet.apps", "DaemonSet.apps", "Job.batch", "CronJob.batch",
 	"Ingress.networking.k8s.io", "NetworkPolicy.networking.k8s.io", "HorizontalPodAutoscaler.autoscaling",
-	"PodDisruptionBudget.policy", "Role" + rbacGroup, "RoleBinding" + rbacGroup,
+	"PodDisruptionBudget.policy", "Role" + rbacGroup, "RoleBinding" + rbacGroup, "ClusterRole" + rbacGroup, "ClusterRoleBinding" + rbacGroup,
 }
 
 // prunable returns deletes for the objects that the stack applied and no longer declares.
 func (c *client) prunable(ctx context.Context, p *plan, types map[string]resource, declared map[string]bool) ([]change, error) {
-	searched, namespaces := slices.Clone(commonTypes), map[string]bool{}
+	searched, namespaces := slices.Clone(commonTypes), map[string]bool{"": true}
 	for _, o := range p.Objects {
 		searched, namespaces[o.meta("namespace")] = append(searched, o.typ()), true
 		if o.typ() == "Namespace" {
@@ -62,7 +62,7 @@ func (c *client) listLabelled(ctx context.Context, p *plan, namespace string, re
 			return nil, nil
 		}
 		res, err := c.run(ctx, nil, "get", strings.Join(resources, ","), "--namespace="+namespace,
-			"--selector="+managedByLabel+"=chant,"+stackLabel+"="+p.Stack, "--output=json", "--show-managed-fields")
+			"--selector="+stackLabel+"="+p.Stack, "--output=json", "--show-managed-fields")
 		var denied []string
 		for _, match := range forbidden.FindAllStringSubmatch(string(res.Stderr), -1) {
 			if r := strings.TrimSuffix(match[1]+"."+match[2], "."); slices.Contains(resources, r) {

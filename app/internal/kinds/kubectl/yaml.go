@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -89,6 +90,9 @@ func retag(n *yaml.Node) error {
 		case isKey && len(child.Content) > 0:
 			return fmt.Errorf("line %d: a key must be a string; if this is a template, render it first", child.Line)
 		case child.Kind != yaml.ScalarNode:
+			if n.Kind != yaml.DocumentNode && child.Kind == yaml.MappingNode {
+				dropOverridden(child)
+			}
 			if err := retag(child); err != nil {
 				return err
 			}
@@ -99,6 +103,19 @@ func retag(n *yaml.Node) error {
 		}
 	}
 	return nil
+}
+
+// dropOverridden lets the last of a repeated key win, as in kubectl. Charts often repeat a label.
+// A repeated block remains an error, because it usually means a missing "---" or "-".
+func dropOverridden(mapping *yaml.Node) {
+	seen := map[string]bool{}
+	for i := len(mapping.Content) - 2; i >= 0; i -= 2 {
+		key := mapping.Content[i].Value
+		if seen[key] && mapping.Content[i+1].Kind == yaml.ScalarNode {
+			mapping.Content = slices.Delete(mapping.Content, i, i+2)
+		}
+		seen[key] = true
+	}
 }
 
 type fields = map[string]digest.Value
