@@ -41,6 +41,8 @@ type step struct {
 	Bucket    string `json:"bucket"`
 	OnReplace string `json:"onReplace"`
 	Inputs    fields `json:"inputs"`
+	// SecretInputs maps parameters to the names of credential variables.
+	SecretInputs fields `json:"secretInputs,omitempty"`
 }
 
 func parseStep(input fields) (step, error) {
@@ -53,6 +55,10 @@ func parseStep(input fields) (step, error) {
 			if v.Kind() != digest.Object {
 				return s, userError(`"inputs" must map parameter names to values`)
 			}
+		case "secretInputs":
+			if err := s.parseSecretInputs(v); err != nil {
+				return s, err
+			}
 		case "imageRef":
 			s.Inputs["ImageRef"] = v
 		case "previewChangeset", "stageGsi":
@@ -63,7 +69,7 @@ func parseStep(input fields) (step, error) {
 			return s, userError(`a step cannot set "endpoint"; ask the operator to set AWS_ENDPOINT_URL in the credentials`)
 		default:
 			if texts[name] == nil {
-				return s, userError("cfn-deploy has no field %q; use template, stack, inputs, imageRef, region, templateBucket or onReplace", name)
+				return s, userError("cfn-deploy has no field %q; use template, stack, inputs, secretInputs, imageRef, region, templateBucket or onReplace", name)
 			}
 			if *texts[name] = text(v); text(v) == "" {
 				return s, userError("the field %q of cfn-deploy must be a non-empty string", name)
@@ -130,7 +136,13 @@ func links(repo fs.FS, projectDir, member string, input fields) kinds.Links {
 		delete(e.refs, refStackName)
 	}
 	l := kinds.Links{Scope: s.Region, Exports: map[string]string{}, Imports: e.imports(), Sensitive: t.sensitiveOutputs()}
+	for _, arg := range argsOf(e.used(), fnStackOutput) {
+		if name := outputLink(arg); name != "" && !slices.Contains(l.Imports, name) {
+			l.Imports = append(l.Imports, name)
+		}
+	}
 	for output, v := range e.section(outputsKey) {
+		l.Exports[s.Stack+linkSeparator+output] = output
 		if name := text(exportOf(v)); name != "" {
 			l.Exports[name] = output
 		}

@@ -56,11 +56,14 @@ func (c *client) create(ctx context.Context, set *changeSet, live stack, t *temp
 			in.StackName, set.ownsStack, body = &set.name, true, t.named(c.Stack)
 		}
 	}
-	values := t.parameterValues(c.Inputs)
+	values := c.parameterValues(t)
 	for _, name := range keysOf(values, nil) {
 		if !c.Inputs[name].IsNull() {
 			in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &name, ParameterValue: aws.String(values[name])})
 		}
+	}
+	for _, name := range c.previousSecrets(live) {
+		in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &name, UsePreviousValue: aws.Bool(true)})
 	}
 	if err := c.attach(ctx, set, in, body); err != nil {
 		return err
@@ -117,7 +120,7 @@ func (c *client) read(ctx context.Context, set *changeSet) error {
 			return false, err
 		}
 		if set.parameters = out.Parameters; out.Status != types.ChangeSetStatusCreateComplete {
-			return false, &smithy.GenericAPIError{Code: "ValidationError", Message: cmp.Or(aws.ToString(out.StatusReason), string(out.Status))}
+			return false, &smithy.GenericAPIError{Code: "ValidationError", Message: c.withCauses(ctx, set, cmp.Or(aws.ToString(out.StatusReason), string(out.Status)))}
 		}
 		return true, nil
 	})

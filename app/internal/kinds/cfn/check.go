@@ -12,7 +12,7 @@ import (
 
 var (
 	knownTransform = regexp.MustCompile(`^AWS::(Serverless-2016-10-31|LanguageExtensions|SecretsManager-[\d-]+)$`)
-	knownFunction  = regexp.MustCompile(`^Fn::(And|Base64|Cidr|Equals|FindInMap|ForEach::.*|GetAZs|GetAtt|If|ImportValue|Join|Length|Not|Or|Select|Split|Sub|ToJsonString)$`)
+	knownFunction  = regexp.MustCompile(`^Fn::(And|Base64|Cidr|Equals|FindInMap|ForEach::.*|GetAZs|GetAtt|GetStackOutput|If|ImportValue|Join|Length|Not|Or|Select|Split|Sub|ToJsonString)$`)
 	// packaged matches the properties in which the AWS and SAM command lines accept a local path.
 	packaged = regexp.MustCompile(`^AWS::(Serverless::\w+\.(Code|Content|Definition|Schema)Uri|Lambda::\w+\.(Code|Content)|(AppSync|ApiGateway|ApiGatewayV2|StepFunctions)::\w+\.\w+S3Location)$`)
 
@@ -84,8 +84,8 @@ func (t *template) checkResource(id string, resource value) error {
 	return nil
 }
 
-// checkInputs matches a step's inputs with the parameters.
-func (t *template) checkInputs(inputs fields) error {
+// checkInputs matches a step's inputs with the parameters. Those in previous keep their deployed values.
+func (t *template) checkInputs(inputs fields, previous []string) error {
 	values := t.parameterValues(inputs)
 	for _, name := range keysOf(inputs, fieldsOf(t.parameters())) {
 		declared := t.parameters().Get(name)
@@ -93,8 +93,8 @@ func (t *template) checkInputs(inputs fields) error {
 		switch {
 		case declared.IsAbsent():
 			return userError(`%s: the template has no parameter %s; declare it, or remove it from "inputs"`, t.at(parametersKey), name)
-		case !given:
-			return userError(`%s: the parameter %s has no value; add it to "inputs", or give it a Default`, t.at(parametersKey, name), name)
+		case !given && !slices.Contains(previous, name):
+			return userError(`%s: the parameter %s has no value; add it to "inputs" or "secretInputs", or give it a Default`, t.at(parametersKey, name), name)
 		case isList(declared) && slices.ContainsFunc(items(stringScalars(inputs[name])), func(v value) bool { return v.Kind() != digest.String || strings.Contains(text(v), ",") }):
 			return userError("%s: the list %s cannot be passed; use strings or numbers without commas", t.at(parametersKey, name), name)
 		}

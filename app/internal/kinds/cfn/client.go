@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,15 +29,16 @@ import (
 type client struct {
 	*plan
 
-	api      *cf.Client
-	vars     awsenv.Vars
-	sink     engine.Sink
-	source   *template
-	warnings []string
+	api         *cf.Client
+	credentials []string
+	vars        awsenv.Vars
+	sink        engine.Sink
+	source      *template
+	warnings    []string
 }
 
 func connect(t engine.Target, p *plan, sink engine.Sink) (*client, error) {
-	c := &client{plan: p, vars: awsenv.Parse(t.Credentials), sink: sink}
+	c := &client{plan: p, credentials: t.Credentials, vars: awsenv.Parse(t.Credentials), sink: sink}
 	config, err := c.vars.Config("CLOUDFORMATION", p.Region)
 	if err != nil {
 		return nil, userError("%s", c.mask(err.Error()))
@@ -49,7 +51,9 @@ func connect(t engine.Target, p *plan, sink engine.Sink) (*client, error) {
 	return c, err
 }
 
-func (c *client) mask(s string) string { return exec.Mask(s, c.Secrets) }
+func (c *client) mask(s string) string {
+	return exec.Mask(s, slices.AppendSeq(slices.Clone(c.Secrets), maps.Values(c.secretValues())))
+}
 
 func (c *client) log(line string) {
 	if c.sink != nil {

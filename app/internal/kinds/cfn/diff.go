@@ -34,6 +34,7 @@ type diff struct {
 	before, after  *evaluator
 	exact          *evaluator // after, with the values of NoEcho parameters
 	inlinedSecrets bool
+	readsSecrets   bool     // from the outputs of another stack
 	secrets        []string // whose names are not in their paths
 
 	entries []changeset.Entry // not redacted

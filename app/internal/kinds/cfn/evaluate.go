@@ -14,7 +14,7 @@ import (
 type evaluator struct {
 	*template
 
-	refs, exports, conditions fields
+	refs, exports, stackOutputs, conditions fields
 }
 
 func newEvaluator(t *template, parameters, pseudo map[string]string) *evaluator {
@@ -70,10 +70,14 @@ func (e *evaluator) section(key string) fields {
 	return all
 }
 
+// used evaluates everything that is deployed.
+func (e *evaluator) used() value {
+	return digest.ArrayOf(digest.ObjectOf(e.section(resourcesKey)), digest.ObjectOf(e.section(outputsKey)), e.eval(e.Get("Globals")))
+}
+
 // imports lists the imported names that are not among e.exports.
 func (e *evaluator) imports() (names []string) {
-	used := digest.ArrayOf(digest.ObjectOf(e.section(resourcesKey)), digest.ObjectOf(e.section(outputsKey)), e.eval(e.Get("Globals")))
-	for _, arg := range argsOf(used, fnImport) {
+	for _, arg := range argsOf(e.used(), fnImport) {
 		if isText(arg) && !slices.Contains(names, text(arg)) {
 			names = append(names, text(arg))
 		}
@@ -140,6 +144,8 @@ func (e *evaluator) apply(name string, arg value) value {
 	switch {
 	case name == fnImport:
 		return e.exports[text(arg)]
+	case name == fnStackOutput:
+		return e.stackOutputs[arg.String()]
 	case name == fnGetAtt && isText(arg):
 		return call(name, listOf(strings.SplitN(text(arg), ".", 2)))
 	case name == fnFindInMap:

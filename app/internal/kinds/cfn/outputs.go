@@ -18,6 +18,10 @@ func (driver) Outputs(ctx context.Context, t engine.Target) (map[string]engine.O
 	if err != nil {
 		return nil, err
 	}
+	return s.outputs(ctx, t)
+}
+
+func (s step) outputs(ctx context.Context, t engine.Target) (map[string]engine.Output, error) {
 	c, err := connect(t, &plan{step: s}, nil)
 	if err != nil {
 		return nil, err

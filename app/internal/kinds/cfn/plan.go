@@ -34,6 +34,8 @@ type plan struct {
 	Version   string        `json:"version"`   // of the stack
 	ChangeSet string        `json:"changeSet"` // the name that the apply uses
 	Digest    digest.Digest `json:"digest"`
+	// Salt keeps the hash of the file from confirming a guessed secret.
+	Salt string `json:"salt,omitempty"`
 }
 
 var errMoved = engine.Tell(errors.New("the stack, its account or a value that it reads is not as it was planned, so nothing was applied; plan again"))
@@ -97,15 +99,12 @@ func newPlan(t engine.Target) (*plan, error) {
 
 func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []project.Read) (engine.Planned, error) {
 	for _, read := range unknown {
-		if len(read.Path) < 2 {
+		if len(read.Path) < 2 || read.Path[0] == "secretInputs" {
 			return engine.Planned{}, noPreview("a whole field is not known yet")
 		}
 		if t.PlanOnly = true; read.Path[0] != kinds.ImportPath {
 			c.Inputs[read.Path[1]] = digest.StringOf(standInText)
 		}
-	}
-	if err := c.source.checkInputs(c.Inputs); err != nil {
-		return engine.Planned{}, err
 	}
 	c.log("Planning stack " + c.Stack + " from " + c.File)
 	live, err := c.settled(ctx)
@@ -145,7 +144,7 @@ func (c *client) checkStatus(s stack) error {
 
 // compare creates a change set and works out what it would do. The caller releases the set.
 func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknown []project.Read) (d *diff, err error) {
-	if err := c.checkStatus(live); err != nil {
+	if err := cmp.Or(c.checkStatus(live), c.checkSecretInputs(), c.source.checkInputs(c.Inputs, c.previousSecrets(live))); err != nil {
 		return nil, err
 	}
 	d = &diff{set: set, live: live, next: c.source}
@@ -174,6 +173,8 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 		return nil, err
 	}
 	d.compareResources()
+	// Set only now, because a resource may hold an older value. An output has its deployed one to compare.
+	d.before.stackOutputs = d.after.stackOutputs
 	d.compareStack(c.Stack, c.source)
 	return d, cmp.Or(c.guardReplacements(d), c.guardExports(ctx, d))
 }
@@ -192,7 +193,7 @@ func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
 	for _, t := range []*template{original, c.source} {
 		d.inlinedSecrets = d.inlinedSecrets || t.inlinesParameters() && len(t.noEcho()) > 0
 	}
-	values, reported := d.next.parameterValues(c.Inputs), resolved(d.set.parameters)
+	values, reported := c.parameterValues(d.next), resolved(d.set.parameters)
 	for _, name := range d.next.noEcho() {
 		delete(reported, name)
 	}
@@ -201,6 +202,10 @@ func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
 	d.before = newEvaluator(d.previous, resolved(d.live.Parameters), pseudo).mark(nil, append(d.previous.noEcho(), d.next.noEcho()...))
 	d.after = newEvaluator(d.next, values, pseudo).mark(d.unknown, d.next.noEcho())
 	d.exact = newEvaluator(d.next, values, pseudo).mark(d.unknown, nil)
+	if d.exact.stackOutputs, err = c.readStackOutputs(ctx, d); err != nil {
+		return err
+	}
+	d.after.stackOutputs = d.exact.stackOutputs
 	if !calls(d.next.value, fnImport) && !calls(d.previous.value, fnImport) {
 		return nil
 	}
@@ -227,12 +232,21 @@ func (c *client) ssmHash(d *diff) string {
 	return fmt.Sprintf(" ssm:%x", sha256.Sum256(fmt.Appendf(nil, "%q", values)))
 }
 
+// digestOf binds every value, for the check before the apply.
 func (c *client) digestOf(d *diff) (digest.Digest, error) {
-	entries, err := json.Marshal(d.entries)
+	var secrets []string
+	for _, name := range keysOf(c.SecretInputs, nil) {
+		secrets = append(secrets, c.secretValues()[name])
+	}
+	return c.digestWith(d, d.entries, secrets...)
+}
+
+func (c *client) digestWith(d *diff, all []changeset.Entry, secrets ...string) (digest.Digest, error) {
+	entries, err := json.Marshal(all)
 	if err != nil {
 		return digest.Digest{}, err
 	}
-	return digest.Of(kindName, listOf([]string{c.destination(d), c.ssmHash(d), c.Body, digest.ObjectOf(c.Inputs).String(), string(entries)}))
+	return digest.Of(kindName, listOf(append([]string{c.destination(d), c.ssmHash(d), c.Body, digest.ObjectOf(c.Inputs).String(), string(entries)}, secrets...)))
 }
 
 func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
@@ -247,7 +261,6 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 	if !p.NoChanges {
 		p.Warnings = append(p.Warnings, c.source.warnings()...)
 	}
-	p.Part.Member = changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &c.Digest}
 	for _, e := range d.entries {
 		e = redacted(e, len(t.Secrets) > 0 || d.inlinedSecrets, d.secrets)
 		e.Member, e.Planner, e.Lexicon, e.Region = t.Member, planner, lexicon, d.where.Region
@@ -259,6 +272,11 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 			}
 		}
 	}
+	public, err := c.publicDigest(d, p.Part.Entries)
+	if err != nil {
+		return p, err
+	}
+	p.Part.Member = changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &public}
 	err = planfile.Save(&p, c.plan)
 	return p, err
 }

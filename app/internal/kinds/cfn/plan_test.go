@@ -213,3 +213,38 @@ func TestTransformsAndLargeTemplates(t *testing.T) {
 	}
 	a.deploy(body, "templateBucket: templates")
 }
+
+func TestAFailedValidationNamesItsCause(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t)
+	a.refuses(item("Name: taken"), "", "t.yaml:2: CloudFormation rejected stack app: EarlyValidation failed: [/Resources/Item] Resource of type")
+	a.on("DescribeEvents", func(*cfntest.State) string { return "AccessDenied: not authorized" })
+	a.refuses(item("Name: taken"), "", "DescribeEvents was denied")
+}
+
+func TestAStackOutputIsARead(t *testing.T) {
+	t.Parallel()
+	a, body := newAccount(t), item("Value: !GetStackOutput {StackName: net, OutputName: Id}")
+	linksOf := func(member, body string) kinds.Links {
+		return links(fstest.MapFS{"t.yaml": {Data: []byte(body)}}, ".", member, a.target("", "").Input)
+	}
+	name := linksOf("app", body).Imports[0]
+	if l := linksOf("net", exporter("", "Id", "id")); l.Exports[name] != "Id" {
+		t.Errorf("%s is not among %v", name, l.Exports)
+	}
+	a.refuses(body, "", "t.yaml:4: stack net has no output Id")
+	preview, err := a.preview(body, "", kinds.ImportPath, name)
+	check(t, err)
+	a.deploy(exporter("Name: a", "Id", "id"), "stack: net")
+	p := a.plan(body, "")
+	a.shows(p, "[create Item Value:>a create stack/app] []")
+	a.covers(preview, p)
+	a.deploy(parameter("Type: String, NoEcho: true")+item("")+"Outputs: {Id: {Value: !Ref P}}", "stack: net, inputs: {P: horse}")
+	if !a.apply(p).Moved {
+		t.Error("a value that was not planned was applied")
+	}
+	a.shows(a.plan(body, ""), "[create Item Value:>* create stack/app] []")
+	if p := a.plan(strings.Replace(body, "net,", "net, RoleArn: role,", 1), ""); !strings.Contains(fmt.Sprint(p.Warnings), "not its value") {
+		t.Errorf("the warnings are %q", p.Warnings)
+	}
+}

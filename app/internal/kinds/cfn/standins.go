@@ -52,6 +52,7 @@ func (t *template) structuralUse(parameter string) string {
 	places := fields{
 		conditionsKey: t.Get(conditionsKey), "Rules": t.Get("Rules"), "an export's name": mapChildren(t.Get(outputsKey), exportOf),
 		fnFindInMap: digest.ArrayOf(argsOf(t.value, fnFindInMap)...), fnImport: digest.ArrayOf(argsOf(t.value, fnImport)...),
+		fnStackOutput: digest.ArrayOf(argsOf(t.value, fnStackOutput)...),
 	}
 	for _, place := range keysOf(places, nil) {
 		if refersTo(places[place], parameter) {
@@ -102,7 +103,8 @@ func allows(declared value, s string) bool {
 func (e *evaluator) replaceImport(export, parameter string) *template {
 	var replace func(value) value
 	replace = func(v value) value {
-		if name, arg := function(v); name == fnImport && text(e.eval(stringScalars(arg))) == export {
+		if name, arg := function(v); name == fnImport && text(e.eval(stringScalars(arg))) == export ||
+			name == fnStackOutput && outputLink(e.eval(stringScalars(arg))) == export {
 			return call(fnRef, digest.StringOf(parameter))
 		}
 		return mapChildren(v, replace)
@@ -118,7 +120,7 @@ func (e *evaluator) replaceImport(export, parameter string) *template {
 func (t *template) named(stack string) string {
 	deciding := digest.ArrayOf(append(argsOf(t.value, fnFindInMap), append(argsOf(t.value, fnImport), t.Get(conditionsKey), t.Get("Rules"))...)...)
 	body := strings.NewReplacer(`{"Ref":"AWS::StackName"}`, strconv.Quote(stack), "${AWS::StackName}", stack).Replace(t.typed.String())
-	if refersTo(deciding, refStackName) {
+	if refersTo(deciding, refStackName) || refersTo(digest.ArrayOf(argsOf(t.value, fnStackOutput)...), refStackName) {
 		return body
 	}
 	// The service also validates names. SAM is left alone, because it derives logical IDs from the text.

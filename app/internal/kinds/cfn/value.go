@@ -15,13 +15,14 @@ type (
 )
 
 const (
-	fnRef       = "Ref"
-	fnCondition = "Condition"
-	fnGetAtt    = "Fn::GetAtt"
-	fnSub       = "Fn::Sub"
-	fnJoin      = "Fn::Join"
-	fnImport    = "Fn::ImportValue"
-	fnFindInMap = "Fn::FindInMap"
+	fnRef         = "Ref"
+	fnCondition   = "Condition"
+	fnGetAtt      = "Fn::GetAtt"
+	fnSub         = "Fn::Sub"
+	fnJoin        = "Fn::Join"
+	fnImport      = "Fn::ImportValue"
+	fnFindInMap   = "Fn::FindInMap"
+	fnStackOutput = "Fn::GetStackOutput"
 	// These two replace a parameter. They never evaluate, so they remain in every value that it reaches.
 	fnUnknown = "Fn::ChantUnknown"
 	fnSecret  = "Fn::ChantSecret" //nolint:gosec // a marker

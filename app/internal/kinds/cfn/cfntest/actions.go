@@ -111,6 +111,11 @@ func (s *State) createChangeSet(name string, form url.Values) (result, failure s
 	for key := range form {
 		if prefix, ok := strings.CutSuffix(key, ".ParameterKey"); ok {
 			given[form.Get(key)] = form.Get(prefix + ".ParameterValue")
+			if form.Get(prefix+".UsePreviousValue") == "true" {
+				if given[form.Get(key)] = st.given[form.Get(key)]; st.Status == review {
+					return "", invalid + "UsePreviousValue is not allowed for a new stack"
+				}
+			}
 		}
 	}
 	d := s.evaluate(name, cmp.Or(form.Get("TemplateBody"), s.Objects[form.Get("TemplateURL")]), given)
@@ -144,6 +149,8 @@ func (s *State) serveChangeSet(action string, form url.Values) (result, failure 
 			result = tags("Status", "FAILED", "StatusReason", set.failed)
 		case describe:
 			result = tags("Status", "CREATE_COMPLETE") + list("Parameters", set.parameters...) + page(form, "Changes", set.changes(st.deployment, form.Get("IncludePropertyValues") == "true"))
+		case action == "DescribeEvents":
+			result = page(form, "OperationEvents", append([]string{tags("EventType", "STACK_EVENT", "OperationStatus", "FAILED")}, set.validations...))
 		case action == "GetTemplate":
 			result = set.template(form)
 		case action == "DeleteChangeSet" && set.polled:

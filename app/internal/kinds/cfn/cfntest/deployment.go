@@ -13,11 +13,14 @@ import (
 )
 
 // deployment is an evaluated template. A resource's Ref is made from its Name, and changing that replaces it.
+// The Name "taken" fails early validation.
 type deployment struct {
 	original, processed string
 	parameters, outputs []string // as XML
 	resources           map[string]resource
 	exports             map[string]string
+	given, values       map[string]string // of parameters and outputs
+	validations         []string          // as XML
 	imports             []string
 	rejected, failed    string // by CreateChangeSet, and later
 }
@@ -56,7 +59,7 @@ type evaluation struct {
 
 func (s *State) evaluate(stack, body string, given map[string]string) deployment {
 	e := evaluation{state: s, refs: map[string]string{"AWS::StackName": stack, "AWS::Region": "us-east-1"}}
-	e.deployment = deployment{original: body, processed: body, resources: map[string]resource{}, exports: map[string]string{}}
+	e.deployment = deployment{original: body, processed: body, resources: map[string]resource{}, exports: map[string]string{}, given: given, values: map[string]string{}}
 	if s.Transform != nil {
 		e.processed = s.Transform(body)
 	}
@@ -81,6 +84,11 @@ func (s *State) evaluate(stack, body string, given map[string]string) deployment
 		for name, property := range members(n, "Properties") {
 			r.properties[name] = e.text(property)
 		}
+		if r.properties["Name"] == "taken" {
+			e.failed = "The following hook(s)/validation failed: [AWS::EarlyValidation::ResourceExistenceCheck]. To troubleshoot Early Validation errors, use the DescribeEvents API."
+			e.validations = append(e.validations, tags("EventType", "VALIDATION_ERROR", "LogicalResourceId", id, "ValidationFailureMode", "FAIL",
+				"ValidationPath", "/Resources/"+id, "ValidationStatusReason", "Resource of type '"+r.typ+"' with identifier 'taken' already exists."))
+		}
 		if e.resources[id] = r; !strings.HasPrefix(r.typ, "AWS::") {
 			e.rejected = "Template format error: Unrecognized resource types: [" + r.typ + "]"
 		}
@@ -88,6 +96,7 @@ func (s *State) evaluate(stack, body string, given map[string]string) deployment
 	for _, name := range sorted(members(e.root, "Outputs")) {
 		o := members(e.root, "Outputs", name)
 		value, export := e.text(o["Value"]), e.text(members(o["Export"])["Name"])
+		e.values[name] = value
 		if e.outputs = append(e.outputs, tags("OutputKey", name, "OutputValue", value, "ExportName", export)); export != "" {
 			e.exports[export] = value
 		}
@@ -127,6 +136,11 @@ func (e *evaluation) call(function, arg string) string {
 		return e.ref(arg)
 	case "Sub":
 		return os.Expand(arg, e.ref)
+	case "GetStackOutput":
+		parts := strings.Split(arg, ",") // OutputName sorts first, and StackName last
+		if st := e.state.Stacks[parts[len(parts)-1]]; st != nil {
+			return st.values[parts[0]]
+		}
 	case "ImportValue":
 		e.imports = append(e.imports, arg)
 		for _, st := range e.state.Stacks {
