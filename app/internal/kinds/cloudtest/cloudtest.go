@@ -30,6 +30,7 @@ type Server struct {
 	resources  map[string]digest.Value // by path
 	operations map[string][]reply      // the remaining answers, by path
 	writes     []string
+	faults     []Fault
 	calls      int
 }
 
@@ -101,24 +102,33 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Retry-After", "0")
+	answer := s.answerOrFail(w.Header(), r, data)
+	w.WriteHeader(answer.status)
+	_, _ = io.Copy(w, strings.NewReader(answer.body))
+}
+
+func (s *Server) answer(header http.Header, r *http.Request, data []byte) reply {
 	at, answer := r.URL.Path, failure(http.StatusNotFound, "ResourceNotFound")
 	switch s.calls++; {
 	case s.calls == 1:
-		answer = failure(http.StatusTooManyRequests, "TooManyRequests")
+		return failure(http.StatusTooManyRequests, "TooManyRequests")
 	case r.Header.Get("Authorization") != "Bearer test-token" || strings.Contains(at, "denied"):
-		answer = failure(http.StatusForbidden, "AuthorizationFailed")
+		return failure(http.StatusForbidden, "AuthorizationFailed")
+	}
+	switch special := s.serveProvider(r.Method, at, parse(string(data))); {
+	case special.status != 0:
+		answer = special
 	case len(s.operations[at]) > 0:
 		answer, s.operations[at] = s.operations[at][0], s.operations[at][1:]
 	case r.Method == http.MethodGet && !s.resources[at].IsAbsent():
 		answer = reply{http.StatusOK, s.resources[at].String()}
 	case r.Method == http.MethodGet:
 	case strings.HasPrefix(at, "/subscriptions/"):
-		answer = s.writeAzure(w.Header(), r, parse(string(data)))
+		answer = s.writeAzure(header, r, parse(string(data)))
 	default:
 		answer = s.writeGoogle(r, parse(string(data)))
 	}
-	w.WriteHeader(answer.status)
-	_, _ = io.Copy(w, strings.NewReader(answer.body))
+	return answer
 }
 
 func (s *Server) store(at string, v digest.Value, generated string) reply {
@@ -145,7 +155,7 @@ func (s *Server) writeAzure(header http.Header, r *http.Request, body digest.Val
 	if strings.Contains(at, "broken") {
 		state, end = "Failed", `{"status": "Failed", "error": {"code": "QuotaExceeded", "message": "No quota."}}`
 	}
-	stored := s.store(at, body, fmt.Sprintf(`{"id": %q, "name": %q, "etag": "%d", "location": %q, "properties": {"provisioningState": %q, "fqdn": "%[2]s.example.test"}}`,
+	stored := s.store(at, s.storeSiteConfig(at, body), fmt.Sprintf(`{"id": %q, "name": %q, "etag": "%d", "location": %q, "properties": {"provisioningState": %q, "fqdn": "%[2]s.example.test"}}`,
 		at, path.Base(at), s.calls, strings.ToLower(strings.ReplaceAll(rest.Text(body.Get("location")), " ", "")), state))
 	switch operation := fmt.Sprint("/operations/", s.calls); {
 	case !inGroup:

@@ -16,7 +16,13 @@ import (
 type Step struct {
 	*Server
 
-	Input  map[string]string
+	Input map[string]string
+	// Files and Vars are added to the step's file and to the server's credentials.
+	Files map[string]string
+	Vars  []string
+	// Last is the plan that Deploy made last.
+	Last engine.Planned
+
 	t      *testing.T
 	driver kinds.Driver
 	file   string
@@ -29,14 +35,15 @@ func NewStep(t *testing.T, kind kinds.Kind, input map[string]string, file string
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Step{Start(), input, t, driver, file}
+	s := &Step{Server: Start(), Input: input, Files: map[string]string{}, t: t, driver: driver, file: file}
 	t.Cleanup(s.Close)
 	return s
 }
 
 func (s *Step) plan(text string) (engine.Planned, error) {
-	target := kindtest.Target(s.t, "member", s.Input, map[string]string{s.file: text})
-	target.Credentials = s.Credentials()
+	s.Files[s.file] = text
+	target := kindtest.Target(s.t, "member", s.Input, s.Files)
+	target.Credentials = append(s.Credentials(), s.Vars...)
 	return s.driver.Plan(s.t.Context(), target, nil)
 }
 
@@ -45,7 +52,7 @@ func (s *Step) Deploy(text string) (string, engine.Outcome) {
 	s.t.Helper()
 	var out engine.Outcome
 	p, err := s.plan(text)
-	if err == nil {
+	if s.Last = p; err == nil {
 		out, err = s.driver.Apply(s.t.Context(), p, nil)
 	}
 	if err != nil {

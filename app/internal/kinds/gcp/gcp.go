@@ -30,10 +30,11 @@ func Kind() kinds.Kind {
 }
 
 type deployment struct {
-	client   rest.Client
-	endpoint string // "" for Google's
-	objects  []*object
-	warnings []string
+	client      rest.Client
+	endpoint    string // "" for Google's
+	objects     []*object
+	warnings    []string
+	newAccounts []string // the addresses of those that this apply creates
 }
 
 // order puts each kind after those that it can refer to.

@@ -139,3 +139,22 @@ func TestTokens(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestPassingFaults(t *testing.T) {
+	t.Parallel()
+	s, refusal := newStep(t), cloudtest.Fault{Method: http.MethodPost, Path: "/services", Status: http.StatusForbidden}
+	manifest := document("IAMServiceAccount", "app", "") + document("RunService", "web", "location: l, template: {serviceAccountRef: {name: app}}")
+	s.Inject(cloudtest.Fault{Method: http.MethodPost, Path: "/serviceAccounts", Served: true}, refusal, refusal)
+	if _, out := s.Deploy(manifest); out.Error != "" || len(s.Writes()) != 2 {
+		t.Errorf("wrote %q: %s", s.Writes(), out.Error)
+	}
+	for want, faults := range map[string][]cloudtest.Fault{
+		"HTTP 403": {refusal}, // the account is not new
+		"HTTP 409": {{Method: http.MethodPost}, {Method: http.MethodPost, Status: http.StatusConflict}},
+	} {
+		s.Inject(faults...)
+		if _, out := s.Deploy(strings.Replace(manifest, "web", "other", 1)); !strings.Contains(out.Error, want) {
+			t.Errorf("got %+v, want %s", out, want)
+		}
+	}
+}

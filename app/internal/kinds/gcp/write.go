@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -54,8 +55,13 @@ func (d *deployment) write(ctx context.Context, o *object, patch map[string]dige
 	r := d.create(o)
 	if !o.live.IsAbsent() {
 		r = d.update(o, patch)
+	} else if o.host == "iam" {
+		d.newAccounts = append(d.newAccounts, path.Base(o.fill(o.path)))
 	}
-	resp, err := d.client.Do(ctx, r)
+	resp, err := d.send(ctx, r)
+	if errors.Is(err, rest.ErrRepeated) && d.arrived(ctx, o) {
+		return nil
+	}
 	for try := 0; err == nil && o.host == "run"; try++ {
 		if message := rest.Message(resp.Body); message != "" {
 			return errors.New("the operation failed with code " + message)
@@ -68,4 +74,34 @@ func (d *deployment) write(ctx context.Context, o *object, patch map[string]dige
 		}
 	}
 	return err
+}
+
+// send repeats, for about four minutes, a refused request that uses a new service account. Google
+// takes a minute or more to make one usable.
+func (d *deployment) send(ctx context.Context, r rest.Request) (rest.Response, error) {
+	for try := 0; ; try++ {
+		resp, err := d.client.Do(ctx, r)
+		refused := slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.Status)
+		if !refused || try == 45 || !rest.Contains(r.Body, d.newAccounts...) {
+			return resp, err
+		}
+		if err := resp.Wait(ctx, try); err != nil {
+			return resp, err
+		}
+	}
+}
+
+// arrived reports whether a write whose answer was lost has left nothing to change.
+func (d *deployment) arrived(ctx context.Context, o *object) bool {
+	for try := 0; ; try++ {
+		resp, err := d.client.Get(ctx, d.url(o, o.path))
+		if busy, _ := resp.Body.Get("reconciling").Bool(); !busy {
+			_, left := dialect.Merge(o.body, resp.Body)
+			state := rest.Text(resp.Body.Get("terminalCondition").Get("state"))
+			return err == nil && !resp.Body.IsAbsent() && len(left) == 0 && (state == "" || state == "CONDITION_SUCCEEDED")
+		}
+		if resp.Wait(ctx, try) != nil {
+			return false
+		}
+	}
 }

@@ -39,17 +39,13 @@ func (r Response) failure() error {
 	text := fmt.Sprintf("HTTP %d %s", r.Status, cmp.Or(Message(r.Body), http.StatusText(r.Status)))
 	switch r.Status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		text += "; check the credentials, and grant them this permission"
+		if Field(r.Body, "message").IsNull() { // otherwise the service itself refuses, as App Service does for quota
+			text += "; check the credentials, and grant them this permission"
+		}
 	case http.StatusPreconditionFailed:
 		text += "; the resource may have changed during the apply, so plan again"
 	}
 	return errors.New(text)
-}
-
-// Message returns the error in a body, which Azure and Google write alike.
-func Message(body digest.Value) string {
-	e := body.Get("error")
-	return strings.Trim(cmp.Or(Text(e.Get("status")), Scalar(e.Get("code")))+": "+Text(e.Get("message")), ": ")
 }
 
 // Get returns a resource. Its Body is absent if it does not exist.
@@ -65,11 +61,22 @@ func (c Client) Get(ctx context.Context, address string) (Response, error) {
 	return resp, err
 }
 
-// Do retries a throttled call. It retries a server error only for a read, since a write may have happened.
+// ErrRepeated is a conflict that an earlier attempt of the same write may have caused.
+var ErrRepeated = errors.New("an earlier attempt may have succeeded")
+
+var errNetwork = errors.New("no answer")
+
+// Do retries after throttling, a server error or a network error. Every write names its resource,
+// so repeating it has no further effect.
 func (c Client) Do(ctx context.Context, r Request) (Response, error) {
-	for try := 0; ; try++ {
+	for try, uncertain := 0, false; ; try++ {
 		resp, err := c.send(ctx, r)
-		again := resp.Status == http.StatusTooManyRequests || resp.Status >= 500 && r.Method == http.MethodGet
+		if uncertain && (resp.Status == http.StatusConflict || resp.Status == http.StatusPreconditionFailed) {
+			return resp, fmt.Errorf("%w: %w", ErrRepeated, err)
+		}
+		fault := errors.Is(err, errNetwork) || resp.Status >= 500 || resp.Status == http.StatusRequestTimeout
+		uncertain = uncertain || fault
+		again := fault || resp.Status == http.StatusTooManyRequests
 		if !again || try == 7 {
 			return resp, err
 		}
@@ -112,13 +119,15 @@ func (c Client) send(ctx context.Context, r Request) (Response, error) {
 	}
 	answer, err := http.DefaultTransport.RoundTrip(req) // follows no redirect
 	if err != nil {
-		return Response{}, err
+		return Response{}, fmt.Errorf("%w: %w", errNetwork, err)
 	}
 	defer answer.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(answer.Body, 16<<20))
 	resp := Response{Status: answer.StatusCode, Header: answer.Header}
 	if resp.Body, _ = digest.Decode(data); resp.Status >= 300 {
 		err = resp.failure()
+	} else if err != nil {
+		err = fmt.Errorf("%w: %w", errNetwork, err)
 	}
 	return resp, err
 }

@@ -24,6 +24,17 @@ func Scalar(v digest.Value) string {
 	return v.String()
 }
 
+// Field returns the value at a path, whatever the case of its keys.
+func Field(v digest.Value, path ...string) digest.Value {
+	for _, key := range path {
+		if i := slices.IndexFunc(v.Keys(), func(k string) bool { return strings.EqualFold(k, key) }); i >= 0 && v.Get(key).IsAbsent() {
+			key = v.Keys()[i]
+		}
+		v = v.Get(key)
+	}
+	return v
+}
+
 // Fields returns the fields of an object.
 func Fields(v digest.Value) map[string]digest.Value {
 	fields := map[string]digest.Value{}
