@@ -44,6 +44,10 @@ type deployment struct {
 	// answers caches reads by URL, so that the apply uses the values that its plan did.
 	answers map[string]value
 	secrets map[string]bool
+	// supplied has the parameters that come from the credentials, by lower-case name.
+	supplied map[string]string
+	denied   map[string]bool // the IDs of settings that cannot be listed
+	warnings []string
 
 	expanded, planning, written bool
 	secretReads, spent          int
@@ -56,7 +60,9 @@ func open(_ context.Context, src rest.Source, vars rest.Vars) (_ rest.Deployment
 		tenant: variable(vars, "TENANT_ID"), subscription: cmp.Or(src.Fields["subscriptionId"], variable(vars, "SUBSCRIPTION_ID")),
 		groupName: src.Fields["resourceGroup"], location: region(src.Fields["location"]),
 		loopNames: map[string]bool{}, answers: map[string]value{}, secrets: map[string]bool{},
+		supplied: map[string]string{}, denied: map[string]bool{},
 	}
+	maps.Copy(d.denied, src.Denied)
 	if d.endpoint, err = src.Endpoint(vars, "ARM_ENDPOINT", publicCloud); err != nil {
 		return nil, err
 	}
@@ -67,7 +73,7 @@ func open(_ context.Context, src rest.Source, vars rest.Vars) (_ rest.Deployment
 		return nil, errors.New(`"resourceGroup" must be the group's name`)
 	}
 	d.client.Token, err = tokens(vars, d.endpoint, http.DefaultClient)
-	return d, cmp.Or(d.parse(src), err)
+	return d, cmp.Or(d.parse(src, vars), err)
 }
 
 func region(name string) string { return strings.ToLower(strings.ReplaceAll(name, " ", "")) }
@@ -98,7 +104,7 @@ func (d *deployment) load(ctx context.Context) error {
 			Address: "Microsoft.Resources/resourceGroups/" + d.groupName, Type: "Microsoft.Resources/resourceGroups",
 			Attributes: []changeset.Attribute{{Path: "location", After: str(d.location)}},
 			Write: func(ctx context.Context) error {
-				_, err := d.put(ctx, rest.Request{URL: address, Body: digest.ObjectOf(map[string]value{"location": str(d.location)})})
+				_, err := d.put(ctx, rest.Request{URL: address, Body: digest.ObjectOf(map[string]value{"location": str(d.location)})}, true)
 				return err
 			},
 		})
@@ -128,7 +134,7 @@ func (d *deployment) Plan(ctx context.Context) (rest.Plan, error) {
 	if err != nil {
 		return rest.Plan{}, err
 	}
-	p := rest.Plan{Target: strings.TrimPrefix(d.endpoint, publicCloud) + d.groupID(), Changes: d.changes}
+	p := rest.Plan{Target: strings.TrimPrefix(d.endpoint, publicCloud) + d.groupID(), Changes: d.changes, Warnings: d.warnings, Private: len(d.supplied) > 0, Denied: d.denied}
 	known, err := d.Outputs(ctx)
 	for _, f := range orEmpty(get(d.template, "outputs")).Fields {
 		if _, stays := known[f.Name]; !stays {

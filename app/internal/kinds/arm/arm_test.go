@@ -141,6 +141,7 @@ func TestBadInput(t *testing.T) {
 		"t.json:2: the function utcNow": one("a", `"kind": "[utcNow()]"`),
 		"newGuid differs in every plan": one("a", `"kind": "[newGuid()]"`),
 		"pickZones is not supported":    one("a", `"kind": "[pickZones()]"`),
+		"set ARM_TENANT_ID":             one("a", `"kind": "[subscription().tenantId]"`),
 		"arguments of uri":              one("a", `"kind": "[uri('https://example.test/a/', '/b')]"`),
 		"arguments of max":              one("a", `"kind": "[max(createArray())]"`),
 		"t.json:2: the expression":      one("a", `"kind": "[concat('a']"`),

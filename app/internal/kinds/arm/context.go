@@ -122,7 +122,11 @@ func isSecure(declaration *project.Node) bool {
 
 // parameter returns a parameter's value, if it meets its constraints.
 func (s scope) parameter(ctx context.Context, name string, n *project.Node) (v value, err error) {
-	if given := get(get(s.parameters, name), "value"); given != nil {
+	if secret, ok := s.supplied[strings.ToLower(name)]; ok {
+		if v = str(secret); secret == "" { // the variable's name may be the secret by mistake
+			err = fmt.Errorf(`the variable that "credential" names for %s is not set; add it to the plan and apply credentials, or to --pass-env`, name)
+		}
+	} else if given := get(get(s.parameters, name), "value"); given != nil {
 		v, err = given.ToValue()
 	} else {
 		v, err = s.eval(ctx, get(n, "defaultValue"))

@@ -202,6 +202,9 @@ func (s scope) expr(ctx context.Context, e expr) (value, error) {
 		if v := index(a[0], a[1]); !v.IsAbsent() {
 			return v, nil
 		}
+		if strings.EqualFold(rest.Text(a[1]), "tenantId") && rest.Text(a[0].Get("id")) == "/subscriptions/"+s.subscription {
+			return value{}, errors.New("subscription().tenantId is not known; set ARM_TENANT_ID in the credentials")
+		}
 		return value{}, fmt.Errorf("%s %w", a[1], errNoProperty)
 	}
 	types, _ := signature(e.name)

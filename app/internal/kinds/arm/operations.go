@@ -24,14 +24,15 @@ func failed(state string) bool {
 // busy lists states by name, because some providers call a finished resource Running or Ready.
 var busy = regexp.MustCompile(`(?i)^(accepted|creating|updating|deleting|provisioning|inprogress|(resolving|registering)dns)$`)
 
+func provisioned(resp rest.Response) bool {
+	return resp.Status != http.StatusAccepted && !busy.MatchString(provisioning(resp.Body))
+}
+
 // put writes a resource, and returns it once its operation has succeeded.
-func (d *deployment) put(ctx context.Context, r rest.Request) (rest.Response, error) {
+func (d *deployment) put(ctx context.Context, r rest.Request, readable bool) (rest.Response, error) {
 	r.Method = http.MethodPut
 	resp, err := d.client.Do(ctx, r)
 	operation, location := resp.Header.Get("Azure-AsyncOperation"), resp.Header.Get("Location")
-	provisioned := func(resp rest.Response) bool {
-		return resp.Status != http.StatusAccepted && !busy.MatchString(provisioning(resp.Body))
-	}
 	immediate := operation == "" && provisioned(resp) && !resp.Body.Get("id").IsAbsent()
 	switch {
 	case err != nil:
@@ -46,7 +47,7 @@ func (d *deployment) put(ctx context.Context, r rest.Request) (rest.Response, er
 	case location != "" && !provisioned(resp):
 		resp, err = d.poll(ctx, resp, location, func(resp rest.Response) bool { return resp.Status != http.StatusAccepted })
 	}
-	if err == nil && !immediate {
+	if err == nil && !immediate && readable {
 		resp, err = d.poll(ctx, rest.Response{Header: http.Header{"Retry-After": {"0"}}}, r.URL, provisioned)
 	}
 	if state := provisioning(resp.Body); err == nil && failed(state) {

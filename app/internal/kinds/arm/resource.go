@@ -3,13 +3,13 @@ package arm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds/rest"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/digest"
 )
 
 // Azure leaves out empty values, and respells locations and resource IDs. An empty tag or
@@ -20,16 +20,6 @@ var dialect = rest.Dialect{Fold: true, Same: func(at string, want, live value) b
 	empty := slices.Contains([]string{`""`, "[]", "{}"}, want.String()) && (at == "tags" || strings.HasPrefix(at, "properties") || at == "zones")
 	return live.IsNull() && empty || respelt && region(text) == region(rest.Text(live))
 }}
-
-func (r *resource) refresh(ctx context.Context) (err error) {
-	if r.skipped {
-		return nil
-	}
-	if r.live, err = r.client.Get(ctx, r.url(r.id, r.version)); err != nil {
-		return at(r.node, fmt.Errorf("reading %s: %w", r.address(), err))
-	}
-	return nil
-}
 
 // plan adds the resource's change, after those of its dependencies.
 func (r *resource) plan(ctx context.Context) error {
@@ -48,9 +38,23 @@ func (r *resource) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, attributes, err := r.compare(ctx)
+	body, attributes, err := r.compare(ctx)
+	if !r.live.Body.IsAbsent() && r.overwritten() {
+		_, all := dialect.Merge(r.want, value{})
+		for _, a := range all {
+			if !slices.ContainsFunc(attributes, func(listed changeset.Attribute) bool { return listed.Path == a.Path }) {
+				attributes = append(attributes, a)
+			}
+		}
+		if len(attributes) == 0 {
+			attributes = []changeset.Attribute{{Path: "name", After: str(r.name)}}
+		}
+	}
 	if err == nil {
-		r.change = &rest.Change{Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Write: r.write}
+		r.change = &rest.Change{
+			Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Write: r.write,
+			Concealed: r.concealed, Unmanaged: r.unmanaged(body),
+		}
 		r.changes = append(r.changes, *r.change)
 	}
 	return at(r.node, err)
@@ -71,12 +75,15 @@ func (r *resource) compare(ctx context.Context) (value, []changeset.Attribute, e
 	if err != nil {
 		return value{}, nil, err
 	}
-	live := rest.Fields(r.live.Body)
-	for _, readOnly := range []string{"id", "name", "type", "etag", "systemData", "resources"} {
-		delete(live, readOnly)
+	r.want = withoutIdentity(want, r.live.Body)
+	live, err := r.current(ctx)
+	if err != nil {
+		return value{}, nil, err
 	}
-	merged, attributes := dialect.Merge(want, digest.ObjectOf(live))
-	if !r.live.Body.IsAbsent() && live["location"].IsNull() { // a child resource has none
+	removing := dialect
+	removing.Removes = r.removes
+	merged, attributes := removing.Merge(r.want, live)
+	if !r.live.Body.IsAbsent() && live.Get("location").IsNull() { // a child resource has none
 		attributes = slices.DeleteFunc(attributes, func(a changeset.Attribute) bool { return a.Path == "location" })
 	}
 	for i, a := range attributes {
@@ -101,8 +108,9 @@ func (r *resource) write(ctx context.Context) error {
 		}
 	}
 	body, attributes, err := r.compare(ctx)
+	checked := r.change.Exists && !r.overwritten()
 	for _, now := range attributes {
-		if rest.Contains(now.After, rest.Unknown) || r.change.Exists && !slices.ContainsFunc(r.change.Attributes, func(planned changeset.Attribute) bool {
+		if rest.Contains(now.After, rest.Unknown) || checked && !slices.ContainsFunc(r.change.Attributes, func(planned changeset.Attribute) bool {
 			return planned.Path == now.Path && planned.Before.Equal(now.Before) || rest.Contains(planned.After, rest.Unknown) && strings.HasPrefix(now.Path, planned.Path)
 		}) {
 			err = fmt.Errorf("%s changed during the apply; plan again", now.Path)
@@ -110,10 +118,36 @@ func (r *resource) write(ctx context.Context) error {
 	}
 	address := r.url(r.id, r.version)
 	if r.written = true; err == nil {
-		r.live, err = r.put(ctx, rest.Request{URL: address, Body: body, IfMatch: cmp.Or(r.live.Header.Get("ETag"), rest.Text(r.live.Body.Get("etag")))})
+		err = r.send(ctx, address, body)
 	}
 	if r.answers[address] = r.live.Body; err != nil {
 		return at(r.node, fmt.Errorf("writing %s: %w", r.address(), err))
 	}
 	return nil
+}
+
+// send writes a body, and checks its result.
+func (r *resource) send(ctx context.Context, address string, body value) error {
+	body, err := r.withSecrets(ctx, body)
+	if err != nil {
+		return err
+	}
+	r.live, err = r.put(ctx, rest.Request{URL: address, Body: body, IfMatch: cmp.Or(r.live.Header.Get("ETag"), rest.Text(r.live.Body.Get("etag")))}, !r.writeOnly)
+	switch {
+	case r.writeOnly: // the answer may hold secrets, which reference would expose
+		return cmp.Or(err, r.refresh(ctx))
+	case err == nil || errors.Is(err, rest.ErrRepeated) && r.arrived(ctx, address):
+		return r.checkDetached(ctx)
+	}
+	return err
+}
+
+// arrived reports whether a write whose answer was lost has left nothing to change.
+func (r *resource) arrived(ctx context.Context, address string) bool {
+	var err error
+	if r.live, err = r.poll(ctx, r.live, address, provisioned); err != nil {
+		return false
+	}
+	_, left, err := r.compare(ctx)
+	return err == nil && len(left) == 0
 }

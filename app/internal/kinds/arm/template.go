@@ -40,7 +40,7 @@ func parseFile(field string, files []rest.File) (*project.Node, error) {
 	return n, nil
 }
 
-func (d *deployment) parse(src rest.Source) (err error) {
+func (d *deployment) parse(src rest.Source, vars rest.Vars) (err error) {
 	if d.template, err = parseFile("template", src.Files["template"]); err != nil {
 		return err
 	}
@@ -62,8 +62,14 @@ func (d *deployment) parse(src rest.Source) (err error) {
 		return at(d.parameters, errors.New(`write the parameters as {"parameters": {"NAME": {"value": ...}}}`))
 	}
 	for _, f := range d.parameters.Fields {
-		if get(get(d.template, "parameters"), f.Name) == nil || get(f.Value, "value") == nil {
-			return at(f.Value, fmt.Errorf(`%s must be a parameter of the template, with a "value"; Key Vault references are not supported`, f.Name))
+		switch declared, variable := get(get(d.template, "parameters"), f.Name), get(f.Value, "credential"); {
+		case declared == nil || (get(f.Value, "value") == nil) == (variable == nil):
+			return at(f.Value, fmt.Errorf(`%s must be a parameter of the template, with either a "value" or a "credential" that names a variable; Key Vault references are not supported`, f.Name))
+		case variable == nil:
+		case !strings.EqualFold(orEmpty(get(declared, "type")).Text, "securestring"):
+			return at(declared, fmt.Errorf("%s comes from a credential; give it the type securestring", f.Name))
+		default:
+			d.supplied[strings.ToLower(f.Name)] = vars[variable.Text]
 		}
 	}
 	return nil
@@ -77,6 +83,9 @@ type resource struct {
 	id, typ, name, version, loop string
 	skipped                      bool // by its condition
 	live                         rest.Response
+	want                         value // the evaluated template
+	writeOnly                    bool  // it has no GET
+	concealed                    []string
 	visited                      bool
 	change                       *rest.Change // nil until it is planned
 }

@@ -19,6 +19,9 @@ type Dialect struct {
 	Whole []string
 	// Same reports whether two values that differ mean the same. live may be absent.
 	Same func(path string, want, live digest.Value) bool
+	// Removes reports whether to remove a field that the object want, at path, omits or sets to
+	// null. live is the field's value. If Removes is nil, all such fields stay.
+	Removes func(path, key string, want, live digest.Value) bool
 }
 
 var (
@@ -58,17 +61,27 @@ func (d Dialect) merge(path string, want, live digest.Value) (digest.Value, []ch
 func (d Dialect) mergeObject(path string, want, live digest.Value) (_ digest.Value, all []changeset.Attribute) {
 	fields := Fields(live)
 	for _, key := range want.Keys() {
-		at, stored := strings.TrimPrefix(path+"."+key, "."), key
-		if !plainKey.MatchString(key) {
-			at = fmt.Sprintf("%s[%q]", path, key)
-		}
+		at, stored := fieldPath(path, key), key
 		if i := slices.IndexFunc(live.Keys(), func(k string) bool { return d.Fold && strings.EqualFold(k, key) }); i >= 0 && live.Get(key).IsAbsent() {
 			stored = live.Keys()[i]
 		}
 		merged, changes := d.merge(at, want.Get(key), live.Get(stored))
 		fields[stored], all = merged, append(all, changes...)
 	}
+	for _, key := range live.Keys() {
+		if old := live.Get(key); d.Removes != nil && !old.IsNull() && Field(want, key).IsNull() && d.Removes(path, key, want, old) {
+			delete(fields, key)
+			all = append(all, changeset.Attribute{Path: fieldPath(path, key), Before: old})
+		}
+	}
 	return digest.ObjectOf(fields), all
+}
+
+func fieldPath(path, key string) string {
+	if !plainKey.MatchString(key) {
+		return fmt.Sprintf("%s[%q]", path, key)
+	}
+	return strings.TrimPrefix(path+"."+key, ".")
 }
 
 func nameOf(item digest.Value) string { return Text(item.Get("name")) }

@@ -3,6 +3,7 @@ package rest
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type driver struct{ Spec }
 type savedPlan struct {
 	Source Source        `json:"source"`
 	Digest digest.Digest `json:"digest"`
+	// Salt keeps the hash of the file from confirming a guessed secret.
+	Salt string `json:"salt,omitempty"`
 }
 
 // session is an open deployment of a target.
@@ -96,7 +99,7 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	if err != nil {
 		return engine.Planned{}, err
 	}
-	out := engine.Planned{Target: t, Engine: s.mask(p.Target), State: d.Name + " " + t.Member, NoChanges: true, Moves: p.Moves, Warnings: p.Warnings}
+	out := engine.Planned{Target: t, Engine: s.mask(p.Target), State: d.Name + " " + t.Member, NoChanges: true, Moves: p.Moves, Warnings: s.warnings(p)}
 	out.Part.Member = changeset.Member{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Scope: out.Engine, Status: changeset.Planned, PlanDigest: &sum}
 	if out.Engine != p.Target {
 		out.Engine += fmt.Sprintf(" %x", sha256.Sum256([]byte(p.Target)))
@@ -105,9 +108,45 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 		e := changeset.Entry{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Address: s.mask(c.Address), Type: c.Type, Action: c.Action(), Attributes: s.shown(c)}
 		out.Part.Entries, out.NoChanges = append(out.Part.Entries, e), out.NoChanges && e.Action == changeset.NoOp
 		s.log(string(e.Action) + " " + c.Address)
+		if len(c.Unmanaged) > 0 {
+			s.log("  keeps " + strings.Join(c.Unmanaged, ", "))
+		}
 	}
-	err = planfile.Save(&out, savedPlan{src, sum})
+	src.Denied = p.Denied
+	saved := savedPlan{Source: src, Digest: sum}
+	if p.private() {
+		public, err := d.publicDigest(src, out.Engine, out.Part.Entries)
+		if err != nil {
+			return engine.Planned{}, err
+		}
+		out.Part.Member.PlanDigest, saved.Salt = &public, rand.Text()
+	}
+	err = planfile.Save(&out, saved)
 	return out, err
+}
+
+// warnings adds what the attributes cannot show: that a hidden value is removed, and what stays.
+func (s session) warnings(p Plan) []string {
+	all := slices.Clone(p.Warnings)
+	var unmanaged []string
+	for _, c := range p.Changes {
+		for i, a := range s.shown(c) {
+			if a.Sensitive && c.Attributes[i].After.IsAbsent() {
+				all = append(all, c.Address+": "+a.Path+" is removed.")
+			}
+		}
+		for _, path := range c.Unmanaged {
+			unmanaged = append(unmanaged, path+" of "+c.Address)
+		}
+	}
+	if len(unmanaged) > 0 {
+		all = append(all, "Fields that the template leaves out keep their values, such as "+strings.Join(unmanaged[:min(len(unmanaged), 2)], " and ")+
+			". The log lists them all. To remove one, set it to null or an empty value.")
+	}
+	for i, warning := range all {
+		all[i] = s.mask(warning)
+	}
+	return all
 }
 
 var secretPath = regexp.MustCompile(`(?i)(password|connectionstring|(client|shared)secret|(access|account|api|shared|private)_?key)("\]\.value)?$|protectedsettings`)
@@ -116,6 +155,10 @@ func (s session) shown(c Change) []changeset.Attribute {
 	shown, secrets := slices.Clone(c.Attributes), s.secrets()
 	for i, a := range shown {
 		shown[i].Before, shown[i].After = hideTexts("", redact.Value(a.Before)), hideTexts("", redact.Value(a.After))
+		// A value that is removed has often moved to a secret store.
+		if c.conceals(a) || removesValue(a) && strings.HasSuffix(a.Path, "].value") {
+			shown[i].Before = digest.StringOf(redact.Mark)
+		}
 		named := (secretPath.MatchString(a.Path) || redact.SecretName(a.Path)) && a.After.Kind() != digest.Bool
 		switch unknown := Contains(a.After, Unknown); {
 		case a.Sensitive || named || len(s.target.Secrets) > 0 || Contains(a.After, secrets...) || Contains(a.Before, secrets...):

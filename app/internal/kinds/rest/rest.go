@@ -45,6 +45,10 @@ type Plan struct {
 	Target          string // such as the endpoint and project
 	Changes         []Change
 	Moves, Warnings []string
+	// Private says that the changes may hold a secret from the credentials.
+	Private bool
+	// Denied is passed to the apply as Source.Denied.
+	Denied map[string]bool
 }
 
 // Change is the plan of one resource. Its attributes have their secret values.
@@ -52,6 +56,10 @@ type Change struct {
 	Address, Type string
 	Exists        bool
 	Attributes    []changeset.Attribute
+	// Concealed has the paths under which any old value may be a secret.
+	Concealed []string
+	// Unmanaged has the paths of the fields that stay although the source does not set them.
+	Unmanaged []string
 	// Write returns when the service has finished.
 	Write func(ctx context.Context) error
 }
@@ -71,6 +79,9 @@ func (c Change) Action() changeset.Action {
 type Source struct {
 	Fields map[string]string `json:"fields"`
 	Files  map[string][]File `json:"files"`
+	// Denied has what the plan credentials could not read. The apply does not read it either, or
+	// its plan would differ.
+	Denied map[string]bool `json:"denied,omitempty"`
 }
 
 // File is a file of the repository, as UTF-8.
