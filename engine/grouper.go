@@ -114,7 +114,8 @@ type PlannedMember struct {
 	State digest.Digest `json:"state"`
 	// Place names where that state is, as Planned.State does.
 	Place string `json:"-"`
-	// Details, Evidence and Warnings are as Planned's.
+	// Stored, Details, Evidence and Warnings are as Planned's.
+	Stored   *terraform.Stored   `json:"-"`
 	Evidence *terraform.Evidence `json:"-"`
 	Details  terraform.Details   `json:"-"`
 	Warnings []string            `json:"-"`

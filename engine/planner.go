@@ -105,6 +105,8 @@ type Planned struct {
 	Details terraform.Details `json:"details,omitzero"`
 	// Evidence is nil for a kind whose document shows everything.
 	Evidence *terraform.Evidence `json:"evidence,omitempty"`
+	// Stored is nil for a step without a state.
+	Stored *terraform.Stored `json:"stored,omitempty"`
 }
 
 // Output is one output value standing now.

@@ -220,6 +220,9 @@ func (h *Host) printDetails(r report.Report, member string) {
 			h.sayf("    forget %s", e.Address)
 		}
 	}
+	if slices.Contains(r.NoState, member) {
+		h.sayf("    this root has no state yet")
+	}
 	d := r.Details[member]
 	for _, move := range d.Moved {
 		h.sayf("    move %s to %s", move.From, move.To)

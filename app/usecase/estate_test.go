@@ -215,7 +215,14 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 	part := stagetest.PlannedPart(t.Member)
 	state, next := map[string]string{}, map[string]string{}
 	p.next[t.Member] = next
+	stored := &terraform.Stored{Objects: map[string]string{}}
 	for _, m := range regexp.MustCompile(`# (\w) = (\d)`).FindAllStringSubmatch(string(text), -1) {
+		if stored.After++; t.Destroy {
+			m[2], stored.After = "", 0
+		}
+		if p.state[m[1]] != "" {
+			stored.Resources, stored.Objects[m[1]] = stored.Resources+1, "a."+m[1]
+		}
 		if state[m[1]], next[m[1]] = p.state[m[1]], m[2]; p.state[m[1]] != m[2] {
 			part.Entries = append(part.Entries, changeset.Entry{
 				Member: t.Member, Lexicon: "terraform", Planner: "terraform", Address: "a." + m[1], Type: "a", Action: changeset.Update,
@@ -227,7 +234,8 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 	}
 	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(state, next, t.Replace)))
 	code := terraform.RunsCode{Provisioners: []terraform.Provisioner{{Address: "a.x", Type: "local-exec"}}}
-	return engine.Planned{Part: part, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}, err
+	stored.Empty = stored.Resources == 0
+	return engine.Planned{Part: part, Stored: stored, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}, err
 }
 
 func (p *valuePlanner) Apply(_ context.Context, plan engine.Planned, _ engine.Sink) (engine.Outcome, error) {

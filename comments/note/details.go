@@ -68,13 +68,32 @@ func otherNames(r report.Report) nameSet {
 	return nonEmpty(removed, updated, moves, imports)
 }
 
+// topStateChanges come before the plan. Any others are listed with the warnings.
+func topStateChanges(r report.Report) []string { return r.StateChanges[:min(len(r.StateChanges), 10)] }
+
+func stateNotices(r report.Report) (out []string) {
+	for _, change := range topStateChanges(r) {
+		out = append(out, "**State:** "+shortenText(change, 500))
+	}
+	switch {
+	case r.Stage != report.Plan && r.Status != report.Refused:
+	case len(r.NoState) == 1:
+		out = append(out, Inline(r.NoState[0])+": this root has no state yet.")
+	case len(r.NoState) > 1:
+		out = append(out, nameList(r.NoState, 20)+": these roots have no state yet.")
+	}
+	return out
+}
+
 // warningRows lists the change's warnings, then the members'. A warning that several members
 // share is listed once.
 func warningRows(r report.Report, runURL string) rowSet {
 	const longest = 700
 	set := rowSet{noun: "warning", runURL: runURL}
 	for _, w := range r.Warnings {
-		set.rows = append(set.rows, "- **warning**: "+shortenText(w, longest)+"\n")
+		if !slices.Contains(topStateChanges(r), w) {
+			set.rows = append(set.rows, "- **warning**: "+shortenText(w, longest)+"\n")
+		}
 	}
 	var shared tally
 	for _, m := range detailedMembers(r) {

@@ -15,6 +15,8 @@ type Terraform struct {
 	Roots          map[string]Root
 	// PlainRoots gives each root that no component deploys a component of the same name.
 	PlainRoots bool
+	// Abandon lists removed roots whose resources stay in place.
+	Abandon []string
 }
 
 // Root is one terraform root. Dir is relative to the project; var files are

@@ -39,7 +39,7 @@ func (r *reader) terraform(n *Node) *Terraform {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "terraform", false, "binary", "callModuleType", "compose", "plainRoots", "roots")
+	o, ok := r.object(n, "terraform", false, "binary", "callModuleType", "compose", "plainRoots", "roots", "abandon")
 	if !ok {
 		return nil
 	}
@@ -55,6 +55,12 @@ func (r *reader) terraform(n *Node) *Terraform {
 		t.CallModuleType = o.oneOf("callModuleType", "local", "none")
 	}
 	roots := n.Get("roots")
+	t.Abandon = o.words("abandon", func(name string) string {
+		if roots != nil && roots.Get(name) != nil {
+			return "list only removed roots; delete this one from roots or from abandon"
+		}
+		return badRootName(name)
+	})
 	if roots == nil || !r.is(roots, Object, "terraform.roots") {
 		return t
 	}

@@ -89,6 +89,10 @@ type Report struct {
 	// Details are by member. Warnings are about the change as a whole.
 	Details  map[string]Details `json:"details,omitempty"`
 	Warnings []string           `json:"warnings,omitempty"`
+	// StateChanges are those of Warnings about states that are destroyed or left behind.
+	StateChanges []string `json:"stateChanges,omitempty"`
+	// NoState has the roots that were planned against an empty state.
+	NoState []string `json:"noState,omitempty"`
 }
 
 // ApprovalStatus is what the gate said about this report's digest.

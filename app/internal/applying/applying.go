@@ -102,6 +102,8 @@ type Apply struct {
 	// Holds are as the apply found them, less those that it ignores because it is a Retry.
 	Holds record.Holds `json:"holds,omitzero"`
 	Retry bool         `json:"retry,omitempty"`
+	// States is as the apply found it. It is nil for a correction, which removes no root.
+	States *record.States `json:"states,omitempty"`
 	// Stops has the members that may not start. Seen identifies the approvals that were read.
 	Stops     map[string]record.Stop `json:"stops,omitempty"`
 	Seen      []string               `json:"seen,omitempty"`
@@ -246,6 +248,9 @@ func (a *Apply) address(t Target) {
 // planTarget plans the green commit with plan credentials.
 func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) (*planning.Session, error) {
 	a.Tried, a.Range, a.Ahead, a.Holds, a.StartedAt = t.tried, Range(t), t.ahead, t.holds, gate.Timestamp(st.Now())
+	if err := a.readStates(ctx, in.Site); err != nil {
+		return nil, err
+	}
 	session, err := planAll(ctx, st, in, a)
 	if err != nil {
 		problem := failure.ForUser(err)
@@ -299,7 +304,7 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 // sessionOf checks the apply's commit out into a directory of the run.
 func sessionOf(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, dir string) (*planning.Session, error) {
 	session, err := planning.SessionAt(ctx, st, a.Report.Head, in.Member, dir, planning.PlanInput{
-		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Report.Base, Head: a.Report.Head, Tried: a.Tried,
+		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Report.Base, Head: a.Report.Head, Tried: a.Tried, States: a.States,
 		Ahead: a.Ahead, Unfinished: a.unfinishedMembers(), Components: a.Correction.components(), Roots: a.Correction.addresses(),
 		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated() || in.repair != nil,
 	})

@@ -165,7 +165,8 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			files = append(files, more...)
 		}
 		holds, err := a.holdsFiles(snap, nil, nil, st.Now())
-		return append(files, holds...), err
+		states, statesErr := a.statesFiles(snap, true)
+		return slices.Concat(files, holds, states), errors.Join(err, statesErr)
 	})
 	return repository.Pushed(written, err)
 }

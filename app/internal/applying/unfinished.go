@@ -88,6 +88,11 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 			attempt.ApprovedBy = lists.Union(attempt.ApprovedBy, a.usedApprovers())
 			files, err = a.holdsFiles(snap, stops, cancelled, ex.Now())
 		}
+		if err == nil && !complete {
+			var states []ledger.File
+			states, err = a.statesFiles(snap, false)
+			files = append(files, states...)
+		}
 		if err == nil && a.byRoot() {
 			var part []ledger.File
 			part, err = a.partFiles(snap, stops, ex.Now())

@@ -141,6 +141,9 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 	var taken stateOwners
 	named := map[string]*member{}
 	for _, m := range members {
+		if m.planned.RemovedAt != "" { // see checkRemoval
+			continue
+		}
 		other := taken.claim(m.name, m.planned.Planned.State)
 		if other == "" {
 			named[m.name] = m

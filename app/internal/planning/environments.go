@@ -197,7 +197,7 @@ func (in PlanInput) sinceApplied(ctx context.Context, snap *ledger.Snapshot, env
 // placesState reports whether a file can decide which state a component has.
 func (s *scope) placesState(file string) bool {
 	for _, root := range s.roots {
-		if root.BackendFile == file || root.Unit != nil && root.Inputs.Touched([]string{file}) {
+		if root.PlacesState(file) {
 			return true
 		}
 	}

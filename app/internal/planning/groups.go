@@ -109,6 +109,9 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.UnitsRunAlone}
 		}
 	}
+	for _, r := range s.in.scope.removals {
+		in.Refused[r.component] = compose.Refusal{Kind: report.FallbackAlone, Reason: "its root is removed"}
+	}
 	for _, name := range s.in.Applied {
 		in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "an earlier apply of this commit applied it"}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // PlanInput is one project of one checkout, to be planned into one env.
@@ -31,6 +32,10 @@ type PlanInput struct {
 	// Base and Head bound the change: what differs between them selects the
 	// components.
 	Base, Head string
+	// Onto is the commit that a pull request merges into, and States is what an apply found on the
+	// ledger. With either, a removed root is destroyed; otherwise it is refused.
+	Onto   string
+	States *record.States
 	// Tried lists commits in the range with an unfinished apply. Differences from them are selected
 	// too.
 	Tried []string
@@ -70,6 +75,7 @@ type PlanInput struct {
 
 	planOnly      bool // no apply follows
 	differingVars []string
+	destroy       string // a root
 }
 
 // PlanMembers plans the selected components against current outputs. A member's failure is recorded
@@ -108,6 +114,10 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if len(groups.plans) > 0 {
 		selection.Waves = groups.Waves
 	}
+	notices, err := p.checkStates(ctx, members)
+	if err != nil {
+		return nil, err
+	}
 	for _, m := range members {
 		if err := in.scope.bindMove(m); err != nil {
 			return nil, err
@@ -121,7 +131,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 		return nil, err
 	}
 	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
-	set.Warnings, set.Upstream = append(set.Warnings, warnings...), p.upstream(selection.Order())
+	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, warnings), p.upstream(selection.Order())
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
 	}

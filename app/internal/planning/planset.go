@@ -45,6 +45,8 @@ type PlanSet struct {
 	Fallbacks []report.Fallback `json:"fallbacks,omitempty"`
 	// Warnings are about the change as a whole; those of one plan are in its member.
 	Warnings []string `json:"warnings,omitempty"`
+	// StateChanges are those of Warnings about states that are destroyed or left behind.
+	StateChanges []string `json:"stateChanges,omitempty"`
 	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
 	Trees string `json:"trees"`
 
@@ -68,6 +70,8 @@ type PlannedMember struct {
 	Unknown []project.Read  `json:"unknown"` // reads without a value: the member is a hole or a preview
 	// Previewed says that the document shows a plan made with stand-ins for Unknown.
 	Previewed bool `json:"previewed,omitempty"`
+	// RemovedAt is set for a removed root, to the commit whose code destroys it.
+	RemovedAt string `json:"removedAt,omitempty"`
 	// Done marks a member already applied at this commit with the same reads. It is not applied again.
 	Done  bool   `json:"done,omitempty"`
 	Error string `json:"error"`

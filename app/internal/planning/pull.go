@@ -152,7 +152,7 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 	started := st.Now()
 	set, err := PlanMembers(ctx, st, PlanInput{
 		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
-		Base: mergeBase, Head: in.Head, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
+		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
 		Progress: in.Progress, Ending: in.Ending,
 	})
 	if err != nil {
@@ -237,11 +237,14 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 		return report.Report{}, err
 	}
 	r.Selection, r.Status, r.RunsCode = p.Selection, PlanStatus(p), p.RunsCode()
-	r.Details, r.Warnings, r.Sources = p.Details(), p.Warnings, p.Side().Hash()
+	r.Details, r.Warnings, r.StateChanges, r.Sources = p.Details(), p.Warnings, p.StateChanges, p.Side().Hash()
 	for i, row := range r.Members {
 		m := p.Members[row.Member]
 		planned, _ := p.Document.Member(row.Member)
 		r.Members[i].Previewed, r.Members[i].Provisional = m.Previewed, planned.Provisional
+		if stored := m.Planned.Stored; stored != nil && stored.Empty && !m.Planned.NoChanges {
+			r.NoState = append(r.NoState, row.Member)
+		}
 		for _, read := range m.Unknown {
 			r.Members[i].UnknownInputs = append(r.Members[i].UnknownInputs, report.UnknownInput{From: read.Component, Output: read.Output})
 		}

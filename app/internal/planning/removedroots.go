@@ -1,58 +1,209 @@
 package planning
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"maps"
-	"os"
-	"path"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/project"
 )
 
-// declares matches what makes a terraform root manage something.
-var declares = regexp.MustCompile(`(?m)^\s*(resource|module)\s+"`)
+// removal is a root that is no longer declared. A component of its own destroys its resources,
+// with the code of an earlier commit.
+type removal struct {
+	component string
+	old       *Session
+	step      StepRef // in old
+	destroyed bool
+	err       error // why it cannot be planned
+}
 
-// refuseDropped refuses a change that stops declaring a root with resources, since
-// nothing would plan them any more. A root whose state is still declared was only renamed.
+func abandonHint(root string) string {
+	return fmt.Sprintf(`to leave them in place, add "abandon": [%q] to the terraform block of chant.config`, root)
+}
+
+// dropped returns the roots of before whose name and state are both gone. One that still has either
+// was only renamed or moved.
+func (s *scanned) dropped(before *scanned) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(before.roots)), func(name string) bool { return s.has(name, before.stateOf(name)) })
+}
+
+func (s *scanned) has(name string, state stateID) bool {
+	return s.roots[name] != nil || s.hasState(state)
+}
+
+func (s *scanned) hasState(state stateID) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(s.roots)), func(name string) bool { return s.stateOf(name) == state })
+}
+
+// refuseDropped refuses a removal in a command that cannot destroy.
 func (s *scope) refuseDropped(before *scanned) error {
-	states := map[stateID]bool{}
-	for name := range s.declared.roots {
-		states[s.declared.stateOf(name)] = true
-	}
-	for _, name := range slices.Sorted(maps.Keys(before.project.Roots)) {
-		root := before.project.Roots[name]
-		dir := path.Join(before.project.Dir, root.Dir)
-		empty := !manages(filepath.Join(before.checkout.Dir, dir))
-		if unit := before.unitOf(name); unit != nil {
-			empty = unit.Empty
+	for _, name := range s.declared.dropped(before) {
+		if root := before.project.Roots[name]; !before.roots[name].Empty && !s.project.Abandons(name) {
+			return failure.Refusef("%s:%d: root %q is no longer declared, and only an apply or a promote destroys its resources; %s", root.File, root.Line, name, abandonHint(name))
 		}
-		if s.roots[name] != nil || states[before.stateOf(name)] || empty {
-			continue
-		}
-		return failure.Refusef("%s:%d: root %q is no longer declared, and its resources would be orphaned; first merge a change that empties %s, let it apply, then remove the root",
-			root.File, root.Line, name, dir)
 	}
 	return nil
 }
 
-// manages reports whether a root declares a resource or module.
-func manages(dir string) bool {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return false
+// findRemovals adds a component for each root that this environment has applied and the change removes.
+func (s *Session) findRemovals(ctx context.Context) (err error) {
+	in, now := s.in, s.in.scope
+	var onto *scanned
+	if in.Onto != "" {
+		if onto, err = in.scanIf(ctx, in.Onto, now.declares); onto == nil || len(now.dropped(onto)) == 0 {
+			return err
+		}
 	}
-	for _, e := range entries {
-		name := e.Name()
-		if !e.Type().IsRegular() || !strings.HasSuffix(name, ".tf") && !strings.HasSuffix(name, ".tofu") && !strings.HasSuffix(name, ".json") {
+	past, err := in.progress(ctx)
+	if err != nil {
+		return err
+	}
+	commits, err := in.commitsOf(ctx, past)
+	if err != nil {
+		return err
+	}
+	names, states := map[string]bool{}, map[stateID]bool{}
+	for i, commit := range commits {
+		before, err := in.scanIf(ctx, commit, now.declares)
+		if err != nil {
+			return err
+		} else if before == nil {
 			continue
 		}
-		text, err := os.ReadFile(filepath.Join(dir, name))
-		if err != nil || declares.Match(text) || strings.HasSuffix(name, ".tf.json") {
-			return true
+		for _, name := range now.dropped(before) {
+			state := before.stateOf(name)
+			if names[name] || states[state] || !past.mayHaveRun(name, commits, i) || onto != nil && !onto.has(name, state) {
+				continue
+			}
+			if states[state], err = s.remove(ctx, before, name, past.states[name].Destroyed && past.states[name].Started == commit); err != nil {
+				return err
+			}
+			names[name] = states[state]
 		}
 	}
-	return false
+	if onto != nil {
+		for _, name := range now.dropped(onto) {
+			if !names[name] && !states[onto.stateOf(name)] && in.Env.Has(onto.project.Claims()[name]) {
+				now.notices = append(now.notices, fmt.Sprintf("root %s is removed before environment %s has applied it, so nothing is destroyed", name, in.Env.Name))
+			}
+		}
+	}
+	return nil
+}
+
+// remove handles one removed root, and reports whether it was this environment's.
+func (s *Session) remove(ctx context.Context, before *scanned, name string, destroyed bool) (own bool, err error) {
+	old, err := s.sessionAt(ctx, before)
+	if err != nil {
+		return false, err
+	}
+	now, claim := s.in.scope, before.project.Claims()[name]
+	c, r := old.components[claim], &removal{component: claim, old: old, destroyed: destroyed}
+	owners := envsWith(old.in.Envs, claim)
+	if c != nil && c.Excluded != "" && slices.ContainsFunc(now.envs, func(env project.Env) bool { return slices.Contains(owners, env.Name) }) {
+		return false, nil
+	}
+	if now.project.Abandons(name) {
+		now.notices = append(now.notices, fmt.Sprintf("root %s is removed and listed in terraform.abandon, so its resources and its state stay in place", name))
+		return true, nil
+	}
+	successor, certain, err := s.successorElsewhere(before, name)
+	switch {
+	case err != nil, certain, (c == nil || c.Disabled) && before.roots[name].Empty:
+		return true, err
+	case successor != "":
+		r.err = mayBeRenamed(name, successor)
+	case c == nil || c.Disabled:
+		r.err = failure.Refusef("at %s it was disabled, had no component or was in no current environment, so that code may never have applied; restore and apply it first", project.Short(before.checkout.Commit))
+	default:
+		r.step, r.err = stepOf(c, name), old.in.scope.conflicts[claim]
+	}
+	return true, s.addRemoval(r, before.project.Roots[name], c)
+}
+
+func (s *Session) addRemoval(r *removal, root project.Root, old *project.Component) error {
+	for n, claim := 1, r.component; r.component == "" || s.components[r.component] != nil; n++ {
+		r.component = fmt.Sprintf("%s-removed-%d", cmp.Or(claim, "root"), n)
+	}
+	c, err := project.Removal(r.component, root, old)
+	if err != nil {
+		return err
+	}
+	now, p := s.in.scope, &s.in.Project
+	now.removals[root.Name], now.secretReaders[root.Name], s.components[c.Name] = r, r.old.in.scope.secretReaders[root.Name], c
+	p.Components, p.Roots = append(p.Components, c), maps.Clone(p.Roots)
+	p.Roots[root.Name] = root
+	return nil
+}
+
+// successorElsewhere finds a root of another project of the workspace that has, or may have, a removed root's state.
+func (s *Session) successorElsewhere(before *scanned, name string) (root string, certain bool, err error) {
+	for _, p := range s.in.Checkout.Workspace.Projects {
+		if p.Member == s.in.Project.Member {
+			continue
+		}
+		other, err := s.in.scan(s.in.Checkout, p)
+		if err != nil || other.hasState(before.stateOf(name)) {
+			return "", true, err
+		}
+		then, _ := repository.FindProject(before.checkout.Workspace, p.Member) // it may be new
+		for _, candidate := range lists.Without(slices.Sorted(maps.Keys(p.Roots)), slices.Collect(maps.Keys(then.Roots))) {
+			if other.roots[candidate].State.MayBe(before.roots[name].State) {
+				root = candidate
+			}
+		}
+	}
+	return root, false, nil
+}
+
+func mayBeRenamed(removed, successor string) error {
+	return failure.Refusef("chant cannot tell whether root %s now has its state; if it does not, remove %s after %[1]s has applied", successor, removed)
+}
+
+// orderRemovals reverses the old dependencies of removed roots on and from the selected components.
+// An order that would form a cycle is left out.
+func (in PlanInput) orderRemovals(selected []string) {
+	s := in.scope
+	after := func(later, earlier string) {
+		if !slices.Contains(s.components[later].DependsOn, earlier) {
+			project.Infer(s.components, later, earlier, nil)
+		}
+	}
+	removals := slices.DeleteFunc(s.sortedRemovals(), func(r *removal) bool { return r.err != nil })
+	for _, r := range removals {
+		selected = lists.Without(selected, []string{r.component})
+		for _, other := range removals {
+			name, its := r.step.Component.Name, other.step.Component.Name
+			if name == its && other.step.Index < r.step.Index || name != its && r.old.needs(name, its) {
+				after(other.component, r.component)
+			}
+		}
+	}
+	for _, r := range removals {
+		for _, name := range selected {
+			if r.old.needs(r.step.Component.Name, name) {
+				after(name, r.component)
+			} else if r.old.needs(name, r.step.Component.Name) {
+				after(r.component, name)
+			}
+		}
+	}
+	for i, c := range in.Project.Components {
+		in.Project.Components[i] = s.components[c.Name]
+	}
+}
+
+func (s *scope) sortedRemovals() []*removal {
+	return slices.SortedFunc(maps.Values(s.removals), func(a, b *removal) int { return cmp.Compare(a.component, b.component) })
+}
+
+// needs reports whether a component is another, or depends on it at any depth.
+func (s *Session) needs(component, upstream string) bool {
+	return slices.Contains(s.withDependencies([]string{component}), upstream)
 }

@@ -123,6 +123,12 @@ type scope struct {
 	claims   map[string]string // the component of each root
 	// removed are the members other than roots that the change stops declaring.
 	removed []string
+	// removals are by root. notices describe the removed roots that are not destroyed.
+	removals map[string]*removal
+	notices  []string
+	// earlier and sessions cache other commits.
+	earlier  map[string]*scanned
+	sessions map[string]*Session
 	// deletesEnv says that the change stops declaring env.
 	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.
@@ -142,6 +148,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		scanned: found, declared: found, env: in.Env, envs: in.Envs,
 		components: map[string]*project.Component{}, unordered: map[string][]string{}, secretReaders: map[string]bool{},
 		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
+		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
 	}
 	for _, c := range in.Project.Components {
 		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()

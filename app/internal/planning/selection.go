@@ -15,6 +15,15 @@ import (
 // selectComponents returns what the change reaches in the environment, and warnings about
 // what it reaches and is not applied. The caller has resolved in.
 func (in PlanInput) selectComponents(ctx context.Context) (graph.Selection, []string, error) {
+	selection, warnings, err := in.selectChanged(ctx)
+	if err != nil || len(in.scope.removals) == 0 {
+		return selection, warnings, err
+	}
+	in.orderRemovals(selection.Order())
+	return in.selectChanged(ctx)
+}
+
+func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []string, error) {
 	changes, err := in.changes(ctx)
 	if err != nil {
 		return graph.Selection{}, nil, err
@@ -89,6 +98,9 @@ func (s *scanned) stepTouched(c *project.Component, files []string) bool {
 func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 	s := in.scope
 	ch := graph.Changes{Components: append(slices.Sorted(maps.Keys(s.moves)), in.Components...), Roots: slices.Collect(maps.Keys(in.Roots))}
+	for _, r := range s.sortedRemovals() {
+		ch.Components = append(ch.Components, r.component)
+	}
 	for _, from := range append([]string{in.Base}, in.Tried...) {
 		files, err := in.Site.Clone.ChangedFiles(ctx, from, in.Head)
 		if err != nil {
@@ -118,7 +130,10 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 			if !declares {
 				return nil
 			}
-			return s.compare(before, files, &ch)
+			if s.compare(before, files, &ch); before == nil || in.tracksStates() || in.instance != nil {
+				return nil
+			}
+			return s.refuseDropped(before)
 		}); err != nil {
 			return ch, err
 		}
@@ -134,10 +149,10 @@ func (s *scanned) declares(file string) bool {
 }
 
 // compare adds what edits of the declarations changed. before is nil if they were invalid.
-func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) error {
+func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) {
 	if before == nil {
 		ch.Components = append(ch.Components, s.project.TouchedBy(files)...)
-		return nil
+		return
 	}
 	ch.Roots = append(ch.Roots, s.declared.project.RootsChangedSince(before.project)...)
 	if env, declared := before.env(s.env.Name); declared {
@@ -150,7 +165,6 @@ func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) erro
 		}
 	}
 	s.removed = lists.Union(s.removed, lists.Without(before.stacks(), s.stacks()))
-	return s.refuseDropped(before)
 }
 
 // reach returns the components of all environments that changes affect. indirect lists

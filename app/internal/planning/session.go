@@ -27,6 +27,7 @@ type Session struct {
 	purpose     stage.CredentialKind
 	driver      stage.Driver // for Terraform; may be nil in a project without roots
 	credentials []string
+	removed     map[string]*Session // by removed root
 }
 
 // Instance makes a session deploy a pull request's own copy of each step.
@@ -39,7 +40,7 @@ type Instance struct {
 // NewSession reads the project's inputs and dependencies. instance is nil for a declared
 // environment.
 func NewSession(ctx context.Context, st *stage.Stage, in PlanInput, instance *Instance) (*Session, error) {
-	declared := in.Project
+	declared, resolved := in.Project, in.scope != nil
 	in.kinds, in.instance = st.Registry(), instance
 	if instance != nil {
 		in.Project.Roots, in.Envs = inWorkspace(declared.Roots, in.Env.Name), nil
@@ -51,7 +52,11 @@ func NewSession(ctx context.Context, st *stage.Stage, in PlanInput, instance *In
 	if err != nil {
 		return nil, err
 	}
-	return &Session{Stage: st, in: in, components: in.scope.components}, nil
+	s := &Session{Stage: st, in: in, components: in.scope.components}
+	if !resolved && in.tracksStates() {
+		err = s.findRemovals(ctx)
+	}
+	return s, err
 }
 
 // SessionAt is NewSession for a workspace member of a commit, which it checks out into the
@@ -89,6 +94,9 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if purpose == stage.ForPlan {
 		o.in.planOnly, o.in.differingVars = !s.in.KeepTrees, differingVars(ctx, s.Stage, s.in, o.credentials)
 	}
+	if err := o.openRemovals(ctx); err != nil {
+		return nil, err
+	}
 	return &o, o.ResetWorktrees("")
 }
 
@@ -97,6 +105,9 @@ func (s *Session) ResetWorktrees(planned string) (err error) {
 	name := map[stage.CredentialKind]string{stage.ForPlan: "planning", stage.ForApply: "applying"}[s.purpose]
 	if s.in.trees, err = newWorktrees(s.Stage, s.in.Checkout, s.driver, s.in.RunDir, name); err == nil {
 		s.in.trees.written = planned
+	}
+	for _, old := range s.removed {
+		err = cmp.Or(err, old.ResetWorktrees(""))
 	}
 	return err
 }
@@ -131,6 +142,9 @@ func (s *Session) Progress(line string) {
 // bind returns a step's driver and its target, with files. values is nil unless the step is
 // to be planned or read.
 func (s *Session) bind(ref StepRef, values map[string]digest.Value) (kinds.Driver, engine.Target, error) {
+	if old, step := s.owner(ref); old != s {
+		return old.bind(step, values)
+	}
 	kind, err := s.in.kindOf(ref.Step())
 	if err != nil {
 		return nil, engine.Target{}, err

@@ -68,6 +68,9 @@ func (s *Session) sources(ctx context.Context, members []*member) (sourceHashes,
 }
 
 func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) error {
+	if old, step := s.owner(m.StepRef); old != s {
+		return old.addSource(ctx, h, &member{StepRef: step, name: m.name, planned: m.planned})
+	}
 	root, inputs := s.in.scope.inputsOf(m.StepRef)
 	subject, err := sourceSettings(root, m, s.in.Env)
 	if err != nil {
@@ -80,6 +83,9 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 		}
 	}
 	move := s.in.scope.moves[m.Component.Name]
+	if m.name == s.in.destroy {
+		move = "removed"
+	}
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name], h.stable[m.name] = v2, v2
 	if err != nil || s.in.scope.steps[m.id()] != nil || s.in.scope.unitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 {

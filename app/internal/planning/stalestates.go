@@ -18,7 +18,7 @@ import (
 // that others write. It reads with the plan credentials, as the plan did.
 func (s *Session) StaleStates(ctx context.Context, ref StepRef, set *PlanSet) ([]run.InputRead, error) {
 	in, name := s.in, ref.Step().RootOf()
-	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() {
+	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() || in.scope.removals[name] != nil {
 		return nil, nil
 	}
 	driver, err := s.TerraformDriver(ctx, in.Site.Repo, in.Env.Name, in.Project, stage.ForPlan)

@@ -44,6 +44,9 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err := cmp.Or(p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
 		return err
 	}
+	if r := p.in.scope.removals[m.Step().RootOf()]; r != nil {
+		return p.planRemoval(ctx, m, r)
+	}
 	u := p.outputs.forStep(ctx, m.StepRef)
 	for _, read := range m.outputReads() {
 		if err := u.errs[read.Component]; blocksRead(read, err) {
@@ -144,7 +147,7 @@ func (p *planner) hole(m *member) error {
 func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, credentials []string) (engine.Target, error) {
 	step, name := ref.Step(), ref.Member()
 	target := engine.Target{
-		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values),
+		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values), Destroy: name == in.destroy,
 		Credentials: credentials, Keeper: in.keeper, PlanOnly: in.planOnly, DifferingVars: in.differingVars,
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
 	}

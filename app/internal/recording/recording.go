@@ -267,7 +267,7 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 	started := r.Now()
 	set, err := planning.PlanMembers(ctx, r.Stage, planning.PlanInput{
 		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
-		Base: r.base(), Head: r.commit.SHA, RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
+		Base: r.base(), Head: r.commit.SHA, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
 	})
 	if problem := failure.ForUser(err); problem != nil {
 		return notPlannedDraft(proj.Member, problem.Error()), nil

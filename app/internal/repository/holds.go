@@ -56,6 +56,15 @@ func ReadRoots(snap *ledger.Snapshot, prefix, env string) (record.Roots, error) 
 	return record.Roots{Ahead: first.Ahead}, nil
 }
 
+// ReadStates returns the states of an environment's roots. Roots is not nil.
+func ReadStates(snap *ledger.Snapshot, prefix, env string) (record.States, error) {
+	states, err := read(snap, record.StatesPath(prefix, env), record.ParseStates)
+	if err != nil || states == nil || states.Roots == nil {
+		return record.States{Env: env, Roots: map[string]record.State{}}, err
+	}
+	return *states, nil
+}
+
 // ReadParts returns the records of the applies that applied only some members at a commit, oldest first.
 func ReadParts(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Apply, error) {
 	var parts []record.Apply

@@ -49,6 +49,10 @@ func (c *config) ofKind(kind string) []*block {
 	return slices.DeleteFunc(slices.Clone(c.order), func(b *block) bool { return b.kind != kind })
 }
 
+func (c *config) empty() bool {
+	return len(c.unparsed)+len(c.ofKind("resource"))+len(c.ofKind("module")) == 0
+}
+
 func (t *Tree) config(dir string) *config {
 	if c := t.configs[dir]; c != nil {
 		return c

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -39,6 +40,18 @@ type Root struct {
 	RemoteStates []*RemoteState
 	// Unit is nil unless the root is a Terragrunt unit.
 	Unit *Unit
+	// Empty says that the root certainly declares no resource.
+	Empty bool
+
+	// computedState says that any input can change State. Otherwise backendTarget, which is
+	// BackendFile without links, has literal settings.
+	computedState bool
+	backendTarget string
+}
+
+// PlacesState reports whether a change of a file can give the root another state.
+func (r *Root) PlacesState(file string) bool {
+	return file == r.BackendFile || file == r.backendTarget || (r.computedState || tffiles.IsOverride(file)) && r.Inputs.Touched([]string{file})
 }
 
 // RemoteState is one terraform_remote_state block, with all of its instances.
@@ -73,6 +86,9 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 	if t.exists(path.Join(top.dir, unitName)) {
 		modules = s.scanUnit(root, top)
 	}
+	root.Empty = top.config.empty() && (root.Unit == nil || root.Unit.Empty)
+	root.computedState = root.Unit != nil || top.config.backend != nil && len(top.config.backend.Variables()) > 0
+	root.backendTarget, _ = t.resolve(root.BackendFile)
 	for _, m := range modules {
 		in.rootDir = m.dir // a unit runs in a copy of its source
 		m.evaluate()

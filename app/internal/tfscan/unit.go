@@ -33,6 +33,8 @@ type Unit struct {
 	Plain bool
 	// OnlyAlone says that an exclude block may leave it out of run --all, but lets it run by itself.
 	OnlyAlone bool
+	// Protected says that prevent_destroy may be set.
+	Protected bool
 	// Problem is why the unit cannot be planned safely, or "".
 	Problem string
 }
@@ -63,7 +65,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 	c := u.load(path.Join(u.dir, unitName))
 	unit := &Unit{Dir: u.dir, Empty: true, Plain: true}
 	generated := &module{scan: s, dir: u.dir, config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
-	var source, inputs, state, exclude value
+	var source, inputs, state, exclude, protected value
 	for _, m := range c.merged {
 		m.exposed()
 		inputs = append(inputs, m.setting("inputs")...)
@@ -83,7 +85,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 			unit.Generated = append(unit.Generated, path.Clean(t.text))
 		}
 		state = lastSet(state, m.setting("remote_state"))
-		exclude = lastSet(exclude, m.setting("exclude"))
+		exclude, protected = lastSet(exclude, m.setting("exclude")), lastSet(protected, m.setting("prevent_destroy"))
 		if binary, _ := m.setting("terraform_binary").certain(); path.Base(binary) == "terraform" || path.Base(binary) == "tofu" {
 			unit.Binary = path.Base(binary)
 		}
@@ -97,12 +99,12 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 			}
 		}
 	}
-	unit.OnlyAlone = onlyAlone(exclude)
+	unit.OnlyAlone, unit.Protected = onlyAlone(exclude), mayBeTrue(protected)
 	generated.config.sort()
 	modules := append([]*module{own, generated}, u.sources(unit, source)...)
 	for _, m := range modules {
 		m.given = own.given
-		unit.Empty = unit.Empty && !unit.Remote && len(m.config.unparsed)+len(m.config.ofKind("resource"))+len(m.config.ofKind("module")) == 0
+		unit.Empty = unit.Empty && !unit.Remote && m.config.empty()
 		for _, b := range m.config.ofKind("variable") {
 			if v := field(inputs, b.name); v != nil && own.given[b.name] == nil {
 				own.given[b.name] = v

@@ -289,7 +289,9 @@ func (grp *group) describe(p *engine.PlannedGroup, plan digest.Value, all []*sur
 			return err
 		}
 		planned.Warnings = append(grp.warningsOf(m), planned.Warnings...)
-		planned.Place = all[i].place
+		stored := plans.StoredIn(all[i].state)
+		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
+		planned.Stored.Empty = stored.Empty
 		p.Members = append(p.Members, planned)
 	}
 	return nil

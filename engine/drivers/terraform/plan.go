@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // The files of a run directory.
@@ -63,6 +64,9 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	}
 	if err := w.checkLive(p.Part); err != nil {
 		return engine.Planned{}, err
+	}
+	if !w.live() {
+		p.Stored = plans.StoredBefore(made.json, lineageOf(made.file))
 	}
 	p.Warnings = append(w.render(append(w.variableWarnings(), w.warnings...)), p.Warnings...)
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)

@@ -1,0 +1,129 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// openRemovals opens a session for each removed root, so that they can run at the same time.
+func (s *Session) openRemovals(ctx context.Context) (err error) {
+	s.removed = map[string]*Session{}
+	for name, r := range s.in.scope.removals {
+		if r.err == nil && err == nil {
+			s.removed[name], err = r.old.Open(ctx, s.purpose)
+		}
+	}
+	return err
+}
+
+// owner returns the session that has a step's code, and the step as that session declares it.
+func (s *Session) owner(ref StepRef) (*Session, StepRef) {
+	root := ref.Step().RootOf()
+	r := s.in.scope.removals[root]
+	if r == nil || r.err != nil {
+		return s, ref
+	}
+	old := *cmp.Or(s.removed[root], r.old)
+	old.in.RunDir, old.in.Open, old.in.destroy = s.in.RunDir, s.in.Open, root
+	return &old, r.step
+}
+
+// planRemoval plans the destroy of a removed root. Its inputs are not compared again, because it runs
+// before the roots that it read.
+func (p *planner) planRemoval(ctx context.Context, m *member, r *removal) error {
+	m.planned.RemovedAt = r.old.in.Checkout.Commit
+	if r.err != nil {
+		return p.cannotDestroy(ctx, m.name, r.err)
+	}
+	session, ref := p.owner(m.StepRef)
+	old, step := &planner{Session: session, outputs: session.Outputs()}, newMember(ref)
+	err := old.planStep(ctx, step)
+	switch unit := old.in.scope.unitOf(m.name); {
+	case err != nil:
+	case len(step.planned.Unknown) > 0:
+		err = failure.Refusef("its input %s has no value any more; restore that output", step.planned.Unknown[0])
+	case unit != nil && unit.Protected:
+		err = failure.Refusef("its Terragrunt configuration sets prevent_destroy; restore the unit, and remove that setting first")
+	default:
+		m.planned.Planned, m.part = step.planned.Planned, step.part
+		return nil
+	}
+	// Code that cannot be planned does not matter once the state is empty.
+	if !r.destroyed {
+		if stored := old.inspect(ctx, m.name).Stored; stored == nil || stored.Resources > 0 {
+			return p.cannotDestroy(ctx, m.name, err)
+		}
+	}
+	return p.destroyNothing(m)
+}
+
+func (p *planner) destroyNothing(m *member) error {
+	m.planned.Planned = engine.Planned{NoChanges: true, Stored: &terraform.Stored{Empty: true}}
+	return p.planComposition(m, "")
+}
+
+func (p *planner) cannotDestroy(ctx context.Context, root string, cause error) error {
+	why := fmt.Sprintf("root %s is removed, but its resources cannot be destroyed (%s)", root, abandonHint(root))
+	switch _, told := errors.AsType[*engine.Told](cause); {
+	case told:
+		return engine.Tell(fmt.Errorf("%s: %w", why, cause))
+	case failure.ForUser(cause) != nil:
+		return failure.Refusef("%s: %s", why, p.Words(ctx, cause))
+	}
+	return cause
+}
+
+// checkRemoval refuses to destroy what another root has taken over, and describes the removal.
+func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) error {
+	stored := m.planned.Planned.Stored
+	if stored != nil && stored.Resources == 0 {
+		return nil
+	}
+	now, before := c.in.scope, r.old.in.scope
+	location := before.roots[m.name].State
+	var readers []string
+	for _, name := range slices.Sorted(maps.Keys(now.roots)) {
+		if place := m.planned.Planned.State; place != "" && now.roots[name].State.MayBe(location) && c.stateOf(ctx, name).State == place {
+			c.notices = append(c.notices, fmt.Sprintf("root %s is removed and root %s has its state, so nothing is destroyed", m.name, name))
+			return c.destroyNothing(m)
+		}
+		var taken map[string]string
+		if !before.hasState(now.stateOf(name)) {
+			if found := c.stateOf(ctx, name).Stored; found != nil {
+				taken = found.Objects
+			} else if now.roots[name].State.MayBe(location) {
+				return c.cannotDestroy(ctx, m.name, mayBeRenamed(m.name, name))
+			}
+		}
+		imports := cmp.Or(c.found[name].Stored, &terraform.Stored{}).Imports
+		for _, id := range slices.Sorted(maps.Keys(cmp.Or(stored, &terraform.Stored{}).Objects)) {
+			if taken[id]+imports[id] != "" {
+				return c.cannotDestroy(ctx, m.name, failure.Refusef("root %s now manages its %s too", name, stored.Objects[id]))
+			}
+		}
+		if readsFrom(now.roots[name], before.roots[m.name]) {
+			readers = append(readers, name)
+		}
+	}
+	c.notices = append(c.notices, fmt.Sprintf("root %s is removed, so this plan destroys its resources with its code of %s; %s", m.name, project.Short(m.planned.RemovedAt), abandonHint(m.name)))
+	if len(readers) > 0 {
+		c.notices = append(c.notices, fmt.Sprintf("the outputs of root %s are destroyed with it, but are still read by %s", m.name, strings.Join(readers, ", ")))
+	}
+	return nil
+}
+
+func readsFrom(reader, root *tfscan.Root) bool {
+	return reader.Unit != nil && root.Unit != nil && slices.ContainsFunc(reader.Unit.Dependencies, func(d tfscan.Dependency) bool { return d.Dir == root.Unit.Dir }) ||
+		root.State.Resolved() && slices.ContainsFunc(reader.RemoteStates, func(s *tfscan.RemoteState) bool { return slices.Contains(s.Locations, root.State) })
+}

@@ -1,0 +1,172 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// stateCheck compares the states of planned roots with those of other roots and earlier commits.
+type stateCheck struct {
+	*planner
+
+	found   map[string]engine.Planned // by root
+	notices []string
+}
+
+// checkStates fails the members that would damage another root's state. It returns what reviewers must
+// know about states that are destroyed or left behind.
+func (p *planner) checkStates(ctx context.Context, members []*member) ([]string, error) {
+	if !p.in.tracksStates() || p.in.Only != nil {
+		return nil, nil
+	}
+	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, notices: slices.Clone(p.in.scope.notices)}
+	members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return m.planned.Error != "" || m.Step().RootOf() == "" })
+	for _, m := range members {
+		if m.planned.Planned.Stored != nil {
+			c.found[m.name] = m.planned.Planned
+		}
+	}
+	recorded, err := c.recorded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	earlier := map[string]*scanned{}
+	for _, m := range members {
+		base := cmp.Or(p.in.Onto, p.in.Ahead[m.name], p.in.Base)
+		if _, known := earlier[base]; !known {
+			if earlier[base], err = p.in.scanIf(ctx, base, p.in.scope.placesState); err != nil {
+				return nil, err
+			}
+		}
+		if problem := c.check(ctx, m, earlier[base], recorded.Roots[m.name]); problem != nil {
+			m.planned.Planned = engine.Planned{}
+			p.fail(ctx, m, problem)
+		}
+	}
+	return c.notices, ctx.Err()
+}
+
+// check checks one root. before is nil if no change can have moved a state.
+func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last record.State) (err error) {
+	now, said := c.in.scope, len(c.notices)
+	if r := now.removals[m.name]; r != nil {
+		err = c.checkRemoval(ctx, m, r)
+	} else if before != nil && (before.roots[m.name] == nil || before.stateOf(m.name) != now.stateOf(m.name) || c.mayHaveMoved(m.name)) {
+		if err = c.checkShared(ctx, m.name); err == nil && before.roots[m.name] != nil {
+			err = c.checkMove(ctx, m.name, before)
+		}
+	}
+	if stored := m.planned.Planned.Stored; err == nil && stored != nil && len(c.notices) == said && last.LeftFor(stored.Lineage, stored.Empty) {
+		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", m.name, resources(last.Resources)))
+	}
+	return err
+}
+
+// mayHaveMoved catches a change of a setting that a scan does not know or cannot evaluate.
+func (c *stateCheck) mayHaveMoved(root string) bool {
+	stored := c.found[root].Stored
+	return stored != nil && stored.Empty && !c.in.scope.roots[root].State.Exact()
+}
+
+// checkShared refuses a root that gets the state of another, which need not be in the plan.
+func (c *stateCheck) checkShared(ctx context.Context, root string) error {
+	now, own := c.in.scope, c.found[root]
+	for _, other := range slices.Sorted(maps.Keys(now.claims)) {
+		if other == root || now.roots[other] == nil || now.components[now.claims[other]].Disabled || !now.roots[other].State.MayBe(now.roots[root].State) {
+			continue
+		}
+		// Only init knows a location that comes from the environment. It is asked if there is a sign of a match.
+		location := now.roots[root].State
+		equal := location.Resolved() && location == now.roots[other].State
+		if equal && location.Exact() && !location.InCheckout() || own.Stored != nil && own.State != "" && (equal || !own.Stored.Empty) && c.stateOf(ctx, other).State == own.State {
+			return sharedState(other, root)
+		}
+	}
+	return nil
+}
+
+// checkMove reads the state that a root had before the change.
+func (c *stateCheck) checkMove(ctx context.Context, root string, before *scanned) error {
+	old, err := c.sessionAt(ctx, before)
+	if err == nil {
+		old, err = old.Open(ctx, stage.ForPlan)
+	}
+	if err != nil {
+		return err
+	}
+	then, now := (&planner{Session: old, outputs: old.Outputs()}).inspect(ctx, root), c.stateOf(ctx, root)
+	switch {
+	case then.State != "" && then.State == now.State, before.roots[root].State.InCheckout():
+	case then.Stored == nil:
+		if before.stateOf(root) != c.in.scope.stateOf(root) {
+			c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location, and the old state could not be read; any resources in it are left behind", root))
+		}
+	case then.Stored.Resources == 0:
+	case now.Stored != nil && now.Stored.Resources == then.Stored.Resources && slices.Equal(slices.Sorted(maps.Keys(now.Stored.Objects)), slices.Sorted(maps.Keys(then.Stored.Objects))):
+		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location; the new state has the same %s as the old one", root, resources(then.Stored.Resources)))
+	default:
+		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location, and the old state with %s is left behind; migrate the state first, or restore its location", root, resources(then.Stored.Resources)))
+	}
+	return nil
+}
+
+// recorded returns the states of the last applies. A fetch is worth its time only if a state is empty.
+func (c *stateCheck) recorded(ctx context.Context) (record.States, error) {
+	if c.in.States != nil || len(c.found) == 0 {
+		return *cmp.Or(c.in.States, &record.States{}), nil
+	}
+	read := c.in.Site.Ledger.Offline
+	for _, plan := range c.found {
+		if plan.Stored.Empty {
+			read = c.in.Site.Ledger.Snapshot
+		}
+	}
+	snap, err := read(ctx)
+	if err != nil {
+		return record.States{}, err
+	}
+	return repository.ReadStates(snap, project.LedgerPrefix(c.in.Project.Member), c.in.Env.Name)
+}
+
+func (c *stateCheck) stateOf(ctx context.Context, root string) engine.Planned {
+	if _, known := c.found[root]; !known {
+		c.found[root] = c.inspect(ctx, root)
+	}
+	return c.found[root]
+}
+
+// inspect reads the state of a root of this environment. Stored is nil if that is not possible.
+func (p *planner) inspect(ctx context.Context, root string) (found engine.Planned) {
+	inspector, can := p.driver.(engine.Inspector)
+	ref, err := p.Root(root)
+	if !can || err != nil || p.in.Open.Of(root) != nil {
+		return found
+	}
+	p.in.trees.remove(root) // a failed plan may have changed its files
+	defer p.in.trees.remove(root)
+	if _, target, err := p.bind(ref, nil); err == nil {
+		target.Upstream = p.outputs.ofUnitsAbove(ctx, root)
+		_ = runctl.Read(ctx, func(ctx context.Context) (err error) {
+			found, err = inspector.Inspect(ctx, target)
+			return err
+		})
+	}
+	return found
+}
+
+func resources(n int) string {
+	if n == 1 {
+		return "1 resource"
+	}
+	return fmt.Sprintf("%d resources", n)
+}

@@ -1,0 +1,58 @@
+package terraform
+
+import (
+	"archive/zip"
+	"context"
+	"io"
+	"regexp"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+var _ engine.Inspector = (*Driver)(nil)
+
+// Inspect implements engine.Inspector.
+func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned, err error) {
+	w, err := d.open(ctx, t)
+	if err != nil {
+		return p, err
+	}
+	defer w.close()
+	if err := w.init(ctx, nil); err != nil {
+		return p, err
+	}
+	if p.State, err = w.place(); err != nil || w.live() {
+		return p, err
+	}
+	var state digest.Value
+	if err = w.unpushed(ctx); err == nil && !w.newWorkspace {
+		state, err = w.pull(ctx)
+	}
+	if err == nil {
+		p.Stored = plans.StoredIn(state)
+	}
+	return p, err
+}
+
+var lineageField = regexp.MustCompile(`"lineage":\s*"([\w-]*)"`)
+
+// lineageOf reads the header of the state in a saved plan. It returns "" for an encrypted plan.
+func lineageOf(file string) string {
+	plan, err := zip.OpenReader(file)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = plan.Close() }()
+	state, err := plan.Open("tfstate")
+	if err != nil {
+		return ""
+	}
+	defer state.Close()
+	header, _ := io.ReadAll(io.LimitReader(state, 256))
+	if m := lineageField.FindSubmatch(header); m != nil {
+		return string(m[1])
+	}
+	return ""
+}

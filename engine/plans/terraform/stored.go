@@ -1,0 +1,64 @@
+package terraform
+
+import "github.com/chant-bot/chant/engine/digest"
+
+// Stored describes a root's state without its values.
+type Stored struct {
+	// Lineage is the ID that Terraform gave the state when it created it, if that is known.
+	Lineage string `json:"lineage,omitempty"`
+	// Resources counts the managed instances now, and After once the plan has applied.
+	Resources int `json:"resources"`
+	After     int `json:"after"`
+	// Empty says that the state has neither resources nor outputs.
+	Empty bool `json:"empty,omitempty"`
+	// Objects and Imports map the identities of real objects to their addresses. An identity may be secret.
+	Objects map[string]string `json:"-"`
+	Imports map[string]string `json:"-"`
+}
+
+// StoredBefore describes the state that a plan was made against.
+func StoredBefore(plan digest.Value, lineage string) *Stored {
+	s := &Stored{Lineage: lineage, Objects: map[string]string{}, Imports: map[string]string{}}
+	for _, r := range items(plan.Get("resource_changes")) {
+		change := r.Get("change")
+		switch {
+		case textOf(r, "mode") != "managed":
+			continue
+		case !change.Get("importing").IsNull():
+			addObject(s.Imports, r, change.Get("before"))
+		case !change.Get("before").IsNull():
+			s.Resources++
+			addObject(s.Objects, r, change.Get("before"))
+		}
+		if !change.Get("after").IsNull() {
+			s.After++
+		}
+	}
+	s.Empty = s.Resources+plan.Get("resource_drift").Len() == 0
+	for _, output := range items(plan.Get("output_changes")) {
+		s.Empty = s.Empty && output.Get("before").IsNull()
+	}
+	return s
+}
+
+// StoredIn describes a state file, which may be absent.
+func StoredIn(state digest.Value) *Stored {
+	s := &Stored{Lineage: textOf(state, "lineage"), Objects: map[string]string{}}
+	for _, r := range items(state.Get("resources")) {
+		for _, instance := range items(r.Get("instances")) {
+			if textOf(r, "mode") == "managed" {
+				s.Resources++
+				addObject(s.Objects, r, instance.Get("attributes"))
+			}
+		}
+	}
+	s.After, s.Empty = s.Resources, s.Resources+state.Get("outputs").Len() == 0
+	return s
+}
+
+// addObject includes the ARN, because many IDs are names that repeat in each account.
+func addObject(objects map[string]string, resource, values digest.Value) {
+	if kind, id := textOf(resource, "type"), textOf(values, "id"); id != "" {
+		objects[kind+" "+id+" "+textOf(values, "arn")] = kind + "." + textOf(resource, "name")
+	}
+}

@@ -1,0 +1,25 @@
+package project
+
+import "slices"
+
+// Abandons reports whether the resources of a removed root are to stay in place.
+func (p Project) Abandons(root string) bool {
+	return p.Config != nil && p.Config.Terraform != nil && slices.Contains(p.Config.Terraform.Abandon, root)
+}
+
+// Removal returns a component that destroys a root. All gates of the root's old component, which may
+// be nil, come first.
+func Removal(name string, root Root, old *Component) (*Component, error) {
+	root.DependsOn = nil
+	node := plainComponent(root)
+	node.Get("name").Text = "removal" // a root's name need not be valid here
+	c, err := ParseComponent(node)
+	if err != nil {
+		return nil, err
+	}
+	if c.Name, c.Plain = name, true; old != nil {
+		gates := slices.DeleteFunc(slices.Clone(old.Steps()), func(s Step) bool { return s.Gate == nil })
+		c.Deploy[0].Steps = append(gates, c.Deploy[0].Steps...)
+	}
+	return c, nil
+}

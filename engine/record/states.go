@@ -1,0 +1,47 @@
+package record
+
+import "errors"
+
+// States records which state each root of an environment had at its last apply. It has no backend
+// settings, which can be secret; the applied commit has those that are not.
+type States struct {
+	Version int              `json:"version"`
+	Env     string           `json:"env"`
+	Roots   map[string]State `json:"roots,omitempty"`
+}
+
+// State is one root's entry in States.
+type State struct {
+	// Lineage is empty until a plan has read a state that exists.
+	Lineage   string `json:"lineage,omitempty"`
+	Resources int    `json:"resources"`
+	// Started is the commit whose code last ran for the root. It is set until all roots have applied.
+	Started string `json:"started,omitempty"`
+	// Destroyed says that the root's removal has applied.
+	Destroyed bool `json:"destroyed,omitempty"`
+}
+
+// LeftFor reports whether a plan has found another state than this one, which has resources.
+func (s State) LeftFor(lineage string, empty bool) bool {
+	if s.Lineage != "" && lineage != "" {
+		return s.Resources > 0 && s.Lineage != lineage
+	}
+	return s.Resources > 0 && empty
+}
+
+// StatesPath is the ledger file of an environment's States.
+func StatesPath(prefix, env string) string { return prefix + "_states/" + envSegment(env) + ".json" }
+
+// JSON returns the record as stored.
+func (s States) JSON() []byte {
+	s.Version = Version
+	return encode(s)
+}
+
+// ParseStates reads the record.
+func ParseStates(data []byte) (s States, err error) {
+	if err = decode(data, &s); err == nil {
+		err = errors.Join(version(s.Version), named("env", s.Env))
+	}
+	return s, err
+}
