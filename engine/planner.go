@@ -68,7 +68,16 @@ type Target struct {
 	PlainUnit bool `json:"-"`
 	// RemoteUnit is set for a Terragrunt unit whose module is not in the checkout.
 	RemoteUnit *RemoteUnit `json:"-"`
+	// Stack is the directory, in the checkout, of the Terragrunt stack that generates the root.
+	Stack string `json:"-"`
+	// CheckoutName is set if the root's code reads the name of its checkout. Worktree then ends with it.
+	CheckoutName string `json:"-"`
+	// Git is set if the root's code runs git. There must be no Base then.
+	Git *Git `json:"-"`
 }
+
+// Git is what git answers in a root's checkout. Remote has no credentials.
+type Git struct{ Remote, Branch, Commit string }
 
 // RemoteUnit describes what Terragrunt downloads for a unit.
 type RemoteUnit struct {

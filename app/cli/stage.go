@@ -98,7 +98,7 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 		return nil, nil, err
 	}
 	d := &drivers{
-		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ),
+		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ), path: h.env("PATH"),
 	}
 	d.Settings, d.Hint = d.settings, "; install it, or name another with --terraform"
 	d.Key = func() (sealed.Key, error) { return sealed.OwnKey(filepath.Join(c.state, "groups.key")) }
@@ -150,6 +150,7 @@ type drivers struct {
 	writable []string
 	mirror   string
 	env      []string
+	path     string
 
 	binaryDirs []string
 	downloads  string // "" forbids downloads
@@ -164,7 +165,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 	// enough, with and without a forge.
 	return terraform.Config{
 		Binary: binary, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
-		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env,
+		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
 		PeerCaches: filepath.Dir(d.cacheDir(env, kind)),
 		BinaryDirs: d.binaryDirs, DownloadDir: d.downloads, DownloadMirror: d.options.TerraformMirror, Private: []string{d.state},

@@ -29,7 +29,7 @@ var environments = []mutant{
 		old: "Envs(s.env.Name), former)", new: `Envs(s.env.Name), "")`, killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{
-		name: "environment: a held move does not stop the apply", function: "selectComponents",
+		name: "environment: a held move does not stop the apply", function: "selectChanged",
 		old: "s.held != nil && in.KeepTrees", new: "s.held != nil && !in.KeepTrees", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{

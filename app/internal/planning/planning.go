@@ -76,6 +76,7 @@ type PlanInput struct {
 	planOnly      bool // no apply follows
 	differingVars []string
 	destroy       string // a root
+	unnamed       bool   // no checkout has the repository's name
 }
 
 // PlanMembers plans the selected components against current outputs. A member's failure is recorded

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -129,6 +130,7 @@ type scope struct {
 	// earlier and sessions cache other commits.
 	earlier  map[string]*scanned
 	sessions map[string]*Session
+	remote   string // see readRemote
 	// deletesEnv says that the change stops declaring env.
 	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.
@@ -156,7 +158,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 			s.warn(c.Name, fmt.Sprintf(`%s:%d: "onFailure" has no effect; remove it`, c.File, line))
 		}
 	}
-	if err := s.assignEnvironments(ctx, *in); err != nil {
+	if err := cmp.Or(s.assignEnvironments(ctx, *in), s.readRemote(ctx, *in)); err != nil {
 		return err
 	}
 	s.linkRemoteStates()

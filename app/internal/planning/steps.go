@@ -80,7 +80,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return p.planComposition(m, "")
 	}
 	if err == nil {
-		err = checkReplaced(planned.Part, target.Replace)
+		err = cmp.Or(checkReplaced(planned.Part, target.Replace), p.checkUnnamedState(ctx, target, planned))
 	}
 	if err == nil {
 		m.planned.Planned, m.part = planned, planned.Part
@@ -164,7 +164,11 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 	if target.Root, declared = in.Project.Roots[name]; !declared {
 		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
 	}
+	in.describeCheckout(&target)
 	if unit := in.scope.unitOf(name); unit != nil {
+		if unit.Stack != nil {
+			target.Stack = unit.Stack.Dir
+		}
 		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
 		if unit.Source != "" {
 			target.RemoteUnit = &engine.RemoteUnit{Source: unit.Source, Generated: unit.Generated}

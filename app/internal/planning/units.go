@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -50,6 +51,7 @@ func (s *scope) linkUnits() {
 		if unit.OnlyAlone {
 			s.warn(s.claims[root], fmt.Sprintf("root %s has an exclude block that affects only run --all, so chant plans and applies it; set no_run = true in the block to skip it", root))
 		}
+		s.warnOfUndeclared(root, unit.Stack, inDir)
 		problem := unit.Problem
 		if declared.Binary != "" && unit.Binary != "" && declared.Binary != unit.Binary {
 			problem = fmt.Sprintf(`"binary" is %s, but terraform_binary is %s; remove one of them`, declared.Binary, unit.Binary)
@@ -59,6 +61,21 @@ func (s *scope) linkUnits() {
 		}
 		if problem != "" {
 			s.unitErrs[root] = failure.Refusef("%s:%d: root %s: %s", declared.File, declared.Line, root, problem)
+		}
+	}
+}
+
+// warnOfUndeclared names the units of a root's stack that nothing deploys. stack may be nil.
+func (s *scope) warnOfUndeclared(root string, stack *tfscan.Stack, inDir map[string][]string) {
+	if stack == nil {
+		return
+	}
+	if stack.Problem != "" {
+		s.warn(s.claims[root], stack.Problem)
+	}
+	for _, dir := range stack.Units {
+		if inDir[dir] == nil {
+			s.warn(s.claims[root], fmt.Sprintf("%s generates %s, which no component deploys; declare it as a root, for example with chant init", path.Join(stack.Dir, tfscan.StackFile), dir))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -40,7 +41,7 @@ func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planne
 func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	dir := filepath.Join(t.dir, SafeName(target.Member))
+	dir := filepath.Join(t.dir, SafeName(target.Member), target.CheckoutName)
 	own, made := t.made[target.Member]
 	if !made {
 		var err error
@@ -82,8 +83,11 @@ func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDi
 // copy makes the member's own directories, with what its plan wrote there.
 func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]string, error) {
 	own, err := t.planner.Own(t.from, projectDir, target.Root)
-	if err != nil {
+	if err := cmp.Or(err, repository.MakeDir(filepath.Dir(dir))); err != nil {
 		return nil, err
+	}
+	if target.Git != nil {
+		own = []string{"."}
 	}
 	if err := git.CopyWorktree(t.from, dir, own...); err != nil {
 		return own, err

@@ -26,6 +26,7 @@ type directory struct {
 	// called says that another directory calls it as a module, sourced that a unit uses it
 	// as its source, and included that a unit below it includes its terragrunt.hcl.
 	called, sourced, included bool
+	copied                    bool // by a stack
 }
 
 var (
@@ -59,11 +60,14 @@ func (s *scanner) scanDirs() error {
 	for _, file := range s.Survey.Files {
 		switch dir, name := path.Dir(file), path.Base(file); {
 		case cacheDir.MatchString(file):
-		case name == "terragrunt.stack.hcl", name == unitFile+".json":
+		case name == unitFile+".json":
 			s.skip(dir, name+" is not supported")
 		case name == unitFile, tfscan.IsConfig(file):
 			s.dirs[dir] = &directory{path: dir}
 		}
+	}
+	if err := s.addStackUnits(); err != nil {
+		return err
 	}
 	for _, d := range s.sortedDirs() {
 		var err error
@@ -180,6 +184,8 @@ func (s *scanner) notRoot(d *directory) string {
 		return ""
 	case !forced && s.isSample(d.path):
 		return "example, template or test"
+	case d.copied, d.Unit != nil && d.Unit.Template:
+		return stackTemplate
 	case d.Unit != nil:
 		if d.Problem == "" && (d.included || d.Unit.Empty && !d.Declares && len(d.Modules) == 0) {
 			return "shared Terragrunt configuration"

@@ -25,7 +25,7 @@ var (
 	certainEnv  = regexp.MustCompile(`(?i)^(production|prod|prd|development|dev|staging|stage|stg|qa|uat)$`)
 	envWord     = regexp.MustCompile(`(?i)(?:^|[-_.])(` + envWords + `)(?:[-_.]|$)`)
 	envParent   = regexp.MustCompile(`(?i)^(envs?|environments?|stages|workspaces)$`)
-	container   = regexp.MustCompile(`(?i)^(\.|terraform|terragrunt|tf|tofu|opentofu|iac|infra|infrastructure|live|roots|stacks|components|deploy|deployments?|src)$`)
+	container   = regexp.MustCompile(`(?i)^(\.|\.terragrunt-stack|terraform|terragrunt|tf|tofu|opentofu|iac|infra|infrastructure|live|roots|stacks|components|deploy|deployments?|src)$`)
 	notAlphanum = regexp.MustCompile(`[^a-z0-9]+`)
 	pullEnv     = regexp.MustCompile(`^pr-\d+$`)
 )

@@ -13,6 +13,9 @@ import (
 // commonly built with.
 func (m *module) function(call *hclsyntax.FunctionCallExpr, args []value) value {
 	name := strings.TrimPrefix(call.Name, "core::")
+	if name == "basename" || name == "split" || name == "regex" {
+		m.noteName(slices.Concat(args...))
+	}
 	if m.unit != nil && !call.ExpandFinal {
 		if v := m.unitFunction(name, args); v != nil {
 			return v

@@ -42,6 +42,8 @@ type Root struct {
 	Unit *Unit
 	// Empty says that the root certainly declares no resource.
 	Empty bool
+	// UsesGit says that its code asks git about the clone, and UsesName that it reads the clone's name.
+	UsesGit, UsesName bool
 
 	// computedState says that any input can change State. Otherwise backendTarget, which is
 	// BackendFile without links, has literal settings.
@@ -77,14 +79,17 @@ func (t *Tree) Scan(req Request) (*Root, error) {
 	return root, t.err
 }
 
+func (t *Tree) newScan(req Request) *scan {
+	return &scan{tree: t, req: req, inputs: newInputs(t, req), budget: budget, consumed: map[consumption]bool{}}
+}
+
 func (t *Tree) scan(req Request) (*Root, *scan) {
-	in := newInputs(t, req)
-	s := &scan{tree: t, req: req, inputs: in, budget: budget, consumed: map[consumption]bool{}}
-	top := s.rootModule()
+	s := t.newScan(req)
+	in, top := s.inputs, s.rootModule()
 	root := &Root{Inputs: in, BackendFile: top.config.backendFile}
 	modules := []*module{top}
-	if t.exists(path.Join(top.dir, unitName)) {
-		modules = s.scanUnit(root, top)
+	if stack := s.stackOf(top.dir); stack != nil || t.exists(path.Join(top.dir, unitName)) {
+		modules = s.scanUnit(root, top, stack)
 	}
 	root.Empty = top.config.empty() && (root.Unit == nil || root.Unit.Empty)
 	root.computedState = root.Unit != nil || top.config.backend != nil && len(top.config.backend.Variables()) > 0
@@ -118,6 +123,8 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 		in.watch(path.Join(req.ProjectDir, glob))
 	}
 	in.expand()
+	root.UsesName = s.usesName
+	t.findGitUse(root)
 	return root, s
 }
 
@@ -137,6 +144,7 @@ type scan struct {
 	modules  []*module // the root module comes first
 	budget   int
 	depth    int
+	usesName bool
 	consumed map[consumption]bool
 }
 

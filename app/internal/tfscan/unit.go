@@ -35,6 +35,9 @@ type Unit struct {
 	OnlyAlone bool
 	// Protected says that prevent_destroy may be set.
 	Protected bool
+	// Stack generates the unit, or is nil. Template says that it needs the values of one and has none.
+	Stack    *Stack
+	Template bool
 	// Problem is why the unit cannot be planned safely, or "".
 	Problem string
 }
@@ -52,6 +55,9 @@ type unitScan struct {
 	dir     string
 	configs []*unitConfig // the unit's own comes first
 	problem string
+
+	copied      stackCopy // zero unless a stack generates dir
+	needsValues bool
 }
 
 func (u *unitScan) refuse(format string, args ...any) {
@@ -60,10 +66,17 @@ func (u *unitScan) refuse(format string, args ...any) {
 
 // scanUnit evaluates the Terragrunt configuration of a root. It returns the modules that
 // Terragrunt puts together in one directory: own, the source and the generated files.
-func (s *scan) scanUnit(root *Root, own *module) []*module {
-	u := &unitScan{scan: s, dir: own.dir}
+func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
+	u, modules := &unitScan{scan: s, dir: own.dir}, []*module{own}
+	if stack != nil {
+		if u.copied = stack.copies[u.dir]; u.copied.source == "" {
+			u.refuse("%s", stack.Problem)
+		} else {
+			modules = append(modules, s.newModule(s.inputs.require(u.copied.source, withoutDocs)))
+		}
+	}
 	c := u.load(path.Join(u.dir, unitName))
-	unit := &Unit{Dir: u.dir, Empty: true, Plain: true}
+	unit := &Unit{Dir: u.dir, Empty: true, Plain: true, Stack: stack}
 	generated := &module{scan: s, dir: u.dir, config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
 	var source, inputs, state, exclude, protected value
 	for _, m := range c.merged {
@@ -101,7 +114,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 	}
 	unit.OnlyAlone, unit.Protected = onlyAlone(exclude), mayBeTrue(protected)
 	generated.config.sort()
-	modules := append([]*module{own, generated}, u.sources(unit, source)...)
+	modules = append(append(modules, generated), u.sources(unit, source)...)
 	for _, m := range modules {
 		m.given = own.given
 		unit.Empty = unit.Empty && !unit.Remote && m.config.empty()
@@ -121,7 +134,7 @@ func (s *scan) scanUnit(root *Root, own *module) []*module {
 		root.State = modules[i].backend()
 	}
 	unit.Dependencies = u.dependencies()
-	unit.Problem, root.Unit = u.problem, unit
+	unit.Problem, unit.Template, root.Unit = u.problem, u.needsValues, unit
 	return modules
 }
 
@@ -201,10 +214,10 @@ func (u *unitScan) sources(unit *Unit, source value) []*module {
 			}
 			u.inputs.add(locate(u.dir, path.Dir(known+"x")), withoutDocs)
 		default:
-			dir := u.inputs.require(locate(u.dir, t.text), withoutDocs)
+			dir := u.inputs.require(u.copied.original(locate(u.dir, t.text)), withoutDocs)
 			if dir == "" {
 				u.refuse("terraform.source %q is outside the repository; commit the module, or use a git address", t.text)
-			} else if dir != u.dir {
+			} else if dir != u.copied.original(u.dir) {
 				modules = append(modules, u.newModule(dir))
 			}
 		}

@@ -67,6 +67,7 @@ func (u *unitScan) load(file string) *unitConfig {
 func (c *unitConfig) parse(file string) *module {
 	m := &module{scan: c.scan, dir: path.Dir(c.file), config: &config{blocks: map[string]*block{}}, values: map[string]value{}}
 	m.unit = &unitFile{unitConfig: c, top: &block{kind: "file"}, parentDir: path.Dir(file)}
+	file = c.copied.original(file)
 	c.inputs.parsed[c.inputs.require(file, withoutDocs)] = true
 	body, diags := tffiles.Parse(file, c.tree.text(file))
 	if diags.HasErrors() {
@@ -117,6 +118,9 @@ func (c *unitConfig) dependency(name string) value {
 // unitReference resolves the names that Terragrunt adds. The value is nil for any other.
 func (m *module) unitReference(t hcl.Traversal) (value, hcl.Traversal) {
 	switch root := t.RootName(); {
+	case root == "values":
+		m.unit.needsValues = m.unit.copied.source == "" && !m.tree.exists(path.Join(m.unit.dir, "terragrunt.values.hcl"))
+		return m.unit.copied.values, t[1:]
 	case root == "include":
 		return m.unit.includes, t[1:]
 	case root == "dependency" && len(t) > 1:
@@ -226,7 +230,7 @@ func (m *module) findInParents(args []value, hasFallback bool) value {
 		}
 		for dir := range ancestors(path.Dir(m.dir)) {
 			name := path.Join(dir, t.text)
-			if m.tree.exists(name) {
+			if m.tree.exists(m.unit.copied.original(name)) {
 				result = inCheckout(name)
 				break
 			}
@@ -249,7 +253,7 @@ func (m *module) readConfig(paths, fallback value) value {
 			if m.tree.exists(path.Join(file, unitName)) {
 				file = path.Join(file, unitName)
 			}
-			if !m.tree.exists(file) {
+			if !m.tree.exists(m.unit.copied.original(file)) {
 				m.inputs.add(file, withoutDocs)
 				found = append(found, fallback...)
 				continue

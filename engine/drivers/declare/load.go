@@ -340,11 +340,25 @@ func (l *loader) checkRootDirs(p project.Project) {
 	for _, c := range p.Components {
 		for _, s := range c.Steps() {
 			root, ok := p.Roots[s.RootOf()]
-			if !ok || l.problems.Full() || l.isDir(path.Join(p.Dir, root.Dir)) {
+			if !ok || l.problems.Full() || l.isDir(path.Join(p.Dir, root.Dir)) || l.inStack(path.Join(p.Dir, root.Dir)) {
 				continue
 			}
 			l.problems = append(l.problems, project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
 				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir"})
 		}
 	}
+}
+
+// inStack reports whether a Terragrunt stack above a missing directory may generate it.
+func (l *loader) inStack(dir string) bool {
+	if _, err := l.root.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	for dir != path.Dir(dir) {
+		dir = path.Dir(dir)
+		if _, err := l.root.Stat(path.Join(dir, "terragrunt.stack.hcl")); err == nil {
+			return true
+		}
+	}
+	return false
 }

@@ -75,3 +75,19 @@ func (c *Clone) sourceOf(ctx context.Context, address string) (Source, error) {
 	}
 	return Source{URL: overHTTP(u)}, nil
 }
+
+// Address returns the remote's URL as configured, without credentials. It is "" if there is no remote.
+func (c *Clone) Address(ctx context.Context) (string, error) {
+	if c.remote == "" {
+		return "", nil
+	}
+	out, err := c.git(ctx, "config", "--get", "remote."+c.remote+".url")
+	address := strings.TrimSpace(string(out))
+	if scheme, rest, ok := strings.Cut(address, "://"); ok {
+		if at := strings.LastIndex(rest, "@"); at >= 0 && (scheme != "ssh" || strings.Contains(rest[:at], ":")) {
+			address = scheme + "://" + rest[at+1:]
+		}
+	}
+	address, _, _ = strings.Cut(address, "?")
+	return address, err
+}

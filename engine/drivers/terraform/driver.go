@@ -63,6 +63,8 @@ type Config struct {
 	// Env are KEY=VALUE pairs for every run that are no secrets, such as
 	// HTTPS_PROXY.
 	Env []string
+	// Path is the operator's PATH. Planned code can read and run the programs on it.
+	Path string
 	// ReadOnly and Writable are directories outside the checkout that this
 	// scope's roots may use; Writable is where local backends keep state.
 	ReadOnly, Writable []string

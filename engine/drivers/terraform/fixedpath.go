@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
@@ -59,19 +60,30 @@ func (w *workdir) recreate(ctx context.Context, dir, lockFile string) error {
 	}
 	return errors.Join(
 		os.WriteFile(lockFile, []byte(w.t.RunDir), 0o600),
-		os.Symlink(w.t.Worktree, filepath.Join(dir, "work")),
+		os.Symlink(strings.TrimSuffix(w.t.Worktree, "/"+w.t.CheckoutName), filepath.Join(dir, "work")),
 		os.Symlink(filepath.Join(w.scratch, "tmp"), filepath.Join(dir, "tmp")),
 	)
+}
+
+// top is the checkout's path as the root's code sees it.
+func (w *workdir) top() string {
+	switch {
+	case w.d.cfg.Wall.Mounts():
+		return filepath.Join(mountedCheckout, w.t.CheckoutName)
+	case w.fixed != nil:
+		return filepath.Join(w.fixed.dir, "work", w.t.CheckoutName)
+	}
+	return w.t.Worktree
 }
 
 // showFixed makes a command see the fixed paths.
 func (w *workdir) showFixed(cmd *exec.Cmd, view *exec.View, rel string) {
 	switch {
 	case w.d.cfg.Wall.Mounts():
-		view.Moved, view.Tmp = exec.Mount{From: w.t.Worktree, At: mountedCheckout}, filepath.Join(w.scratch, "tmp")
+		view.Moved, view.Tmp = exec.Mount{From: w.t.Worktree, At: w.top()}, filepath.Join(w.scratch, "tmp")
 		cmd.Env = append(cmd.Env, "TMPDIR=/tmp")
 	case w.fixed != nil:
-		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.fixed.dir, "work", rel), "TMPDIR="+filepath.Join(w.fixed.dir, "tmp"))
+		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.top(), rel), "TMPDIR="+filepath.Join(w.fixed.dir, "tmp"))
 	}
 }
 

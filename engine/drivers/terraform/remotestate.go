@@ -187,7 +187,7 @@ func (w *workdir) absoluteFiles(v digest.Value) digest.Value {
 		return v
 	}
 	if w.d.cfg.Wall.Mounts() {
-		return digest.StringOf(filepath.Join(mountedCheckout, w.rel, name))
+		return digest.StringOf(filepath.Join(w.top(), w.rel, name))
 	}
 	return digest.StringOf(filepath.Join(w.dir, name))
 }

@@ -74,6 +74,11 @@ func (w *workdir) enterUnit(ctx context.Context, saved bool) error {
 	if err := errors.Join(w.writeShim(), w.writeUpstream(saved), w.prepareCheckout()); err != nil {
 		return fmt.Errorf("preparing root %s: %w", root.Name, err)
 	}
+	if !isUnit(w.tree.FS(), w.unit.rel) {
+		if _, err := w.succeed(ctx, call{args: []string{"stack", "generate"}}); err != nil {
+			return err
+		}
+	}
 	c := call{args: []string{"plan"}} // mock_outputs are often allowed for no other command
 	res, err := w.run(ctx, c)
 	if err != nil {
@@ -98,12 +103,6 @@ func (w *workdir) shimFile(name string) string { return filepath.Join(w.scratch,
 
 // writeShim installs the script that Terragrunt calls, and the real programs for hooks.
 func (w *workdir) writeShim() error {
-	top := w.t.Worktree
-	if w.d.cfg.Wall.Mounts() {
-		top = mountedCheckout
-	} else if w.fixed != nil {
-		top = filepath.Join(w.fixed.dir, "work")
-	}
 	product := "OpenTofu"
 	if w.d.planner == "terraform" {
 		product = "Terraform"
@@ -118,7 +117,7 @@ func (w *workdir) writeShim() error {
 		"TG_TF_PATH="+w.shimFile(w.d.planner), "TG_NON_INTERACTIVE=true", "TG_NO_COLOR=true", "TG_TF_FORWARD_STDOUT=true",
 		"TG_LOG_LEVEL=error", "TG_LOG_CUSTOM_FORMAT=%msg(path=relative)", "TG_NO_TIPS=true",
 		"TG_PROVIDER_CACHE=false", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_AUTO_INIT=false",
-		"CHANT_TOP="+top, "CHANT_UNIT="+strings.TrimSuffix("/"+w.unit.rel, "/."))
+		"CHANT_TOP="+w.top(), "CHANT_UNIT="+strings.TrimSuffix("/"+w.unit.rel, "/."))
 	bin := filepath.Join(shimDir, "bin")
 	return errors.Join(
 		w.private.MkdirAll(bin, 0o700),
@@ -165,15 +164,9 @@ func (w *workdir) saveUpstream() error {
 	return errors.Join(err, w.runDir.WriteFile(upstreamFile, text, 0o600))
 }
 
-// prepareCheckout adds an empty repository for get_repo_root, and makes Terragrunt call init.
+// prepareCheckout makes Terragrunt call init.
 // The rest of an existing cache stays, because a failed apply may have left its state there.
 func (w *workdir) prepareCheckout() error {
-	if _, err := w.tree.Lstat(".git"); err != nil {
-		if err := errors.Join(w.tree.MkdirAll(".git/objects", 0o755), w.tree.MkdirAll(".git/refs", 0o755),
-			w.tree.WriteFile(".git/HEAD", []byte("ref: refs/heads/main\n"), 0o644), ownAsAround(w.tree, ".git")); err != nil {
-			return err
-		}
-	}
 	return fs.WalkDir(w.tree.FS(), path.Join(w.unit.rel, unitCache), func(name string, e fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):

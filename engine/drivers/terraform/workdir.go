@@ -93,6 +93,9 @@ func (w *workdir) locate() error {
 		return fmt.Errorf("finding the directory of root %s: %w", root.Name, err)
 	}
 	w.dir = filepath.Join(w.t.Worktree, w.rel)
+	if w.t.Stack != "" {
+		_ = tree.MkdirAll(w.rel, 0o755) // a failure is reported below
+	}
 	info, err := tree.Stat(w.rel)
 	if err != nil || !info.IsDir() {
 		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s is not a directory of the checkout; correct \"dir\"", root.File, root.Line, root.Dir, root.Name))
@@ -124,13 +127,20 @@ func (w *workdir) prepare(ctx context.Context, planned string) error {
 		// Much of a run's time is garbage collection. The soft limit bounds the memory that
 		// collecting less often costs. An operator's own values come later and win.
 		"GOGC=400", "GOMEMLIMIT=2GiB")
+	w.addPrograms()
 	if w.t.Root.Workspace != "" {
 		w.env = append(w.env, "TF_WORKSPACE="+w.t.Root.Workspace)
 	}
 	if err := w.addEnv(slices.Concat(w.d.cfg.Env, w.t.Credentials)); err != nil {
 		return err
 	}
-	if w.t.Root.File != composeDir && isUnit(w.base.FS(), filepath.ToSlash(w.rel)) {
+	unit := w.t.Root.File != composeDir && (w.t.Stack != "" || isUnit(w.base.FS(), filepath.ToSlash(w.rel)))
+	if unit || w.t.Git != nil { // get_repo_root needs a repository
+		if err := w.writeGitDir(); err != nil {
+			return fail(err)
+		}
+	}
+	if unit {
 		return w.enterUnit(ctx, planned != "")
 	}
 	return w.readConfig()
@@ -144,7 +154,7 @@ func (w *workdir) readConfig() error {
 	}
 	for _, name := range []string{"terragrunt.hcl.json", "terragrunt.stack.hcl"} {
 		if _, err := w.base.Lstat(filepath.Join(w.rel, name)); err == nil && w.unit == nil {
-			return engine.Tell(fmt.Errorf("%s:%d: root %s uses %s, which chant does not support; point \"dir\" at a Terragrunt unit with a terragrunt.hcl", root.File, root.Line, root.Name, filepath.Join(w.rel, name)))
+			return engine.Tell(fmt.Errorf("%s:%d: root %s uses %s, which chant does not support as a root; point \"dir\" at a unit with a terragrunt.hcl, or at one that the stack generates", root.File, root.Line, root.Name, filepath.Join(w.rel, name)))
 		}
 	}
 	w.config = rootconfig.Read(w.base.FS(), filepath.ToSlash(w.rel), w.d.planner, w.varFiles(), w.env)
@@ -233,6 +243,8 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 			return exec.Cmd{}, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
 		}
 		rel = w.unit.rel
+	} else if c.args[0] == "stack" {
+		cmd.Args[0], cmd.Dir, cmd.Env, rel = w.unit.terragrunt, filepath.Join(w.t.Worktree, w.t.Stack), slices.Clone(w.unit.env), w.t.Stack
 	}
 	switch {
 	case c.exact:

@@ -1,0 +1,83 @@
+package terraform
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// programs are the operator's programs outside the system's directories.
+type programs struct {
+	path  []string // for PATH
+	files []string // to show in the sandbox; none is inside another
+}
+
+// findPrograms reads Config.Path.
+func (d *Driver) findPrograms() (p programs) {
+	var files []string
+	for _, dir := range filepath.SplitList(d.cfg.Path) {
+		if dir = filepath.Clean(dir); !d.mayShow(dir) || slices.Contains(p.path, dir) {
+			continue
+		}
+		if p.path = append(p.path, dir); inSystem(dir) {
+			continue
+		}
+		files = slices.Concat(files, []string{dir}, libraries(dir))
+		entries, _ := os.ReadDir(dir)
+		for _, e := range entries {
+			if e.Type()&os.ModeSymlink == 0 {
+				continue
+			}
+			target, _ := filepath.EvalSymlinks(filepath.Join(dir, e.Name()))
+			if info, err := os.Stat(target); err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
+				files = slices.Concat(files, []string{target}, libraries(filepath.Dir(target)))
+			}
+		}
+	}
+	slices.Sort(files)
+	for _, file := range slices.Compact(files) {
+		if !inSystem(file) && !d.mayWrite(file) && !slices.ContainsFunc(p.files, func(dir string) bool { return within(dir, file) }) && d.mayShow(file) {
+			p.files = append(p.files, file)
+		}
+	}
+	return p
+}
+
+// libraries are what the programs in a bin directory may load. The rest of its parent can hold credentials.
+func libraries(dir string) (paths []string) {
+	if filepath.Base(dir) == "bin" && strings.Count(dir, "/") > 2 {
+		for _, name := range []string{"bin", "lib", "lib64", "libexec", "pyvenv.cfg"} {
+			paths = append(paths, filepath.Join(filepath.Dir(dir), name))
+		}
+	}
+	return paths
+}
+
+func inSystem(path string) bool {
+	return slices.ContainsFunc([]string{"/usr", "/bin", "/sbin", "/lib"}, func(dir string) bool { return within(dir, path) })
+}
+
+// mayShow refuses a path that has more than programs: chant's files, other runs, a home directory or a clone.
+func (d *Driver) mayShow(path string) bool {
+	home, _ := os.UserHomeDir()
+	target, _ := filepath.EvalSymlinks(path)
+	_, notClone := os.Lstat(filepath.Join(path, ".git"))
+	return filepath.IsAbs(path) && !d.isPrivate(path) && notClone != nil && !within(target, home) && !within(target, cmp.Or(d.cfg.TempDir, os.TempDir()))
+}
+
+// addPrograms puts the operator's directories after the system's. A version manager's shim does not
+// work without its home directory, so it must not hide a program that does.
+func (w *workdir) addPrograms() {
+	found := w.d.findPrograms()
+	for i, pair := range w.env {
+		if system, ok := strings.CutPrefix(pair, "PATH="); ok {
+			more := slices.DeleteFunc(found.path, func(dir string) bool { return slices.Contains(filepath.SplitList(system), dir) })
+			w.env[i] = strings.Join(append([]string{pair}, more...), ":")
+		}
+	}
+	if w.d.cfg.Wall.Mounts() {
+		w.readable = append(w.readable, found.files...)
+	}
+}
