@@ -60,6 +60,11 @@ type Target struct {
 	// DifferingVars names the variables whose TF_VAR_ value in the apply credentials is
 	// not the one in the plan credentials.
 	DifferingVars []string `json:"-"`
+	// OtherIdentity says that the apply may have other credentials than the plan.
+	OtherIdentity bool `json:"-"`
+	// Accept is given the plan that Apply makes if the saved one has the plan's identity in it. An error
+	// keeps it from applying, and is what Apply returns. If Accept is nil, the digests must be equal.
+	Accept func(Planned) error `json:"-"`
 	// Upstream has the outputs of the Terragrunt units that this one depends on, by
 	// directory in the checkout. Terragrunt reads those of any other unit by itself.
 	Upstream map[string]map[string]Output `json:"-"`

@@ -66,7 +66,10 @@ func (e *estate) approveRoot(login, root string, a *Apply) (err error) {
 	if i < 0 {
 		e.t.Fatalf("no line for %q: %+v", root, a.Report.Rounds)
 	}
-	line := a.Report.Rounds[i].Line()
+	return e.approveLine(login, a.Report.Rounds[i].Line())
+}
+
+func (e *estate) approveLine(login string, line report.Line) (err error) {
 	in := HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, By: "github:" + login}, Digest: line.Digest, Sources: line.Sources}}
 	if in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip); err == nil {
 		_, err = e.ApproveByHand(e.t.Context(), in)

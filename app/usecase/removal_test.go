@@ -184,15 +184,16 @@ var removalHistories = map[string]func(*estate){
 	},
 }
 
-func TestRemovalsByRoot(t *testing.T) {
+func TestRemovals(t *testing.T) {
 	t.Parallel()
-	runByRoot(t, "", removalHistories)
+	runInBothModes(t, removalHistories)
 }
 
-func TestRemovalsByEnvironment(t *testing.T) {
-	t.Parallel()
-	for name, play := range removalHistories {
-		t.Run(name, func(t *testing.T) {
+func runInBothModes(t *testing.T, cases map[string]func(*estate)) {
+	t.Helper()
+	runByRoot(t, "", cases)
+	for name, play := range cases {
+		t.Run(name+" by environment", func(t *testing.T) {
 			t.Parallel()
 			e := newEstate(t, "b", "c")
 			e.mergeDocs(99)

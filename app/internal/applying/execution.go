@@ -33,12 +33,17 @@ type execution struct {
 	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
 	lease   *lease.Lease
 	line    []git.Commit
+	// uncovered has the plans that wait for a pass. It is nil with gated waves, which have no rounds.
+	uncovered map[string]*planning.Uncovered
 }
 
 // newExecution requests the apply credentials, which nothing before the decision may have. An apply
 // by root may have nothing approved, and then only records its progress.
 func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
 	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
+	if !a.gated() {
+		ex.uncovered = map[string]*planning.Uncovered{}
+	}
 	if _, ex.line, err = in.Site.History(ctx, a.Branch); err == nil {
 		ex.reader, err = session.Open(ctx, stage.ForPlan)
 	}
@@ -53,7 +58,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 	a := ex.apply
 	return &executor.Executor{
 		Authorizer: executor.Authorizer{Check: ex.checkAuthority, Approved: ex.checkLedger, GatesOpen: ex.gatesOpen},
-		Session:    ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true,
+		Session:    ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/planning"
@@ -86,6 +87,7 @@ func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGat
 
 // begin makes a new pass the current one.
 func (ex *execution) begin(ctx context.Context, p *Pass) error {
+	maps.DeleteFunc(ex.uncovered, func(name string, _ *planning.Uncovered) bool { return p.Set.Members[name] != nil })
 	ex.pass, ex.apply.Later = p, append(ex.apply.Later, p)
 	return ex.in.Journal.Save(ctx, ex.apply)
 }

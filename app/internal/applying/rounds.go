@@ -180,6 +180,7 @@ func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) [
 func (ex *execution) planAgain(ctx context.Context, members []string) (*planning.PlanSet, error) {
 	in := ex.session.Input()
 	in.Only = members
+	in.Uncovered = ex.uncovered
 	return planning.PlanMembers(ctx, ex.Stage, in)
 }
 
@@ -317,6 +318,9 @@ func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round
 		member := report.RoundMember{Member: m.Member, Reads: []report.Read{}}
 		for _, r := range moved[m.Member] {
 			member.Reads = append(member.Reads, report.Read{From: r.From, Output: r.Output, Planned: r.Planned, Now: r.Now})
+		}
+		if p.Set.Members[m.Member].Replanned {
+			member.Reads = append(member.Reads, report.Read{From: "provider", Output: "credentials", Planned: "plan", Now: "apply"})
 		}
 		row.Members = append(row.Members, member)
 	}

@@ -30,6 +30,7 @@ func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) 
 	}
 	driver, plan, err := ex.Session.SavedPlan(t.StepRef, t.Set)
 	plan.Target.Secrets = t.secrets
+	plan.Target.Accept = func(again engine.Planned) error { return ex.accept(t, again) }
 	return savedPlan{
 		name: t.Member(), title: t.Member(), prefix: t.Member(),
 		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {

@@ -62,6 +62,8 @@ type Executor struct {
 	// Rounds says that the caller plans held steps again and retries after an error. Without
 	// it, a step whose inputs changed or cannot be read fails.
 	Rounds bool
+	// Uncovered gets the plans that hold their steps for a round. If it is nil, such a step fails.
+	Uncovered map[string]*planning.Uncovered
 	// Memo and Token let another process recover an interrupted group.
 	Memo  recovery.Memo
 	Token string
@@ -154,6 +156,10 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	}
 	if cause, ok := errors.AsType[notStartedError](problem); ok {
 		return cmp.Or(ex.update(ctx, func() error { return ex.State.NotStarted(unit[0]) }), cause.error)
+	}
+	if errors.Is(problem, errUncovered) {
+		ex.Session.Progress(unit[0] + " is held: " + problem.Error())
+		return ex.update(ctx, func() error { return errors.Join(ex.State.NotStarted(unit[0]), ex.State.HoldBack(unit[0], nil)) })
 	}
 	if problem != nil {
 		ends = sameEnd(unit, run.Outcome{Error: ex.Session.Words(ctx, problem)})

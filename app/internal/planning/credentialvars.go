@@ -9,19 +9,18 @@ import (
 )
 
 // differingVars names the variables that the apply credentials set to another value than
-// the plan credentials. Only the names leave this function.
-func differingVars(ctx context.Context, st *stage.Stage, in PlanInput, plan []string) []string {
+// the plan credentials. Only the names leave this function. other says that the two may differ at all.
+func differingVars(ctx context.Context, st *stage.Stage, in PlanInput, plan []string) (names []string, other bool) {
 	stored, ok := st.Credentials.(stage.StoredCredentials)
 	if !ok {
-		return nil
+		return nil, false
 	}
 	apply := stored.StoredForApply(ctx, in.Site.Repo, in.Env.Name)
-	var names []string
 	for _, pair := range apply {
 		key, _, _ := strings.Cut(pair, "=")
 		if name, ok := strings.CutPrefix(key, "TF_VAR_"); ok && !slices.Contains(plan, pair) {
 			names = append(names, name)
 		}
 	}
-	return names
+	return names, apply == nil || !slices.Equal(apply, plan)
 }

@@ -49,6 +49,8 @@ type PlanInput struct {
 	Roots map[string][]string
 	// Only are the members to plan, of those the change selects; nil is all.
 	Only []string
+	// Uncovered has plans to use in place of new ones, by member.
+	Uncovered map[string]*Uncovered
 	// WaveByWave plans each wave after the previous one applies, which disables groups.
 	WaveByWave bool
 	// Applied lists components already applied at this commit. They join no group.
@@ -75,6 +77,7 @@ type PlanInput struct {
 
 	planOnly      bool // no apply follows
 	differingVars []string
+	otherIdentity bool
 	destroy       string // a root
 	unnamed       bool   // no checkout has the repository's name
 }

@@ -92,7 +92,8 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	}
 	o.purpose, o.in.keeper = purpose, statelock.For(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
-		o.in.planOnly, o.in.differingVars = !s.in.KeepTrees, differingVars(ctx, s.Stage, s.in, o.credentials)
+		o.in.planOnly = !s.in.KeepTrees
+		o.in.differingVars, o.in.otherIdentity = differingVars(ctx, s.Stage, s.in, o.credentials)
 	}
 	if err := o.openRemovals(ctx); err != nil {
 		return nil, err

@@ -44,6 +44,10 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err := cmp.Or(p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
 		return err
 	}
+	if u := p.in.Uncovered[m.name]; u != nil {
+		*m.planned, m.part = *u.member.planned, u.member.part
+		return nil
+	}
 	if r := p.in.scope.removals[m.Step().RootOf()]; r != nil {
 		return p.planRemoval(ctx, m, r)
 	}
@@ -72,7 +76,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	target.Made, target.Replace = m.made, p.in.Roots[m.name]
+	target.Made = m.made
 	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
 	if errors.Is(err, terraform.ErrExcluded) && !target.Destroy && len(target.Replace) == 0 {
 		m.rejected, m.planned.Reads = false, nil
@@ -149,6 +153,7 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 	target := engine.Target{
 		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values), Destroy: name == in.destroy,
 		Credentials: credentials, Keeper: in.keeper, PlanOnly: in.planOnly, DifferingVars: in.differingVars,
+		OtherIdentity: in.otherIdentity, Replace: in.Roots[name],
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
 	}
 	if in.instance != nil {

@@ -50,8 +50,8 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 	if err := w.copyIn(p); err != nil {
 		return engine.Outcome{}, err
 	}
-	if approved := w.handover.NewWorkspace; approved != nil {
-		if err := w.planInNewWorkspace(ctx, *approved, sink); err != nil {
+	if w.handover.replans() {
+		if err := w.replan(ctx, p, sink); err != nil {
 			return engine.Outcome{}, err
 		}
 	}

@@ -39,6 +39,8 @@ type handover struct {
 	NoOutputs bool `json:"noOutputs"`
 	// Download is the directory in which Terragrunt put the source together.
 	Download string `json:"download,omitempty"`
+	// Tokens says that a provider takes a credential from a data source.
+	Tokens bool `json:"tokens,omitempty"`
 	// NewWorkspace is the plan's digest if its workspace did not exist.
 	NewWorkspace *digest.Digest `json:"newWorkspace,omitempty"`
 }
@@ -216,7 +218,7 @@ func (w *workdir) beforeApply(ctx context.Context, sink engine.Sink) error {
 	if err := w.initAsPlanned(ctx, sink); err != nil {
 		return err
 	}
-	if w.handover.NewWorkspace != nil {
+	if w.handover.replans() {
 		return w.fixPath(ctx) // it is planned again, from the commit's files
 	}
 	data := w.realDataDir()

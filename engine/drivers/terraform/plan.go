@@ -44,6 +44,7 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	if err != nil {
 		return engine.Planned{}, err
 	}
+	tokens := w.tokenProviders()
 	if w.newWorkspace {
 		defer func() { _ = w.tree.Remove(filepath.Join(w.rel, emptyBackendFile)) }()
 		if err := w.useEmptyState(ctx); err != nil {
@@ -72,6 +73,9 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	_, h.NewSecrets = unmarkedSecrets(made.json)
+	if h.Tokens = tokens != ""; h.Tokens && !p.NoChanges {
+		p.Warnings = append(p.Warnings, "Provider "+tokens+" may take a token from a data source, so the root is planned again with the apply credentials before it applies.")
+	}
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/digest"
 )
 
 // workspaceBackends have a default workspace, from which the others can be listed.
@@ -63,36 +62,4 @@ func (w *workdir) useEmptyState(ctx context.Context) error {
 	}
 	w.warnings = append(w.warnings, warning{text: fmt.Sprintf("Workspace %q does not exist yet. The apply creates it.", w.t.Root.Workspace)})
 	return w.initBackend(ctx, call{args: initArgs("-reconfigure")})
-}
-
-// planInNewWorkspace replaces a plan of the empty local state, which cannot be applied to
-// the real backend. The new plan must have the same digest.
-func (w *workdir) planInNewWorkspace(ctx context.Context, approved digest.Digest, sink engine.Sink) error {
-	if w.t.Ready != nil {
-		if err := w.t.Ready(); err != nil {
-			return err
-		}
-	}
-	if w.newWorkspace {
-		c := call{args: []string{"workspace", "new", "-no-color", w.lockTimeout(), w.t.Root.Workspace}, noWorkspace: true, sink: sink}
-		if _, err := w.succeed(ctx, c); err != nil {
-			return err
-		}
-		w.newWorkspace = false
-	}
-	if err := w.private.RemoveAll(savedPlan); err != nil {
-		return fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
-	}
-	made, err := w.plan(ctx, "workspace.tfplan", nil)
-	if err != nil {
-		return err
-	}
-	p, err := w.d.describe(engine.Planned{Target: w.t, File: made.file, Hash: made.hash}, made.json, nil)
-	if err != nil {
-		return err
-	}
-	if !digest.Same(*p.Part.Member.PlanDigest, approved) {
-		return engine.Tell(fmt.Errorf("root %s: workspace %q exists now, but its plan differs from the approved one; nothing was applied, plan again", w.t.Root.Name, w.t.Root.Workspace))
-	}
-	return w.copyIn(p)
 }

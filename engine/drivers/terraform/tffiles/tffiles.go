@@ -18,7 +18,7 @@ import (
 
 // Parse parses native syntax, or JSON if the name says so. After an error the body has what could be read.
 func Parse(name string, text []byte) (hcl.Body, hcl.Diagnostics) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	text = withoutMark(text)
 	if strings.HasSuffix(name, ".json") {
 		file, diags := json.Parse(text, name)
 		return file.Body, diags
@@ -26,6 +26,8 @@ func Parse(name string, text []byte) (hcl.Body, hcl.Diagnostics) {
 	file, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
 	return file.Body, diags
 }
+
+func withoutMark(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
 // File is one configuration file.
 type File struct {
@@ -56,7 +58,7 @@ func Load(tree fs.FS, dir, planner string) (Module, error) {
 	for _, name := range ConfigFiles(names, planner) {
 		file := path.Join(dir, name)
 		text, err := fs.ReadFile(tree, file)
-		failed = errors.Join(failed, err)
+		text, failed = withoutMark(text), errors.Join(failed, err)
 		module = append(module, File{file, text, sync.OnceValues(func() (hcl.Body, hcl.Diagnostics) { return Parse(file, text) })})
 	}
 	return module, failed

@@ -1,0 +1,83 @@
+//go:build e2e
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+)
+
+func plainRootsConfig(entries string) string {
+	return `{"terraform": {"plainRoots": true, "roots": {` + entries + `}}}`
+}
+
+func rootWithState(name string) string {
+	return "terraform {\nbackend \"local\" { path = \"TARGETS/" + name + "\" }\n}\nresource terraform_data a {}\n"
+}
+
+func (w *workspace) stateContains(name, text string, want bool) {
+	w.t.Helper()
+	if state, _ := os.ReadFile(filepath.Join(w.targets, name)); strings.Contains(string(state), text) != want {
+		w.t.Fatalf("%q in state %s: want %t:\n%s\n%s%s", text, name, want, state, w.stdout, w.stderr)
+	}
+}
+
+func TestAStateIsFollowedUntilItsRootIsRemoved(t *testing.T) {
+	t.Parallel()
+	one := plainRootsConfig(`"a": {"dir": "a"}`)
+	w := newWorkspace(t, map[string]string{"chant.config.json": one, "a/main.tf": rootWithState("a")})
+	flags := "--writable " + w.targets
+	w.expect(Refused, w.run("apply", flags))
+	w.said("this root has no state yet")
+	w.approve()
+	w.expect(Done, w.run("apply", flags))
+
+	w.push(map[string]string{"chant.config.json": plainRootsConfig(`"a": {"dir": "a"}, "b": {"dir": "b"}`), "b/main.tf": rootWithState("a")})
+	w.expect(Failed, w.run("apply", flags))
+	w.said("a and b share one state")
+
+	w.push(map[string]string{"chant.config.json": one, "a/main.tf": rootWithState("elsewhere")})
+	w.expect(Refused, w.run("apply", flags))
+	w.said("the old state with 1 resource is left behind")
+	w.stateContains("a", "terraform_data", true)
+
+	gittest.Run(t, w.dir, "rm", "-rq", "a", "b")
+	w.push(map[string]string{"chant.config.json": plainRootsConfig("")})
+	w.runApproving(Done, "apply", flags)
+	w.stateContains("a", "terraform_data", false)
+}
+
+func TestUnitsOfAStackSeeAClone(t *testing.T) {
+	testenv.OnPath(t, "terragrunt")
+	unit := func(name, off string) string {
+		return `unit "` + name + "\" {\nsource = \"../catalog\"\npath = \"" + name + "\"\nvalues = { off = " + off + " }\n}\n"
+	}
+	w := newWorkspace(t, map[string]string{
+		"chant.config.json":         plainRootsConfig(`"on": {"dir": "live/.terragrunt-stack/on"}, "off": {"dir": "live/.terragrunt-stack/off"}`),
+		"live/terragrunt.stack.hcl": unit("on", "false") + unit("off", "true") + unit("new", "false"),
+		"catalog/main.tf":           "variable v {}\nresource terraform_data a { input = var.v }",
+		"catalog/terragrunt.hcl": `remote_state {
+  backend  = "local"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config   = { path = "TARGETS/${basename(get_repo_root())}/${basename(get_terragrunt_dir())}" }
+}
+exclude {
+  if      = values.off
+  no_run  = true
+  actions = ["all"]
+}
+inputs = { v = run_cmd("--terragrunt-quiet", "sh", "-c", "echo $(git remote get-url origin; git rev-parse HEAD --abbrev-ref HEAD)") }`,
+	})
+	w.runApproving(Done, "apply", "--writable "+w.targets)
+	w.said("An exclude block skips this unit")
+	w.said("generates live/.terragrunt-stack/new, which no component deploys")
+	remote := strings.TrimSpace(gittest.Run(t, w.dir, "remote", "get-url", "origin"))
+	name := strings.TrimSuffix(filepath.Base(remote), ".git")
+	w.stateContains(name+"/on", remote+" "+strings.TrimSpace(gittest.Run(t, w.dir, "rev-parse", "HEAD"))+" main", true)
+	w.stateContains(name+"/off", "terraform_data", false)
+}

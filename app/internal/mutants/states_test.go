@@ -1,0 +1,12 @@
+//go:build e2e || soak
+
+package mutants
+
+// states break the rules of removed roots, and of plans made with the apply credentials.
+var states = []mutant{
+	{name: "an abandoned root is destroyed", function: "Abandons", old: "p.Config != nil &&", new: "false &&", killers: "./app/usecase", run: "TestRemovals/abandoned"},
+	{name: "what a new root manages is destroyed", function: "checkRemoval", old: "taken = found.Objects", new: "taken = nil", killers: "./app/usecase", run: "TestRemovals/what_a_new"},
+	{name: "a destroy skips the component's gates", function: "Removal", old: "return s.Gate == nil", new: "return true", killers: "./app/usecase", run: "TestRemovals/the_component"},
+	{name: "a root whose first apply failed is forgotten", function: "mayHaveRun", old: "p.states[root].Started == commits[i]", new: "false", killers: "./app/usecase", run: "TestRemovals/a_failed_first"},
+	{name: "any plan with the apply credentials applies", function: "CompareReplanned", old: "if covered {", new: "if covered || true {", killers: "./app/usecase", run: "TestPlansWithTheApplyCredentials/another"},
+}

@@ -1,0 +1,36 @@
+package planning
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
+)
+
+// Uncovered is a plan, made with the apply credentials, that the authorised plan does not cover.
+type Uncovered struct {
+	Reason string
+
+	member *member
+}
+
+// CompareReplanned returns nil if a step's plan in set covers the one that its driver has just made.
+func (s *Session) CompareReplanned(ref StepRef, set *PlanSet, again engine.Planned) (*Uncovered, error) {
+	m := newMember(ref)
+	// It shows the new plan, and has the old one's files: the driver plans once more when it applies.
+	*m.planned, m.part = *set.Members[m.name], again.Part
+	shown := &m.planned.Planned
+	shown.Part, shown.Code, shown.Details, shown.Evidence, shown.Moves, shown.Stored = again.Part, again.Code, again.Details, again.Evidence, again.Moves, again.Stored
+	fresh, err := (&planner{Session: s}).compose([]*member{m})
+	if err != nil {
+		return nil, err
+	}
+	fresh.Sources, fresh.SourcesV1 = set.Sources, set.SourcesV1
+	covered, reason := cover.PlanCoveredBy(set.Side(), fresh.Side(), m.name)
+	if covered {
+		return nil, nil
+	}
+	m.planned.Replanned = true
+	shown.Warnings = append(slices.Clone(shown.Warnings), "This is its plan with the apply credentials, which differs: "+reason)
+	return &Uncovered{reason, m}, nil
+}

@@ -1,0 +1,82 @@
+package terraform
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// tokenProviders names the providers of an initialised root that would apply a saved plan with the
+// plan's identity, because the plan stores what data sources returned.
+func (w *workdir) tokenProviders() string {
+	if !w.t.OtherIdentity {
+		return ""
+	}
+	modules, _ := w.modules() // downloads reports an unreadable manifest
+	var names []string
+	for _, m := range modules {
+		files, err := tffiles.Load(w.tree.FS(), m.Path, w.d.planner)
+		if err != nil { // a link may lead to the shared part of the checkout
+			files, _ = tffiles.Load(w.base.FS(), m.Path, w.d.planner)
+		}
+		names = append(names, rootconfig.TokenProviders(files, m.Root)...)
+	}
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), ", ")
+}
+
+// replans reports whether the saved plan cannot be applied: it was made with the wrong identity, or
+// against a stand-in for a missing workspace.
+func (h handover) replans() bool { return h.Tokens || h.NewWorkspace != nil }
+
+// replan replaces the saved plan with one of the same files, modules and providers.
+func (w *workdir) replan(ctx context.Context, approved engine.Planned, sink engine.Sink) error {
+	if w.t.Ready != nil {
+		if err := w.t.Ready(); err != nil {
+			return err
+		}
+	}
+	if w.newWorkspace {
+		c := call{args: []string{"workspace", "new", "-no-color", w.lockTimeout(), w.t.Root.Workspace}, noWorkspace: true, sink: sink}
+		if _, err := w.succeed(ctx, c); err != nil {
+			return err
+		}
+		w.newWorkspace = false
+	}
+	const file = "again.tfplan"
+	if err := errors.Join(w.private.RemoveAll(savedPlan), w.runDir.RemoveAll(file)); err != nil {
+		return fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
+	}
+	made, err := w.plan(ctx, file, nil)
+	if err != nil {
+		return err
+	}
+	p, err := w.d.describe(engine.Planned{Target: w.t, File: made.file, Hash: made.hash}, made.json, nil)
+	if err != nil {
+		return err
+	}
+	if approved.Evidence != nil {
+		p.Evidence.Downloads = approved.Evidence.Downloads
+	}
+	_, generates := unmarkedSecrets(made.json)
+	w.handover.NewSecrets, p.Stored = w.handover.NewSecrets || generates, plans.StoredBefore(made.json, lineageOf(made.file))
+	switch want := cmp.Or(w.handover.NewWorkspace, approved.Part.Member.PlanDigest); {
+	case w.handover.Tokens && w.t.Accept != nil:
+		err = cmp.Or(w.checkLive(p.Part), w.t.Accept(p))
+	case want == nil || !digest.Same(*p.Part.Member.PlanDigest, *want):
+		err = engine.Tell(fmt.Errorf("root %s: in workspace %q and with the apply credentials, its plan differs from the approved one; nothing was applied, plan again", w.t.Root.Name, cmp.Or(w.t.Root.Workspace, "default")))
+	}
+	if err != nil {
+		return err
+	}
+	return w.copyIn(p)
+}
