@@ -92,6 +92,9 @@ func TestOutputOfExactlyItsBoundIsFine(t *testing.T) {
 // errCancelled is the reason a test gives for ending a context.
 var errCancelled = errors.New("cancelled by the test")
 
+// awaitTrap polls, because a shell runs no trap for a signal that arrives just before it blocks.
+const awaitTrap = "while :; do sleep 0.05; done"
+
 func TestCancelInterruptsTheWholeGroupAndWaitsForItsEnd(t *testing.T) {
 	t.Parallel()
 	fifo := newFIFO(t)
@@ -100,7 +103,7 @@ func TestCancelInterruptsTheWholeGroupAndWaitsForItsEnd(t *testing.T) {
 		awaitWriter(t, fifo)
 		cancel(errCancelled)
 	}()
-	cmd := shell(`trap "echo outer; exit 7" INT; sh -c 'trap "echo inner; exit 0" INT; echo ready >"$1"; read x <"$2"' sh "$1" "$2"; exit 1`, fifo, newFIFO(t))
+	cmd := shell(`trap "echo outer; exit 7" INT; sh -c 'trap "echo inner; exit 0" INT; echo ready >"$1"; `+awaitTrap+`' sh "$1"; exit 1`, fifo)
 	cmd.Grace = time.Minute
 	res, err := Run(ctx, cmd)
 	if !errors.Is(err, errCancelled) {

@@ -258,13 +258,11 @@ func TestCancellingASupervisedCommandInterruptsItAndWaits(t *testing.T) {
 		t.Run(wall.Name(), func(t *testing.T) {
 			t.Parallel()
 			work := workDir(t)
-			ready, never := filepath.Join(work, "ready"), filepath.Join(work, "never")
-			for _, fifo := range []string{ready, never} {
-				if err := errors.Join(syscall.Mkfifo(fifo, 0o666), os.Chmod(fifo, 0o666)); err != nil {
-					t.Fatal(err)
-				}
+			ready := filepath.Join(work, "ready")
+			if err := errors.Join(syscall.Mkfifo(ready, 0o666), os.Chmod(ready, 0o666)); err != nil {
+				t.Fatal(err)
 			}
-			cmd := shell(`trap "echo state saved; exit 7" INT; echo ready >"$1"; read x <"$2"`, ready, never)
+			cmd := shell(`trap "echo state saved; exit 7" INT; echo ready >"$1"; `+awaitTrap, ready)
 			cmd.Grace = time.Minute
 			walled, err := wall.Wrap(cmd, View{ReadWrite: []string{work}, Detached: true})
 			if err != nil {
