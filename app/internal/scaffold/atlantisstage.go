@@ -82,7 +82,7 @@ func (s *workflowStage) set(vars shellVars, name, value string) {
 		vars[name] = unknown
 	}
 	switch {
-	case importedVar.MatchString(name):
+	case importedVar.MatchString(name), s.isStepVar(name, vars[name]):
 	case enginePath.MatchString(name) && engineProgram.MatchString(path.Base(value)):
 		s.useBinary(path.Base(value))
 	default:
@@ -149,6 +149,7 @@ func (s *workflowStage) command(program string, args []string, vars shellVars) {
 	default: // it may be a wrapper, or write a file that Terraform reads
 		if s.unsure = true; !inertProgram.MatchString(program) {
 			s.importFlags("", strings.Fields(line))
+			s.importVars(vars)
 		}
 	}
 }
@@ -169,5 +170,6 @@ func (s *workflowStage) terraform(verb, source string, args []string, vars shell
 	}
 	if s.importFlags(source, args); verb == "plan" {
 		s.planned = cmp.Or(vars["TF_WORKSPACE"], s.selected, "default")
+		s.importVars(vars)
 	}
 }

@@ -172,11 +172,14 @@ func (s *scanner) renderRoots() error {
 	plain := config == nil || config.Terraform != nil && config.Terraform.PlainRoots
 	entries := make([]string, len(added))
 	for i, r := range added {
-		entry := r.Entry
-		if !plain {
+		entry, vars := r.Entry, ""
+		if len(r.vars) > 0 {
+			vars = ", " + member("vars", encode(r.vars))
+		}
+		if !plain || vars != "" {
 			entry.DependsOn = nil
 			s.put(r.Name+".component.json", block("{}", "", member("name", encode(r.Name)), member("dependsOn", encode(append([]string{}, r.DependsOn...))),
-				member("deploy", `[{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": `+encode(r.Name)+"}]}]"))+"\n")
+				member("deploy", `[{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": `+encode(r.Name)+vars+"}]}]"))+"\n")
 		}
 		entries[i] = member(r.Name, encode(entry))
 	}

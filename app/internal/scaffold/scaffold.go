@@ -55,6 +55,7 @@ type Root struct {
 
 	label   string // tells it from the other roots of its directory
 	project *atlantisProject
+	vars    map[string]string // of its step
 	outline *tfscan.Outline
 	assumed bool // nothing but the need for a state of its own suggests the workspace
 }
