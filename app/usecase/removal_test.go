@@ -175,6 +175,12 @@ var removalHistories = map[string]func(*estate){
 		e.approveAndMerge(2)
 		e.contains(fmt.Sprint(e.has(3, "1,1,").AtGate), "[b]")
 	},
+	"a removed workspace member is named": func(e *estate) {
+		const members = `"members": [{"name": "team", "dir": "scripts", "kind": "chant"}], `
+		e.mergeUnapproved(1, workspaceFile, `"schema"`, members+`"schema"`)
+		e.edit(2, workspaceFile, members, "")
+		e.contains(e.stateChanges(2), "workspace member team is removed")
+	},
 	"a state that is gone without a commit": func(e *estate) {
 		e.mergeApproved(1, rootB, "= 1", "= 2")
 		e.has(0, "2,1,")

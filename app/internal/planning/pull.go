@@ -96,6 +96,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 			return nil, Trust{}, err
 		}
 		plan.Tree = tree
+		plan.addStateChanges(removedMembers(trust.Declaration, checkout.Workspace.Projects))
 		plans = append(plans, plan)
 	}
 	return plans, trust, nil

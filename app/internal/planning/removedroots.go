@@ -207,3 +207,17 @@ func (s *scope) sortedRemovals() []*removal {
 func (s *Session) needs(component, upstream string) bool {
 	return slices.Contains(s.withDependencies([]string{component}), upstream)
 }
+
+// removedMembers describes the projects that a change takes out of the workspace. No plan is made for them.
+func removedMembers(before *project.Declaration, now []project.Project) (notices []string) {
+	for _, m := range before.Members {
+		if m.Kind == "chant" && !slices.ContainsFunc(now, func(p project.Project) bool { return p.Member == m.Name || p.Dir == m.Dir }) {
+			notices = append(notices, fmt.Sprintf("workspace member %s is removed, and any resources of its roots are left behind; to destroy them, remove and apply those roots first", m.Name))
+		}
+	}
+	return notices
+}
+
+func (p *PullPlan) addStateChanges(notices []string) {
+	p.Report.StateChanges, p.Report.Warnings = slices.Concat(notices, p.Report.StateChanges), slices.Concat(notices, p.Report.Warnings)
+}
