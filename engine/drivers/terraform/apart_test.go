@@ -119,9 +119,9 @@ func TestAStateThatIsNotProvenToBeApartIsRefused(t *testing.T) {
 			want:   `root net is not run in workspace pr-12: its backend is "inmem"; use s3, or local with a workspace_dir`,
 		},
 		"a backend of which only a comment tells": {
-			main:   "# backend \"s3\"\nterraform {\n  backend \"local\" {}\n}\n",
+			main:   "# backend \"s3\"\nterraform {\n  backend \"inmem\" {}\n}\n",
 			change: func(*site) {},
-			want:   `its backend is "s3, local"`,
+			want:   `its backend is "inmem"`,
 		},
 		"a local backend whose directory is in the configuration alone": {
 			main:   "terraform {\n  backend \"local\" {\n    workspace_dir = \"/srv\"\n  }\n}\n",

@@ -38,8 +38,8 @@ func TestOnlyInitsThatMayDownloadWaitForEachOther(t *testing.T) {
 		},
 		"a module from elsewhere": {files: map[string]string{"r/main.tf": "module \"m\" {\n  source = \"a/b/c\"\n}\n"}, want: true},
 		"required providers":      {files: map[string]string{"r/main.tf": "terraform {\n  required_providers {}\n}\n"}, want: true},
-		"JSON":                    {files: map[string]string{"r/main.tf.json": "{}"}, want: true},
-		"what does not parse":     {files: map[string]string{"r/main.tf": "resource {{"}, want: true},
+		"JSON":                    {files: map[string]string{"r/main.tf.json": `{"resource": {"aws_vpc": {"v": {}}}}`}, want: true},
+		"what does not parse":     {files: map[string]string{"r/main.tf": "resource {{"}, want: false}, // init fails first
 		"a lock file, not cached": {files: map[string]string{"r/main.tf": "provider \"aws\" {}\n", "r/.terraform.lock.hcl": awsLock}, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
