@@ -71,6 +71,8 @@ type Target struct {
 	// PlainUnit says that a Terragrunt unit has no hooks, arguments or error rules, so its
 	// plan needs no second run of Terragrunt.
 	PlainUnit bool `json:"-"`
+	// SelectsWorkspace says that a unit's hooks may select a workspace.
+	SelectsWorkspace bool `json:"selectsWorkspace,omitempty"`
 	// RemoteUnit is set for a Terragrunt unit whose module is not in the checkout.
 	RemoteUnit *RemoteUnit `json:"-"`
 	// Stack is the directory, in the checkout, of the Terragrunt stack that generates the root.

@@ -175,6 +175,7 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 			target.Stack = unit.Stack.Dir
 		}
 		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
+		target.SelectsWorkspace = !unit.Plain && in.scope.roots[name].SelectsWorkspace
 		if unit.Source != "" {
 			target.RemoteUnit = &engine.RemoteUnit{Source: unit.Source, Generated: unit.Generated}
 		}

@@ -38,7 +38,8 @@ remote_state {
 }
 
 func TestQuestionsAboutTheClone(t *testing.T) {
-	for value, want := range map[string]gitUse{
+	for value, want := range map[string]commandUse{
+		`run_cmd("tofu", "workspace", "select", "a")`:              {selects: true},
 		`"${get_repo_root()}/modules"`:                             {},
 		`basename(get_terragrunt_dir())`:                           {},
 		`"git::https://example.com/remote-config.git?ref=branch"`:  {},
@@ -48,7 +49,7 @@ func TestQuestionsAboutTheClone(t *testing.T) {
 		`basename(run_cmd("git", "rev-parse", "--show-toplevel"))`: {asks: true, name: true},
 	} {
 		root := files{unitFileName: "locals { v = " + value + " }"}.scan(t, Request{})
-		if got := (gitUse{root.UsesGit, root.UsesName}); got != want {
+		if got := (commandUse{root.UsesGit, root.UsesName, root.SelectsWorkspace}); got != want {
 			t.Errorf("%s: got %+v", value, got)
 		}
 	}

@@ -44,6 +44,8 @@ type Root struct {
 	Empty bool
 	// UsesGit says that its code asks git about the clone, and UsesName that it reads the clone's name.
 	UsesGit, UsesName bool
+	// SelectsWorkspace says that one of its files has a command that does.
+	SelectsWorkspace bool
 
 	// computedState says that any input can change State. Otherwise backendTarget, which is
 	// BackendFile without links, has literal settings.
@@ -124,7 +126,7 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 	}
 	in.expand()
 	root.UsesName = s.usesName
-	t.findGitUse(root)
+	t.findCommands(root)
 	return root, s
 }
 

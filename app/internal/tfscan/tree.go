@@ -28,14 +28,14 @@ type Tree struct {
 	configs  map[string]*config
 	mentions map[string][]mention
 	hashes   map[string]string
-	gitUses  map[string]gitUse
+	commands map[string]commandUse
 }
 
 // NewTree returns a Tree of the checkout.
 func NewTree(checkout fs.FS) *Tree {
 	return &Tree{
 		fsys: checkout, dirs: map[string]map[string]fs.FileMode{}, configs: map[string]*config{},
-		mentions: map[string][]mention{}, hashes: map[string]string{}, gitUses: map[string]gitUse{},
+		mentions: map[string][]mention{}, hashes: map[string]string{}, commands: map[string]commandUse{},
 	}
 }
 

@@ -60,7 +60,7 @@ func (w *workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 	if err != nil {
 		return err
 	}
-	p, err := w.d.describe(engine.Planned{Target: w.t, File: made.file, Hash: made.hash}, made.json, nil)
+	p, err := w.d.describe(engine.Planned{Target: approved.Target, File: made.file, Hash: made.hash}, made.json, nil)
 	if err != nil {
 		return err
 	}

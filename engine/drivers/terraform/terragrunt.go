@@ -41,7 +41,11 @@ type unit struct {
 var shimScript []byte
 
 // hookScript is the tool on PATH. Terragrunt asks for its version at every start.
-const hookScript = "#!/bin/sh\n[ \"$*\" != -version ] || exec echo \"$CHANT_VERSION\"\nexec \"$CHANT_BINARY\" \"$@\"\n"
+const hookScript = `#!/bin/sh
+[ "$*" != -version ] || exec echo "$CHANT_VERSION"
+[ "$1" != workspace ] || [ -z "$TG_CTX_HOOK_NAME" ] || exec "$TG_TF_PATH" "$@"
+exec "$CHANT_BINARY" "$@"
+`
 
 const (
 	shimDir      = "terragrunt" // in the scratch directory
@@ -79,6 +83,9 @@ func (w *workdir) enterUnit(ctx context.Context, saved bool) error {
 			return err
 		}
 	}
+	if w.t.SelectsWorkspace && root.Workspace == "" {
+		w.unit.env = append(w.unit.env, "CHANT_FIND_WORKSPACE=1")
+	}
 	c := call{args: []string{"plan"}} // mock_outputs are often allowed for no other command
 	res, err := w.run(ctx, c)
 	if err != nil {
@@ -91,7 +98,7 @@ func (w *workdir) enterUnit(ctx context.Context, saved bool) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return w.failure(c, res)
 	case err == nil:
-		err = w.adopt(args[0], args[1:])
+		err = errors.Join(w.adopt(args[0], args[1:]), w.adoptWorkspace())
 	}
 	if err != nil {
 		return engine.Tell(fmt.Errorf("preparing root %s with Terragrunt: %w", root.Name, err))
@@ -194,9 +201,10 @@ func (w *workdir) recorded(name string) ([]string, error) {
 
 var (
 	// sameInit matches the options that do not change the result of init in a new directory.
-	sameInit     = regexp.MustCompile(`^--?(no-color|input|lock|lock-timeout|reconfigure|compact-warnings)(=|$)`)
-	variableFlag = regexp.MustCompile(`^--?var(-file)?(=|$)`)
-	roleSecrets  = []string{"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}
+	sameInit      = regexp.MustCompile(`^--?(no-color|input|lock|lock-timeout|reconfigure|compact-warnings)(=|$)`)
+	variableFlag  = regexp.MustCompile(`^--?var(-file)?(=|$)`)
+	workspaceName = regexp.MustCompile(`^\w[\w.-]*$`)
+	roleSecrets   = []string{"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}
 )
 
 // adopt takes over the directory, backend settings and environment of Terragrunt's init.
@@ -230,6 +238,22 @@ func (w *workdir) adopt(dir string, args []string) error {
 		}
 	}
 	return err
+}
+
+// adoptWorkspace treats a workspace that a hook selected as declared, so that commands without hooks use it too.
+func (w *workdir) adoptWorkspace() error {
+	names, err := w.recorded("workspace")
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case w.t.Root.Workspace != "" || !workspaceName.MatchString(names[0]):
+		return errors.New(`a hook selects another workspace than the root's "workspace", or an invalid one; correct one of them`)
+	}
+	w.t.Root.Workspace = names[0]
+	w.env, w.unit.env = append(w.env, "TF_WORKSPACE="+names[0]), append(w.unit.env, "TF_WORKSPACE="+names[0])
+	return nil
 }
 
 func (w *workdir) needsTerragrunt(c call) bool {

@@ -24,6 +24,11 @@ case $1 in
 --launch) shift && launch "$@" ;;
 -version | --version) printf '%s\n' "$CHANT_VERSION" && exit ;;
 esac
+for last; do :; done
+selects=
+case "$1 $2" in "workspace select" | "workspace new") selects=$last ;; esac
+# The tool refuses to select even the workspace that TF_WORKSPACE names.
+[ "$selects" != "${TF_WORKSPACE:-default}" ] || exit 0
 cd -P . || exit
 here=$PWD
 cd -P "$CHANT_TOP" || exit
@@ -43,10 +48,19 @@ fi
 
 if [ ! -f "$own/lock" ]; then
 	# The first run only prepares the directory. Any exit code would start hooks.
-	env -0 >"$own/env" && printf '%s\0' "$rel" "$@" >"$own/call" || exit
+	[ -z "$selects" ] || printf %s "$selects" >"$own/workspace"
+	[ "$1" != workspace ] || exit 0
+	if [ ! -f "$own/call" ]; then
+		env -0 >"$own/env" && printf '%s\0' "$rel" "$@" >"$own/call" || exit
+		[ -z "$CHANT_FIND_WORKSPACE" ] || exit 0
+	fi
 	kill -KILL "$PPID"
 	exit 1
 fi
+
+# The hook may ignore the error, so later commands fail too.
+[ -z "$selects" ] || printf 'Error: A hook selects the workspace "%s". Set it as "workspace" of the root in chant.config.\n' "$selects" >"$own/refusal"
+[ ! -f "$own/refusal" ] || { cat "$own/refusal" >&2; exit 1; }
 
 case $1 in
 init) exit 0 ;; # chant has run it
@@ -56,6 +70,16 @@ plan | apply) # Terragrunt has copied the committed lock file over the working o
 	;;
 esac
 [ "$1" = apply ] || exec "$CHANT_BINARY" "$@"
+# For a saved plan, Terragrunt drops -var and -var-file, but not a value that is a separate argument.
+previous=
+for arg; do
+	shift
+	case $previous in
+	"" | -lock-timeout | -parallelism | -var | -var-file | -target | -exclude | -replace | -backup | -state | -state-out) set -- "$@" "$arg" ;;
+	*) case $arg in -* | */saved.tfplan) set -- "$@" "$arg" ;; esac ;;
+	esac
+	previous=$arg
+done
 trap : INT
 echo $$ >"$own/pid"
 "$CHANT_BINARY" "$@" >&8 2>&9 8>&- 9>&-

@@ -180,3 +180,34 @@ func TestAnInterruptedUnitStoresItsState(t *testing.T) {
 		t.Errorf("recovered %+v, %v, %v", out, found, err)
 	}
 }
+
+func TestAUnitWithAWorkspaceHookAndSplitArguments(t *testing.T) {
+	t.Parallel()
+	s := newUnit(t, map[string]string{
+		unitConfig: `remote_state {
+  backend  = "local"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config   = { path = "STATE/net.tfstate", workspace_dir = "STATE/spaces" }
+}
+terraform {
+  before_hook "workspace" {
+    commands = ["plan", "apply"]
+    execute  = ["sh", "-c", "$(basename $TG_CTX_TF_PATH) workspace select blue || true"]
+  }
+  extra_arguments "vars" {
+    commands  = ["plan", "apply"]
+    arguments = ["-var", "v=x", "-parallelism", "2"]
+  }
+}`,
+		"roots/net/main.tf": "variable \"v\" {}\noutput \"said\" { value = \"${terraform.workspace} ${var.v}\" }\n",
+	})
+	d := s.driver()
+	if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), `A hook selects the workspace "blue"`) {
+		t.Fatalf("a hook that the scan missed: %v", err)
+	}
+	s.target.SelectsWorkspace = true
+	s.apply(d, s.replan(d))
+	if outputs, err := d.Outputs(t.Context(), s.target); err != nil || text(outputs["said"].Value) != `"blue x"` {
+		t.Errorf("outputs %v, %v", outputs, err)
+	}
+}

@@ -98,7 +98,7 @@ func (w *workdir) locate() error {
 	}
 	info, err := tree.Stat(w.rel)
 	if err != nil || !info.IsDir() {
-		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s is not a directory of the checkout; correct \"dir\"", root.File, root.Line, root.Dir, root.Name))
+		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s is not a directory of the checkout; correct \"dir\", or delete the root's entry to remove it", root.File, root.Line, root.Dir, root.Name))
 	}
 	for _, file := range root.VarFiles {
 		if _, err := w.base.Stat(filepath.Join(w.rel, filepath.FromSlash(file))); err != nil || filepath.IsAbs(file) {

@@ -9,26 +9,28 @@ import (
 
 var (
 	gitQuestion = regexp.MustCompile(`(?s)(^|[^\w.-])git["',\s].{0,80}?\b(remote|rev-parse|config|branch|symbolic-ref)\b`)
+	selection   = regexp.MustCompile(`workspace["',\s]+(select|new)\b`)
 	nameFromGit = regexp.MustCompile(`(?s)basename.{0,120}--show-toplevel|--show-toplevel.{0,120}basename`)
 )
 
-// gitUse is what one file asks git.
-type gitUse struct{ asks, name bool }
+// commandUse says whether a file asks git, reads the clone's name, and selects a workspace.
+type commandUse struct{ asks, name, selects bool }
 
-// findGitUse searches the inputs of a root that can run programs.
-func (t *Tree) findGitUse(root *Root) {
+// findCommands searches the inputs of a root that can run programs.
+func (t *Tree) findCommands(root *Root) {
 	if root.Unit == nil && !root.Inputs.runsPrograms {
 		return
 	}
 	for file := range root.Inputs.files {
-		use, cached := t.gitUses[file]
+		use, cached := t.commands[file]
 		if !cached && !isDoc(file) {
-			if code := t.code(file); strings.Contains(code, "git") && gitQuestion.MatchString(code) {
-				use = gitUse{true, nameFromGit.MatchString(code)}
-			}
-			t.gitUses[file] = use
+			code := t.code(file)
+			use.asks = strings.Contains(code, "git") && gitQuestion.MatchString(code)
+			use.name, use.selects = use.asks && nameFromGit.MatchString(code), selection.MatchString(code)
+			t.commands[file] = use
 		}
 		root.UsesGit, root.UsesName = root.UsesGit || use.asks, root.UsesName || use.name
+		root.SelectsWorkspace = root.SelectsWorkspace || use.selects
 	}
 }
 
