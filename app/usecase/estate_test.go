@@ -238,6 +238,10 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 	return engine.Planned{Part: part, Stored: stored, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}, err
 }
 
+func (p *valuePlanner) Inspect(ctx context.Context, t engine.Target) (engine.Planned, error) {
+	return (&valuePlanner{state: p.state, down: p.down, next: map[string]map[string]string{}}).Plan(ctx, t, nil)
+}
+
 func (p *valuePlanner) Apply(_ context.Context, plan engine.Planned, _ engine.Sink) (engine.Outcome, error) {
 	if err := plan.Target.Ready(); err != nil {
 		return engine.Outcome{}, err

@@ -11,7 +11,10 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
-const configFile = "chant.config.json"
+const (
+	configFile = "chant.config.json"
+	backendOfB = "terraform {\n  backend \"gcs\" { bucket = \"b\" }\n}\n# b"
+)
 
 // declareRoots opens a pull request after which the roots are app and those named. A new one has the value n.
 func (e *estate) declareRoots(number int, roots ...string) {
@@ -174,6 +177,60 @@ var removalHistories = map[string]func(*estate){
 		e.declareRoots(2, "c")
 		e.approveAndMerge(2)
 		e.contains(fmt.Sprint(e.has(3, "1,1,").AtGate), "[b]")
+	},
+	"a reverted removal does not approve the next": func(e *estate) {
+		e.declareRoots(1, "c")
+		e.approveAndMerge(1)
+		e.declareRoots(2, "b", "c")
+		e.mergeUnapproved(2, rootB, "# n", "# b")
+		e.declareRoots(3, "c")
+		e.merge(3)
+		e.open(e.has(3, "1,1,"))
+		e.has(0, ",1,")
+	},
+	"a protection that has not applied": func(e *estate) {
+		e.mergeUnapproved(1, rootB, "# b", "resource a b {\n  lifecycle { prevent_destroy = true }\n}\n# b")
+		e.declareRoots(2, "c")
+		e.contains(e.plan(2).Set.Members["b"].Error, "protects or forgets a resource in "+rootB)
+	},
+	"a move that has not applied": func(e *estate) {
+		e.mergeUnapproved(1, rootB, "# b", backendOfB)
+		e.declareRoots(2, "c")
+		e.contains(e.plan(2).Set.Members["b"].Error, "moves its state")
+	},
+	"abandoned under a name that has not applied": func(e *estate) {
+		e.edit(1, configFile, `"b":`, `"data":`)
+		e.mergeUnapproved(1, "b.component.json", `"root":"b"`, `"root":"data"`)
+		e.declareRoots(2, "c")
+		e.abandon(2, "data")
+		e.merge(2)
+		e.has(0, "1,1,")
+	},
+	"deleting the abandon entry destroys nothing": func(e *estate) {
+		e.declareRoots(1, "c")
+		e.approveAndMerge(1)
+		e.abandon(2, "b")
+		e.merge(2)
+		e.mergeUnapproved(3, configFile, `["b"]`, "[]")
+		e.has(0, "1,1,")
+	},
+	"what an earlier apply imported is not destroyed": func(e *estate) {
+		e.mergeUnapproved(1, rootC, "# c", "import {}\n# b = 1\n# c")
+		e.has(0, "1,1,")
+		e.declareRoots(2, "c")
+		e.contains(e.plan(2).Set.Members["b"].Error, "root c now manages its a.b")
+	},
+	"a root that is still read": func(e *estate) {
+		e.edit(1, rootB, "# b", backendOfB)
+		e.mergeUnapproved(1, rootC, "# c", "data terraform_remote_state b {\n  backend = \"gcs\"\n  config = { bucket = \"b\" }\n}\n# c")
+		e.has(0, "1,1,")
+		e.declareRoots(2, "c")
+		e.contains(e.plan(2).Set.Members["b"].Error, "still read by c")
+	},
+	"its environment is removed too": func(e *estate) {
+		e.declareRoots(1, "c")
+		e.edit(1, workspaceFile, `"prod"`, `"live"`)
+		e.contains(e.plan(1).Set.Members["b"].Error, "its environment is removed too")
 	},
 	"a removed workspace member is named": func(e *estate) {
 		const members = `"members": [{"name": "team", "dir": "scripts", "kind": "chant"}], `

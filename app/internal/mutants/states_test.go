@@ -8,5 +8,6 @@ var states = []mutant{
 	{name: "what a new root manages is destroyed", function: "checkRemoval", old: "taken = found.Objects", new: "taken = nil", killers: "./app/usecase", run: "TestRemovals/what_a_new"},
 	{name: "a destroy skips the component's gates", function: "Removal", old: "return s.Gate == nil", new: "return true", killers: "./app/usecase", run: "TestRemovals/the_component"},
 	{name: "a root whose first apply failed is forgotten", function: "mayHaveRun", old: "p.states[root].Started == commits[i]", new: "false", killers: "./app/usecase", run: "TestRemovals/a_failed_first"},
+	{name: "a reverted removal approves the next", function: "addSource", old: `"removed" + s.in.unapplied`, new: `"removed"`, killers: "./app/usecase", run: "TestRemovals/a_reverted"},
 	{name: "any plan with the apply credentials applies", function: "CompareReplanned", old: "if covered {", new: "if covered || true {", killers: "./app/usecase", run: "TestPlansWithTheApplyCredentials/another"},
 }

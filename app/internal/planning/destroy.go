@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -35,7 +38,7 @@ func (s *Session) owner(ref StepRef) (*Session, StepRef) {
 		return s, ref
 	}
 	old := *cmp.Or(s.removed[root], r.old)
-	old.in.RunDir, old.in.Open, old.in.destroy = s.in.RunDir, s.in.Open, root
+	old.in.RunDir, old.in.Open, old.in.destroy, old.in.unapplied = s.in.RunDir, s.in.Open, root, r.unapplied
 	return &old, r.step
 }
 
@@ -99,10 +102,10 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 			return c.destroyNothing(m)
 		}
 		var taken map[string]string
-		if !before.hasState(now.stateOf(name)) {
+		if isNew := !before.hasState(now.stateOf(name)); isNew || now.imports(name) {
 			if found := c.stateOf(ctx, name).Stored; found != nil {
 				taken = found.Objects
-			} else if now.roots[name].State.MayBe(location) {
+			} else if isNew && now.roots[name].State.MayBe(location) {
 				return c.cannotDestroy(ctx, m.name, mayBeRenamed(m.name, name))
 			}
 		}
@@ -116,9 +119,12 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 			readers = append(readers, name)
 		}
 	}
-	c.notices = append(c.notices, fmt.Sprintf("root %s is removed, so this plan destroys its resources with its code of %s; %s", m.name, project.Short(m.planned.RemovedAt), abandonHint(m.name)))
 	if len(readers) > 0 {
-		c.notices = append(c.notices, fmt.Sprintf("the outputs of root %s are destroyed with it, but are still read by %s", m.name, strings.Join(readers, ", ")))
+		return c.cannotDestroy(ctx, m.name, failure.Refusef("its outputs are still read by %s; remove those reads too", strings.Join(readers, ", ")))
+	}
+	c.notices = append(c.notices, fmt.Sprintf("root %s is removed, so this plan destroys its resources with its code of %s; %s", m.name, project.Short(m.planned.RemovedAt), abandonHint(m.name)))
+	if r.unapplied != "" {
+		c.notices = append(c.notices, fmt.Sprintf("the changes to root %s up to %s have not applied, and the destroy does not use them", m.name, project.Short(r.unapplied)))
 	}
 	return nil
 }
@@ -126,4 +132,15 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 func readsFrom(reader, root *tfscan.Root) bool {
 	return reader.Unit != nil && root.Unit != nil && slices.ContainsFunc(reader.Unit.Dependencies, func(d tfscan.Dependency) bool { return d.Dir == root.Unit.Dir }) ||
 		root.State.Resolved() && slices.ContainsFunc(reader.RemoteStates, func(s *tfscan.RemoteState) bool { return slices.Contains(s.Locations, root.State) })
+}
+
+// imports reports whether a root has an import block.
+func (s *scanned) imports(root string) bool {
+	tree, err := os.OpenRoot(s.checkout.Dir)
+	if err != nil {
+		return true
+	}
+	defer tree.Close()
+	files, _ := tffiles.Load(tree.FS(), path.Join(s.project.Dir, s.project.Roots[root].Dir), tffiles.AnyPlanner) // its own plan reports a fault
+	return len(files.Blocks("import")) > 0
 }

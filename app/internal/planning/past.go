@@ -78,6 +78,10 @@ func (in PlanInput) scanIf(ctx context.Context, commit string, matters func(file
 	if err != nil || !slices.ContainsFunc(files, matters) {
 		return nil, err
 	}
+	return in.scanAt(ctx, commit)
+}
+
+func (in PlanInput) scanAt(ctx context.Context, commit string) (_ *scanned, err error) {
 	if in.scope.earlier[commit] == nil {
 		err = in.withCommit(ctx, commit, func(s *scanned) error {
 			in.scope.earlier[commit] = s

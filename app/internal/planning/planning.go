@@ -79,6 +79,7 @@ type PlanInput struct {
 	differingVars []string
 	otherIdentity bool
 	destroy       string // a root
+	unapplied     string // see removal
 	unnamed       bool   // no checkout has the repository's name
 }
 

@@ -20,7 +20,8 @@ type removal struct {
 	old       *Session
 	step      StepRef // in old
 	destroyed bool
-	err       error // why it cannot be planned
+	unapplied string // the last commit that changed the root after old's
+	err       error  // why it cannot be planned
 }
 
 func abandonHint(root string) string {
@@ -68,28 +69,27 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	names, states := map[string]bool{}, map[stateID]bool{}
+	var found trails
 	for i, commit := range commits {
-		before, err := in.scanIf(ctx, commit, now.declares)
+		dropped, err := in.droppedSince(ctx, commit, func(name string) bool { return past.mayHaveRun(name, commits, i) })
 		if err != nil {
 			return err
-		} else if before == nil {
-			continue
 		}
-		for _, name := range now.dropped(before) {
-			state := before.stateOf(name)
-			if names[name] || states[state] || !past.mayHaveRun(name, commits, i) || onto != nil && !onto.has(name, state) {
+		for _, t := range dropped {
+			if found.have(t.name, t.state) || now.has(t.name, t.state) || onto != nil && t.gone {
 				continue
 			}
-			if states[state], err = s.remove(ctx, before, name, past.states[name].Destroyed && past.states[name].Started == commit); err != nil {
+			last := past.states[t.names[0]]
+			if own, err := s.remove(ctx, now.earlier[commit], t, last.Destroyed && last.Started == commit); err != nil {
 				return err
+			} else if own {
+				found = append(found, t)
 			}
-			names[name] = states[state]
 		}
 	}
 	if onto != nil {
 		for _, name := range now.dropped(onto) {
-			if !names[name] && !states[onto.stateOf(name)] && in.Env.Has(onto.project.Claims()[name]) {
+			if !found.have(name, onto.stateOf(name)) && in.Env.Has(onto.project.Claims()[name]) {
 				now.notices = append(now.notices, fmt.Sprintf("root %s is removed before environment %s has applied it, so nothing is destroyed", name, in.Env.Name))
 			}
 		}
@@ -97,8 +97,33 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 	return nil
 }
 
+type trails []trail
+
+func (all trails) have(name string, state stateID) bool {
+	return slices.ContainsFunc(all, func(t trail) bool { return slices.Contains(t.names, name) || t.state == state })
+}
+
+// droppedSince follows the roots of a commit that ran with its code and are now gone.
+func (in PlanInput) droppedSince(ctx context.Context, commit string, ran func(root string) bool) (all trails, err error) {
+	before, err := in.scanIf(ctx, commit, in.scope.declares)
+	if before == nil {
+		return nil, err
+	}
+	names := slices.DeleteFunc(in.scope.dropped(before), func(name string) bool { return !ran(name) })
+	if len(names) == 0 {
+		return nil, nil
+	}
+	landings, err := in.landingsSince(ctx, commit)
+	all = make(trails, len(names))
+	for i := 0; i < len(names) && err == nil; i++ {
+		all[i], err = in.follow(ctx, before, names[i], landings)
+	}
+	return all, err
+}
+
 // remove handles one removed root, and reports whether it was this environment's.
-func (s *Session) remove(ctx context.Context, before *scanned, name string, destroyed bool) (own bool, err error) {
+func (s *Session) remove(ctx context.Context, before *scanned, t trail, destroyed bool) (own bool, err error) {
+	name := t.names[0]
 	old, err := s.sessionAt(ctx, before)
 	if err != nil {
 		return false, err
@@ -109,20 +134,28 @@ func (s *Session) remove(ctx context.Context, before *scanned, name string, dest
 	if c != nil && c.Excluded != "" && slices.ContainsFunc(now.envs, func(env project.Env) bool { return slices.Contains(owners, env.Name) }) {
 		return false, nil
 	}
-	if now.project.Abandons(name) {
-		now.notices = append(now.notices, fmt.Sprintf("root %s is removed and listed in terraform.abandon, so its resources and its state stay in place", name))
+	if t.abandoned {
+		now.notices = append(now.notices, fmt.Sprintf("root %s is removed and listed in terraform.abandon, so its resources and its state stay in place", t.name))
 		return true, nil
 	}
+	if t.at != before {
+		r.unapplied = t.at.checkout.Commit
+	}
+	_, hasEnv := now.scanned.env(s.in.Env.Name)
 	successor, certain, err := s.successorElsewhere(before, name)
 	switch {
 	case err != nil, certain, (c == nil || c.Disabled) && before.roots[name].Empty:
 		return true, err
 	case successor != "":
 		r.err = mayBeRenamed(name, successor)
+	case !hasEnv, c != nil && c.Excluded != "" && len(owners) > 0:
+		r.err = failure.Refusef("its environment is removed too; keep the environment until the removal of its roots has applied")
 	case c == nil || c.Disabled:
-		r.err = failure.Refusef("at %s it was disabled, had no component or was in no current environment, so that code may never have applied; restore and apply it first", project.Short(before.checkout.Commit))
+		r.err = failure.Refusef("at %s it was disabled, had no component or was in no environment, so that code may never have applied; restore and apply it first", project.Short(before.checkout.Commit))
 	default:
-		r.step, r.err = stepOf(c, name), old.in.scope.conflicts[claim]
+		if r.step, r.err = stepOf(c, name), old.in.scope.conflicts[claim]; r.err == nil && !destroyed {
+			r.err = s.in.checkTrail(ctx, before, t)
+		}
 	}
 	return true, s.addRemoval(r, before.project.Roots[name], c)
 }

@@ -84,7 +84,7 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	}
 	move := s.in.scope.moves[m.Component.Name]
 	if m.name == s.in.destroy {
-		move = "removed"
+		move = "removed" + s.in.unapplied // an approval from before that commit does not count
 	}
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name], h.stable[m.name] = v2, v2

@@ -117,7 +117,7 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 	}
 	switch {
 	case t.then.Sources[member] == "":
-		tr.cause.Reason = "the removed root applied other code after the approval"
+		tr.cause.Reason = "the removed root changed after the approval"
 		return tr, nil
 	case t.then.Sources[member] != approved:
 		tr.cause.Reason = "the planner's version or the environment's settings changed after the approval"

@@ -1,0 +1,130 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// trail is what the merges after a root's last apply did to it. A destroy does not run their code,
+// but must not defeat it.
+type trail struct {
+	// name and state are the last that it had, and at is the commit with that code.
+	name  string
+	state stateID
+	at    *scanned
+
+	names     []string
+	files     []string // its inputs that changed
+	gone      bool
+	abandoned bool
+}
+
+// landing is a merge or a pushed commit.
+type landing struct {
+	commit string
+	files  []string
+}
+
+// landingsSince lists them oldest first. The commits of a rebase merge are one, as in its pull request's plan.
+func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []landing, err error) {
+	tip := cmp.Or(in.Onto, in.Checkout.Commit)
+	line, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Stop: commit})
+	if err != nil || len(line) == 0 {
+		return nil, err
+	}
+	snap, err := in.Site.Ledger.Offline(ctx) // it was fetched to find the commit
+	if err != nil {
+		return nil, err
+	}
+	tip = line[0].SHA
+	for _, c := range line {
+		if c.SHA != tip || c.Parent == "" {
+			continue
+		}
+		merge, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name, c.SHA)
+		if err != nil {
+			return nil, err
+		}
+		if tip = c.Parent; merge != nil {
+			tip = merge.Base
+		}
+		files, err := in.Site.Clone.ChangedFiles(ctx, tip, c.SHA)
+		if err != nil {
+			return nil, err
+		}
+		all = slices.Insert(all, 0, landing{c.SHA, files})
+	}
+	return all, nil
+}
+
+// follow traces a root of before through the later landings, by its name or its state.
+func (in PlanInput) follow(ctx context.Context, before *scanned, name string, landings []landing) (trail, error) {
+	t := trail{name: name, state: before.stateOf(name), at: before, names: []string{name}}
+	for _, l := range landings {
+		inputs := t.at.roots[t.name].Inputs
+		files := slices.DeleteFunc(slices.Clone(l.files), func(file string) bool { return !inputs.Touched([]string{file}) })
+		if len(files) == 0 && !slices.ContainsFunc(l.files, in.scope.declares) {
+			continue
+		}
+		at, err := in.scanAt(ctx, l.commit)
+		if err != nil {
+			return t, err
+		} else if at != nil {
+			t.advance(at, files)
+		}
+	}
+	t.abandoned = t.abandoned || slices.ContainsFunc(t.names, in.scope.project.Abandons)
+	return t, nil
+}
+
+func (t *trail) advance(at *scanned, files []string) {
+	name := t.name
+	if at.roots[name] == nil {
+		names := slices.Sorted(maps.Keys(at.roots))
+		i := slices.IndexFunc(names, func(other string) bool { return at.stateOf(other) == t.state })
+		if i < 0 {
+			t.gone, t.abandoned = true, t.abandoned || slices.ContainsFunc(t.names, at.project.Abandons)
+			return
+		}
+		name = names[i]
+	}
+	state := at.stateOf(name)
+	if state.location.InCheckout() { // it has lost its backend, and cannot apply
+		state = t.state
+	}
+	if t.gone || len(files) > 0 || name != t.name || state != t.state {
+		*t = trail{name: name, state: state, at: at, names: lists.Union(t.names, []string{name}), files: lists.Union(t.files, files)}
+	}
+}
+
+// protection matches the settings that keep a resource from being destroyed.
+var protection = regexp.MustCompile(`(?m)(prevent_destroy|skip_destroy|(deletion|termination)_protection\w*)"?\s*[=:]\s*true|\bdestroy"?\s*[=:]\s*false|^removed\s*\{`)
+
+// checkTrail refuses a destroy that would use the wrong state, or ignore a newer protection.
+func (in PlanInput) checkTrail(ctx context.Context, before *scanned, t trail) error {
+	const next = "remove the root only after that has applied, and restore it if it is removed already"
+	if t.state != before.stateOf(t.names[0]) {
+		return failure.Refusef("a merge that has not applied moves its state; %s", next)
+	}
+	for _, file := range t.files {
+		then, _, thenErr := in.Site.Clone.ReadFile(ctx, before.checkout.Commit, file)
+		last, _, err := in.Site.Clone.ReadFile(ctx, t.at.checkout.Commit, file)
+		if err := cmp.Or(thenErr, err); err != nil && !errors.As(err, new(*git.UnfitError)) { // a link or a submodule
+			return err
+		}
+		if len(protection.FindAll(last, -1)) > len(protection.FindAll(then, -1)) {
+			return failure.Refusef("a merge that has not applied protects or forgets a resource in %s; %s", file, next)
+		}
+	}
+	return nil
+}
