@@ -23,7 +23,7 @@ var (
 func shellCommands(script string) (commands [][]string) {
 	var words []string
 	for _, token := range shellToken.FindAllString(strings.ReplaceAll(script, "\\\n", "")+"\n", -1) {
-		if !strings.Contains("#;&|()\n", token[:1]) {
+		if !strings.ContainsAny(token[:1], "#;&|()\n") {
 			words = append(words, token)
 		} else if len(words) > 0 {
 			commands, words = append(commands, words), nil
