@@ -48,6 +48,12 @@ func TestAStateIsFollowedUntilItsRootIsRemoved(t *testing.T) {
 
 	gittest.Run(t, w.dir, "rm", "-rq", "a", "b")
 	w.push(map[string]string{"chant.config.json": plainRootsConfig("")})
+	w.expect(Failed, w.run("apply", flags))
+	w.said("a merge that has not applied moves its state")
+
+	w.push(map[string]string{"chant.config.json": one, "a/main.tf": rootWithState("a")})
+	gittest.Run(t, w.dir, "rm", "-rq", "a")
+	w.push(map[string]string{"chant.config.json": plainRootsConfig("")})
 	w.runApproving(Done, "apply", flags)
 	w.stateContains("a", "terraform_data", false)
 }

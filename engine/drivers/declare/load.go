@@ -344,7 +344,7 @@ func (l *loader) checkRootDirs(p project.Project) {
 				continue
 			}
 			l.problems = append(l.problems, project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
-				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir"})
+				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir, or delete its entry to remove the root"})
 		}
 	}
 }
