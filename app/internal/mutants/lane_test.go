@@ -39,6 +39,12 @@ func TestEveryMutantNamesTestsOfItsLane(t *testing.T) {
 				}
 				return
 			}
+			if test != "TestScripts" {
+				if !m.declares(t, regexp.MustCompile(`(?m)^\s+"`+strings.ReplaceAll(script, "_", " ")+`[^"]*":`)) {
+					t.Errorf("no case of a table is named %s", script)
+				}
+				return
+			}
 			lane := "script"
 			if m.slow {
 				lane = "slow"
