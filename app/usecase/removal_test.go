@@ -188,6 +188,13 @@ var removalHistories = map[string]func(*estate){
 		e.open(e.has(3, "1,1,"))
 		e.has(0, ",1,")
 	},
+	"a rebase merge keeps the approval of its removal": func(e *estate) {
+		e.edit(1, rootB, "= 1", "= 2")
+		e.declareRoots(1, "c")
+		e.check(e.approvePull("alice", 1))
+		e.land(1, e.forge.pulls[1].Head)
+		e.has(0, ",1,")
+	},
 	"a protection that has not applied": func(e *estate) {
 		e.mergeUnapproved(1, rootB, "# b", "resource a b {\n  lifecycle { prevent_destroy = true }\n}\n# b")
 		e.declareRoots(2, "c")

@@ -149,7 +149,7 @@ func (s *Session) remove(ctx context.Context, before *scanned, t trail, destroye
 	case successor != "":
 		r.err = mayBeRenamed(name, successor)
 	case !hasEnv, c != nil && c.Excluded != "" && len(owners) > 0:
-		r.err = failure.Refusef("its environment is removed too; keep the environment until the removal of its roots has applied")
+		r.err = failure.Refusef("its environment is removed too; keep or restore the environment until the removal of its roots has applied")
 	case c == nil || c.Disabled:
 		r.err = failure.Refusef("at %s it was disabled, had no component or was in no environment, so that code may never have applied; restore and apply it first", project.Short(before.checkout.Commit))
 	default:

@@ -35,10 +35,9 @@ type landing struct {
 	files  []string
 }
 
-// landingsSince lists them oldest first. The commits of a rebase merge are one, as in its pull request's plan.
+// landingsSince lists them oldest first.
 func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []landing, err error) {
-	tip := cmp.Or(in.Onto, in.Checkout.Commit)
-	line, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Stop: commit})
+	line, err := in.Site.Clone.FirstParents(ctx, cmp.Or(in.Onto, in.Checkout.Commit), git.Walk{Stop: commit})
 	if err != nil || len(line) == 0 {
 		return nil, err
 	}
@@ -46,23 +45,19 @@ func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []lan
 	if err != nil {
 		return nil, err
 	}
-	tip = line[0].SHA
-	for _, c := range line {
-		if c.SHA != tip || c.Parent == "" {
+	landings, err := repository.Landings(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name, line)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range slices.Backward(landings) {
+		if l.From == "" { // the repository's first commit
 			continue
 		}
-		merge, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name, c.SHA)
+		files, err := in.Site.Clone.ChangedFiles(ctx, l.From, l.To)
 		if err != nil {
 			return nil, err
 		}
-		if tip = c.Parent; merge != nil {
-			tip = merge.Base
-		}
-		files, err := in.Site.Clone.ChangedFiles(ctx, tip, c.SHA)
-		if err != nil {
-			return nil, err
-		}
-		all = slices.Insert(all, 0, landing{c.SHA, files})
+		all = append(all, landing{l.To, files})
 	}
 	return all, nil
 }

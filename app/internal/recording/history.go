@@ -82,22 +82,19 @@ func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err 
 	if err != nil {
 		return false, err
 	}
+	landings, err := repository.Landings(t.snap, t.prefix(), t.Policy.Env.Name, line)
+	if err != nil {
+		return false, err
+	}
 	var applied *record.Apply
 	for _, c := range line {
 		if applied, err = applyIncluding(t.snap, t.prefix(), t.Policy.Env.Name, c.SHA, applied); err != nil {
 			return false, err
 		}
-		if c.SHA != tip { // an earlier commit of a rebase merge
-			continue
+		if len(landings) > 0 && c.SHA == tip {
+			l := landings[0]
+			t.since, tip, landings = append(t.since, baseChange{from: l.From, to: l.To, merge: l.Merge, applied: applied}), l.From, landings[1:]
 		}
-		change := baseChange{from: c.Parent, to: c.SHA, applied: applied}
-		if change.merge, err = repository.ReadMerge(t.snap, t.prefix(), t.Policy.Env.Name, c.SHA); err != nil {
-			return false, err
-		}
-		if change.merge != nil {
-			change.from = change.merge.Base
-		}
-		t.since, tip = append(t.since, change), change.from
 	}
 	return tip == base, nil
 }
