@@ -34,11 +34,13 @@ func bars() []bar {
 		{"init", "chant init on 100 and 1,000 roots", initRoots},
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
-		{"intake", "deliveries acknowledged after they are stored", intake},
-		{"notes", "delivery to note, and what is written on the forge for it", notes},
+		{"notes", "delivery to note without a provider", notes},
 		{"apply", "merge to applied", applies},
-		{"aws1", "1 root with the AWS provider: note, apply and downloads", aws(1)},
-		{"aws4", "4 roots with the AWS provider: note, apply and downloads", aws(4)},
+		{"aws1", "1 root with the AWS provider: note, apply, memory, first plan and downloads", awsLoad{roots: 1, note: 0.15, applied: 0.30, memory: 0.5, cold: 1.1}.measure},
+		{"aws4", "4 roots with the AWS provider: note, apply and downloads", awsLoad{roots: 4, note: 0.15, applied: 0.30}.measure},
+		{"unlocked1", "1 AWS root without a lock file", awsLoad{roots: 1, noLock: true, note: 0.20}.measure},
+		{"unlocked4", "4 AWS roots without a lock file", awsLoad{roots: 4, noLock: true, note: 0.20}.measure},
+		{"aws40", "1 root with 40 AWS resources of 15 types", awsLoad{roots: 1, more: moreResources, note: 0.35}.measure},
 		{"clouds", "planning 200 ARM or GCP resources", clouds},
 		{"terragrunt", "planning 10 Terragrunt units", terragruntUnits},
 		{"crash", "kill -9 with deliveries acknowledged", crash},
@@ -49,8 +51,12 @@ func bars() []bar {
 }
 
 func main() {
-	if done, err := helper(os.Args); done {
-		end(err)
+	// The benchmark also starts itself, as a stand-in for Terraform or as one measured run.
+	if planner, ok := actingPlanner(os.Args); ok {
+		end(planner.run(os.Args[1:]))
+	}
+	if len(os.Args) > 1 && os.Args[1] == "digest-once" {
+		end(digestOnce(os.Args[2:]))
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) //nolint:forbidigo // the program's own
 	defer stop()

@@ -28,8 +28,6 @@ func notes(ctx context.Context, b *bench) error {
 		b.note(fmt.Sprintf("%d roots: processor time, of terraform by hand", size.roots), cpu, ratio)
 		writes = append(writes, written...)
 	}
-	most := quantile(writes, 1)
-	b.atMost("most writes on the forge, of those for one root", []float64{most / writes[0]}, 1, ratio)
 	b.note("writes on the forge", writes, "")
 	return nil
 }

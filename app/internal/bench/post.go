@@ -3,9 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"net"
@@ -37,15 +34,6 @@ func (l letter) event() string { return l.header.Get("X-Github-Event") }
 func (l letter) again(guid string) letter {
 	l.header = l.header.Clone()
 	l.header.Set("X-Github-Delivery", guid)
-	return l
-}
-
-// with is the letter with another body, signed.
-func (l letter) with(body []byte) letter {
-	mac := hmac.New(sha256.New, []byte(secret))
-	mac.Write(body)
-	l.header, l.body = l.header.Clone(), body
-	l.header.Set("X-Hub-Signature-256", "sha256="+hex.EncodeToString(mac.Sum(nil)))
 	return l
 }
 

@@ -40,6 +40,8 @@ type settings struct {
 	logIn       string            // variable that names a file where planners may write
 	credentials []string          // KEY=VALUE for plans and applies
 	code        rootCode          // nil for one terraform_data
+
+	noSchemaCache bool
 }
 
 // rootCode returns the files of a root that holds a value.
@@ -199,6 +201,9 @@ func (w *world) configure(ctx context.Context, s settings) error {
 			"appId": w.app.ID, "privateKey": "file:" + key, "webhookSecrets": []string{secret},
 			"apiUrl": strings.TrimSuffix(w.forge.APIURL(), "/"), "webUrl": w.forge.URL(),
 		},
+	}
+	if s.noSchemaCache {
+		config["noSchemaCache"] = true
 	}
 	if s.logIn != "" {
 		s.planEnv[s.logIn] = logPrefix + filepath.Join(w.state, plannersLog)
