@@ -137,6 +137,9 @@ terraform: terraform
 terraformDownload: false
 # terraformMirror: https://mirror.example.com/releases
 
+# Start providers directly, without the proxy that caches their schemas. See schema-cache.md.
+noSchemaCache: false
+
 timeouts:
   # Time after which the plan or apply of one root or group is interrupted.
   # For apply, 0s means no limit. See logs.md.

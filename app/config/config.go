@@ -51,6 +51,7 @@ type Config struct {
 	TerraformDirs     []string `yaml:"terraformDirs" help:"Absolute paths of directories with further terraform and tofu versions, for roots that need one."`
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `yaml:"terraformMirror" help:"URL to download versions from. Empty: the vendors' release sites."`
+	NoSchemaCache     bool     `yaml:"noSchemaCache" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
 
 	Logs     Logs     `yaml:"logs" help:"Stored output of plans and applies."`
 	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`

@@ -109,7 +109,7 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 		return false, exec.Result{}, err
 	}
 	args := append([]string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}, again...)
-	cmd, err := w.command(call{args: append(args, filepath.Join(w.scratch, savedPlan)), sink: sink, detached: true})
+	cmd, err := w.command(call{args: append(args, filepath.Join(w.scratch, savedPlan)), sink: sink, detached: true, proxies: w.savedProxies(ctx, w.types, sink)})
 	if err != nil {
 		return false, exec.Result{}, err
 	}

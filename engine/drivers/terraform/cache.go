@@ -144,13 +144,19 @@ func cliConfig(mirror, placeholders string, pinned []string) []byte {
 // the working copy of the lock file.
 func (w *workdir) link(cached providers.Packages) error {
 	err := w.writeLock(w.pins.Text(cached))
+	w.linked = cached
 	for _, pin := range w.pins {
-		if at := filepath.Join(w.providersDir(), pin.Path()); cached.Has(pin) {
-			err = errors.Join(err, w.tree.RemoveAll(at), w.tree.MkdirAll(filepath.Dir(at), 0o755), w.tree.Symlink(cached[pin.Path()].Dir, at))
+		if cached.Has(pin) {
+			err = errors.Join(err, w.linkProvider(pin))
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("linking the providers of root %s: %w", w.t.Root.Name, err)
 	}
 	return nil
+}
+
+func (w *workdir) linkProvider(pin providers.Pin) error {
+	at := filepath.Join(w.providersDir(), pin.Path())
+	return errors.Join(w.tree.RemoveAll(at), w.tree.MkdirAll(filepath.Dir(at), 0o755), w.tree.Symlink(w.linked[pin.Path()].Dir, at))
 }

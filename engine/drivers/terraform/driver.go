@@ -54,6 +54,9 @@ type Config struct {
 	PeerCaches string
 	// Mirror is a filesystem mirror, then the only source of providers.
 	Mirror string
+	// NoSchemaCache starts every provider directly. Otherwise large schemas are stored in
+	// CacheDir, and this program is started again as a proxy that serves them.
+	NoSchemaCache bool
 	// TempDir holds each run's scratch directory; empty is the system's. Keep
 	// it short: providers make sockets in it, whose paths end at 108 bytes.
 	TempDir string
@@ -84,6 +87,8 @@ type Driver struct {
 	planner  string
 	dirs     *keyedLock
 	versions *versions.Chooser
+
+	smallSchema int
 }
 
 var (
@@ -115,7 +120,7 @@ func New(cfg Config) (*Driver, error) {
 			return nil, fmt.Errorf("making a terraform driver: %w", err)
 		}
 	}
-	d := &Driver{cfg: cfg, binary: binary, planner: planner, dirs: &keyedLock{}}
+	d := &Driver{cfg: cfg, binary: binary, planner: planner, dirs: &keyedLock{}, smallSchema: smallSchema}
 	d.versions = versions.New(versions.Config{Default: cfg.Binary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
 	return d, nil
 }

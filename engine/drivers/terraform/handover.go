@@ -41,6 +41,8 @@ type handover struct {
 	Download string `json:"download,omitempty"`
 	// Tokens says that a provider takes a credential from a data source.
 	Tokens bool `json:"tokens,omitempty"`
+	// Types is set if the plan used the schema cache.
+	Types usedTypes `json:"types,omitempty"`
 	// NewWorkspace is the plan's digest if its workspace did not exist.
 	NewWorkspace *digest.Digest `json:"newWorkspace,omitempty"`
 }
@@ -105,6 +107,7 @@ func (w *workdir) afterPlan(before listings, h handover) error {
 	// The sandbox's mount point for the saved plan is not the plan's work.
 	temporary = slices.DeleteFunc(temporary, func(name string) bool { return within("/"+name, filepath.Join(w.t.RunDir, planFile)) })
 	h.Lock, h.StepVars, h.Secrets, h.Removed = w.lockText, w.stepVars, w.secrets, slices.DeleteFunc(removed, protected)
+	h.Types = w.types
 	text, err := json.Marshal(h)
 	err = errors.Join(err, w.saveFiles(w.tree, treeFiles, slices.DeleteFunc(written, protected)), w.saveFiles(w.private, tmpFiles, temporary))
 	if err == nil {
@@ -199,7 +202,7 @@ func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
 	if err := w.borrowProviders(ctx); err != nil {
 		return err
 	}
-	w.stepVars = w.handover.StepVars
+	w.stepVars, w.types = w.handover.StepVars, w.handover.Types
 	w.addSecrets(w.handover.Secrets)
 	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) && w.handover.NewWorkspace == nil {
 		err = w.link(cached)

@@ -2,6 +2,7 @@ package terraform
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -89,9 +90,27 @@ type madePlan struct {
 	json       digest.Value
 }
 
-// plan saves a plan under a name in the run directory. It takes no state lock, so read-only
-// credentials are enough. Diagnostics are logged at the end, when the plan's secrets are known.
+// plan saves a plan under a name in the run directory. A proxy that lacks a type makes the plan
+// fail, so only a failure without proxies is reported.
 func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (madePlan, error) {
+	var through proxies
+	warnings := w.warnings
+	through, w.types = w.planProxies(ctx, sink)
+	made, err := w.planThrough(ctx, through, name, sink)
+	if err == nil || len(through) == 0 || ctx.Err() != nil {
+		return made, err
+	}
+	w.log(sink, "chant: the plan failed; planning again without the schema cache")
+	w.warnings, w.types = warnings, nil
+	if err := w.private.RemoveAll(savedPlan); err != nil {
+		return madePlan{}, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
+	}
+	return w.planThrough(ctx, nil, name, sink)
+}
+
+// planThrough takes no state lock, so read-only credentials are enough. Diagnostics are logged at
+// the end, when the plan's secrets are known.
+func (w *workdir) planThrough(ctx context.Context, through proxies, name string, sink engine.Sink) (made madePlan, err error) {
 	vars, err := w.variables()
 	if err != nil {
 		return madePlan{}, err
@@ -107,7 +126,7 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 		args = append(args, "-replace="+address)
 	}
 	out := filepath.Join(w.scratch, savedPlan)
-	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink)}
+	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through}
 	res, err := w.run(ctx, c)
 	if err != nil {
 		return madePlan{}, err
@@ -116,25 +135,33 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 		res.Stdout = nil // the text plan, which is redacted elsewhere
 	}
 	log, errs := w.readMessages(res.Stdout)
-	defer w.log(sink, log+string(res.Stderr))
+	final, log := len(through) == 0, log+string(res.Stderr)
+	defer func() {
+		if err == nil || final {
+			w.log(sink, log)
+		}
+	}()
 	if w.unit != nil && errs != "" { // an errors block can hide the exit code
 		res.ExitCode = 1
 	}
 	if res.ExitCode != 0 && res.ExitCode != 2 {
+		if !final { // its secrets are not known
+			return madePlan{}, errors.Join(fmt.Errorf("the plan of root %s failed", w.t.Root.Name), context.Cause(ctx))
+		}
 		if _, err := w.private.Lstat(savedPlan); err == nil { // a partial plan
 			w.learnSecrets(ctx, out)
 		}
 		res.Stderr = append(res.Stderr, errs...)
 		return madePlan{}, w.failure(c, res)
 	}
-	made := madePlan{file: filepath.Join(w.t.RunDir, name), noChanges: res.ExitCode == 0}
+	made = madePlan{file: filepath.Join(w.t.RunDir, name), noChanges: res.ExitCode == 0}
 	if made.hash, err = takeFile(w.private, savedPlan, w.runDir, name); err != nil {
 		return madePlan{}, fmt.Errorf("saving the plan of root %s: %w", w.t.Root.Name, err)
 	}
 	if w.t.Made != nil {
 		w.t.Made()
 	}
-	made.json, err = w.document(ctx, call{args: []string{"show", "-json", made.file}, reads: []string{made.file}, json: true})
+	made.json, err = w.document(ctx, call{args: []string{"show", "-json", made.file}, reads: []string{made.file}, json: true, proxies: through})
 	w.addSecrets(sensitiveIn(made.json))
 	return made, err
 }

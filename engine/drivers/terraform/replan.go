@@ -11,7 +11,6 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
-	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -24,10 +23,7 @@ func (w *workdir) tokenProviders() string {
 	modules, _ := w.modules() // downloads reports an unreadable manifest
 	var names []string
 	for _, m := range modules {
-		files, err := tffiles.Load(w.tree.FS(), m.Path, w.d.planner)
-		if err != nil { // a link may lead to the shared part of the checkout
-			files, _ = tffiles.Load(w.base.FS(), m.Path, w.d.planner)
-		}
+		files, _ := w.loadModule(m.Path)
 		names = append(names, rootconfig.TokenProviders(files, m.Root)...)
 	}
 	slices.Sort(names)

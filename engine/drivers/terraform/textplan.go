@@ -16,7 +16,7 @@ import (
 )
 
 // TextPlan is a saved plan that can be rendered after its checkout is gone.
-// Rendering starts every provider again, which takes seconds, so the caller
+// Rendering loads the schemas again, which can take seconds, so the caller
 // chooses when.
 type TextPlan struct {
 	Name string // member or group
@@ -25,6 +25,7 @@ type TextPlan struct {
 	engine      string
 	file        []byte
 	pins        providers.Lock
+	types       usedTypes
 	credentials []string
 	secrets     []string
 	names       *strings.Replacer
@@ -57,7 +58,7 @@ func (w *workdir) offerText(ctx context.Context, made madePlan, readsSecrets boo
 		return
 	}
 	receive(&TextPlan{
-		Name: w.t.Member, driver: w.d, engine: w.engine, file: file, pins: w.pins,
+		Name: w.t.Member, driver: w.d, engine: w.engine, file: file, pins: w.pins, types: w.types,
 		credentials: w.t.Credentials, secrets: slices.Clone(w.secrets), names: names,
 	}, made.json)
 }
@@ -87,7 +88,7 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 	if err := errors.Join(w.link(d.cache().Allowed(p.pins)), w.private.WriteFile(savedPlan, p.file, 0o400)); err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}
-	res, err := w.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.scratch, savedPlan)}})
+	res, err := w.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.scratch, savedPlan)}, proxies: w.savedProxies(ctx, p.types, nil)})
 	if err != nil {
 		return "", err
 	}

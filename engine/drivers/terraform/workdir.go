@@ -38,11 +38,14 @@ type workdir struct {
 	config       rootconfig.Root
 	readable     []string // files that the environment names
 	fixed        *fixedPath
-	pins         providers.Lock // the selected providers with their checksums; nil before init
-	committed    providers.Lock // the repository's lock file
-	lockText     []byte         // the working copy of the lock file
-	stepVars     string         // text of the step's variable file
-	earlyVars    []string       // flags for OpenTofu's other commands
+	pins         providers.Lock     // the selected providers with their checksums; nil before init
+	committed    providers.Lock     // the repository's lock file
+	linked       providers.Packages // the cached packages that the directory may use
+	proxied      proxies            // what the last command had in their place
+	types        usedTypes          // of the saved plan
+	lockText     []byte             // the working copy of the lock file
+	stepVars     string             // text of the step's variable file
+	earlyVars    []string           // flags for OpenTofu's other commands
 	warnings     []warning
 	handover     handover // from the plan, when applying
 	unit         *unit    // nil unless the root is a Terragrunt unit
@@ -108,6 +111,10 @@ func (w *workdir) locate() error {
 	return nil
 }
 
+// Much of a run's time is garbage collection. The soft limit bounds the memory that
+// collecting less often costs. An operator's own values come later and win.
+var collector = []string{"GOGC=400", "GOMEMLIMIT=2GiB"}
+
 func (w *workdir) prepare(ctx context.Context, planned string) error {
 	fail := func(err error) error { return fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err) }
 	if err := checkPairs(w.d.cfg.Env); err != nil {
@@ -123,10 +130,8 @@ func (w *workdir) prepare(ctx context.Context, planned string) error {
 		return err
 	}
 	w.env = exec.BaseEnv(filepath.Join(w.scratch, "home"), filepath.Join(w.scratch, "tmp"),
-		"TF_CLI_CONFIG_FILE="+filepath.Join(w.scratch, cliConfigFile), "TF_IN_AUTOMATION=1", "TF_INPUT=0", "CHECKPOINT_DISABLE=1",
-		// Much of a run's time is garbage collection. The soft limit bounds the memory that
-		// collecting less often costs. An operator's own values come later and win.
-		"GOGC=400", "GOMEMLIMIT=2GiB")
+		"TF_CLI_CONFIG_FILE="+filepath.Join(w.scratch, cliConfigFile), "TF_IN_AUTOMATION=1", "TF_INPUT=0", "CHECKPOINT_DISABLE=1")
+	w.env = append(w.env, collector...)
 	w.addPrograms()
 	if w.t.Root.Workspace != "" {
 		w.env = append(w.env, "TF_WORKSPACE="+w.t.Root.Workspace)
@@ -230,6 +235,7 @@ type call struct {
 	reads    []string    // further readable paths
 	stdin    string      // a pipe that is held open and read from
 	detached bool
+	proxies  proxies
 	// noWorkspace leaves TF_WORKSPACE out.
 	noWorkspace bool
 }
@@ -261,10 +267,14 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 		cmd.Env = append(cmd.Env, "TF_WORKSPACE=")
 	}
 	cmd.OnLine = shownLines(c.sink)
+	programs, err := w.useProxies(c.proxies)
+	if err != nil {
+		return exec.Cmd{}, fmt.Errorf("linking the providers of root %s: %w", w.t.Root.Name, err)
+	}
 	cfg := w.d.cfg
 	view := exec.View{
 		ReadWrite: append(append(w.own(), w.scratch), w.more...),
-		ReadOnly:  slices.Concat([]string{w.d.binary}, c.reads, w.readable),
+		ReadOnly:  slices.Concat([]string{w.d.binary}, programs, c.reads, w.readable),
 		Shared:    cfg.Writable,
 		Limits:    cfg.Limits, Detached: c.detached,
 	}
@@ -278,7 +288,7 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 		}
 	}
 	w.showFixed(&cmd, &view, rel)
-	cmd, err := cfg.Wall.Wrap(cmd, view)
+	cmd, err = cfg.Wall.Wrap(cmd, view)
 	if err != nil {
 		return exec.Cmd{}, fmt.Errorf("isolating root %s: %w", w.t.Root.Name, err)
 	}

@@ -108,6 +108,11 @@ func (c Cache) stored(p Package) string {
 	return filepath.Join(c.Dir, "packages", key(p.Hash))
 }
 
+// SchemaFile is where the schema of a package's provider is stored.
+func (c Cache) SchemaFile(p Package) string {
+	return filepath.Join(c.Dir, "schemas-1", key(p.Address+" "+p.Hash))
+}
+
 func (c Cache) mirrored(p Package) string {
 	return filepath.Join(c.Mirror, p.Address, p.Version, platform)
 }

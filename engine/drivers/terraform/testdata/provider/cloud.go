@@ -15,7 +15,7 @@ import (
 // put how the target behaves:
 //
 //   - NAME.fails, with "before create", "after update" or the like: that operation
-//     fails, and has changed nothing or everything;
+//     fails, and has changed nothing or everything; with "panic" the provider crashes afterwards;
 //   - NAME.fixed: it can't be updated, only replaced;
 //   - the pipes NAME.here and NAME.on: whoever changes it says so on the first and
 //     waits for a line on the second.
@@ -64,6 +64,9 @@ func (c cloud) change(name, operation string, do func() error) error {
 	}
 	if err := do(); err != nil {
 		return err
+	}
+	if fails == "panic" {
+		panic("the provider crashed")
 	}
 	if fails == "after "+operation {
 		return fmt.Errorf("the cloud broke off after the %s of %s", operation, name)

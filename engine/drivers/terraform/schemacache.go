@@ -1,0 +1,93 @@
+package terraform
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path"
+	"path/filepath"
+	"time"
+
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/proxy"
+)
+
+const schemaTimeout = 2 * time.Minute
+
+// proxyFor returns a proxy with the whole schema of a verified package.
+func (d *Driver) proxyFor(ctx context.Context, pkg providers.Package) (p proxy.Proxy, err error) {
+	if p.Self, err = proxy.Self(); err != nil {
+		return p, err
+	}
+	if d.cfg.Wall.Name() == exec.WallUser && !anyoneCanRun(p.Self) {
+		return p, errors.New("other users cannot run the chant program; install it in a directory such as /usr/local/bin")
+	}
+	if p.Provider, err = proxy.Program(pkg.Dir, path.Base(pkg.Address)); err != nil {
+		return p, err
+	}
+	file := d.cache().SchemaFile(pkg)
+	if p.Schema, err = readSchema(file); err == nil {
+		return p, nil
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return p, err
+	}
+	l, err := exec.LockFile(ctx, file+".lock")
+	if err != nil {
+		return p, err
+	}
+	defer l.Unlock()
+	if p.Schema, err = readSchema(file); err == nil { // another root stored it meanwhile
+		return p, nil
+	}
+	if p.Schema, err = d.askForSchema(ctx, p); err != nil {
+		return p, err
+	}
+	return p, writeDurably(file, p.Schema.Encode())
+}
+
+func anyoneCanRun(program string) bool {
+	for need := os.FileMode(0o005); program != "/"; program, need = filepath.Dir(program), 0o001 {
+		if info, err := os.Stat(program); err != nil || info.Mode()&need != need {
+			return false
+		}
+	}
+	return true
+}
+
+func readSchema(file string) (proxy.Schema, error) {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return proxy.Schema{}, err
+	}
+	return proxy.Decode(data)
+}
+
+// askForSchema starts a provider in a sandbox that has no checkout and no credentials.
+func (d *Driver) askForSchema(ctx context.Context, p proxy.Proxy) (proxy.Schema, error) {
+	dir, err := os.MkdirTemp(d.cfg.TempDir, "chant-")
+	if err != nil {
+		return proxy.Schema{}, err
+	}
+	defer os.RemoveAll(dir)
+	cmd, err := d.cfg.Wall.Wrap(
+		exec.Cmd{Args: []string{p.Self, proxy.DumpArg, p.Provider}, Dir: dir, Env: exec.BaseEnv(dir, dir, collector...)},
+		exec.View{ReadWrite: []string{dir}, ReadOnly: []string{p.Self, filepath.Dir(p.Provider)}, Limits: d.cfg.Limits})
+	if err != nil {
+		return proxy.Schema{}, err
+	}
+	var res exec.Result
+	err = d.cfg.Pool.Do(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, schemaTimeout)
+		defer cancel()
+		if res, err = exec.Run(ctx, cmd); err != nil {
+			return err
+		}
+		return res.Err("reading its schema")
+	})
+	if err != nil {
+		return proxy.Schema{}, err
+	}
+	return proxy.Decode(res.Stdout)
+}
