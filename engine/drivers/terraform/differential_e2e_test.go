@@ -105,7 +105,7 @@ data "archive_file" "zip" {
 output "regions" { value = [for t in [aws_sns_topic.east, aws_sns_topic.west] : provider::aws::arn_parse(t.arn).region] }
 `
 
-func TestTheProxyChangesNoPlanOfRealProviders(t *testing.T) {
+func TestTheProxyChangesNoPlanOfRealProviders(t *testing.T) { //nolint:tparallel // another caller of eachPlanner sets PATH
 	t.Parallel()
 	eachPlanner(t, func(t *testing.T, planner func(*Config)) {
 		t.Helper()
@@ -151,7 +151,7 @@ import {
 	})
 }
 
-func TestTheProxyChangesNoPlanOfAGroup(t *testing.T) {
+func TestTheProxyChangesNoPlanOfAGroup(t *testing.T) { //nolint:tparallel // another caller of eachPlanner sets PATH
 	t.Parallel()
 	eachPlanner(t, func(t *testing.T, planner func(*Config)) {
 		t.Helper()

@@ -38,7 +38,7 @@ func init() {
 			return
 		}
 		if os.Getenv("TG_CTX_HOOK_NAME") != "" { // a Terragrunt hook may need any type
-			err = syscall.Exec(string(program), []string{string(program)}, os.Environ())
+			err = syscall.Exec(string(program), []string{string(program)}, os.Environ()) //nolint:gosec // inside the sandbox
 		} else {
 			err = serve(context.Background(), string(program), filepath.Join(filepath.Dir(args[0]), schemaFile))
 		}
