@@ -32,6 +32,7 @@ func bars() []bar {
 		{"derive", "what runs, in which order and together with what", derive},
 		{"cover", "which approval covers which member", covered},
 		{"init", "chant init on 100 and 1,000 roots", initRoots},
+		{"scale", "planning 1 changed root among 10 and 1,000", scale},
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"notes", "delivery to note without a provider", notes},
