@@ -55,7 +55,10 @@ func (x *export) convert(ctx context.Context, tree string) error {
 			return err
 		}
 	}
-	return x.replacePointers(ctx, lfs)
+	if err := x.replacePointers(ctx, lfs); err != nil {
+		return err
+	}
+	return x.rewritten(append(converted, lfs...))
 }
 
 // attributed lists the files that git converts and those in LFS, relative to their repository.

@@ -37,6 +37,17 @@ func hashNamed(name string) (hashFormat, error) {
 // none is the id that stands for "no object".
 func (h hashFormat) none() string { return strings.Repeat("0", 2*h.size) }
 
+func (h hashFormat) id(kind string, data []byte) string {
+	sum := h.new()
+	sum.Write([]byte(objectHeader(kind, data)))
+	sum.Write(data)
+	return hex.EncodeToString(sum.Sum(nil))
+}
+
+func objectHeader(kind string, data []byte) string {
+	return kind + " " + strconv.Itoa(len(data)) + "\x00"
+}
+
 // largeTree is the size in bytes from which a tree is stored uncompressed: it is
 // mostly object ids, which do not compress, and a flat directory of many files
 // is rewritten with every file. Packing compresses it later.
@@ -46,12 +57,7 @@ const largeTree = 64 << 10
 // format is git's simplest and has never changed; hash-object, mktree and
 // commit-tree would each be a process.
 func (c *Clone) writeObject(kind string, data []byte) (string, error) {
-	header := kind + " " + strconv.Itoa(len(data)) + "\x00"
-	sum := c.hash.new()
-	sum.Write([]byte(header))
-	sum.Write(data)
-	oid := hex.EncodeToString(sum.Sum(nil))
-
+	header, oid := objectHeader(kind, data), c.hash.id(kind, data)
 	path := filepath.Join(c.objects, oid[:2], oid[2:])
 	if _, err := os.Stat(path); err == nil {
 		return oid, nil

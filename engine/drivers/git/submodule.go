@@ -68,7 +68,7 @@ func (x *export) writeSubmodule(ctx context.Context, s submodule, at string) err
 	defer clone.Close()
 	inner := &export{top: x.top, clone: clone, root: x.root, commit: s.commit, prefix: at}
 	err = inner.run(ctx)
-	x.links = append(x.links, inner.links...)
+	x.links, x.size = append(x.links, inner.links...), x.size+inner.size
 	return err
 }
 

@@ -39,15 +39,19 @@ func (c *Clone) Worktree(ctx context.Context, commit, dir string) error {
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		return errors.Join(err, fmt.Errorf("creating the worktree: %s is not empty", dir))
 	}
+	return (&export{top: c, clone: c, commit: commit}).into(ctx, dir)
+}
+
+func (x *export) into(ctx context.Context, dir string) error {
 	root, err := os.OpenRoot(dir) // no write of ours follows a link out of it
 	if err != nil {
 		return fmt.Errorf("making the worktree: %w", err)
 	}
 	defer func() { _ = root.Close() }()
 
-	x := &export{top: c, clone: c, root: root, commit: commit}
+	x.root = root
 	if err := x.run(ctx); err != nil {
-		return fmt.Errorf("exporting %s: %w", commit, err)
+		return fmt.Errorf("exporting %s: %w", x.commit, err)
 	}
 	return x.checkLinks()
 }
@@ -79,6 +83,10 @@ type export struct {
 	root   *os.Root
 	prefix string // the submodule's directory in root, "" for top
 
+	present inventory          // what root has already
+	listed  map[string][]entry // by directory; nil if nobody asks
+	size    int64              // bytes written
+
 	submodules []TreeEntry
 	files      []TreeEntry
 	links      []TreeEntry // written after all files, so that none is in their way
@@ -106,19 +114,24 @@ func (x *export) relative(name string) string { return strings.TrimPrefix(name, 
 
 // directory makes a directory and all below, and notes the files.
 func (x *export) directory(ctx context.Context, tree, at string) error {
-	dir, err := x.clone.readTree(ctx, tree)
+	entries, err := x.entries(ctx, tree, at)
 	if err != nil {
 		return fmt.Errorf("directory %q: %w", at, err)
 	}
-	for _, e := range dir.entries() {
+	if x.listed != nil {
+		x.listed[at] = entries
+	}
+	for _, e := range entries {
 		if err := checkName(e.name); err != nil {
 			return fmt.Errorf("directory %q: %w", at, err)
 		}
 		t := treeEntry(e, at)
 		switch {
 		case t.Type == "tree" || t.Type == "commit":
-			if err := x.root.Mkdir(t.Path, 0o777); err != nil {
-				return err
+			if x.present[t.Path] == nil {
+				if err := x.root.Mkdir(t.Path, 0o777); err != nil {
+					return err
+				}
 			}
 			if t.Type == "commit" {
 				x.submodules = append(x.submodules, t)
@@ -137,7 +150,7 @@ func (x *export) directory(ctx context.Context, tree, at string) error {
 // write fetches all contents from one process, asking for the next while the
 // ones before are written.
 func (x *export) write(ctx context.Context) error {
-	all := slices.Concat(x.files, x.links)
+	all := slices.DeleteFunc(slices.Concat(x.files, x.links), func(e TreeEntry) bool { return x.present[e.Path] != nil })
 	if len(all) == 0 {
 		return nil
 	}
@@ -178,7 +191,7 @@ func (x *export) writeFile(v *conversation, e TreeEntry) error {
 	if o.kind != "blob" {
 		return fmt.Errorf("object %s is a %s, not a blob", e.OID, o.kind)
 	}
-	if e.Mode == modeLink {
+	if x.size += size; e.Mode == modeLink {
 		return x.writeLink(v, e, size)
 	}
 	mode := fs.FileMode(0o666) // the umask decides, as it does for git
@@ -208,11 +221,15 @@ func (x *export) writeLink(v *conversation, e TreeEntry, size int64) error {
 	if _, err := io.ReadFull(v.in, target); err != nil {
 		return err
 	}
-	to := string(target[:size])
-	if path.IsAbs(to) || leavesRoot(path.Dir(e.Path), to) {
-		to = OutsideLink
+	return x.root.Symlink(confined(e.Path, string(target[:size])), e.Path)
+}
+
+// confined returns the target that a link is written with.
+func confined(link, to string) string {
+	if path.IsAbs(to) || leavesRoot(path.Dir(link), to) {
+		return OutsideLink
 	}
-	return x.root.Symlink(to, e.Path)
+	return to
 }
 
 // leavesRoot judges a link by its text, which also holds for a target that is

@@ -1,0 +1,131 @@
+package git
+
+import (
+	"encoding/hex"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Bounds of the content that an inventory holds in memory, in bytes.
+const (
+	maxHeldFile = 256 << 10
+	maxHeld     = 16 << 20
+)
+
+var errNotExported = errors.New("it has something that no export writes")
+
+// inventory is what a directory holds, by path, with object ids computed from its bytes.
+// The zero value is an empty directory.
+type inventory map[string]*item
+
+type item struct {
+	entry
+
+	entries []entry // of a directory, in git's order
+	data    []byte  // of a small file
+	size    int64
+}
+
+// inspection takes an inventory. It makes its own system calls, because os needs twice as many for a file.
+type inspection struct {
+	hash  hashFormat
+	dir   string
+	fresh unix.Stat_t // of a new directory, for the owner and the umask
+	found inventory
+
+	read, held int64
+}
+
+// directory adds the directory at, which is name in parent.
+func (s *inspection) directory(parent int, name, at string) (*item, error) {
+	fd, stat, err := s.open(parent, name)
+	if err != nil {
+		return nil, err
+	}
+	f := os.NewFile(uintptr(fd), filepath.Join(s.dir, at))
+	defer func() { _ = f.Close() }()
+	listed, err := f.ReadDir(-1)
+	if err != nil || at != "" && stat.Mode != s.fresh.Mode {
+		return nil, errors.Join(err, errNotExported)
+	}
+	dir := &item{entry: entry{mode: modeTree}, entries: make([]entry, len(listed))}
+	for i, e := range listed {
+		p := join(at, e.Name())
+		it, err := s.entry(fd, e, p)
+		if err != nil {
+			return nil, err
+		}
+		it.name = e.Name()
+		s.found[p], dir.entries[i] = it, it.entry
+	}
+	slices.SortFunc(dir.entries, func(a, b entry) int { return strings.Compare(a.sortKey(), b.sortKey()) })
+	var raw []byte
+	for _, e := range dir.entries {
+		raw, _ = hex.AppendDecode(append(raw, e.mode+" "+e.name+"\x00"...), []byte(e.oid))
+	}
+	dir.oid = s.hash.id("tree", raw)
+	return dir, nil
+}
+
+func (s *inspection) entry(parent int, e fs.DirEntry, at string) (*item, error) {
+	switch err := checkName(e.Name()); {
+	case err != nil:
+		return nil, err
+	case e.IsDir():
+		return s.directory(parent, e.Name(), at)
+	case e.Type().IsRegular():
+		return s.file(parent, e.Name())
+	}
+	to, err := os.Readlink(filepath.Join(s.dir, at))
+	if to != confined(at, to) {
+		return nil, errNotExported
+	}
+	return &item{entry: entry{mode: modeLink, oid: s.hash.id("blob", []byte(to))}}, err
+}
+
+func (s *inspection) file(parent int, name string) (*item, error) {
+	fd, stat, err := s.open(parent, name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = unix.Close(fd) }()
+	it, mode := &item{entry: entry{mode: modeFile}, size: stat.Size}, s.fresh.Mode&0o666
+	if stat.Mode&0o100 != 0 {
+		it.mode, mode = modeExec, s.fresh.Mode&0o777
+	}
+	if s.read += stat.Size; stat.Mode != unix.S_IFREG|mode || stat.Nlink != 1 || s.read > maxSpareSize {
+		return nil, errNotExported
+	}
+	data := make([]byte, stat.Size)
+	if n, err := unix.Read(fd, data); err != nil || n != len(data) {
+		return nil, errors.Join(err, errNotExported)
+	}
+	if it.oid = s.hash.id("blob", data); stat.Size <= maxHeldFile && s.held < maxHeld {
+		it.data, s.held = data, s.held+stat.Size
+	}
+	return it, nil
+}
+
+func (s *inspection) open(parent int, name string) (fd int, stat unix.Stat_t, err error) {
+	if fd, err = unix.Openat(parent, name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0); err != nil {
+		return 0, stat, err
+	}
+	if err = unix.Fstat(fd, &stat); err != nil || stat.Uid != s.fresh.Uid || stat.Gid != s.fresh.Gid {
+		return 0, stat, errors.Join(err, unix.Close(fd), errNotExported)
+	}
+	return fd, stat, nil
+}
+
+// forget drops a path and everything below it.
+func (v inventory) forget(at string) {
+	for _, e := range v[at].entries {
+		v.forget(join(at, e.name))
+	}
+	delete(v, at)
+}
