@@ -3,7 +3,6 @@ package planning
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -76,14 +75,14 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 	if problem != nil {
 		return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
 	}
-	checkout, err := in.Site.Checkout(ctx, commit, filepath.Join(in.Dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
 		if problem := failure.ForUser(err); problem != nil {
 			return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
 		}
 		return nil, Trust{}, err
 	}
-	defer os.RemoveAll(checkout.Dir)
+	defer release()
 	all := in.wanted(trust.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv), checkout.Workspace.Projects)
 	var plans []PullPlan
 	for i, one := range all {

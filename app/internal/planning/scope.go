@@ -50,6 +50,7 @@ func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, e
 			return nil, fmt.Errorf("reading root %s: %w", name, err)
 		}
 	}
+	repository.SaveScans(c)
 	return s, in.scanSteps(s)
 }
 
@@ -65,8 +66,9 @@ func (in PlanInput) withCommit(ctx context.Context, commit string, use func(*sca
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	var p project.Project
-	checkout, err := in.Site.Checkout(ctx, commit, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(dir, "tree"))
 	if err == nil {
+		defer release()
 		p, err = repository.FindProject(checkout.Workspace, in.Project.Member)
 	}
 	if failure.ForUser(err) != nil {

@@ -49,9 +49,11 @@ func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch 
 	if err != nil {
 		return false, err
 	}
-	if in.Checkout, err = in.Site.Checkout(ctx, in.Base, filepath.Join(in.RunDir, "tree")); err != nil {
+	var release func()
+	if in.Checkout, release, err = repository.Borrow(ctx, in.Site, in.Base, filepath.Join(in.RunDir, "tree")); err != nil {
 		return false, err
 	}
+	defer release()
 	places := PullInput{}.wanted(d.EnvsOf(branch, st.DefaultEnv), in.Checkout.Workspace.Projects)
 	for _, at := range places {
 		p := gating.PolicyOf(d, at.env)

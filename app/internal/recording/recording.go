@@ -208,13 +208,14 @@ type draftRecord struct {
 func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord, error) {
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
-	checkout, err := r.in.Site.Checkout(ctx, r.commit.SHA, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, r.in.Site, r.commit.SHA, filepath.Join(dir, "tree"))
 	problem := failure.ForUser(err)
 	if err != nil && problem == nil {
 		return nil, err
 	}
 	var drafts []draftRecord
 	if problem == nil {
+		defer release()
 		for _, proj := range checkout.Workspace.Projects {
 			if r.in.OnlyMember && proj.Member != r.in.Member {
 				continue

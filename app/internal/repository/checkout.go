@@ -18,7 +18,8 @@ type Checkout struct {
 	Dir, Commit string
 	Workspace   *project.Workspace
 
-	tree *tfscan.Tree
+	tree  *tfscan.Tree
+	scans scanFile
 }
 
 // TreeOf returns a checkout's Terraform files, which its projects parse only once.
@@ -47,10 +48,32 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 	if err := s.Clone.Worktree(ctx, commit, dir); err != nil {
 		return nil, err
 	}
+	return s.load(commit, dir, tfscan.Known{})
+}
+
+// Borrow is Site.Checkout for work that applies nothing. It reuses the files of an earlier checkout.
+// release takes dir away, and must be called unless there is an error.
+func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, release func(), err error) {
+	if err := MakeDir(filepath.Dir(dir)); err != nil {
+		return nil, nil, fmt.Errorf("checking out %s: %w", commit, err)
+	}
+	files, err := s.Clone.Borrow(ctx, commit, dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	release = func() { _ = files.Release() } // what is left goes with the run's directory
+	if c, err = s.load(commit, dir, tfscan.Known{Dirs: files.Dirs, Files: files.Files}); err != nil {
+		release()
+		return nil, nil, err
+	}
+	return c, release, nil
+}
+
+func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 	if err := os.Chmod(dir, 0o700); err != nil { //nolint:gosec // a directory
 		return nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
-	workspace, err := declare.Load(dir)
+	workspace, err := declare.LoadKnown(dir, known.Dirs, known.Files)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +84,9 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 			}
 		}
 	}
-	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, tree: tfscan.NewTree(os.DirFS(dir))}, nil
+	scans := s.readScans()
+	known.Scans = scans.cache
+	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, tree: known.Tree(os.DirFS(dir)), scans: scans}, nil
 }
 
 // Declaration reads the declaration as commit has it, without a checkout.

@@ -22,6 +22,7 @@ func (t *Tree) findCommands(root *Root) {
 		return
 	}
 	for file := range root.Inputs.files {
+		t.note(readText, file)
 		use, cached := t.commands[file]
 		if !cached && !isDoc(file) {
 			code := t.code(file)

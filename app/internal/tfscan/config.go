@@ -55,6 +55,10 @@ func (c *config) empty() bool {
 
 func (t *Tree) config(dir string) *config {
 	if c := t.configs[dir]; c != nil {
+		t.note(readList, dir)
+		for _, file := range c.files {
+			t.note(readText, file)
+		}
 		return c
 	}
 	c := &config{blocks: map[string]*block{}}

@@ -176,6 +176,9 @@ func (in *Inputs) matcher() func(file string) bool {
 	above := map[string]bool{}
 	for _, p := range slices.Concat(slices.Collect(maps.Keys(in.paths)), slices.Collect(maps.Keys(in.files)), in.globs) {
 		for dir := range ancestors(p) {
+			if above[dir] {
+				break
+			}
 			above[dir] = true
 		}
 	}

@@ -16,8 +16,7 @@ import (
 // files maps names to contents. "-> target" is a symbolic link.
 type files map[string]string
 
-func (f files) scan(t *testing.T, req Request) *Root {
-	t.Helper()
+func (f files) fs() fstest.MapFS {
 	fsys := fstest.MapFS{}
 	for name, content := range f {
 		fsys[name] = &fstest.MapFile{Data: []byte(content)}
@@ -25,10 +24,15 @@ func (f files) scan(t *testing.T, req Request) *Root {
 			fsys[name] = &fstest.MapFile{Data: []byte(target), Mode: fs.ModeSymlink}
 		}
 	}
+	return fsys
+}
+
+func (f files) scan(t *testing.T, req Request) *Root {
+	t.Helper()
 	if req.Root.Dir == "" {
 		req.Root.Dir = "envs/dev"
 	}
-	root, err := NewTree(fsys).Scan(req)
+	root, err := NewTree(f.fs()).Scan(req)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -152,6 +152,7 @@ func (in *Inputs) addUnparsed(file string) {
 }
 
 func (t *Tree) mentionsIn(file string) []mention {
+	t.note(readText, file)
 	found, cached := t.mentions[file]
 	if !cached {
 		for line := range strings.Lines(t.code(file)) {

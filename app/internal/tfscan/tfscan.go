@@ -77,8 +77,18 @@ func (r *RemoteState) Outputs() (names []string, all bool) {
 func (t *Tree) Scan(req Request) (*Root, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	root, _ := t.scan(req)
+	root := t.cachedScan(req)
+	if root == nil {
+		root = t.scanRoot(req)
+	}
 	return root, t.err
+}
+
+// scanRoot drops what only a running scan needs.
+func (t *Tree) scanRoot(req Request) *Root {
+	root, _ := t.scan(req)
+	root.Inputs.pending, root.Inputs.parsed = nil, nil
+	return root
 }
 
 func (t *Tree) newScan(req Request) *scan {

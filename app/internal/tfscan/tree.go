@@ -20,7 +20,9 @@ import (
 // Tree reads one checkout, which must not change, and caches what roots share. It follows
 // no link out of the checkout and is safe for concurrent use.
 type Tree struct {
-	fsys fs.FS
+	fsys  fs.FS
+	files map[string][]byte // see Known
+	cache *Cache
 
 	mu       sync.Mutex
 	err      error // the first failed read; every later result is invalid
@@ -29,6 +31,8 @@ type Tree struct {
 	mentions map[string][]mention
 	hashes   map[string]string
 	commands map[string]commandUse
+	reads    map[read]bool // of the running scan, if it will be cached
+	answers  map[read][sha256.Size]byte
 }
 
 // NewTree returns a Tree of the checkout.
@@ -39,6 +43,23 @@ func NewTree(checkout fs.FS) *Tree {
 	}
 }
 
+// Known spares a Tree work. Any part may be missing.
+type Known struct {
+	// Dirs has the type of each entry of a directory, and Files the content of a regular file, by
+	// path without links.
+	Dirs  map[string]map[string]fs.FileMode
+	Files map[string][]byte
+	Scans *Cache
+}
+
+// Tree is NewTree with what is known.
+func (k Known) Tree(checkout fs.FS) *Tree {
+	t := NewTree(checkout)
+	maps.Copy(t.dirs, k.Dirs)
+	t.files, t.cache, t.answers = k.Files, k.Scans, map[read][sha256.Size]byte{}
+	return t
+}
+
 func (t *Tree) ok(err error) bool {
 	t.err = cmp.Or(t.err, err)
 	return err == nil
@@ -46,10 +67,15 @@ func (t *Tree) ok(err error) bool {
 
 // list returns the type of each entry of dir, and nothing unless dir is a real directory.
 func (t *Tree) list(dir string) map[string]fs.FileMode {
+	t.note(readList, dir)
+	return t.entries(dir)
+}
+
+func (t *Tree) entries(dir string) map[string]fs.FileMode {
 	if entries, cached := t.dirs[dir]; cached {
 		return entries
 	}
-	if mode, _ := t.stat(dir); !mode.IsDir() {
+	if mode, _ := t.typeOf(dir); !mode.IsDir() {
 		return nil
 	}
 	found, err := fs.ReadDir(t.fsys, dir)
@@ -72,14 +98,31 @@ func (t *Tree) names(dir string) []string {
 
 // stat follows no link.
 func (t *Tree) stat(name string) (mode fs.FileMode, exists bool) {
+	t.note(readType, name)
+	return t.typeOf(name)
+}
+
+func (t *Tree) typeOf(name string) (mode fs.FileMode, exists bool) {
 	if name == "." {
 		return fs.ModeDir, true
 	}
 	if !fs.ValidPath(name) {
 		return 0, false
 	}
-	mode, exists = t.list(path.Dir(name))[path.Base(name)]
+	dir, base := path.Split(name)
+	mode, exists = t.entries(cmp.Or(strings.TrimSuffix(dir, "/"), "."))[base]
 	return mode, exists
+}
+
+// link returns the target of a link, and "" for anything else.
+func (t *Tree) link(name string) string {
+	t.note(readLink, name)
+	if mode, _ := t.typeOf(name); mode&fs.ModeSymlink == 0 {
+		return ""
+	}
+	to, err := fs.ReadLink(t.fsys, name)
+	t.ok(err)
+	return to
 }
 
 // maxLinks is the number of links after which Linux gives up on a path.
@@ -100,8 +143,8 @@ func (t *Tree) resolve(name string) (target string, links []string) {
 			continue
 		}
 		links = append(links, next)
-		to, err := fs.ReadLink(t.fsys, next)
-		if !t.ok(err) || path.IsAbs(to) || len(links) > maxLinks {
+		to := t.link(next)
+		if to == "" || path.IsAbs(to) || len(links) > maxLinks {
 			return "", links
 		}
 		rest = append(strings.Split(to, "/"), rest...)
@@ -117,6 +160,10 @@ func (t *Tree) exists(name string) bool {
 
 // text returns the content of a text file, and nil for anything else.
 func (t *Tree) text(name string) []byte {
+	t.note(readText, name)
+	if data, known := t.files[name]; known && bytes.IndexByte(data, 0) < 0 {
+		return data
+	}
 	target, _ := t.resolve(name)
 	if mode, found := t.stat(target); !found || !mode.IsRegular() {
 		return nil

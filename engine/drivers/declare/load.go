@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -92,21 +93,26 @@ func Load(dir string) (*project.Workspace, error) { return LoadTrusting(dir, nil
 // LoadTrusting is Load with identity, security and x-bot taken from base, the
 // declaration at the base branch's tip; a nil base trusts the checkout itself.
 func LoadTrusting(dir string, base *project.Declaration) (*project.Workspace, error) {
-	return load(dir, base, nil)
+	return (&loader{}).load(dir, base)
 }
 
 // LoadWith is Load as if the given files were at the top of the checkout.
 func LoadWith(dir string, files map[string][]byte) (*project.Workspace, error) {
-	return load(dir, nil, files)
+	return (&loader{pending: files}).load(dir, nil)
 }
 
-func load(dir string, base *project.Declaration, pending map[string][]byte) (*project.Workspace, error) {
+// LoadKnown is Load for a caller that has read some directories and regular files of the checkout already.
+func LoadKnown(dir string, dirs map[string]map[string]fs.FileMode, files map[string][]byte) (*project.Workspace, error) {
+	return (&loader{dirs: dirs, files: files}).load(dir, nil)
+}
+
+func (l *loader) load(dir string, base *project.Declaration) (*project.Workspace, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, fmt.Errorf("opening the checkout: %w", err)
 	}
 	defer root.Close()
-	l := &loader{root: root, pending: pending}
+	l.root = root
 	d, err := LoadDeclaration(l.read)
 	if err != nil {
 		return nil, err
@@ -123,6 +129,9 @@ type loader struct {
 	root     *os.Root
 	pending  map[string][]byte // files at the top that are not written yet
 	problems project.Problems
+
+	dirs  map[string]map[string]fs.FileMode // see LoadKnown
+	files map[string][]byte
 }
 
 // read gives a file's content; false when there is none. A link is followed
@@ -130,6 +139,9 @@ type loader struct {
 func (l *loader) read(name string) ([]byte, bool, error) {
 	if data, ok := l.pending[name]; ok {
 		return data, true, nil
+	}
+	if data, ok := l.files[name]; ok && len(data) <= maxBytes {
+		return slices.Clone(data), true, nil
 	}
 	f, err := l.root.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -215,6 +227,9 @@ func (l *loader) workspace(d *project.Declaration) (*project.Workspace, error) {
 }
 
 func (l *loader) isDir(dir string) bool {
+	if l.dirs[dir] != nil {
+		return true
+	}
 	info, err := l.root.Stat(dir)
 	return err == nil && info.IsDir()
 }
@@ -317,6 +332,13 @@ func (l *loader) componentFiles(w *project.Workspace, dir string, globs []string
 
 // list implements Lister.
 func (l *loader) list(dir string) ([]Entry, error) {
+	if types := l.dirs[dir]; types != nil {
+		entries := make([]Entry, 0, len(types))
+		for _, name := range slices.Sorted(maps.Keys(types)) {
+			entries = append(entries, Entry{Name: name, Dir: types[name].IsDir()})
+		}
+		return entries, nil
+	}
 	found, err := fs.ReadDir(l.root.FS(), dir)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,140 @@
+package tfscan
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/sha256"
+	"encoding/json"
+	"maps"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// MaxCacheSize bounds an encoded Cache, in bytes.
+const MaxCacheSize = 32 << 20
+
+// minUnused is how many entries a Cache may keep beyond those in use, however few these are.
+const minUnused = 8192
+
+// Cache has the scans of any checkouts of one repository. A scan is reused if all its reads have
+// the same answers. It is safe for concurrent use.
+//
+// A scan quotes the configuration, where somebody may have committed a password. So each entry is
+// encrypted with a key made from the request and the root's own files. That also detects damage.
+type Cache struct {
+	build string
+
+	mu      sync.Mutex
+	entries map[string]string
+	order   []string // the most recently used first, as of the last Encode
+	used    map[string]bool
+	changed bool
+}
+
+// NewCache returns the cache that Encode wrote, or what is intact of it. It is empty if another
+// build of the program wrote it.
+func NewCache(build string, encoded []byte) *Cache {
+	c := &Cache{build: build, entries: map[string]string{}, used: map[string]bool{}}
+	in := &codec{decoding: true, rest: string(encoded)}
+	var writer, name, sealed string
+	for in.text(&writer); writer == build && in.rest != ""; {
+		in.text(&name, &sealed)
+		c.entries[name], c.order = sealed, append(c.order, name)
+	}
+	return c
+}
+
+// Encode returns nil if no scan was added since its last call. It drops the least recently used entries.
+func (c *Cache) Encode() []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.changed {
+		return nil
+	}
+	unused := slices.DeleteFunc(c.order, func(name string) bool { return c.used[name] })
+	c.changed, c.order = false, append(slices.Collect(maps.Keys(c.used)), unused[:min(len(unused), max(minUnused, len(c.used)))]...)
+	out := &codec{}
+	out.text(&c.build)
+	for _, name := range c.order {
+		sealed, size := c.entries[name], len(out.data)
+		if out.text(&name, &sealed); len(out.data) > MaxCacheSize {
+			out.data = out.data[:size]
+		}
+	}
+	return out.data
+}
+
+// slot is the place of one root's scan.
+type slot struct {
+	name string
+	key  cipher.AEAD
+}
+
+func (c *Cache) get(s slot) ([]byte, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sealed, found := c.entries[s.name]
+	if found {
+		c.used[s.name] = true
+	}
+	data := []byte(sealed)
+	return s.key.Open(data[:0], nil, data, nil)
+}
+
+func (c *Cache) put(s slot, data []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.entries[s.name], c.used[s.name], c.changed = string(s.key.Seal(nil, nil, data, nil)), true, true //nolint:gosec // the key draws its own nonce
+}
+
+// slotOf depends on the root's own files, so that the two sides of a change do not evict each other.
+func (t *Tree) slotOf(req Request) (s slot, ok bool) {
+	req.Root.Line = 0 // no scan uses it, and a new root moves the others
+	request, err := json.Marshal(req) //nolint:musttag // only hashed
+	if err != nil || strings.Contains(string(request), `\ufffd`) { // invalid UTF-8 is lost in JSON
+		return s, false
+	}
+	dir, _ := t.resolve(path.Join(req.ProjectDir, req.Root.Dir))
+	var own []read
+	for _, name := range slices.Sorted(maps.Keys(t.entries(dir))) {
+		if strings.Contains(name, ".tf") || strings.Contains(name, ".tofu") || name == unitName {
+			own = append(own, read{readText, path.Join(dir, name)})
+		}
+	}
+	key := sha256.Sum256(append(request, t.fingerprint(own)+t.cache.build...))
+	name := sha256.Sum256(key[:])
+	block, err := aes.NewCipher(key[:])
+	if s.name = string(name[:16]); err == nil {
+		s.key, err = cipher.NewGCMWithRandomNonce(block)
+	}
+	return s, err == nil
+}
+
+// cachedScan returns nil if the cache cannot be used.
+func (t *Tree) cachedScan(req Request) *Root {
+	if t.cache == nil {
+		return nil
+	}
+	at, ok := t.slotOf(req)
+	if !ok {
+		return nil
+	}
+	if data, err := t.cache.get(at); err == nil {
+		if e := t.decode(data); e.fingerprint == t.fingerprint(e.reads) {
+			return e.root
+		}
+	}
+	var e entry
+	t.reads = map[read]bool{}
+	e.root = t.scanRoot(req)
+	e.reads, t.reads = slices.Collect(maps.Keys(t.reads)), nil
+	e.fingerprint = t.fingerprint(e.reads)
+	// What the codec does not restore exactly, such as a unit of a stack, is scanned every time.
+	if data := e.encode(); t.err == nil && reflect.DeepEqual(t.decode(data).root, e.root) { //nolint:govet // both have one Tree, and so one error
+		t.cache.put(at, data)
+	}
+	return e.root
+}
