@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -44,7 +45,7 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 	for _, m := range members {
 		base := cmp.Or(p.in.Onto, p.in.Ahead[m.name], p.in.Base)
 		if _, known := earlier[base]; !known {
-			if earlier[base], err = p.in.scanIf(ctx, base, p.in.scope.placesState); err != nil {
+			if earlier[base], err = c.earlier(ctx, base, members); err != nil {
 				return nil, err
 			}
 		}
@@ -54,6 +55,27 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 		}
 	}
 	return c.notices, ctx.Err()
+}
+
+// earlier returns the project at base, or nil if no member's state can have moved since. The changed
+// files often show that, which spares a checkout when a resource is edited in the backend's file.
+func (c *stateCheck) earlier(ctx context.Context, base string, members []*member) (*scanned, error) {
+	now, clone := c.in.scope, c.in.Site.Clone
+	files, err := clone.ChangedFiles(ctx, base, c.in.Checkout.Commit)
+	if err != nil || !slices.ContainsFunc(files, now.placesState) {
+		return nil, err
+	}
+	old := func(file string) ([]byte, error) {
+		text, _, err := clone.ReadFile(ctx, base, file)
+		return text, err
+	}
+	mayDeclare := func(file string) bool { return !tfscan.IsConfig(file) || now.declares(file) } // also through a link
+	if slices.ContainsFunc(files, mayDeclare) || slices.ContainsFunc(members, func(m *member) bool {
+		return now.roots[m.name] == nil || c.mayHaveMoved(m.name) || !now.roots[m.name].HadState(files, old)
+	}) {
+		return c.in.scanAt(ctx, base)
+	}
+	return nil, nil //nolint:nilnil // nothing to compare with
 }
 
 // check checks one root. before is nil if no change can have moved a state.
