@@ -25,7 +25,7 @@ type stateReader struct {
 // whose state it reads, and into reads of that root's outputs.
 func (s *scope) linkRemoteStates() {
 	claims := s.project.Claims()
-	roots := slices.Sorted(maps.Keys(claims))
+	roots := s.indexStates(slices.Sorted(maps.Keys(claims)))
 	for _, c := range s.project.Components {
 		for _, read := range c.Reads() {
 			if s.components[read.Component] != nil && !s.together(c.Name, read.Component) {
@@ -42,10 +42,10 @@ func (s *scope) linkRemoteStates() {
 	}
 }
 
-func (s *scope) linkReader(r stateReader, dependsOn, roots []string, claims map[string]string) {
+func (s *scope) linkReader(r stateReader, dependsOn []string, roots stateIndex, claims map[string]string) {
 	for _, location := range r.Locations {
 		var matches, possible []string
-		for _, root := range roots {
+		for _, root := range roots.candidates(location) {
 			switch state := s.roots[root].State; {
 			case !location.MayBe(state):
 			case location.Resolved() && state.Resolved():
