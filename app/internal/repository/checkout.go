@@ -51,7 +51,7 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 	return s.load(commit, dir, tfscan.Known{})
 }
 
-// Borrow is Site.Checkout for work that applies nothing. It reuses the files of an earlier checkout.
+// Borrow is Site.Checkout for work that applies nothing. It reuses the files and scans of an earlier checkout.
 // release takes dir away, and must be called unless there is an error.
 func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, release func(), err error) {
 	if err := MakeDir(filepath.Dir(dir)); err != nil {
@@ -62,10 +62,12 @@ func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, rele
 		return nil, nil, err
 	}
 	release = func() { _ = files.Release() } // what is left goes with the run's directory
-	if c, err = s.load(commit, dir, tfscan.Known{Dirs: files.Dirs, Files: files.Files}); err != nil {
+	scans := s.readScans()
+	if c, err = s.load(commit, dir, tfscan.Known{Dirs: files.Dirs, Files: files.Files, Scans: scans.cache}); err != nil {
 		release()
 		return nil, nil, err
 	}
+	c.scans = scans
 	return c, release, nil
 }
 
@@ -84,9 +86,7 @@ func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 			}
 		}
 	}
-	scans := s.readScans()
-	known.Scans = scans.cache
-	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, tree: known.Tree(os.DirFS(dir)), scans: scans}, nil
+	return &Checkout{Dir: dir, Commit: commit, Workspace: workspace, tree: known.Tree(os.DirFS(dir))}, nil
 }
 
 // Declaration reads the declaration as commit has it, without a checkout.

@@ -92,8 +92,8 @@ func (c *Cache) put(s slot, data []byte) {
 
 // slotOf depends on the root's own files, so that the two sides of a change do not evict each other.
 func (t *Tree) slotOf(req Request) (s slot, ok bool) {
-	req.Root.Line = 0 // no scan uses it, and a new root moves the others
-	request, err := json.Marshal(req) //nolint:musttag // only hashed
+	req.Root.Line = 0                                              // no scan uses it, and a new root moves the others
+	request, err := json.Marshal(req)                              //nolint:musttag // only hashed
 	if err != nil || strings.Contains(string(request), `\ufffd`) { // invalid UTF-8 is lost in JSON
 		return s, false
 	}
