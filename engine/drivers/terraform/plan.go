@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,6 +89,7 @@ type madePlan struct {
 	file, hash string
 	noChanges  bool // exit code 0 under -detailed-exitcode
 	json       digest.Value
+	failure    string // unmasked errors of a plan through proxies
 }
 
 // plan saves a plan under a name in the run directory. A proxy that lacks a type makes the plan
@@ -105,7 +107,11 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 	if err := w.private.RemoveAll(savedPlan); err != nil {
 		return madePlan{}, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
 	}
-	return w.planThrough(ctx, nil, name, sink)
+	cause := cmp.Or(made.failure, err.Error())
+	if made, err = w.planThrough(ctx, nil, name, sink); err == nil { // so its secrets are known
+		w.log(sink, "chant: the plan with the schema cache had failed:\n"+cause)
+	}
+	return made, err
 }
 
 // planThrough takes no state lock, so read-only credentials are enough. Diagnostics are logged at
@@ -146,7 +152,7 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 	}
 	if res.ExitCode != 0 && res.ExitCode != 2 {
 		if !final { // its secrets are not known
-			return madePlan{}, errors.Join(fmt.Errorf("the plan of root %s failed", w.t.Root.Name), context.Cause(ctx))
+			return madePlan{failure: string(res.Stderr) + errs}, errors.Join(fmt.Errorf("the plan of root %s failed", w.t.Root.Name), context.Cause(ctx))
 		}
 		if _, err := w.private.Lstat(savedPlan); err == nil { // a partial plan
 			w.learnSecrets(ctx, out)

@@ -36,7 +36,7 @@ func TestTheProxyIsLeftOutAfterAFailedPlan(t *testing.T) {
 	s := newSite(t, nil)
 	d := s.proxyingCode(`resource "probe_\u0074hing" "t" {}`) // no word names the type
 	s.apply(d, s.plan(d))
-	if log := s.lines.text(); !strings.Contains(log, "again without the schema cache") || !strings.Contains(log, "1 added") || strings.Contains(log, "Error") {
+	if log := s.lines.text(); !strings.Contains(log, "again without the schema cache") || !strings.Contains(log, "1 added") || !strings.Contains(log, "had failed:\nError: Invalid resource type") {
 		t.Errorf("log:\n%s", log)
 	}
 	s.target.RunDir = shortDir(t)
