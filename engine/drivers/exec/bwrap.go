@@ -120,11 +120,14 @@ func tmpBind(view View) ([]string, error) {
 	return []string{"--bind", view.Tmp, "/tmp"}, nil
 }
 
+func inSystem(path string) bool {
+	return below("/usr", path) || slices.ContainsFunc(systemEtc[:], func(name string) bool { return below("/etc/"+name, path) })
+}
+
 // behindSystemLinks resolves a path in the system's directories. Their links, such as
 // a CA bundle's, are visible already and cannot be mounted over.
 func behindSystemLinks(path string) string {
-	system := below("/usr", path) || slices.ContainsFunc(systemEtc[:], func(name string) bool { return below("/etc/"+name, path) })
-	if !system {
+	if !inSystem(path) {
 		return path
 	}
 	if target, err := filepath.EvalSymlinks(path); err == nil {
@@ -151,7 +154,12 @@ func viewBinds(view View) []string {
 	}
 	slices.SortStableFunc(binds, func(a, b bind) int { return cmp.Compare(len(a.at), len(b.at)) })
 	var args []string
-	for _, b := range binds {
+	for i, b := range binds {
+		// Bubblewrap reads the whole mount table for each mount, so a needless one is worth skipping.
+		covered := slices.ContainsFunc(binds[:i], func(outer bind) bool { return outer != b && below(outer.at, b.at) })
+		if b.flag == "--ro-bind" && b.from == b.at && !covered && (inSystem(b.at) || slices.Contains(binds[:i], b)) {
+			continue
+		}
 		args = append(args, b.flag, b.from, b.at)
 	}
 	return args
