@@ -100,9 +100,12 @@ func (r *raw) each(ctx context.Context, value string, commands func(int) [][]str
 func (r *raw) terraformIn(ctx context.Context, dir string, args []string) error {
 	cmd := osexec.CommandContext(ctx, r.terraform, args...)
 	cmd.Dir = dir
-	cmd.Env = append([]string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + r.dir, "TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1"}, r.env...)
+	cmd.Env = append([]string{systemPath, "HOME=" + r.dir, "TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1"}, r.env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("terraform %s: %w\n%s", args[0], err, out)
 	}
 	return nil
 }
+
+// systemPath is the same for chant and its baseline, so that no figure depends on the caller's PATH.
+const systemPath = "PATH=/usr/local/bin:/usr/bin:/bin"

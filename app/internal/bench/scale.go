@@ -146,7 +146,7 @@ func (m *monorepo) run(ctx context.Context, dir string, args ...string) (out []b
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir, cmd.Stderr = filepath.Join(m.dir, dir), &stderr
 	cmd.Env = []string{
-		"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + m.dir, "CHECKPOINT_DISABLE=1",
+		systemPath, "HOME=" + m.dir, "CHECKPOINT_DISABLE=1",
 		"GIT_AUTHOR_NAME=bench", "GIT_COMMITTER_NAME=bench", "EMAIL=bench@example.com",
 	}
 	if out, err = cmd.Output(); err != nil {

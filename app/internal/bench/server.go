@@ -23,6 +23,7 @@ import (
 
 // server is `chant serve` as a process of its own.
 type server struct {
+	path                 []string // after systemPath
 	program, dir, listen string
 
 	cmd   *osexec.Cmd
@@ -75,6 +76,7 @@ func (s *server) start(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	s.cmd = osexec.Command(s.program, "serve", "--config", s.file()) //nolint:noctx // stopped by signals
+	s.cmd.Env = append(s.cmd.Environ(), strings.Join(append([]string{systemPath}, s.path...), ":"))
 	s.cmd.Stdout, s.cmd.Stderr = s.log, s.log
 	begin := time.Now()
 	if err := s.cmd.Start(); err != nil {

@@ -47,10 +47,10 @@ func terragruntUnits(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	if err := os.Setenv("PATH", filepath.Dir(program)+":"+os.Getenv("PATH")); err != nil { //nolint:forbidigo // the server inherits it
+	if program, err = filepath.EvalSymlinks(program); err != nil {
 		return err
 	}
-	w, err := newWorld(ctx, b, settings{roots: units, terraform: b.terraform, code: unitCode})
+	w, err := newWorld(ctx, b, settings{roots: units, terraform: b.terraform, code: unitCode, path: []string{filepath.Dir(program)}})
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (r *raw) runAll(ctx context.Context, program, value string, args ...string)
 	}
 	cmd := osexec.CommandContext(ctx, program, append([]string{"run", "--all", "--non-interactive", "--tf-path", r.terraform, "--parallelism", strconv.Itoa(pool)}, args...)...)
 	cmd.Dir = filepath.Join(r.dir, "roots")
-	cmd.Env = append([]string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + r.dir, "TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1"}, r.env...)
+	cmd.Env = append([]string{systemPath, "HOME=" + r.dir, "TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1"}, r.env...)
 	begin := time.Now()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return 0, fmt.Errorf("terragrunt run --all: %w\n%s", err, out)

@@ -40,6 +40,7 @@ type settings struct {
 	logIn       string            // variable that names a file where planners may write
 	credentials []string          // KEY=VALUE for plans and applies
 	code        rootCode          // nil for one terraform_data
+	path        []string          // more directories for PATH
 
 	noSchemaCache bool
 }
@@ -80,6 +81,7 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if w.server, err = newServer(b.chant, filepath.Join(w.dir, "server")); err != nil {
 		return err
 	}
+	w.server.path = s.path
 	if err := w.configure(ctx, s); err != nil {
 		return err
 	}
