@@ -50,13 +50,24 @@ const targetA = "resource \"probe_target\" \"a\" {\n  name  = \"a\"\n  value = \
 
 func TestTheProxyReportsACrashAndRepeatsNoApply(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, nil)
-	d := s.proxyingCode(targetA)
-	s.write(s.state, map[string]string{"a.fails": "panic"})
-	out, err := d.Apply(t.Context(), s.plan(d), s.lines.add)
-	changes, _ := os.ReadFile(filepath.Join(s.state, "a.changes"))
-	if err != nil || string(changes) != "." || !strings.Contains(out.Error, "panic: the provider crashed") || !strings.Contains(out.Error, "terraform-provider-probe_v1.0.0 plugin crashed") {
-		t.Errorf("changes %q, %+v, %v", changes, out, err)
+	crash := func(direct bool) (planner, message string) {
+		s := newSite(t, nil)
+		d := s.proxyingCode(targetA)
+		d.cfg.NoSchemaCache = direct
+		s.write(s.state, map[string]string{"a.fails": "panic"})
+		out, err := d.Apply(t.Context(), s.plan(d), s.lines.add)
+		if changes, _ := os.ReadFile(filepath.Join(s.state, "a.changes")); err != nil || string(changes) != "." {
+			t.Fatalf("changes %q, %+v, %v", changes, out, err)
+		}
+		return d.planner, out.Error
+	}
+	planner, got := crash(false)
+	if planner == "tofu" { // which may print no trace without the proxy either
+		if _, want := crash(true); !strings.Contains(got, "ApplyResourceChange") || strings.Contains(got, "panic: ") != strings.Contains(want, "panic: ") {
+			t.Errorf("with the proxy: %s\nwithout: %s", got, want)
+		}
+	} else if !strings.Contains(got, "panic: the provider crashed") || !strings.Contains(got, "terraform-provider-probe_v1.0.0 plugin crashed") {
+		t.Errorf("the error is %s", got)
 	}
 }
 
