@@ -16,7 +16,7 @@ export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
 INSTALL = @GO=$(GO) .tools/install
 TEST_PROGRAMS := planner bwrap postgresql git-lfs ssh-keygen
-E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local helm zsh fish
+E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local helm zsh fish conftest
 
 PKG ?= ./...
 # Compilers and test processes are short-lived, so garbage collection mostly wastes time.
@@ -126,7 +126,7 @@ goldens: ## Write the golden files anew; look at the diff before you commit it
 
 .PHONY: bench
 bench: build ## Measure every promised number beside its floor (ARGS='-short digest'); needs a quiet machine
-	$(INSTALL) planner bwrap moto providers terragrunt
+	$(INSTALL) planner bwrap moto providers terragrunt conftest
 	$(GO) run ./app/internal/bench -chant bin/chant $(ARGS)
 
 .PHONY: microbench

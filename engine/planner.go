@@ -81,6 +81,19 @@ type Target struct {
 	CheckoutName string `json:"-"`
 	// Git is set if the root's code runs git. There must be no Base then.
 	Git *Git `json:"-"`
+	// Checks run on each plan with changes. Each adds at least one finding to its details.
+	Checks []Check `json:"-"`
+}
+
+// Check is a policy with its files.
+type Check struct {
+	project.Rule
+
+	// Dir has the files, unless there is an Err.
+	Dir string
+	Err error
+	// Replaced reports that the planned pull request changes the policy, so that a broken one can be repaired.
+	Replaced bool
 }
 
 // Git is what git answers in a root's checkout. Remote has no credentials.

@@ -32,6 +32,8 @@ type Merge struct {
 	History map[string]History
 	// Held says by member why an apply was stopped after this approval was given.
 	Held map[string]string
+	// Lacks says by member which owner or waiver this plan lacks.
+	Lacks map[string]string
 	// Includes are the merges in this plan that have no valid approval of their own. Each must
 	// be approved by a Quorum of the Approvers.
 	Includes  []Included
@@ -149,6 +151,9 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 	if reason != "" && !behind {
 		return refuse(CodeOtherEffects, reason)
 	}
+	if reason := m.newObjection(now); reason != "" {
+		return refuse(CodeDenied, reason)
+	}
 	// Last, because ending a hold does not help a member that is uncovered anyway.
 	for _, plan := range append([]*Merge{m}, m.older...) {
 		if why := plan.Held[now.Member.Member]; why != "" {
@@ -165,6 +170,8 @@ func (m *Merge) objection(member string) Verdict {
 		return refuse(CodeInvalid, LostRelianceReason(m.PR, m.LostReliance))
 	case m.Revoked:
 		return refuse(CodeInvalid, "the approval of "+m.Name()+" does not count: "+cmp.Or(m.Invalid, "it was revoked"))
+	case m.Lacks[member] != "":
+		return refuse(CodeNoOwner, m.Lacks[member])
 	}
 	for _, other := range m.Includes {
 		if other.Changed(member) && !other.ApprovedBy(m.Approvers, m.Quorum) {

@@ -105,7 +105,7 @@ func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {
 	p := Pull{Sources: map[string]string{}, Downloads: map[string][]terraform.Download{}, Joint: len(approved.Includes) > 0}
 	for _, v := range decideOne(approved, fresh, nothing).Members {
 		then, now := approved.plan(v.Member), fresh.plan(v.Member)
-		if then.Member.Member != "" && approved.approvesSource(then, now) {
+		if then.Member.Member != "" && approved.Lacks[v.Member] == "" && approved.approvesSource(then, now) {
 			p.Sources[v.Member] = now.source
 			for _, d := range approved.History[v.Member].downloads(now) {
 				if slices.Contains(now.downloads(), d) && !slices.Contains(slices.Concat(then.downloads(), p.Downloads[v.Member]), d) {

@@ -85,7 +85,7 @@ func (s Side) WithDownloads(replace func(member string, own []terraform.Download
 	s.Evidence = maps.Clone(s.Evidence)
 	for member, e := range s.Evidence {
 		if e != nil {
-			s.Evidence[member] = &terraform.Evidence{Resources: e.Resources, Outputs: e.Outputs, Downloads: replace(member, e.Downloads)}
+			s.Evidence[member] = &terraform.Evidence{Resources: e.Resources, Outputs: e.Outputs, Downloads: replace(member, e.Downloads), Objections: e.Objections}
 		}
 	}
 	return s

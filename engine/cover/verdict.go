@@ -25,6 +25,8 @@ const (
 	CodeIncomplete   Code = "incomplete-plan"
 	CodeOtherCode    Code = "other-code"
 	CodeOtherEffects Code = "other-effects"
+	CodeNoOwner      Code = "missing-owner"
+	CodeDenied       Code = "denied"
 )
 
 // Verdict is one member's coverage.

@@ -29,12 +29,15 @@ type Forge struct {
 // Account is one approver's account on the forge.
 type Account struct {
 	CanWrite bool
+	Admin    bool
 	Teams    []string // as the approver lists spell them
 }
 
 // Listed reports whether the account's principal, or one of its teams, is on a list.
 func (a Account) Listed(principal string, list []string) bool {
-	return slices.ContainsFunc(list, func(entry string) bool { return entry == canonical(principal) || slices.Contains(a.Teams, entry) })
+	who := canonical(principal)
+	handle := "@" + who[strings.LastIndex(who, ":")+1:] // as CODEOWNERS spells it
+	return slices.ContainsFunc(list, func(entry string) bool { return entry == who || entry == handle || slices.Contains(a.Teams, entry) })
 }
 
 // Lists returns the approver lists. An approver must be on all of them.

@@ -17,6 +17,8 @@ const (
 	CodeRevoked       Code = "revoked"
 	CodeSuperseded    Code = "superseded"
 	CodeTooFew        Code = "too-few-approvals"
+	CodeNoOwner       Code = "missing-owner"
+	CodeDenied        Code = "denied"
 )
 
 // Codes about the approver.
@@ -38,6 +40,7 @@ const (
 	CodeBadSignature    Code = "bad-signature"
 	CodeUnknownSigner   Code = "unknown-signer"
 	CodeSignerClass     Code = "signer-class"
+	CodeByMerge         Code = "by-merge"
 	CodeExcluded        Code = "excluded" // by Query.Exclude
 )
 

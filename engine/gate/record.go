@@ -58,6 +58,10 @@ type Record struct {
 	Sources            string // hash of the sources shown with the document approved
 	// The approved plan of a pull request is that of Head merged into Base.
 	Head, Base string
+	// Waives makes the resolution a waiver of that finding, which approves nothing.
+	Waives string
+	// Fingerprints are those of the plan's needs, separated by spaces, if the plan itself could not be stored.
+	Fingerprints string
 }
 
 // HeadOnly reports that an approval names the planned commits and stored no plan.
@@ -148,7 +152,7 @@ func ParseLine(text []byte) (Record, error) {
 		RevokedBy: p.optional("revokedBy"), ActedAt: p.optional("actedAt"), Approval: v.Get("approval"),
 		ResolvedBy: p.optional("resolvedBy"), PolicyDecision: v.Get("policyDecision"), Seal: v.Get("seal"),
 		RelayedBy: p.optional("relayedBy"), Sources: p.optional("sources"), Approver: approverOf(v.Get("approver")),
-		Head: p.optional("head"), Base: p.optional("base"),
+		Head: p.optional("head"), Base: p.optional("base"), Waives: p.optional("waives"), Fingerprints: p.optional("fingerprints"),
 	}
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
@@ -278,6 +282,8 @@ func (r Record) Line() []byte {
 	text("sources", r.Sources)
 	text("head", r.Head)
 	text("base", r.Base)
+	text("waives", r.Waives)
+	text("fingerprints", r.Fingerprints)
 	text("expiresAt", r.ExpiresAt)
 	// What a reader requires is written even when it is empty.
 	switch {

@@ -24,6 +24,7 @@ func (r Record) Payload(member string) ([]byte, error) {
 	}
 	for _, field := range [][2]string{
 		{"relayed-by", r.RelayedBy}, {"sources", r.Sources}, {"head", r.Head}, {"base", r.Base}, {"member", member}, {"kind", kind},
+		{"waives", r.Waives},
 	} {
 		if field[1] != "" {
 			lines = append(lines, field[0]+" "+field[1])

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Facts are everything that a gate is decided from.
@@ -27,7 +28,8 @@ type Facts struct {
 	Plan *Plan
 	// Pull compares a pull request's plan with the Basis of a verdict on the digest alone. It
 	// can let an approval of an earlier digest count.
-	Pull *cover.Pull
+	Pull   *cover.Pull
+	Owners Owners
 }
 
 // Rejection is an approval that does not count.
@@ -57,6 +59,11 @@ type Verdict struct {
 	Cover cover.Report
 	// ByDigest is the decision before sources are compared. It never permits an apply.
 	ByDigest Decision
+	// Missing are the needs that are not met, and Endorsed what meets the others. Lacks describes them
+	// by member, also for those with nothing to apply.
+	Missing  []Need
+	Endorsed []Endorsement
+	Lacks    map[string]string
 
 	quorum int
 	joint  bool // see cover.Pull
@@ -68,9 +75,9 @@ func (v Verdict) ApprovedBy() []string {
 		return nil
 	}
 	if v.quorum > 1 || v.joint {
-		return Names(v.Counted)
+		return v.withOwners(Names(v.Counted))
 	}
-	return []string{v.Counted[0].ResolvedBy}
+	return v.withOwners([]string{v.Counted[0].ResolvedBy})
 }
 
 // Decide is the one rule for every gate. An approval counts if a person who may approve gave it
@@ -84,7 +91,7 @@ func Decide(q Query, f Facts) Verdict {
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)
-	ballots := q.ballots(f)
+	ballots := q.ballots(f, false)
 	for _, b := range ballots {
 		r, reason := b.Record, b.problem
 		if !b.void && !q.lacksQuorum(b, ballots) {
@@ -122,13 +129,20 @@ func Decide(q Query, f Facts) Verdict {
 	default:
 		v.Reason = firstReason(unrecorded(f.Approvers.Review), q.tooFew(v.Partial, refused), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
 	}
+	v.checkNeeds(q, f, ballots)
 	return v
 }
 
-// ballots checks each approval of the gate, newest first.
-func (q Query) ballots(f Facts) []ballot {
+// ballots checks each approval of the gate, newest first. Those of owners include waivers.
+func (q Query) ballots(f Facts, ofOwners bool) []ballot {
 	var out []ballot
 	for r, void := range q.approvals(f.Lines) {
+		f := f
+		if ofOwners {
+			f.Sources, f.Approvers = "", f.Approvers.ForOwner(r.Waives != "")
+		} else if r.Waives != "" {
+			continue
+		}
 		b := ballot{Record: r, void: void.Code != "", problem: void}
 		if !b.void {
 			if q.Rule.Signed() && f.SignedWith != nil {
@@ -143,6 +157,9 @@ func (q Query) ballots(f Facts) []ballot {
 
 // Candidates returns the approvals whose approvers Decide checks.
 func Candidates(q Query, f Facts) []Record {
+	if f.Owners.NeedsOf != nil {
+		f.Sources = "" // an owner may have approved an earlier plan
+	}
 	var out []Record
 	for r, void := range q.approvals(f.Lines) {
 		if void.Code == "" && f.inadmissible(*r).Code == "" {
@@ -168,6 +185,12 @@ func (f Facts) inadmissible(r Record) Reason {
 }
 
 func (q Query) ineligible(r Record, key string, f Facts) Reason {
+	if _, _, ofPull := project.PullOf(q.Op); r.ByMerge() {
+		if !ofPull || !q.Rule.MergeApproves || q.Rule.Signed() || f.Approvers.Review != nil {
+			return reasonf(CodeByMerge, "only its merge approved it, and this gate needs a person")
+		}
+		return f.inadmissible(r)
+	}
 	reason := firstReason(f.inadmissible(r), CheckIdentity(q.Rule, r, key), f.Approvers.checkRecord(r))
 	if reason.Code == "" && q.Exclude != nil {
 		if message := q.Exclude(r); message != "" {

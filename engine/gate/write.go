@@ -79,6 +79,8 @@ type Approval struct {
 	Roles           []string
 	AllowSameOrigin bool
 	RelayedBy       string
+	// Waives and Fingerprints are as in Record.
+	Waives, Fingerprints string
 }
 
 // NewResolution is the line that records an approval, unsealed. It is refused when
@@ -109,7 +111,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 		Version: 1, Op: a.Op, Gate: a.Gate, Environment: a.Env, Timestamp: Timestamp(at),
 		PlanDigest: a.Digest, ResolvedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin,
 		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, RelayedBy: a.RelayedBy, Sources: a.Sources,
-		Head: a.Head, Base: a.Base,
+		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints,
 	}, nil
 }
 

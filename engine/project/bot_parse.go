@@ -22,7 +22,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines")
+	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "owners", "policies")
 	if !ok {
 		return nil
 	}
@@ -45,6 +45,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 		b.Envs = append(b.Envs, e)
 	}
 	r.checkOrder(b.Envs)
+	b.Rules = r.rules(o, b.Envs)
 	return b
 }
 
@@ -100,8 +101,9 @@ func (r *reader) env(n *Node, field string, green *Green) (Env, bool) {
 	e.BlockMerge = o.boolean("blockMerge", false)
 	e.ApproveOnReview = o.boolean("approveOnReview", false)
 	o.nonEmpty("approvers", "list who may approve or leave the field out")
-	e.Approvers = r.approvers(o)
-	e.MinApprovals = o.count("minApprovals", 1, 1)
+	e.Approvers = r.principals(o, "approvers")
+	e.MinApprovals = o.count("minApprovals", 1, 0)
+	e.MergeApproves = e.MinApprovals == 0
 	o.order(&e)
 	e.Vars = r.vars(o)
 	o.nonEmpty("components", "list component names or leave the field out")
@@ -126,9 +128,9 @@ func (r *reader) judged(o object, e Env, green *Green) {
 	}
 }
 
-func (r *reader) approvers(o object) []string {
+func (r *reader) principals(o object, field string) []string {
 	var approvers []string
-	for _, who := range o.words("approvers", func(s string) string { return badPrincipal(strings.ToLower(s)) }) {
+	for _, who := range o.words(field, func(s string) string { return badPrincipal(strings.ToLower(s)) }) {
 		who = strings.ToLower(who)
 		if rest, gitea := strings.CutPrefix(who, "gitea@"); gitea {
 			who = "forgejo@" + rest // one adapter serves both, and names their people alike

@@ -24,6 +24,8 @@ type Declaration struct {
 	// DefaultBranch is the repository's, for envs that name no branch. It is not
 	// declared: who reads a declaration fills it in where it is known.
 	DefaultBranch string
+	// Commit is the one that it was read from, if any. Policies and owners are enforced only with it.
+	Commit string
 }
 
 // WorkspaceMember is one member of the workspace. Dir is slash-separated,
@@ -79,6 +81,8 @@ type Bot struct {
 	GreenOnMerge bool
 	// GitLabTagPipelines says whether ci tags start pipelines on GitLab. Nil means not declared.
 	GitLabTagPipelines *bool
+	// Rules are the owners and the policies.
+	Rules []Rule
 }
 
 // PlanPolicy says which pull requests are planned without being asked.
@@ -118,4 +122,10 @@ type Env struct {
 	// After names the environment that applies each change first, and Wait is the time after that.
 	After string        `json:"after,omitempty"`
 	Wait  time.Duration `json:"wait,omitempty"`
+	// MergeApproves is "minApprovals": 0. Without it, 0 counts as 1.
+	MergeApproves bool `json:"mergeApproves,omitempty"`
+	// DeclaredAt is the Commit of its declaration, which has its policies and owners.
+	DeclaredAt string `json:"declaredAt,omitempty"`
+	// Rules are as declared. A gate decides by a Rulebook, which also has earlier ones.
+	Rules []Rule `json:"-"`
 }

@@ -51,6 +51,7 @@ func ParseDeclaration(n *Node) (*Declaration, error) {
 	d.Identity = r.identity(o)
 	d.ReviewRules = r.security(o)
 	d.Bot = r.bot(o.node.Get("x-bot"), d.Green)
+	r.checkMergeApproves(d)
 	if err := r.problems.Err(); err != nil {
 		return nil, err
 	}

@@ -137,7 +137,7 @@ func TestDeclarationProblemsNameFieldAndFix(t *testing.T) {
 		"approver on a host without dot":   {with(bot(`{"name":"p","approvers":["forgejo@code:alice"]}`)), []string{"approvers[0]", "dot"}},
 		"approver of an unknown forge":     {with(bot(`{"name":"p","approvers":["bitbucket:alice"]}`)), []string{"approvers[0]"}},
 		"team without an org":              {with(bot(`{"name":"p","approvers":["github:@team"]}`)), []string{"approvers[0]", "@org/team"}},
-		"min approvals":                    {with(bot(`{"name":"p","minApprovals":0}`)), []string{"minApprovals", "at least 1"}},
+		"min approvals":                    {with(bot(`{"name":"p","minApprovals": -1}`)), []string{"minApprovals", "at least 0"}},
 		"var called name":                  {with(bot(`{"name":"p","vars":{"name":"x"}}`)), []string{"vars.name", "$env.name"}},
 		"var pattern":                      {with(bot(`{"name":"p","vars":{"a.b":"x"}}`)), []string{"vars.a.b"}},
 	} {

@@ -39,6 +39,7 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 		if envs[i].Branch == "" {
 			envs[i].Branch = d.DefaultBranch
 		}
+		envs[i].DeclaredAt, envs[i].Rules = d.Commit, d.RulesOf(envs[i].Name)
 		envs[i].RequireReview = envs[i].RequireReview || d.ReviewRules
 	}
 	return envs
@@ -53,6 +54,9 @@ func (e Env) Unenforced(d *Declaration, gate string) []string {
 	}
 	for _, ruled := range rule.SignedBy {
 		names = append(names, "identity.gates."+ruled)
+	}
+	for _, r := range e.Rules {
+		names = append(names, "rule "+r.Name)
 	}
 	if e.MinApprovals > 1 {
 		names = append(names, fmt.Sprintf("minApprovals: %d", e.MinApprovals))

@@ -101,6 +101,8 @@ func commonSigners(base, tip []Signer) []Signer {
 // ApprovalRule is what a gate asks of its approvals. The zero value asks for one approval by anyone.
 type ApprovalRule struct {
 	MinApprovals int
+	// MergeApproves lets the merge of a pull request approve its plan.
+	MergeApproves bool
 	// SignedBy names the entries of identity.gates that require a signature.
 	SignedBy []string
 	// Classes are those that a signer must have.
@@ -120,6 +122,9 @@ func (r ApprovalRule) Identified() bool {
 // gate's rounds and waves, and one for the environment's gate or wave gate holds for both.
 func (e Env) Rule(id *Identity, gates ...string) ApprovalRule {
 	rule := ApprovalRule{MinApprovals: e.MinApprovals, Identity: id}
+	if e.MergeApproves {
+		rule.MinApprovals, rule.MergeApproves = 1, true
+	}
 	if id == nil {
 		return rule
 	}

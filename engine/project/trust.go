@@ -25,6 +25,7 @@ func TrustChanged(base, head *Declaration) bool {
 func Trusting(head, base *Declaration) *Declaration {
 	d, b := *orNothing(head), orNothing(base)
 	d.Identity, d.ReviewRules, d.Bot = b.Identity, b.ReviewRules, b.Bot
+	d.Commit = b.Commit
 	return &d
 }
 
@@ -56,7 +57,7 @@ func sameBot(a, b *Bot) bool {
 	return a.GreenOnMerge == b.GreenOnMerge && reflect.DeepEqual(a.GitLabTagPipelines, b.GitLabTagPipelines) &&
 		a.Tick == b.Tick && a.Plan.Drafts == b.Plan.Drafts && a.Plan.Forks == b.Plan.Forks &&
 		sameWords(a.Plan.Paths, b.Plan.Paths) && sameWords(a.Plan.TrustedBots, b.Plan.TrustedBots) && sameWords(a.Components, b.Components) &&
-		slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
+		reflect.DeepEqual(a.Rules, b.Rules) && slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
 }
 
 func sameWords(a, b []string) bool {
@@ -122,6 +123,7 @@ func StricterEnv(other, e Env) Env {
 	e.BlockMerge = other.BlockMerge || e.BlockMerge
 	e.ApproveOnReview = other.ApproveOnReview && e.ApproveOnReview
 	e.MinApprovals = max(other.MinApprovals, e.MinApprovals)
+	e.MergeApproves = other.MergeApproves && e.MergeApproves
 	if e.WaveGate == "" {
 		e.WaveGate = other.WaveGate
 	}
@@ -155,6 +157,9 @@ func LostRules(old Env, oldID *Identity, e Env, id *Identity) []string {
 	narrower := func(list []string) bool { return list != nil && within(list, old.Approvers) }
 	add(old.Approvers != nil && !narrower(e.Approvers) && !slices.ContainsFunc(e.AlsoApprovers, narrower), "approvers "+strings.Join(old.Approvers, ", "))
 	add(e.MinApprovals < old.MinApprovals, "minApprovals "+strconv.Itoa(old.MinApprovals))
+	for _, r := range old.Rules {
+		add(!hasRule(e.Rules, r), "rule "+r.Name)
+	}
 	add(old.RequireReview && !e.RequireReview, "requireReview")
 	add(e.ApproveOnReview && !old.ApproveOnReview, "approveOnReview false")
 	add(old.WaveGate != "" && e.WaveGate == "", "waveGate "+old.WaveGate)

@@ -65,6 +65,8 @@ type Merge struct {
 	// Provisional reports that a plan failed for a reason that may be temporary. The record is
 	// replaced if a later try succeeds.
 	Provisional bool `json:"provisional,omitempty"`
+	// HeldRules are earlier commits whose policies, owners and quorum still hold, because a change was not approved.
+	HeldRules []string `json:"heldRules,omitempty"`
 }
 
 // Direct reports that no pull request is known to have added the commit.

@@ -36,7 +36,7 @@ func (d Details) Changes() bool { return len(d.Outputs)+len(d.Moved) > 0 }
 
 // Empty reports whether there is nothing to show.
 func (d Details) Empty() bool {
-	return !d.Changes() && len(d.FailedChecks)+len(d.Partial)+len(d.Volatile)+len(d.Warnings) == 0
+	return !d.Changes() && len(d.FailedChecks)+len(d.Partial)+len(d.Volatile)+len(d.Warnings)+len(d.Findings) == 0
 }
 
 // Problems returns the failed checks and warnings as plain text.
@@ -44,6 +44,11 @@ func (d Details) Problems() []string {
 	var out []string
 	for _, c := range d.FailedChecks {
 		out = append(out, strings.TrimSuffix(c.Address+" failed: "+strings.Join(c.Messages, " "), ": "))
+	}
+	for _, f := range d.Findings {
+		if f.Level != terraform.Passed {
+			out = append(out, strings.TrimSpace(fmt.Sprintf("policy %s, %s: %s\n%s", f.Policy, f.Level, f.Message, f.Output)))
+		}
 	}
 	return append(out, d.Warnings...)
 }

@@ -125,6 +125,9 @@ type Approval struct {
 	Rejected []gate.Rejection `json:"rejected,omitempty"`
 	// Includes are the unapplied merges that a pull request's plan includes, newest first.
 	Includes []Merge `json:"includes,omitempty"`
+	// Missing are the owners and waivers that the plan lacks, of all its Needs.
+	Missing []gate.Need `json:"missing,omitempty"`
+	Needs   []gate.Need `json:"-"`
 }
 
 // MemberStatus is how one member ended.

@@ -1,11 +1,23 @@
 package report
 
-import "github.com/chant-bot/chant/engine/gate"
+import (
+	"strings"
+
+	"github.com/chant-bot/chant/engine/gate"
+)
 
 // WhyClosed returns the refusal and the message for a closed gate.
 func WhyClosed(v gate.Verdict) (Refusal, string) {
+	refusal, message := whyNoQuorum(v)
+	if missing := gate.WhyMissing(v.Missing); len(v.Missing) > 0 && missing.Code != v.Code {
+		message = strings.TrimSuffix(message, ".") + "; " + missing.Message
+	}
+	return refusal, message
+}
+
+func whyNoQuorum(v gate.Verdict) (Refusal, string) {
 	switch v.Code {
-	case gate.CodeNotApproved, gate.CodeTooFew, gate.CodeRevoked, gate.CodeOtherSources, gate.CodeNoSources, gate.CodeUnknownInputs:
+	case gate.CodeNotApproved, gate.CodeTooFew, gate.CodeRevoked, gate.CodeOtherSources, gate.CodeNoSources, gate.CodeUnknownInputs, gate.CodeNoOwner, gate.CodeDenied:
 		return NotApproved, v.Message
 	case gate.CodeOtherDigest:
 		return PlanChanged, v.Message
@@ -23,7 +35,7 @@ func ApprovalOf(v gate.Verdict) Approval {
 	if v.Open {
 		return Approval{Status: Approved, ApprovedBy: v.ApprovedBy()}
 	}
-	a := Approval{Status: Pending, Code: v.Code, Rejected: v.Rejected, Partial: gate.Names(v.Partial)}
+	a := Approval{Status: Pending, Code: v.Code, Rejected: v.Rejected, Partial: gate.Names(v.Partial), Missing: v.Missing}
 	if v.Code == gate.CodeOtherDigest {
 		return a.ChangedSince(v.Basis)
 	}
@@ -39,4 +51,15 @@ func (a Approval) ChangedSince(approval *gate.Record) Approval {
 		a.Approved = new(approval.PlanDigest)
 	}
 	return a
+}
+
+// OrByMerge returns the approval of an open pull request whose merge would approve its plan.
+func (a Approval) OrByMerge() Approval {
+	switch {
+	case a.Status == Approved:
+		return a
+	case len(a.Missing) > 0:
+		return Approval{Status: Pending, Code: gate.WhyMissing(a.Missing).Code, Missing: a.Missing}
+	}
+	return Approval{Status: Approved, ApprovedBy: []string{gate.Nobody}}
 }

@@ -142,7 +142,7 @@ func TestSchemaAndParserAgree(t *testing.T) {
 		"workspace": {
 			parses(project.ParseDeclaration),
 			"name: acme\nschema: 1\nx-other: 1\nci: {green: {branch: main, phases: {a: [lint], b: {runs: [test], skipped: pass}}, require: [a]}}\nx-bot: {envs: [{name: prod, minApprovals: 2}]}",
-			[]string{"minApprovals>minApprovers", "s: 2>s: 0", "acme>Acme", "pass>maybe", "x-other>other"},
+			[]string{"minApprovals>minApprovers", "s: 2>s: -1", "acme>Acme", "pass>maybe", "x-other>other"},
 		},
 		"config": {
 			parses(project.ParseConfig),

@@ -83,6 +83,11 @@ func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Dec
 			return nil, err
 		}
 	}
+	if err == nil {
+		if err := loadCodeOwners(d, read); err != nil {
+			return nil, err
+		}
+	}
 	return d, err
 }
 

@@ -52,6 +52,9 @@ func (b bwrap) Wrap(cmd Cmd, view View) (Cmd, error) {
 	if !view.Detached {
 		args = append(args, "--die-with-parent")
 	}
+	if view.NoNetwork {
+		args = append(args, "--unshare-net")
+	}
 	system, err := systemBinds()
 	if err != nil {
 		return Cmd{}, err

@@ -36,6 +36,9 @@ func (w otherUser) Wrap(cmd Cmd, view View) (Cmd, error) {
 	if err := errors.Join(view.validate(), view.unmounted(w)); err != nil {
 		return Cmd{}, err
 	}
+	if view.NoNetwork {
+		return Cmd{}, errors.New("isolation by user cannot block the network; install bubblewrap, or allow it with policyNetwork or --policy-network")
+	}
 	if len(view.ReadWrite) == 0 {
 		return Cmd{}, errors.New("isolation by user needs a writable directory to choose the user by")
 	}

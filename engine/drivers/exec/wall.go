@@ -43,6 +43,8 @@ type View struct {
 	// wall can do that.
 	Detached bool
 	Limits   Limits
+	// NoNetwork leaves the command only its own loopback. Without a sandbox it has no effect.
+	NoNetwork bool
 }
 
 // Mount is the directory From, seen as At.

@@ -57,6 +57,8 @@ type Config struct {
 	// NoSchemaCache starts every provider directly. Otherwise large schemas are stored in
 	// CacheDir, and this program is started again as a proxy that serves them.
 	NoSchemaCache bool
+	// PolicyNetwork lets policy checks use the network.
+	PolicyNetwork bool
 	// TempDir holds each run's scratch directory; empty is the system's. Keep
 	// it short: providers make sockets in it, whose paths end at 108 bytes.
 	TempDir string

@@ -68,6 +68,9 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	if err := w.checkLive(p.Part); err != nil {
 		return engine.Planned{}, err
 	}
+	if err := w.runChecks(ctx, &p, made.json, sink); err != nil {
+		return engine.Planned{}, err
+	}
 	if !w.live() {
 		p.Stored = plans.StoredBefore(made.json, lineageOf(made.file))
 	}

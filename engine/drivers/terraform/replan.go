@@ -57,6 +57,9 @@ func (w *workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 		return err
 	}
 	p, err := w.d.describe(engine.Planned{Target: approved.Target, File: made.file, Hash: made.hash}, made.json, nil)
+	if err == nil && w.handover.Tokens {
+		err = w.runChecks(ctx, &p, made.json, sink)
+	}
 	if err != nil {
 		return err
 	}

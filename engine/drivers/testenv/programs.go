@@ -46,6 +46,7 @@ var installHints = map[string]string{
 	"kube-apiserver": condaHint,
 	"kubectl":        condaHint,
 	"fish":           condaHint,
+	"conftest":       condaHint,
 	"zsh":            condaHint,
 	"gitea":          condaHint,
 	"helm":           condaHint,

@@ -12,8 +12,9 @@ type Details struct {
 	FailedChecks []FailedCheck  `json:"failedChecks,omitempty"`
 	Partial      []PartialValue `json:"partial,omitempty"`
 	// Volatile is the root's list of that name. Unmatched are its patterns that match nothing.
-	Volatile  []string `json:"volatile,omitempty"`
-	Unmatched []string `json:"unmatchedVolatile,omitempty"`
+	Volatile  []string  `json:"volatile,omitempty"`
+	Unmatched []string  `json:"unmatchedVolatile,omitempty"`
+	Findings  []Finding `json:"findings,omitempty"`
 }
 
 // OutputChange is a root output that is created, updated or deleted. A sensitive one has no values.

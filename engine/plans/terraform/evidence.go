@@ -12,9 +12,10 @@ import (
 // Evidence is what comparing two plans needs and the change-set document lacks. It is stored
 // with an approval, and holds no sensitive value.
 type Evidence struct {
-	Resources []ResourceEvidence `json:"resources,omitempty"`
-	Outputs   []ValueEvidence    `json:"outputs,omitempty"` // those that change
-	Downloads []Download         `json:"downloads,omitempty"`
+	Resources  []ResourceEvidence `json:"resources,omitempty"`
+	Outputs    []ValueEvidence    `json:"outputs,omitempty"` // those that change
+	Downloads  []Download         `json:"downloads,omitempty"`
+	Objections []Objection        `json:"objections,omitempty"`
 }
 
 // ResourceEvidence adds to the document's entry with the same address and deposed key.
@@ -140,7 +141,7 @@ func (e *Evidence) Masked(secret func(key, text string) bool, replace func(diges
 		}
 		return values
 	}
-	out := &Evidence{Outputs: mask(e.Outputs), Downloads: e.Downloads}
+	out := &Evidence{Outputs: mask(e.Outputs), Downloads: e.Downloads, Objections: e.Objections}
 	for _, r := range e.Resources {
 		if r.Values = mask(r.Values); secret("id", r.Object) {
 			r.Object = hashOf(r.Object)

@@ -1,0 +1,27 @@
+package declare
+
+import "github.com/chant-bot/chant/engine/project"
+
+func loadCodeOwners(d *project.Declaration, read func(path string) ([]byte, bool, error)) error {
+	if d.Bot == nil {
+		return nil
+	}
+	for _, r := range d.Bot.Rules {
+		if r.CodeOwners == nil {
+			continue
+		}
+		text, found, err := read(r.CodeOwners.File)
+		if err == nil && !found {
+			return project.Problems{{
+				Code: project.CodeInvalid, File: d.File, Field: "x-bot.owners",
+				Message: r.CodeOwners.File + " does not exist", Next: "commit it, or correct the codeowners of rule " + r.Name,
+			}}
+		} else if err != nil {
+			return err
+		}
+		if err := r.CodeOwners.Parse(string(text)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

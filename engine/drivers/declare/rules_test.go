@@ -1,0 +1,106 @@
+package declare_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func withRules(bot, codeOwners string) (*project.Declaration, error) {
+	files := map[string]string{"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {` + bot + `}}`, "CODEOWNERS": codeOwners, ".gitea/CODEOWNERS": codeOwners}
+	return declare.LoadDeclaration(func(path string) ([]byte, bool, error) { return []byte(files[path]), files[path] != "", nil })
+}
+
+// ruleSet has roots that are written as NAME=DIR.
+func ruleSet(t *testing.T, bot, codeOwners string, roots ...string) project.RuleSet {
+	t.Helper()
+	d, err := withRules(bot, codeOwners)
+	if err != nil {
+		t.Fatal(err)
+	}
+	set := project.RuleSet{Rules: d.RulesOf("prod"), Env: &d.Envs("prod")[0], Members: map[string]project.Location{}}
+	for _, root := range roots {
+		name, dir, _ := strings.Cut(root, "=")
+		set.Members[name] = project.Location{Dir: dir}
+	}
+	return set
+}
+
+func ownersOf(rules []project.Rule, root string) (all string) {
+	for _, r := range rules {
+		if r.Selects(root) {
+			all += fmt.Sprint(r.MinApprovals, r.Approvers)
+		}
+	}
+	return all
+}
+
+func TestInvalidRules(t *testing.T) {
+	t.Parallel()
+	for bot, want := range map[string]string{
+		`"owners": [{"name": "a"}]`:                                                  "asks for nothing",
+		`"owners": [{"name": "a", "minApprovals": 0}]`:                               "owners[0].minApprovals",
+		`"owners": [{"name": "a", "minApprovals": 2, "approvers": ["github:x"]}]`:    "more than the 1",
+		`"owners": [{"name": "a", "minApprovals": 2, "actions": ["remove"]}]`:        "destroy",
+		`"owners": [{"name": "a", "minApprovals": 2, "envs": ["prd"]}]`:              "name an environment",
+		`"owners": [{"name": "a", "minApprovals": 2, "roots": []}]`:                  "owners[0].roots",
+		`"owners": [{"name": "a", "codeowners": "OWNERS"}]`:                          "OWNERS does not exist",
+		`"owners": [{"name": "a", "codeowners": ".gitea/CODEOWNERS"}]`:               "CODEOWNERS:1",
+		`"policies": [{"name": "a"}]`:                                                "exactly one",
+		`"policies": [{"name": "a", "policy": ["../p"]}]`:                            "stay inside",
+		`"policies": [{"name": "a", "command": "x", "timeout": "soon"}]`:             "not a duration",
+		`"policies": [{"name": "a", "command": "x"}, {"name": "a", "command": "y"}]`: "two rules",
+		`"envs": [{"name": "dev", "minApprovals": 0, "requireReview": true}]`:        "cannot be combined",
+	} {
+		if _, err := withRules(bot, "( @x"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", bot, err, want)
+		}
+	}
+}
+
+func TestCodeOwners(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][3]string{
+		{"", "* @all\r\n/infra/db/ @Org/DBA # databases\r\n", "1 [@org/dba]"},
+		{"", "db/ @dba\n*.tf @all", "1 [@all]"},
+		{"", "* @all\ndb @dba", "1 [@dba]"},
+		{"", "* @all\n/db @dba\ninfra/* @top\ninfra/d @d", "1 [@all]"},
+		{"", "**/db/** @dba", "1 [@dba]"},
+		{"", "* @all\n/infra/db", ""},
+		{"", "* @all\n[Data team][2] @a @b\n/infra/\n^[Docs]\n* @writer", "1 [@all]2 [@a @b]"},
+		{"", "!/infra/db/\n* @all", ""},
+		{".gitea/", "infra/db/.* @dba\n.*\\\\.tf @all\n!infra/.* @other", "1 [@all @dba]"},
+	} {
+		set := ruleSet(t, `"owners": [{"name": "c", "codeowners": "`+c[0]+`CODEOWNERS"}]`, c[1], "db=infra/db")
+		if got := ownersOf(project.Rulebook{set}.For(set), "db"); got != c[2] {
+			t.Errorf("%q: got %q, want %q", c[1], got, c[2])
+		}
+	}
+}
+
+func TestAChangeCannotEscapeItsOwners(t *testing.T) {
+	t.Parallel()
+	const rule, file = `"owners": [{"name": "c", "codeowners": "CODEOWNERS"}]`, "/data/ @dba\n"
+	book := project.Rulebook{ruleSet(t, rule, file, "db=data/db", "app=app")}
+	for name, c := range map[string]struct {
+		later   project.RuleSet
+		owned   string
+		changes int
+	}{
+		"another team's line": {ruleSet(t, rule, file+"/app/ @dev", "db=data/db", "app=app"), "db", 0},
+		"a new root":          {ruleSet(t, rule, file, "db=data/db", "app=app", "logs=data/logs"), "logs", 0},
+		"an overriding line":  {ruleSet(t, rule, file+"* @dev", "db=data/db", "app=app"), "db", 1},
+		"no rule":             {ruleSet(t, "", "", "db=data/db", "app=app"), "db", 1},
+		"a moved root":        {ruleSet(t, rule, file, "db=db", "app=app"), "db", 1},
+		"a renamed root":      {ruleSet(t, rule, file, "mine=mine", "app=app"), "mine", 1},
+	} {
+		changes, held := book.Changes(c.later)
+		rules := book.For(c.later)
+		if len(changes) != c.changes || len(held) != c.changes || ownersOf(rules, c.owned) != "1 [@dba]" || ownersOf(rules, "app") != "" {
+			t.Errorf("%s: changes %+v, rules %+v", name, changes, rules)
+		}
+	}
+}

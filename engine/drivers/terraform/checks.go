@@ -1,0 +1,130 @@
+package terraform
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// maxCheckText bounds what is stored of a check's output, in bytes.
+const maxCheckText = 4000
+
+var shellNotFound = regexp.MustCompile(`(?m)^\S+: (?:line )?\d+: \S+: (?:command )?not found$`)
+
+// runChecks adds the findings of the target's policies to a plan. A policy that cannot run fails the plan.
+func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.Value, sink engine.Sink) error {
+	if len(w.t.Checks) == 0 || p.NoChanges {
+		return nil
+	}
+	text, err := plan.MarshalJSON()
+	if err != nil {
+		return err
+	}
+	for _, c := range w.t.Checks {
+		findings, err := w.runCheck(ctx, c, text)
+		switch {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case err != nil && !c.Replaced:
+			return engine.Tell(fmt.Errorf("policy %s could not check root %s: %s", c.Name, w.t.Root.Name, w.checkText(err.Error())))
+		case err != nil:
+			findings = []plans.Finding{{Level: plans.Warned, Message: "It could not run, and this pull request changes it. The apply is checked again.", Output: err.Error()}}
+		}
+		for _, f := range findings {
+			w.log(sink, strings.TrimSpace(fmt.Sprintf("policy %s: %s %s\n%s", c.Name, f.Level, f.Message, f.Output)))
+			f.Policy, f.Message, f.Output = c.Name, w.checkText(f.Message), w.checkText(f.Output)
+			if !slices.Contains(p.Details.Findings, f) {
+				p.Details.Findings = append(p.Details.Findings, f)
+			}
+			o := plans.Objection{Rule: c.Name, Message: f.Message, Owners: c.Approvers, Count: c.MinApprovals}
+			if f.Level == plans.Denied && !slices.ContainsFunc(p.Evidence.Objections, o.Equal) {
+				p.Evidence.Objections = append(p.Evidence.Objections, o)
+			}
+		}
+	}
+	return nil
+}
+
+func (w *workdir) checkText(text string) string {
+	if text = strings.TrimSpace(w.mask(text)); len(text) > maxCheckText {
+		text = text[:maxCheckText] + "..."
+	}
+	return strings.ToValidUTF8(text, "")
+}
+
+// runCheck uses a new directory, because the root's code could write to the plan's.
+func (w *workdir) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]plans.Finding, error) {
+	if c.Err != nil {
+		return nil, c.Err
+	}
+	home, err := os.MkdirTemp(w.d.cfg.TempDir, "chant-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(home)
+	file := filepath.Join(home, "plan.json")
+	if err := os.WriteFile(file, plan, 0o600); err != nil {
+		return nil, err
+	}
+	run := func(script string, args ...string) (exec.Result, error) {
+		return w.checkProcess(ctx, c, file, slices.Concat([]string{"/bin/sh", "-c", script, "sh"}, args))
+	}
+	if c.Check.Command == "" {
+		return runConftest(c.Check, run)
+	}
+	res, err := run(c.Check.Command)
+	f := plans.Finding{Level: plans.Passed, Output: strings.ReplaceAll(string(res.Stdout), home+"/", "")}
+	if res.ExitCode != 0 {
+		f.Level, f.Message, f.Output = plans.Denied, fmt.Sprint("its command exited with ", res.ExitCode), f.Output+string(res.Stderr)
+	}
+	return []plans.Finding{f}, err
+}
+
+// checkProcess runs a check with its own files and the plan, and without credentials.
+func (w *workdir) checkProcess(ctx context.Context, c engine.Check, file string, args []string) (res exec.Result, err error) {
+	cfg, home := w.d.cfg, filepath.Dir(file)
+	own := &workdir{d: w.d, t: w.t, scratch: home, env: exec.BaseEnv(home, home, "PLAN_JSON="+file, "SHOWFILE="+file, "CHANT_ROOT="+w.t.Root.Name, "NO_COLOR=1")}
+	if own.private, err = os.OpenRoot(home); err != nil {
+		return res, err
+	}
+	defer func() { _ = own.private.Close() }()
+	own.env = append(own.env, collector...)
+	if own.addPrograms(); cfg.PolicyNetwork {
+		if err := own.addEnv(exec.NetworkEnv(cfg.Env)); err != nil {
+			return res, err
+		}
+	}
+	cmd, err := cfg.Wall.Wrap(exec.Cmd{Args: args, Dir: c.Dir, Env: own.env, Grace: time.Second}, exec.View{
+		ReadOnly: append(own.readable, c.Dir), ReadWrite: []string{home}, Limits: cfg.Limits, NoNetwork: !cfg.PolicyNetwork,
+	})
+	if err != nil {
+		return res, err
+	}
+	err = cfg.Pool.Do(ctx, func() error {
+		ctx, cancel := context.WithTimeoutCause(ctx, c.Check.Timeout, fmt.Errorf("it did not end within its timeout of %s", c.Check.Timeout))
+		defer cancel()
+		res, err = exec.Run(ctx, cmd)
+		return cmp.Or(context.Cause(ctx), err)
+	})
+	const cannotRun, notFound = 126, 127 // as the shell reports them; higher codes are signals
+	switch said := strings.TrimSpace(string(res.Stderr)); {
+	case err != nil:
+	case res.ExitCode == notFound || shellNotFound.MatchString(said): // a pipe or a negation hides the code
+		err = errors.New(said + `; install the program on chant's PATH, or list a script in the policy's "files"`)
+	case res.ExitCode >= cannotRun || res.ExitCode != 0 && (strings.HasPrefix(said, "bwrap:") || strings.HasPrefix(said, "sh: ")):
+		err = fmt.Errorf("exit code %d: %s", res.ExitCode, said)
+	}
+	return res, err
+}

@@ -1,0 +1,114 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Need is what one member's plan needs besides the gate's quorum: its owners' approvals, or a waiver.
+type Need struct {
+	Member string   `json:"member"`
+	Rule   string   `json:"rule"`
+	Owners []string `json:"owners,omitempty"` // nil for the environment's approvers
+	Count  int      `json:"count"`
+	// Finding is what a waiver names. Only waivers meet the need of a denial. A change to a rule
+	// needs approvals, or the waiver of an administrator, because its owners may have left.
+	Finding string `json:"finding,omitempty"`
+	Denied  bool   `json:"denied,omitempty"`
+	Message string `json:"message,omitempty"`
+	// Fingerprint identifies the member's plan. An approval of another digest counts if it had the same.
+	Fingerprint string `json:"fingerprint,omitempty"`
+	// Idle reports that the member has nothing to apply. The gate can open, but does not approve its code.
+	Idle bool `json:"idle,omitempty"`
+	// Given are the people who count so far.
+	Given []string `json:"given,omitempty"`
+}
+
+// String describes a need that is not met.
+func (n Need) String() string {
+	who := fmt.Sprintf("%d of %s", n.Count, cmp.Or(strings.Join(n.Owners, ", "), "the environment's approvers"))
+	if len(n.Given) > 0 {
+		who += " (so far " + strings.Join(n.Given, ", ") + ")"
+	}
+	switch {
+	case n.Denied:
+		return fmt.Sprintf("policy %s denies %s: %s; %s can waive that with `chant waive %s` and the arguments of the approve line", n.Rule, n.Member, n.Message, who, n.Finding)
+	case n.Finding != "":
+		return fmt.Sprintf("the change to rule %s needs the approval of %s", n.Rule, who)
+	}
+	return fmt.Sprintf("%s needs the approval of %s, by rule %s", n.Member, who, n.Rule)
+}
+
+// Needs returns those of a plan. Without its document, every rule for one of its members applies.
+func (p Plan) Needs(rules []project.Rule) (needs []Need) {
+	doc := p.Doc
+	if doc == nil {
+		doc = &changeset.Document{}
+		for _, name := range slices.Sorted(maps.Keys(p.Sources)) {
+			doc.Members = append(doc.Members, changeset.Member{Member: name})
+		}
+	}
+	for _, m := range doc.Members {
+		own := p.needsOf(m, rules)
+		if len(own) > 0 && p.Doc != nil {
+			fingerprint, idle := p.Fingerprint(m.Member), p.appliesNothing(m)
+			for i := range own {
+				own[i].Fingerprint, own[i].Idle = fingerprint, idle
+			}
+		}
+		needs = append(needs, own...)
+	}
+	return needs
+}
+
+func (p Plan) needsOf(m changeset.Member, rules []project.Rule) (needs []Need) {
+	for _, o := range p.Objections(m.Member) {
+		needs = append(needs, Need{Member: m.Member, Rule: o.Rule, Owners: o.Owners, Count: o.Count, Finding: o.ID(m.Member), Denied: !o.Change, Message: o.Message})
+	}
+	for _, r := range rules {
+		selects := func(e changeset.Entry) bool { return e.Member == m.Member && r.SelectsChange(e.Type, actionsOf(e)...) }
+		if !r.IsPolicy() && r.Selects(m.Member) && (r.Types == nil && r.Actions == nil || p.Doc == nil || slices.ContainsFunc(p.Doc.Entries, selects)) {
+			needs = append(needs, Need{Member: m.Member, Rule: r.Name, Owners: r.Approvers, Count: r.MinApprovals})
+		}
+	}
+	return needs
+}
+
+// appliesNothing reports whether none of a member's code runs under this plan. A group, whose members share
+// a digest, runs the code of all.
+func (p Plan) appliesNothing(m changeset.Member) bool {
+	if m.PlanDigest == nil || m.Provisional || m.ReadsUnknown() {
+		return true
+	}
+	return !slices.ContainsFunc(p.Doc.Members, func(other changeset.Member) bool {
+		return other.PlanDigest != nil && digest.Same(*other.PlanDigest, *m.PlanDigest) && (!p.Idle(other.Member) || p.Nothing != nil && !p.Nothing[other.Member])
+	})
+}
+
+// actionsOf counts a replacement as a destroy and a create too.
+func actionsOf(e changeset.Entry) []string {
+	actions := map[changeset.Action][]string{
+		changeset.Create: {"create"}, changeset.Update: {"update"}, changeset.Delete: {"destroy"},
+		changeset.Replace: {"replace", "destroy", "create"}, changeset.Forget: {"forget"},
+	}[e.Action]
+	if e.Importing {
+		actions = append(actions, "import")
+	}
+	return actions
+}
+
+// Fingerprints returns the value of Record.Fingerprints for a plan's needs.
+func Fingerprints(needs []Need) string {
+	var all []string
+	for _, n := range needs {
+		all = append(all, n.Fingerprint)
+	}
+	return strings.Join(slices.Compact(all), " ")
+}

@@ -1,0 +1,181 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Owners are the facts about a gate's needs. The zero value has none.
+type Owners struct {
+	// Asked has the sources and commits of the plan that the gate is asked about, and Needs its needs.
+	Asked Record
+	Needs []Need
+	// NeedsOf returns the needs of the plan that an approval or a waiver was given for.
+	NeedsOf func(Record) []Need
+	// ByMember lets the gate open with needs that are not met. The caller must honour Verdict.Lacks.
+	ByMember bool
+	// Offline assumes that people were in the teams, and were the administrators, that their acts need.
+	Offline bool
+}
+
+// Nobody is the approver of a plan that its merge approved, and OriginMerge that approval's origin.
+const (
+	Nobody      = "nobody"
+	OriginMerge = "merge"
+)
+
+// ByMerge reports whether a merge gave the approval.
+func (r Record) ByMerge() bool { return r.Origin == OriginMerge }
+
+// Endorsement is an approval or a waiver that helped to meet a need.
+type Endorsement struct {
+	Record
+
+	Need Need
+}
+
+// endorsers returns the valid approvals and waivers of any plan, also by people whom only a rule names.
+func (q Query) endorsers(f Facts) (valid []ballot) {
+	for _, b := range q.ballots(f, true) {
+		if b.problem.Code == "" && !b.ByMerge() {
+			valid = append(valid, b)
+		}
+	}
+	return valid
+}
+
+// meet returns the needs of a plan that are not met, and what counts for the others. The subjects identify the plan.
+func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, met []Endorsement) {
+	if len(needs) == 0 {
+		return nil, nil
+	}
+	ballots := q.endorsers(f)
+	for _, n := range needs {
+		var given []Endorsement
+		var keys []string
+		overridden := false
+		for _, b := range ballots {
+			who := canonical(b.ResolvedBy)
+			override := !n.Denied && b.Waives != ""
+			counted := slices.Contains(n.Given, who) || b.key != "" && slices.Contains(keys, b.key)
+			if counted && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
+				continue
+			}
+			given, n.Given, keys, overridden = append(given, Endorsement{*b.Record, n}), append(n.Given, who), append(keys, b.key), overridden || override
+		}
+		if overridden || len(given) >= max(1, n.Count) {
+			met = append(met, given...)
+		} else {
+			unmet = append(unmet, n)
+		}
+	}
+	return unmet, met
+}
+
+// saw reports whether an act is for the member's plan that has a need. No signature covers a record's own fingerprints.
+func (q Query) saw(f Facts, r Record, n Need, subjects []Record) bool {
+	if slices.ContainsFunc(subjects, func(s Record) bool { return sameSubject(r, s) }) {
+		return true
+	}
+	return n.Fingerprint != "" && (!q.Rule.Signed() && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) ||
+		slices.ContainsFunc(f.Owners.NeedsOf(r), func(then Need) bool { return then.Fingerprint == n.Fingerprint }))
+}
+
+// MayMeet reports whether an approval or a waiver is of the kind, and by one of the people, that a need asks for.
+func (f Facts) MayMeet(n Need, r Record) bool {
+	account, lists := cmp.Or(f.Approvers.Forge, &Forge{}).Accounts[r.ResolvedBy], [][]string{n.Owners}
+	switch {
+	case (n.Denied || r.Waives != "") && r.Waives != n.Finding:
+		return false
+	case r.Waives != "" && !n.Denied:
+		return account.Admin || f.Owners.Offline
+	case n.Owners == nil:
+		lists = f.Approvers.Lists()
+	}
+	return !slices.ContainsFunc(lists, func(list []string) bool {
+		return !account.Listed(r.ResolvedBy, list) && (!f.Owners.Offline || !strings.Contains(strings.Join(list, ""), "/"))
+	})
+}
+
+// ForOwner returns the rules for an owner, who need not be one of the environment's approvers. A waiver needs no review.
+func (a Approvers) ForOwner(waives bool) Approvers {
+	if a.Env.Approvers, a.Env.AlsoApprovers = nil, nil; waives && a.Review != nil {
+		a.Review = new(*a.Review)
+		a.Review.NeedReview = false
+	}
+	return a
+}
+
+// WhyNoWaiver refuses a waiver that meets none of the needs with its finding.
+func WhyNoWaiver(a Approval, needs []Need) Reason {
+	switch {
+	case len(needs) == 0:
+		return reasonf(CodeDenied, "the plan has no finding %s", a.Waives)
+	case !needs[0].Denied:
+		return reasonf(CodeDenied, "only an administrator of the repository can waive the approval of a change to rule %s", needs[0].Rule)
+	}
+	return reasonf(CodeDenied, "only %s can waive a denial of policy %s", cmp.Or(strings.Join(needs[0].Owners, ", "), "the environment's approvers"), needs[0].Rule)
+}
+
+// checkNeeds closes a gate whose plan lacks an owner or a waiver, and says what a closed one lacks.
+func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
+	o := f.Owners
+	if o.NeedsOf == nil {
+		return
+	}
+	o.Asked.PlanDigest = q.Digest
+	needs, subjects := o.Needs, []Record{o.Asked}
+	hasQuorum := v.Open || v.ByDigest.Satisfied && v.Code != CodeAuthor && sameSubject(*v.Basis, o.Asked)
+	if v.Open && f.Plan == nil {
+		needs, subjects = o.NeedsOf(*v.Basis), []Record{*v.Basis}
+	} else if hasQuorum {
+		subjects = append(subjects, *v.Basis)
+	}
+	unmet, met := q.meet(f, needs, subjects...)
+	v.Endorsed, v.Lacks = met, map[string]string{}
+	for _, n := range unmet {
+		if v.Lacks[n.Member] = cmp.Or(v.Lacks[n.Member], n.String()); !n.Idle {
+			v.Missing = append(v.Missing, n)
+		}
+	}
+	if slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
+		v.ByDigest.NeedsPending = false // a new pending record would void it
+	}
+	if len(v.Missing) == 0 || !hasQuorum || v.Open && o.ByMember {
+		return
+	}
+	v.Open, v.Counted, v.Partial, v.Reason = false, nil, supporters(*v.Basis, ballots), WhyMissing(v.Missing)
+	v.Rejected = slices.DeleteFunc(v.Rejected, func(r Rejection) bool { return slices.Contains(Names(v.Partial), r.Approver) })
+}
+
+// WhyMissing describes the needs that keep a gate closed.
+func WhyMissing(missing []Need) Reason {
+	const shown = 5
+	reason := Reason{Code: CodeNoOwner}
+	var parts []string
+	for i, n := range missing {
+		if n.Denied {
+			reason.Code = CodeDenied
+		}
+		if i < shown {
+			parts = append(parts, n.String())
+		}
+	}
+	if reason.Message = strings.Join(parts, "; "); len(missing) > shown {
+		reason.Message += fmt.Sprintf("; and %d more", len(missing)-shown)
+	}
+	return reason
+}
+
+// withOwners adds the owners who approved to a gate's approvers.
+func (v Verdict) withOwners(names []string) []string {
+	for _, e := range v.Endorsed {
+		if e.Waives == "" && !slices.Contains(names, e.ResolvedBy) {
+			names = append(slices.DeleteFunc(names, func(name string) bool { return name == Nobody }), e.ResolvedBy)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

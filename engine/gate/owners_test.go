@@ -1,0 +1,116 @@
+package gate_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+var denial = terraform.Objection{Rule: "tags", Message: "no owner tag", Owners: []string{"sec"}, Count: 1}
+
+// twoRoots plans an action on a database in db, and an update in app. The sources tell versions of their code apart.
+func twoRoots(t *testing.T, action changeset.Action, db, app string, objections ...terraform.Objection) gate.Plan {
+	t.Helper()
+	part := func(name, kind string, action changeset.Action) changeset.Part {
+		d, _ := digest.Of("test", digest.StringOf(name+string(action)))
+		return changeset.Part{
+			Member:  changeset.Member{Member: name, Lexicon: "terraform", Planner: "terraform", Status: changeset.Planned, PlanDigest: &d},
+			Entries: []changeset.Entry{{Member: name, Lexicon: "terraform", Planner: "terraform", Address: kind + ".x", Type: kind, Action: action}},
+		}
+	}
+	doc, err := changeset.Compose([]changeset.Part{part("db", "aws_db_instance", action), part("app", "aws_instance", changeset.Update)}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return gate.Plan{Side: cover.Side{Doc: doc, Sources: map[string]string{"db": db, "app": app}, Evidence: map[string]*terraform.Evidence{"db": {Objections: objections}}}}
+}
+
+func TestOwnersAndWaivers(t *testing.T) {
+	t.Parallel()
+	rules := []project.Rule{{Name: "data", Types: []string{"aws_db_*"}, Actions: []string{"destroy"}, Approvers: []string{"dba", "dbb", "author"}, MinApprovals: 2}}
+	other := denial
+	other.Message = "public"
+	plans := map[string]gate.Plan{
+		"update": twoRoots(t, changeset.Update, "1", "1"), "replace": twoRoots(t, changeset.Replace, "1", "1"), "destroy": twoRoots(t, changeset.Delete, "1", "1"),
+		"otherApp": twoRoots(t, changeset.Delete, "1", "2"), "otherDB": twoRoots(t, changeset.Delete, "2", "1"),
+		"denied": twoRoots(t, changeset.Update, "1", "1", denial), "deniedTwice": twoRoots(t, changeset.Update, "1", "1", denial, other),
+		"deniedOtherDB": twoRoots(t, changeset.Update, "2", "1", denial),
+	}
+	// An act is WHO, with ! for a waiver, and with :PLAN if it is for another plan than the first word.
+	for history, want := range map[string]gate.Code{
+		"update alice":                    "",
+		"replace alice":                   gate.CodeNoOwner,
+		"destroy alice dba dbb":           "",
+		"destroy alice dba dba":           gate.CodeNoOwner,
+		"destroy alice dba author":        gate.CodeNoOwner,
+		"destroy alice dba dbb!":          gate.CodeNoOwner,
+		"destroy dba dbb":                 gate.CodeNotListed,
+		"destroy dba revoke alice dbb":    gate.CodeNoOwner,
+		"destroy dba:otherApp alice dbb":  "",
+		"destroy dba:otherDB alice dbb":   gate.CodeNoOwner,
+		"destroy dba:replace alice dbb":   gate.CodeNoOwner,
+		"denied alice sec":                gate.CodeDenied,
+		"denied alice alice!":             gate.CodeDenied,
+		"denied sec!":                     gate.CodeNotApproved,
+		"denied alice sec!":               "",
+		"denied alice sec!:deniedOtherDB": gate.CodeDenied,
+		"deniedTwice alice sec!":          gate.CodeDenied,
+		"denied alice:update sec!":        gate.CodeOtherSources,
+	} {
+		words := strings.Fields(history)
+		plan, needs := plans[words[0]], map[string][]gate.Need{}
+		f := gate.Facts{
+			Plan: &plan, Approvers: gate.Approvers{Env: project.Env{Approvers: []string{"alice", "sec"}}, Review: &gate.ReviewRule{Authors: []string{"author"}}},
+			Owners: gate.Owners{Asked: gate.Record{Sources: plan.Hash()}, Needs: plan.Needs(rules), NeedsOf: func(r gate.Record) []gate.Need { return needs[r.Timestamp] }},
+		}
+		for i, word := range words[1:] {
+			who, name, _ := strings.Cut(word+":"+words[0], ":")
+			seen := plans[strings.Split(name, ":")[0]]
+			r := gate.Record{Op: "pr-1", Gate: "g", ResolvedBy: strings.TrimSuffix(who, "!"), PlanDigest: seen.Doc.Digest, Sources: seen.Hash(), Timestamp: gate.Timestamp(time.Unix(int64(i), 0))}
+			if who != r.ResolvedBy {
+				r.Waives = denial.ID("db")
+			} else if who == "revoke" {
+				r.Kind, r.RevokedBy = gate.KindPending, "alice"
+			}
+			f.Lines, needs[r.Timestamp] = append(f.Lines, r), seen.Needs(rules)
+		}
+		if v := gate.Decide(gate.Query{Op: "pr-1", Gate: "g", Digest: plan.Doc.Digest}, f); v.Code != want || v.Open != (want == "") {
+			t.Errorf("%s: open %t, %+v, want %q", history, v.Open, v.Reason, want)
+		}
+	}
+}
+
+func TestCoverageNeedsOwnersAndWaivers(t *testing.T) {
+	t.Parallel()
+	clean, denied := twoRoots(t, changeset.Update, "1", "1").Side, twoRoots(t, changeset.Update, "1", "1", denial).Side
+	for want, approved := range map[cover.Code]cover.Merge{
+		"": {Side: denied}, cover.CodeDenied: {Side: clean}, cover.CodeNoOwner: {Side: denied, Lacks: map[string]string{"db": "a waiver"}},
+	} {
+		if got := cover.Decide([]cover.Merge{approved}, denied, nil).Members; got[0].Code != "" || got[1].Code != want {
+			t.Errorf("got %+v, want %q for db only", got, want)
+		}
+	}
+}
+
+func TestAMergeApprovesOnlyItsPullRequest(t *testing.T) {
+	t.Parallel()
+	d := twoRoots(t, changeset.Update, "1", "1").Doc.Digest
+	for _, c := range []struct {
+		op             string
+		declared, want bool
+		needs          []gate.Need
+	}{{"pr-1", true, true, nil}, {"pr-1", false, false, nil}, {"green-abc", true, false, nil}, {"pr-1", true, false, []gate.Need{{Member: "db", Count: 1}}}} {
+		line := gate.Record{Op: c.op, Gate: "g", ResolvedBy: gate.Nobody, Origin: gate.OriginMerge, PlanDigest: d, Timestamp: gate.Timestamp(time.Unix(1, 0))}
+		q := gate.Query{Op: c.op, Gate: "g", Digest: d, Rule: project.Env{MergeApproves: c.declared}.Rule(nil)}
+		if v := gate.Decide(q, gate.Facts{Lines: []gate.Record{line}, Owners: gate.Owners{NeedsOf: func(gate.Record) []gate.Need { return c.needs }}}); v.Open != c.want {
+			t.Errorf("%+v: %+v", c, v.Reason)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package terraform
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"reflect"
+)
+
+// Level is the weight of a finding.
+type Level string
+
+// The levels. A policy without other findings has one that is Passed.
+const (
+	Denied Level = "denied"
+	Warned Level = "warning"
+	Passed Level = "passed"
+)
+
+// Finding is what a policy says about a plan. Its texts are masked.
+type Finding struct {
+	Policy  string `json:"policy"`
+	Level   Level  `json:"level"`
+	Message string `json:"message,omitempty"`
+	// Output is what a command printed. It may differ in each run, so no approval depends on it.
+	Output string `json:"output,omitempty"`
+}
+
+// Objection is a policy's denial, which its owners can waive, or a change to a rule, which they have to approve.
+type Objection struct {
+	Rule    string   `json:"rule"`
+	Message string   `json:"message"`
+	Owners  []string `json:"owners,omitempty"` // nil for the environment's approvers
+	Count   int      `json:"count"`
+	Change  bool     `json:"change,omitempty"`
+}
+
+// ID is the name of a member's objection in a waiver.
+func (o Objection) ID(member string) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", member, o.Rule, o.Message)))
+}
+
+// Equal reports whether two objections ask the same of the same people.
+func (o Objection) Equal(other Objection) bool { return reflect.DeepEqual(o, other) }

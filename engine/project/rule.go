@@ -1,0 +1,81 @@
+package project
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// RulesMember is the member of a pull request's plan that shows its changes to rules. No root can have this name.
+const RulesMember = "(rules)"
+
+// Rule is an entry of x-bot.owners or, with a Check, of x-bot.policies. A nil selector selects everything.
+type Rule struct {
+	Name    string   `json:"name"`
+	Envs    []string `json:"-"`
+	Roots   []string `json:"roots,omitempty"` // globs
+	Types   []string `json:"types,omitempty"` // globs
+	Actions []string `json:"actions,omitempty"`
+	// Approvers approve, or waive a policy's denials. Nil means the environment's approvers.
+	Approvers    []string `json:"approvers,omitempty"`
+	MinApprovals int      `json:"minApprovals"`
+	// CodeOwners gives each root its Approvers.
+	CodeOwners *CodeOwners `json:"codeowners,omitempty"`
+	Check      Check       `json:"check,omitzero"`
+
+	also []string // members that may be a selected one under another name
+}
+
+// Check is what a policy runs: conftest on the paths in Policy, or Command.
+type Check struct {
+	Policy  []string      `json:"policy,omitempty"`
+	Args    []string      `json:"args,omitempty"`
+	Command string        `json:"command,omitempty"`
+	Files   []string      `json:"files,omitempty"`
+	Timeout time.Duration `json:"timeout,omitempty"`
+	// Content identifies what the paths hold at Commit. Both are set by whoever reads them.
+	Content string `json:"content,omitempty"`
+	Commit  string `json:"-"`
+}
+
+// Paths returns the files and directories that the check may read.
+func (c Check) Paths() []string { return slices.Concat(c.Policy, c.Files) }
+
+// IsPolicy reports whether the rule runs a check.
+func (r Rule) IsPolicy() bool { return r.Check.Command != "" || len(r.Check.Policy) > 0 }
+
+// Selects reports whether the rule is about a member.
+func (r Rule) Selects(member string) bool {
+	return member != RulesMember && (matchesAny(r.Roots, member) || slices.Contains(r.also, member))
+}
+
+// SelectsChange reports whether the rule is about one of some actions on a resource type.
+func (r Rule) SelectsChange(resourceType string, actions ...string) bool {
+	return matchesAny(r.Types, resourceType) && slices.ContainsFunc(actions, func(action string) bool { return matchesAny(r.Actions, action) })
+}
+
+func matchesAny(globs []string, name string) bool {
+	return globs == nil || slices.ContainsFunc(globs, func(glob string) bool {
+		return glob == name || matchSegment([]rune(glob), []rune(name))
+	})
+}
+
+// Key is equal for equal rules.
+func (r Rule) Key() string {
+	text, _ := json.Marshal(r) //nolint:errchkjson // only text and integers
+	return fmt.Sprintf("%.16x", sha256.Sum256(text))
+}
+
+func hasRule(rules []Rule, r Rule) bool {
+	return slices.ContainsFunc(rules, func(other Rule) bool { return other.Name == r.Name && other.Key() == r.Key() })
+}
+
+// RulesOf returns the rules that are declared for an environment.
+func (d *Declaration) RulesOf(env string) []Rule {
+	if d.Bot == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.Bot.Rules), func(r Rule) bool { return !matchesAny(r.Envs, env) })
+}

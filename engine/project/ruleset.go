@@ -1,0 +1,197 @@
+package project
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// RuleSet is one commit's rules for one environment and project.
+type RuleSet struct {
+	Commit string
+	Rules  []Rule
+	// Env is nil if the commit does not declare the environment.
+	Env *Env
+	// Members is needed only if a rule of one of the compared sets selects by root.
+	Members map[string]Location
+}
+
+// Location is the directory of a member, and the settings that choose its state.
+type Location struct{ Dir, State string }
+
+// Locations returns those of a project's members.
+func Locations(p Project) map[string]Location {
+	all := map[string]Location{}
+	for _, c := range p.Components {
+		for _, step := range c.Steps() {
+			if step.Gate == nil {
+				all[c.MemberOf(step)] = Location{Dir: path.Dir(c.File)}
+			}
+		}
+	}
+	for name, root := range p.Roots {
+		state := []string{root.Workspace}
+		for _, key := range slices.SortedFunc(maps.Keys(root.BackendConfig), digest.Compare) {
+			state = append(state, key, root.BackendConfig[key])
+		}
+		all[name] = Location{Dir: path.Join(p.Dir, root.Dir), State: strings.Join(state, "\n")}
+	}
+	return all
+}
+
+// ByRoot reports whether a rule depends on Members.
+func (s RuleSet) ByRoot() bool {
+	return slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Roots != nil || r.CodeOwners != nil })
+}
+
+// expand replaces each CODEOWNERS rule by one for each of the members that it gives owners.
+func (s RuleSet) expand(members map[string]Location) (rules []Rule) {
+	for _, r := range s.Rules {
+		if r.CodeOwners == nil {
+			rules = append(rules, r)
+			continue
+		}
+		for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(members)), func(name string) bool { return !r.Selects(name) }) {
+			for _, entry := range r.CodeOwners.of(members[name].Dir) {
+				own := r
+				own.Name, own.Roots, own.CodeOwners = strings.TrimSpace(r.Name+" of "+name+" "+entry.Section), []string{name}, nil
+				own.Approvers, own.MinApprovals = entry.Owners, max(r.MinApprovals, entry.Count)
+				rules = append(rules, own)
+			}
+		}
+	}
+	return rules
+}
+
+// moved returns the members that another set lacks, or has elsewhere.
+func (s RuleSet) moved(other RuleSet) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Members)), func(name string) bool { return s.Members[name] == other.Members[name] })
+}
+
+// lostQuorum returns the environment's quorum as a rule, if a later set has a lower one.
+func (s RuleSet) lostQuorum(later RuleSet) []Rule {
+	if s.Env == nil || later.Env == nil && s.Env.MinApprovals <= 1 || later.Env != nil && later.Env.MinApprovals >= s.Env.MinApprovals {
+		return nil
+	}
+	return []Rule{{Name: "minApprovals", Approvers: s.Env.Approvers, MinApprovals: s.Env.MinApprovals}}
+}
+
+// RuleChange is a rule that a later commit changes or removes, or whose roots it renames, moves or removes.
+type RuleChange struct {
+	Old Rule
+	New *Rule
+	// Moved has those roots.
+	Moved []string
+}
+
+// Changes returns what the set's owners have to approve before a later set replaces it.
+func (s RuleSet) Changes(later RuleSet) (changes []RuleChange) {
+	now, moved := later.expand(later.Members), s.moved(later)
+	if later.Env != nil {
+		now = append(now, Rule{Name: "minApprovals", Approvers: later.Env.Approvers, MinApprovals: later.Env.MinApprovals})
+	}
+	for _, r := range slices.Concat(s.expand(s.Members), s.lostQuorum(later)) {
+		c := RuleChange{Old: r, Moved: slices.DeleteFunc(slices.Clone(moved), func(name string) bool { return r.Roots == nil || !r.Selects(name) })}
+		if i := slices.IndexFunc(now, func(n Rule) bool { return n.Name == r.Name }); i >= 0 {
+			c.New = &now[i]
+		}
+		if len(c.Moved) > 0 || !hasRule(now, r) {
+			changes = append(changes, c)
+		}
+	}
+	return changes
+}
+
+// Rulebook is the rules of the base branch, then those of earlier commits that still hold.
+type Rulebook []RuleSet
+
+// For returns the rules for the plans of a commit. A rule whose root is gone also selects the
+// new and moved ones, because one of them may have its state.
+func (b Rulebook) For(planned RuleSet) (rules []Rule) {
+	for _, s := range b {
+		gone, added := s.moved(planned), planned.moved(s)
+		for _, r := range slices.Concat(s.expand(s.Members), s.expand(planned.Members), s.lostQuorum(b[0])) {
+			if r.Roots != nil && slices.ContainsFunc(gone, r.Selects) {
+				r.also = added
+			}
+			if i := slices.IndexFunc(rules, func(known Rule) bool { return hasRule([]Rule{known}, r) }); i >= 0 {
+				rules[i].also = slices.Concat(rules[i].also, r.also)
+			} else {
+				rules = append(rules, r)
+			}
+		}
+	}
+	return rules
+}
+
+// Changes returns those of all sets, and the commits whose rules hold unless they are approved.
+func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
+	for _, s := range b {
+		own := slices.DeleteFunc(s.Changes(later), func(c RuleChange) bool {
+			return slices.ContainsFunc(changes, func(known RuleChange) bool {
+				return hasRule([]Rule{known.Old}, c.Old) && slices.Equal(known.Moved, c.Moved)
+			})
+		})
+		// An environment that is missing may return with a lower quorum.
+		if changes = append(changes, own...); len(own) > 0 || later.Env == nil && s.Env != nil {
+			held = append(held, s.Commit)
+		}
+	}
+	return changes, held
+}
+
+// Owners returns everyone whom a rule names.
+func (b Rulebook) Owners() (all []string) {
+	for _, s := range b {
+		for _, r := range slices.Concat(s.Rules, s.lostQuorum(b[0])) {
+			if all = append(all, r.Approvers...); r.CodeOwners != nil {
+				for _, e := range r.CodeOwners.entries {
+					all = append(all, e.Owners...)
+				}
+			}
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// Key changes when a plan would be checked by other rules. It is "" without any.
+func (b Rulebook) Key() string {
+	var keys []string
+	for _, s := range b {
+		for _, r := range slices.Concat(s.expand(s.Members), s.lostQuorum(b[0])) {
+			keys = append(keys, r.Key())
+		}
+	}
+	if slices.Sort(keys); len(keys) == 0 {
+		return ""
+	}
+	return Rule{Roots: slices.Compact(keys)}.Key()
+}
+
+// UnusedRules returns a warning for each selector that matches no root of a workspace.
+func UnusedRules(w *Workspace) (warnings []string) {
+	if w.Declaration == nil || w.Declaration.Bot == nil {
+		return nil
+	}
+	for _, r := range w.Declaration.Bot.Rules {
+		var names []string
+		owned := 0
+		for _, p := range w.Projects {
+			members := Locations(p)
+			names, owned = slices.AppendSeq(names, maps.Keys(members)), owned+len(RuleSet{Rules: []Rule{r}}.expand(members))
+		}
+		for _, glob := range r.Roots {
+			if !slices.ContainsFunc(names, Rule{Roots: []string{glob}}.Selects) {
+				warnings = append(warnings, w.Declaration.File+": rule "+r.Name+": roots: "+glob+" matches no root's name; correct or remove it")
+			}
+		}
+		if r.CodeOwners != nil && owned == 0 {
+			warnings = append(warnings, r.CodeOwners.File+" gives no root an owner; check its patterns, and the syntax of rule "+r.Name)
+		}
+	}
+	return warnings
+}
