@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -136,7 +137,23 @@ func (o ApproveOptions) checkCommits() error {
 }
 
 // Approve appends an approval of exactly one plan to the ledger.
-func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
+func Approve(ctx context.Context, h *Host, o ApproveOptions) error { return h.resolve(ctx, o, "") }
+
+// WaiveOptions are those of `chant waive`.
+type WaiveOptions struct {
+	Finding  string         `arg:"" help:"ID of the finding, as the plan printed it."`
+	Approval ApproveOptions `embed:""`
+}
+
+// Waive appends a waiver of one finding in exactly one plan to the ledger.
+func Waive(ctx context.Context, h *Host, o WaiveOptions) error {
+	if !command.IsFinding(o.Finding) {
+		return Misuse("%q is not the ID of a finding; copy it from the plan's note or report", o.Finding)
+	}
+	return h.resolve(ctx, o.Approval, o.Finding)
+}
+
+func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) error {
 	if err := checkForge(o.Forge); err != nil {
 		return err
 	}
@@ -145,7 +162,7 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 		return err
 	}
 	in := approving.HandApproval{Approval: gate.Approval{
-		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin, Head: o.Head, Base: o.Base, Sources: o.Sources,
+		Act: act, Agent: o.Agent, Roles: o.Role, AllowSameOrigin: o.AllowSameOrigin, Head: o.Head, Base: o.Base, Sources: o.Sources, Waives: finding,
 	}, ReportNamed: o.From != ".chant/pr"}
 	if err := o.checkCommits(); err != nil {
 		return err
@@ -192,7 +209,11 @@ func Approve(ctx context.Context, h *Host, o ApproveOptions) error {
 	if err != nil {
 		return err
 	}
-	h.sayf("approved %s at %s %s in %s by %s", done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
+	verb := "approved"
+	if finding != "" {
+		verb = "waived " + finding + " of"
+	}
+	h.sayf("%s %s at %s %s in %s by %s", verb, done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
 	if o.Sign.Set {
 		h.sayf("signed with %s", signing.Verify(done.Line, in.Member))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -62,7 +63,7 @@ func (h *Host) printAudit(report auditing.Report) {
 			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
 		h.sayf("%s: %s at %s", place(a.Env, a.Member, a.Commit), what, a.Timestamp)
-		h.printApprovals(a.Approvals)
+		h.printApprovals(slices.Concat(a.Approvals, a.Waivers))
 	}
 	for _, r := range report.Repairs {
 		status := string(r.Status)
@@ -95,6 +96,14 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 			signature = "signed with " + approval.Key
 		} else if approval.Key != "" {
 			signature = "signed with " + approval.Key + ", whose owner was not checked"
+		}
+		switch {
+		case approval.Approver == gate.Nobody:
+			approval.Approver, signature = "nobody approved", "merged with minApprovals 0"
+		case approval.Waived != "":
+			approval.Approver += fmt.Sprintf(" waived %q of rule %s", approval.Waived, approval.Rule)
+		case approval.Rule != "":
+			approval.Approver += " for rule " + approval.Rule
 		}
 		h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
 	}

@@ -195,6 +195,9 @@ func (h *Host) summary(out outcome, dir string) {
 			} else if n > 0 {
 				h.sayf("%d of %d approvals, by %s", n, out.note.Ask.MinApprovals, strings.Join(r.Approval.Partial, ", "))
 			}
+			for _, need := range r.Approval.Missing {
+				h.sayf("%s", need)
+			}
 			line := r.Line()
 			line.Env, line.Head, line.Base, line.Sign = out.env, r.Head, out.note.BaseTip, out.note.Ask.SignFlags != ""
 			h.sayf("to approve it: %s", line.Command())

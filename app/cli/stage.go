@@ -37,6 +37,7 @@ type RunOptions struct {
 	TerraformDownload bool     `env:"CHANT_TERRAFORM_DOWNLOAD" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `env:"CHANT_TERRAFORM_MIRROR" placeholder:"URL" help:"Download versions from here instead of the vendors' release sites."`
 	NoSchemaCache     bool     `env:"CHANT_NO_SCHEMA_CACHE" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
+	PolicyNetwork     bool     `env:"CHANT_POLICY_NETWORK" help:"Let policy checks use the network. They read whole plans, with their secrets."`
 
 	PlanOutput   string        `placeholder:"WHEN" help:"Print the log and text of each plan to standard error: auto, always or never. Default: auto, which prints them in CI."`
 	PlanTimeout  time.Duration `placeholder:"DURATION" help:"Interrupt the plan of a root or group after this time, such as 30m. Default: no limit."`
@@ -168,7 +169,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 		Binary: binary, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
-		PeerCaches: filepath.Dir(d.cacheDir(env, kind)), NoSchemaCache: d.options.NoSchemaCache,
+		PeerCaches: filepath.Dir(d.cacheDir(env, kind)), NoSchemaCache: d.options.NoSchemaCache, PolicyNetwork: d.options.PolicyNetwork,
 		BinaryDirs: d.binaryDirs, DownloadDir: d.downloads, DownloadMirror: d.options.TerraformMirror, Private: []string{d.state},
 	}
 }

@@ -43,6 +43,9 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	if c.findings, err = w.checkOps(); err != nil {
 		return err
 	}
+	for _, warning := range project.UnusedRules(w.Workspace) {
+		c.findings = append(c.findings, finding{Check: "rules", Severity: "warning", Path: w.Declaration.File, Message: warning})
+	}
 	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "identity", Severity: "warning", Path: w.Declaration.File, Message: warning})
 	}

@@ -52,6 +52,7 @@ type Config struct {
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `yaml:"terraformMirror" help:"URL to download versions from. Empty: the vendors' release sites."`
 	NoSchemaCache     bool     `yaml:"noSchemaCache" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
+	PolicyNetwork     bool     `yaml:"policyNetwork" help:"Let policy checks use the network. They read whole plans, with their secrets."`
 
 	Logs     Logs     `yaml:"logs" help:"Stored output of plans and applies."`
 	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`

@@ -71,3 +71,9 @@ func (c *ledgerAcceptCmd) Run(ctx context.Context, h *cli.Host) error {
 	_, err = fmt.Fprintf(h.Stdout, "accepted: the ledger of %s is at %s\n", c.Repository, tip)
 	return err
 }
+
+type waiveCmd struct{ cli.WaiveOptions }
+
+func (c *waiveCmd) Run(ctx context.Context, h *cli.Host) error {
+	return cli.Waive(ctx, h, c.WaiveOptions)
+}

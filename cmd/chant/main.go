@@ -31,6 +31,7 @@ type commands struct {
 	Lifecycle  lifecycleCmd  `cmd:"" help:"Compare declared stacks and manifests with what is deployed."`
 	CI         ciCmd         `cmd:"" name:"ci" help:"Run CI stages and tag green commits."`
 	Approve    approveCmd    `cmd:"" help:"Approve exactly one plan at a gate."`
+	Waive      waiveCmd      `cmd:"" help:"Waive one denial of a policy, for exactly one plan."`
 	Revoke     revokeCmd     `cmd:"" help:"Revoke all existing approvals at a gate."`
 	Cancel     cancelCmd     `cmd:"" help:"Cancel a queued or running plan or apply on the server."`
 	Freeze     freezeCmd     `cmd:"" help:"Stop the applies of an environment or some of its roots, on every host."`

@@ -28,9 +28,10 @@ const (
 	Freeze   Verb = "freeze"
 	Unfreeze Verb = "unfreeze"
 	Replace  Verb = "replace"
+	Waive    Verb = "waive"
 )
 
-var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace}
+var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace, Waive}
 
 // Command is one line that asks for something.
 type Command struct {
@@ -56,6 +57,8 @@ type Command struct {
 	Root, LockID string
 	// Args has the Names, one a line, so that a Command stays comparable.
 	Args string
+	// Finding is the one to waive.
+	Finding string
 }
 
 // Near is a line that looks like a command and is not run. Raw is foreign text:
@@ -172,6 +175,12 @@ func readVerb(words []string) (verb Verb, why string) {
 func (c *Command) read(args []string) (why string) {
 	var positional []string
 	switch c.Verb {
+	case Waive:
+		if len(args) == 0 || !IsFinding(args[0]) {
+			return "it names no finding; copy the whole line from the note"
+		}
+		c.Finding, args = args[0], args[1:]
+		fallthrough
 	case Approve:
 		if positional, why = c.readPlan(args); why != "" {
 			return why
@@ -302,4 +311,9 @@ func extra(words []string) string {
 		quoted = append(quoted, "and more")
 	}
 	return "extra words: " + strings.Join(quoted, ", ")
+}
+
+// IsFinding reports whether a word has the form of a finding's ID.
+func IsFinding(word string) bool {
+	return len(word) == 16 && strings.Trim(word, "0123456789abcdef") == ""
 }

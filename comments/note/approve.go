@@ -85,6 +85,9 @@ func approveBlock(in Input) string {
 }
 
 func approvedLine(r report.Report) string {
+	if byMerge(r) {
+		return "This environment needs no approver: merging approves this plan.\n"
+	}
 	revoke := "chant revoke" // a running apply may rest on a pull request's gate, not its own
 	if r.Stage != report.Apply {
 		revoke += " " + r.Op + " " + r.Gate
@@ -110,6 +113,10 @@ func (in Input) toApprove(what string, line report.Line) string {
 	if in.Report.Green != nil && len(in.Ask.Excluded) > 1 {
 		then += " " + report.WithoutOutsider
 	}
+	who := needs(in.Ask)
+	if in.hasQuorum() {
+		who = "It needs only what is listed below."
+	}
 	if in.Ask.SignFlags != "" {
 		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
 			line.Head, line.Base = r.Head, in.BaseTip
@@ -119,12 +126,12 @@ func (in Input) toApprove(what string, line report.Line) string {
 		if _, hash, given := strings.Cut(in.Ask.SignFlags, " --sources "); given {
 			line.Sources = hash
 		}
-		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + needs(in.Ask) + then + "\n"
+		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + who + then + "\n" + in.needsList(line.Command())
 	}
 	if in.ByReview {
 		then += " A new approving review also approves this plan."
 	}
-	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line.Comment()) + "\n" + needs(in.Ask) + then + "\n"
+	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line.Comment()) + "\n" + who + then + "\n" + in.needsList(line.Comment())
 }
 
 // placeholder shows the form of an account on the note's forge.

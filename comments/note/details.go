@@ -109,7 +109,8 @@ func warningRows(r report.Report, runURL string) rowSet {
 
 // detailLists renders the other changes and the warnings. With no room, the counts line remains.
 func detailLists(r report.Report, budget int, runURL string) string {
-	text := warningRows(r, runURL).render(budget / 2)
+	text := findingRows(r, runURL).render(budget / 2)
+	text += warningRows(r, runURL).render((budget - length(text)) / 2)
 	if names := otherNames(r); len(names) > 0 {
 		text = names.render(budget-length(text), runURL) + text
 	}

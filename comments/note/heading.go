@@ -98,6 +98,8 @@ func plannedVerdict(in Input) string {
 	switch {
 	case in.NothingDue:
 		return "nothing to apply, no approval needed"
+	case byMerge(in.Report):
+		return "merging approves this plan"
 	case in.Report.Approval.Status == report.Approved && missing(in) == 0:
 		return "approved" + by(in)
 	case in.Report.Approval.Status == report.Changed:
@@ -148,6 +150,9 @@ func waitsAt(in Input) string {
 func wanted(in Input) string {
 	if in.whyNobody() != "" {
 		return "cannot be approved yet"
+	}
+	if owners := in.wantedOwners(); owners != "" {
+		return owners
 	}
 	n := max(1, missing(in))
 	if in.Report.Status == report.Waiting { // a later gate, whose approvals start from none

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -89,6 +90,8 @@ type Ask struct {
 	Unenforced   []string // declared settings this version cannot enforce: nothing is approved under them
 	// SignFlags is report.SignFlags at a gate that counts only signed approvals.
 	SignFlags string
+	// Missing are the owners and waivers that an apply waits for.
+	Missing []gate.Need
 }
 
 // Earlier is a plan this one replaced.

@@ -42,6 +42,7 @@ const (
 	LeaseHeld        Kind = "lease-held"        // another apply runs
 	NoSuchGroup      Kind = "no-such-group"     // unlock of a group that is not open
 	GroupsUnreadable Kind = "groups-unreadable" // the record of open groups is broken
+	NotWaived        Kind = "not-waived"        // see Detail
 	HolderAlive      Kind = "holder-alive"      // unlock of a live holder
 	LedgerUnusable   Kind = "ledger-unusable"   // diverged, rewound or out of reach
 	Declaration      Kind = "declaration"       // invalid: see Problems
@@ -97,7 +98,7 @@ func Refusal(r Refused) string {
 	what, next := r.explain()
 	var b strings.Builder
 	b.WriteString(what)
-	if r.Detail != "" && r.Kind != NotDone {
+	if r.Detail != "" && r.Kind != NotDone && r.Kind != NotWaived {
 		b.WriteString(" It says: " + shortenText(r.Detail, 600))
 		if !strings.HasSuffix(b.String(), ".") {
 			b.WriteString(".")
@@ -284,6 +285,8 @@ func (r Refused) explainSystem() (what, next string) {
 		return s + ".", "It starts automatically when that one finishes. If the holder has died, an administrator can comment " + Inline("chant unlock") + "."
 	case NoSuchGroup:
 		return "Not unlocked: there is no lock named " + nameList(r.Names, 1) + ".", "It was recovered automatically or already unlocked. " + Inline("chant apply") + " resumes the apply."
+	case NotWaived:
+		return "Not waived: " + shortenText(r.Detail, 600) + ".", "The note has the line for each denial, and says who may use it."
 	case GroupsUnreadable:
 		return "Not unlocked: the record of interrupted applies cannot be read.", "Restore the record on the ledger branch, then comment again."
 	case HolderAlive:

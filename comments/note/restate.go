@@ -1,6 +1,8 @@
 package note
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -14,6 +16,9 @@ func (in Input) approvalMarks() (open, end string) {
 		return "", ""
 	}
 	state := strconv.Itoa(len(in.Report.Approval.Partial))
+	if needs := in.needsList(""); needs != "" {
+		state += fmt.Sprintf("-%.4x", sha256.Sum256([]byte(needs)))
+	}
 	if !needsApproval(in) {
 		state = string(report.Approved)
 	}

@@ -36,6 +36,9 @@ func (in Input) withShown() Input {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources))+" -->")
 	}
 	in.byJob = len(in.Shown) > 0 && in.Shown[len(in.Shown)-1].After != Unordered
+	if in.byJob && len(in.Report.Approval.Needs) > 0 {
+		lines = append(lines, needsLine(in.Report.Approval.Needs))
+	}
 	if in.byJob && len(in.Held.Roots) > 0 {
 		lines = append(lines, in.Held.rootsLine())
 	}

@@ -94,7 +94,7 @@ func (r approvals) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, er
 
 // complete adds a gate's verdict to an approved plan.
 func (a *Apply) complete(plan *cover.Merge, v gate.Verdict) {
-	plan.Revoked, plan.Invalid = !v.Open, v.Message
+	plan.Revoked, plan.Invalid, plan.Lacks = !v.Open, v.Message, v.Lacks
 	plan.Approvers, plan.Quorum = gate.Names(v.Counted), a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
 	if !v.Open {
 		return
@@ -174,16 +174,17 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 	then.Merges = slices.DeleteFunc(slices.Clone(then.Merges), func(m record.Merge) bool { return then.position(m.Commit) < 0 })
 	at := Opened{Gate: approval.Gate, Digest: approval.PlanDigest}
 	doc := gating.ApprovedDocument(r.snap, then.Prefix, approval)
+	var known []gate.Plan
 	for _, p := range then.RootGates {
 		if doc == nil && digest.Same(p.Asked.Digest, approval.PlanDigest) { // the ledger stores no plan that shows a secret
-			doc = p.Set.Document
+			doc, known = p.Set.Document, []gate.Plan{*gatePlan(p.Set)}
 		}
 	}
 	q, err := questionAt(ctx, r.Stage, r.site, &then, at, doc)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	v, err := gating.Decide(ctx, r.snap, then.Prefix, q.Query, q.Approvers, gate.Facts{})
+	v, err := gating.Decide(ctx, r.snap, then.Prefix, q.Query, q.Approvers, gate.Facts{}, known...)
 	if err != nil || !v.Open {
 		return v, err
 	}

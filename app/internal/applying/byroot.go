@@ -96,12 +96,12 @@ func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, cov
 	opened := false
 	for i, out := range outcomes {
 		p := passes[i]
-		if p.Code = out.Code; out.Warning != "" {
+		if p.Code, p.Missing = out.Code, out.Missing; out.Warning != "" {
 			a.Warnings = lists.Union(a.Warnings, []string{out.Warning})
 		}
 		if out.Open { // approved just now, or its plan is not stored on the ledger
 			p.Gates, opened = []Opened{*p.Asked}, a.coverByGate(covered, p, out) || opened
-		} else if out.Code != gate.CodeNotApproved && out.Code != gate.CodeOtherDigest {
+		} else if len(out.Missing) > 0 || out.Code != gate.CodeNotApproved && out.Code != gate.CodeOtherDigest {
 			_, p.Closed = report.WhyClosed(out.Verdict)
 		}
 	}

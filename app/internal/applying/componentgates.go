@@ -60,7 +60,10 @@ func (ex *execution) gatesOpen(ctx context.Context, step planning.StepRef) (bool
 			return false, nil
 		}
 	}
-	return true, nil
+	if ex.apply.Release == nil {
+		return true, nil
+	}
+	return ex.checkOwners(ctx, step)
 }
 
 // lastGates checks the gates that end the deployed components. The commit counts as applied

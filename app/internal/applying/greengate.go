@@ -99,7 +99,7 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 		a.Report.Green.Approve = line.Comment()
 	}
 	refusal, message := report.WhyClosed(out.Verdict)
-	a.Code, a.closedReason = out.Code, message
+	a.Code, a.Missing, a.closedReason = out.Code, out.Missing, message
 	switch out.Code {
 	case gate.CodeUnenforced, gate.CodeUnknownInputs, gate.CodeUnrecorded: // no approval helps yet
 	case gate.CodeOtherDigest:
@@ -109,7 +109,7 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 		if message = line.NotCovered(covered); a.Correction != nil {
 			message = driftMessage(covered, line)
 		}
-	case gate.CodeOtherSources, gate.CodeNoSources:
+	case gate.CodeOtherSources, gate.CodeNoSources, gate.CodeNoOwner, gate.CodeDenied:
 		message = "Nothing was applied: " + message + "." + line.Advice()
 	case gate.CodeUnknownAuthor: // no one is eligible
 		message = "No approval counts, so nothing was applied: " + out.Message + ". " + report.WithoutOutsider
@@ -125,6 +125,9 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 	}
 	if out.Code == gate.CodeTooFew {
 		message = "This gate has " + out.Message + ". " + message
+	}
+	if missing := gate.WhyMissing(out.Missing).Message; !strings.Contains(message, missing) {
+		message = "At this gate, " + missing + ". " + message
 	}
 	a.refuse(refusal, message)
 }

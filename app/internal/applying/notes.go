@@ -60,8 +60,11 @@ func SignFlags(a *Apply, p gating.Policy) string {
 // review at a round or wave. p is the branch's policy; the apply's own also has the rules of its base.
 func (a *Apply) Ask(p gating.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Approvers: p.Env.Approvers, Unenforced: p.Refuse, SignFlags: SignFlags(a, p)}
+	_, waits, ok := a.Waiting()
+	if ok {
+		ask.Missing = waits.Missing
+	}
 	if rule := a.greenRule(); rule != nil {
-		_, waits, ok := a.Waiting()
 		ask.Review = a.Report.Status == report.Waiting && (!ok || len(a.reviewedPulls(waits.Set.Document)) > 0)
 		if ok && a.byRoot() {
 			rule, ask.Review = a.rootsRule(waits.Set.Document), ask.Review && (waits.Wave > 0 || slices.Contains(a.ComponentGates, waits))

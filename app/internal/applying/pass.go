@@ -43,6 +43,8 @@ type Pass struct {
 	Code gate.Code `json:"reasonCode,omitempty"`
 	// Closed explains Code at a root's gate.
 	Closed string `json:"closed,omitempty"`
+	// Missing are the owners and waivers that the closed gate lacks.
+	Missing []gate.Need `json:"missing,omitempty"`
 }
 
 // waits reports whether the pass's gate is closed.
@@ -141,6 +143,11 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 			return cover.LostRelianceReason(p.PR, p.LostReliance), nil
 		case p.Revoked:
 			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
+		}
+		for _, member := range a.current().Covering[keyOf(&p)] {
+			if p.Lacks[member] != "" {
+				return p.Lacks[member], nil
+			}
 		}
 	}
 	return "", err

@@ -83,6 +83,23 @@ func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (
 	return true, nil
 }
 
+// checkOwners asks for the owners and waivers that a step of a release needs.
+func (ex *execution) checkOwners(ctx context.Context, step planning.StepRef) (open bool, err error) {
+	r, name := ex.apply.Release, step.Component.Name
+	set, err := ex.session.ForOwners(ctx, step, ex.pass.Set)
+	if err != nil || set == nil {
+		return err == nil, err
+	}
+	answer, err := r.gates.Owners(ctx, name, ex.apply.Report.Head, set.Side())
+	if answer.Approved {
+		r.Passed = append(r.Passed, record.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.Digest, Sources: gating.ApprovedSources(answer)})
+	} else if err == nil {
+		r.Waiting[name], r.Plans[name] = answer, set
+		ex.apply.holdAtGate(step.Member())
+	}
+	return answer.Approved, err
+}
+
 // validGates returns the documents of a record's still valid approvals, by op.
 func validGates(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []resume.Gate) (map[string]cover.Side, error) {
 	out := map[string]cover.Side{}

@@ -289,14 +289,14 @@ func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what strin
 	if err != nil {
 		return err
 	}
-	if a.Waits, p.Code = "", out.Code; out.Open {
+	if a.Waits, p.Code, p.Missing = "", out.Code, out.Missing; out.Open {
 		p.Gates, p.ApprovedBy = []Opened{*p.Asked}, out.ApprovedBy()
 		p.Gates[0].Sources = out.Basis.Sources
 		return nil
 	}
 	if out.Code == gate.CodeOtherDigest {
 		a.Waits = a.lineAt(at, p.Set).PlanChanged(out.Basis.PlanDigest) + out.Difference
-	} else if out.Code != gate.CodeNotApproved { // the report's row already says that
+	} else if out.Code != gate.CodeNotApproved || len(out.Missing) > 0 { // the report's row already says that
 		_, a.Waits = report.WhyClosed(out.Verdict)
 	}
 	for _, member := range p.State.Order {

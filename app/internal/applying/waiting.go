@@ -25,7 +25,7 @@ func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledg
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Sources})
+	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Sources}, *gatePlan(set))
 }
 
 // CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new
@@ -98,7 +98,11 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 		}
 	}
 	rule, err := RuleAt(ctx, site, a, g.Gate, doc)
-	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: site.Approvers(a.Policy.Env, rule)}, err
+	who := site.Approvers(a.Policy.Env, rule)
+	if slices.ContainsFunc(a.ComponentGates, func(p *Pass) bool { return p.Asked.Gate == g.Gate }) {
+		repository.WithoutOwners(who)
+	}
+	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: who}, err
 }
 
 // ruleAt returns the quorum and signature rule of one of the apply's gates.

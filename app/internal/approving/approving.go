@@ -99,7 +99,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		out.Holes, out.Members = planning.HolesOf(in.Document)
 		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
 		in.Declaration = in.declarationFor(ctx, snap, approval)
-		if err := allowed(ctx, st, in, approval); err != nil {
+		if err := allowed(ctx, st, in, approval, gating.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
 			return nil, err
 		}
 		policy := in.policy(approval)
@@ -112,7 +112,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		}
 		return &entry{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
 			out.Line, err = in.sign(ctx, line, rule)
-			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent {
+			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
 				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
 					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },
 				})
@@ -175,7 +175,7 @@ func (in HandApproval) onlyEnv() string {
 }
 
 // allowed refuses an approval that could not count. The gate checks again when it is decided.
-func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval) error {
+func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval, needs []gate.Need) error {
 	for _, e := range in.Declaration.Envs(a.Env) {
 		if e.Name != a.Env {
 			continue
@@ -191,9 +191,11 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		if err != nil || in.Site.Forge == nil && (a.Agent || strings.Contains(strings.Join(e.Approvers, ""), "/")) {
 			return err
 		}
-		reason, err := repository.CheckApprover(ctx, in.Site.Approvers(e, rule), a.By)
+		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Member, a, needs)
 		if err != nil {
 			return err
+		} else if reason.Code == gate.CodeDenied {
+			return failure.Refusef("not recorded: %s", reason.Message)
 		}
 		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {
 			return failure.Refusef("not recorded, as it would not count: %s. %s %s", reason.Message, report.NeedsEligibleApprover, report.WithoutOutsider)

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // clockSkew is how far an approver's clock may be ahead of the one that stamped the apply.
@@ -43,7 +44,14 @@ func (e *environment) gateFile(op string) (gateFile, error) {
 func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate.Verdict, error) {
 	file, err := t.gateFile(q.Op)
 	applied, _ := time.Parse(time.RFC3339Nano, t.record.Timestamp) // checked when the record was parsed
-	f.Lines = slices.DeleteFunc(slices.Concat(file.approvals[q.Digest.Hex()], file.revocations), func(r gate.Record) bool {
+	approvals := file.approvals[q.Digest.Hex()]
+	if t.asksOwners(q, file) {
+		f.Owners.Offline = true
+		if f = gating.WithNeeds(t.snap, t.prefix, q, f, t.rulesAt(q)); project.OfChange(q.Op) {
+			approvals = file.all // an owner may have approved an earlier plan
+		}
+	}
+	f.Lines = slices.DeleteFunc(slices.Concat(approvals, file.revocations), func(r gate.Record) bool {
 		at, _ := r.Time()
 		return at.After(applied.Add(clockSkew)) || !r.IsResolution() && at.After(applied)
 	})
@@ -59,14 +67,39 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 	return gate.Decide(q, f), err
 }
 
+// asksOwners reports whether a gate may have had needs. Those of components and releases have none.
+func (t *tracer) asksOwners(q gate.Query, file gateFile) bool {
+	if !project.OfChange(q.Op) {
+		return project.IsRootGate(gating.OwnersGate, q.Gate)
+	}
+	env, base := t.policy.Env, project.BaseGate(q.Gate)
+	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || slices.ContainsFunc(file.all, func(r gate.Record) bool { return r.Waives != "" }))
+}
+
+// rulesAt returns no rules for a plan that was not stored, because it seemed to show a secret.
+func (t *tracer) rulesAt(q gate.Query) []project.Rule {
+	if gating.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: q.Op, Gate: q.Gate, Environment: q.Env, PlanDigest: q.Digest}) == nil {
+		return nil
+	}
+	return t.rules
+}
+
 // count lists the approvals that opened a gate. A broken signature is a gap even if none is required.
 func (t *tracer) count(q gate.Query, v gate.Verdict) {
+	var all []gate.Endorsement
 	for _, r := range v.Counted {
-		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: signing.Verify(r, t.member), Listed: q.Rule.Signed()}
-		if slices.Contains(t.approvals, a) {
+		all = append(all, gate.Endorsement{Record: r})
+	}
+	for _, r := range append(all, v.Endorsed...) {
+		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: signing.Verify(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
+		list := &t.approvals
+		if r.Waives != "" {
+			list, a.Waived = &t.waivers, r.Need.Member+": "+r.Need.Message
+		}
+		if slices.Contains(*list, a) {
 			continue
 		}
-		if t.approvals = append(t.approvals, a); a.Key == "" && r.Signature() != "" {
+		if *list = append(*list, a); a.Key == "" && r.Signature() != "" {
 			t.fail(string(gate.CodeBadSignature), r.Op+" "+r.Gate+": the signature of "+r.ResolvedBy+" is not valid for that approval")
 		}
 	}

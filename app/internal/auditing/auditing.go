@@ -38,6 +38,7 @@ type Apply struct {
 	Timestamp string     `json:"timestamp"`
 	Via       string     `json:"via"`
 	Approvals []Approval `json:"approvals"`
+	Waivers   []Approval `json:"waivers,omitempty"`
 	// Correction numbers a drift correction of the commit, from 1.
 	Correction int `json:"correction,omitempty"`
 	// Partial reports that other members did not finish. Members are those that applied or had no changes.
@@ -55,6 +56,9 @@ type Approval struct {
 	// ownership of it was checked too.
 	Key    string `json:"key,omitempty"`
 	Listed bool   `json:"listed,omitempty"`
+	// Rule names the rule that asked for this person, and Waived what they waived instead of approving.
+	Rule   string `json:"rule,omitempty"`
+	Waived string `json:"waived,omitempty"`
 }
 
 // Gap is something that the audit could not account for.

@@ -28,6 +28,8 @@ type tracer struct {
 	record    record.Apply
 	policy    gating.Policy
 	approvals []Approval
+	waivers   []Approval
+	rules     []project.Rule
 	// problems says by op why a merge's approval was not valid.
 	problems map[string]gate.Reason
 	// earlier are the plans approved at the gates of earlier commits of the range.
@@ -46,11 +48,14 @@ func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 		t.members, err = t.finished()
 	}
 	if err == nil {
+		t.rules, _, err = repository.OwnerRules(ctx, e.site.Approvers(t.policy.Env, nil), e.snap, e.member)
+	}
+	if err == nil {
 		err = t.check()
 	}
 	e.report.Applies = append(e.report.Applies, Apply{
 		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
-		Correction: r.Correction, Partial: isPart(r), Members: t.members,
+		Correction: r.Correction, Partial: isPart(r), Members: t.members, Waivers: t.waivers,
 	})
 	return err
 }
@@ -229,7 +234,7 @@ func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (g
 func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	t.count(q, v)
 	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
-	t.earlier = append(t.earlier, cover.Merge{AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, OnTopOf: t.onTopOf(commit)})
+	t.earlier = append(t.earlier, cover.Merge{AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, Lacks: v.Lacks, OnTopOf: t.onTopOf(commit)})
 	return err
 }
 
@@ -287,7 +292,7 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 		t.count(q, v)
 	}
 	side, err := recording.MergeSide(t.snap, t.prefix, t.policy, m)
-	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side}
+	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side, Lacks: v.Lacks}
 	if v.Basis != nil {
 		merge.OnTopOf = t.onTopOf(v.Basis.Base)
 	}

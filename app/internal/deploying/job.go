@@ -106,6 +106,9 @@ func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error
 }
 
 func (j *job) admit(ctx context.Context, t *executor.Task) error {
+	if err := j.checkOwners(ctx, t); err != nil {
+		return err
+	}
 	if j.own != nil {
 		if err := j.own.admit(ctx, j.Deployment, t); err != nil {
 			return err

@@ -93,7 +93,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	}
 	declared = append(declared, checkout.Workspace)
 	own := &pullEnv{in: in, Instance: planning.Instance{Protected: declaredRoots(declared)}, taken: map[string]bool{}}
-	policy := gating.PolicyOf(declared[0].Declaration, project.Env{Name: name})
+	policy := gating.PolicyOf(declared[0].Declaration, project.Env{Name: name, DeclaredAt: in.BaseTip})
 	d, err := deploymentOf(ctx, st, DeployInput{
 		Site: in.Site, Commit: commit, Member: in.Member, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
 	}, policy, checkout, &own.Instance)

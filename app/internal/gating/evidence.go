@@ -109,4 +109,6 @@ type Origin struct {
 	Nothing map[string]bool   `json:"nothing"`
 	// Changed lists the members whose own inputs changed.
 	Changed []string `json:"changed,omitempty"`
+	// Rules is the key of the policies and owners that checked the plan.
+	Rules string `json:"rules,omitempty"`
 }

@@ -90,10 +90,13 @@ func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) 
 }
 
 // ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
-// who accepts every approver. A failed read is an error, never a verdict.
-func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts) (_ gate.Facts, err error) {
+// who accepts every approver. A failed read is an error, never a verdict. For known, see WithNeeds.
+func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, project.MemberOfPrefix(prefix)) }
 	if f.Lines, err = GateLines(snap, prefix, q.Op); err == nil && who != nil {
+		f, err = readOwners(ctx, snap, prefix, q, who, f, known)
+	}
+	if err == nil && who != nil {
 		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
 	}
 	if err != nil {
@@ -103,8 +106,8 @@ func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate
 }
 
 // Decide calls ReadFacts and returns the verdict.
-func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts) (gate.Verdict, error) {
-	f, err := ReadFacts(ctx, snap, prefix, q, who, f)
+func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (gate.Verdict, error) {
+	f, err := ReadFacts(ctx, snap, prefix, q, who, f, known...)
 	if err != nil {
 		return gate.Verdict{}, err
 	}

@@ -33,7 +33,9 @@ func (m ManualGates) Question(op, name string, d digest.Digest, description stri
 	p.Env.Gate, p.Env.WaveGate = name, ""
 	q := Query(m.Stage, p, op, d)
 	q.Rule = rule
-	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: m.Site.Approvers(p.Env, nil), Description: description}
+	who := m.Site.Approvers(p.Env, nil)
+	repository.WithoutOwners(who)
+	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: who, Description: description}
 }
 
 // Composition checks a component's gate for its declaration and sources, when there is no plan yet.

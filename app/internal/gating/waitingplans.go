@@ -25,6 +25,8 @@ type WaitingPlan struct {
 	Env      string        `json:"env"`
 	Sources  string        `json:"sources"`
 	Document digest.Digest `json:"document"` // at a round or a wave, not the gate's digest
+	// Unmet reports that the last run found an owner or a waiver missing, which approvals alone do not show.
+	Unmet bool `json:"unmet,omitempty"`
 }
 
 func waitingPath(prefix string, d digest.Digest) string {
@@ -56,14 +58,15 @@ func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Ver
 		return nil, nil
 	}
 	known, err := WaitingPlans(snap, prefix, q)
-	if n := len(known); err != nil || n == 0 && v.ByDigest.Satisfied && plan.Has(v.Basis.Sources) || n > 0 && known[n-1].Sources == plan.Hash() {
+	unmet := len(v.Missing) > 0
+	if n := len(known); err != nil || n == 0 && !unmet && v.ByDigest.Satisfied && plan.Has(v.Basis.Sources) || n > 0 && known[n-1].Sources == plan.Hash() && known[n-1].Unmet == unmet {
 		return nil, err
 	}
 	files, hash, err := ApprovalFiles(prefix, plan.Doc, ShownOf(plan.Side))
 	if err != nil {
 		return nil, err
 	}
-	line, err := json.Marshal(WaitingPlan{Op: q.Op, Gate: q.Gate, Env: q.Env, Sources: hash, Document: plan.Doc.Digest})
+	line, err := json.Marshal(WaitingPlan{Op: q.Op, Gate: q.Gate, Env: q.Env, Sources: hash, Document: plan.Doc.Digest, Unmet: unmet})
 	return append(files, ledger.File{Path: waitingPath(prefix, q.Digest), Content: line, Append: true}), err
 }
 
@@ -129,7 +132,7 @@ func WaitingGates(snap *ledger.Snapshot, prefix string, lines []gate.Record, now
 		ofPlan := slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool {
 			return l.Gate != r.Gate || l.Sources != "" && plan.Sources != "" && !plan.has(snap, prefix, l.Sources)
 		})
-		if slices.ContainsFunc(gate.Waiting(ofPlan, now), func(w gate.Record) bool { return w.Environment == r.Environment }) {
+		if plan.Unmet || slices.ContainsFunc(gate.Waiting(ofPlan, now), func(w gate.Record) bool { return w.Environment == r.Environment }) {
 			out = append(out, WaitingGate{Pending: r, Line: line})
 		}
 	}

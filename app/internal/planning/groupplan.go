@@ -39,6 +39,10 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 			one.refused[name] = compose.Refusal{Kind: report.FallbackPlan, Reason: "an earlier apply left it without its state"}
 			continue
 		}
+		if len(p.in.checksOf(m.name)) > 0 {
+			one.refused[name] = compose.Refusal{Kind: report.FallbackConfig, Reason: "a policy checks its own plan"}
+			continue
+		}
 		vars, err := p.resolveInGroup(m, g, one.plan, outside)
 		if err == nil {
 			targets[i], err = p.in.bareTarget(m.StepRef, vars, p.credentials)

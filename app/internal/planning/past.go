@@ -30,6 +30,7 @@ func (in PlanInput) progress(ctx context.Context) (progress, error) {
 		return progress{record.Roots{Commit: in.Base, Ahead: in.Ahead}, in.Tried, in.States.Roots}, nil
 	}
 	snap, err := in.Site.Ledger.Snapshot(ctx)
+	in.scope.ledger = snap
 	if err != nil {
 		return progress{}, err
 	}

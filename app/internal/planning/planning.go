@@ -140,7 +140,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
 	}
-	return set, nil
+	return set, p.addRuleChanges(set, members)
 }
 
 // planner makes the plans of one set.

@@ -16,6 +16,7 @@ type Uncovered struct {
 
 // CompareReplanned returns nil if a step's plan in set covers the one that its driver has just made.
 func (s *Session) CompareReplanned(ref StepRef, set *PlanSet, again engine.Planned) (*Uncovered, error) {
+	redactFindings(&again)
 	m := newMember(ref)
 	// It shows the new plan, and has the old one's files: the driver plans once more when it applies.
 	*m.planned, m.part = *set.Members[m.name], again.Part

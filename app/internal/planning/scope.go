@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -137,6 +138,9 @@ type scope struct {
 	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.
 	held error
+
+	rules  rules
+	ledger *ledger.Snapshot // nil until a pull request's plan reads it
 }
 
 // resolve replaces in.Project with what in.Env sees of it.

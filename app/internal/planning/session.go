@@ -56,6 +56,9 @@ func NewSession(ctx context.Context, st *stage.Stage, in PlanInput, instance *In
 	if !resolved && in.tracksStates() {
 		err = s.findRemovals(ctx)
 	}
+	if !resolved && err == nil {
+		err = s.readRules(ctx)
+	}
 	return s, err
 }
 

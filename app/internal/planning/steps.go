@@ -110,6 +110,10 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 		}
 		return engine.Planned{}, cmp.Or(interrupted, err)
 	}
+	if len(target.Checks) > 0 && !planned.NoChanges && len(planned.Details.Findings) == 0 {
+		return engine.Planned{}, failure.Refusef("the driver of root %s does not run policies", m.name)
+	}
+	redactFindings(&planned)
 	planned.Target = engine.Target{} // credentials and values are not stored with the plan
 	return planned, nil
 }
@@ -170,6 +174,7 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, cred
 		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
 	}
 	in.describeCheckout(&target)
+	target.Checks = in.checksOf(name)
 	if unit := in.scope.unitOf(name); unit != nil {
 		if unit.Stack != nil {
 			target.Stack = unit.Stack.Dir

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -80,6 +81,11 @@ func (s *scanned) declarationAmong(files []string) (bool, error) {
 	paths := []string{d.File, project.TrustFile, project.SignersFile}
 	if d.Identity != nil && d.Identity.SignersFile != "" {
 		paths = append(paths, d.Identity.SignersFile)
+	}
+	for _, r := range cmp.Or(d.Bot, &project.Bot{}).Rules {
+		if paths = append(paths, r.Check.Paths()...); r.CodeOwners != nil {
+			paths = append(paths, r.CodeOwners.File)
+		}
 	}
 	for _, c := range s.project.Components {
 		paths = append(paths, c.File)

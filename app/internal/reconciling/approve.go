@@ -64,6 +64,9 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		return refusal(kind, offer), err
 	}
 	a := answer{reply: acceptedReply(q.comment.Ref.Kind, g), rule: "approval of the digest shown", digest: q.cmd.Digest}
+	if q.cmd.Finding != "" {
+		a.reply, a.rule = "Waived "+note.Inline(q.cmd.Finding)+" for this plan. A waiver is not an approval.\n", "waiver of "+q.cmd.Finding
+	}
 	if shown := g.shown.Origin; q.Job != nil && shown != nil && shown.Head != q.change.Head {
 		a.reply += "Counted for " + note.Inline(project.Short(shown.Head)) + ", which is no longer the head. The plan of the new head shows whether this approval covers it.\n"
 	}
@@ -76,15 +79,23 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	if err != nil {
 		return "", err
 	}
-	if reason, err := repository.CheckApprover(ctx, q.client.Approvers(g.policy.Env, rule), q.principal()); err != nil || reason.Code != "" {
-		offer.Names = reason.Names
+	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name), Digest: g.line.Digest, Sources: q.cmd.Sources, Waives: q.cmd.Finding}
+	act.Note, act.Fingerprints = ledgerNote, gate.Fingerprints(g.needs)
+	if act.Waives != "" && g.needs == nil {
+		snap, err := q.client.Snapshot(ctx)
+		if err != nil {
+			return "", err
+		}
+		g.needs = gating.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown)
+	}
+	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
+		if offer.Names = reason.Names; reason.Code == gate.CodeDenied {
+			offer.Detail = reason.Message
+		}
 		return replyTo(reason), err
 	}
-	act := q.act(g.line.Op, g.line.Gate, g.policy.Env.Name)
-	act.Note = ledgerNote
 	err = approving.FromForge(ctx, q.Stage, q.client, approving.ForgeApproval{
-		Approval: gate.Approval{Act: act, Digest: g.line.Digest, Sources: q.cmd.Sources},
-		Member:   g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources,
+		Approval: act, Member: g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources,
 	})
 	revoked, isRevoked := errors.AsType[*approving.RevokedError](err)
 	_, several := errors.AsType[*failure.Refusal](err)
@@ -128,6 +139,7 @@ func replyTo(reason gate.Reason) note.Kind {
 		gate.CodeAuthor:        note.WroteChange,
 		gate.CodeUnknownAuthor: note.AuthorsUnknown,
 		gate.CodeUnrecorded:    note.NotRecorded,
+		gate.CodeDenied:        note.NotWaived,
 		gate.CodeNoReview:      note.NoReview,
 	}[reason.Code], note.NoPermission)
 }
@@ -173,8 +185,8 @@ func (r *Reconciler) recorded(ctx context.Context, client *repository.Client, c 
 		if l.URL != c.URL || cmd.Gate != "" && cmd.Gate != l.Gate {
 			return false
 		}
-		if cmd.Verb == command.Approve {
-			return l.IsResolution() && digest.Same(l.PlanDigest, cmd.Digest)
+		if cmd.Verb != command.Revoke {
+			return l.IsResolution() && l.Waives == cmd.Finding && digest.Same(l.PlanDigest, cmd.Digest)
 		}
 		return l.RevokedBy != "" && (cmd.Op == "" || cmd.Op == l.Op) && r.Job.owns(l.Environment, project.MemberOfOp(l.Op))
 	}

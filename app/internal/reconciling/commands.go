@@ -29,7 +29,7 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 		return answer{reply: note.Help(appName(q.self)), rule: "help"}, nil
 	case command.Explain:
 		return q.as(ctx, reconcile.Anyone, q.explain)
-	case command.Approve:
+	case command.Approve, command.Waive:
 		a, err := q.as(ctx, reconcile.Writer, q.approve)
 		return q.unlessRecorded(ctx, a, err)
 	case command.Revoke:

@@ -33,6 +33,7 @@ type openGate struct {
 	shown    gating.Shown
 	rule     func(context.Context) (*gate.ReviewRule, error)
 	pageURL  string
+	needs    []gate.Need // from a job's note
 }
 
 // aboutPull reports whether a comment is about its pull request's own gates. A job may read one
@@ -144,7 +145,9 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 			StoredPlan: recording.StoredPlan{Shown: gating.Shown{Origin: &gating.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
 			Report: report.Report{Op: project.OpPull(q.change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
 		})
-		g.since = time.Unix(shown.After+1, 0)
+		if g.since = time.Unix(shown.After+1, 0); i == len(all)-1 {
+			g.needs = note.ParseNeeds(notes[0].Body)
+		}
 		gates = append(gates, g)
 	}
 	return gates, err

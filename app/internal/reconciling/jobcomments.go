@@ -170,7 +170,7 @@ func (t thread) unhandled(ctx context.Context, q *request, commands []command.Co
 }
 
 func isGateCommand(cmd command.Command) bool {
-	return cmd.Verb == command.Approve || cmd.Verb == command.Revoke
+	return cmd.Verb == command.Approve || cmd.Verb == command.Waive || cmd.Verb == command.Revoke
 }
 
 // concerns reports whether a command is this job's to run.

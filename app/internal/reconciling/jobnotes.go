@@ -126,14 +126,19 @@ func (r *Reconciler) readApproval(ctx context.Context, client *repository.Client
 		return false, err
 	}
 	plan := &in.Report
-	v, err := gating.Decide(ctx, snap, project.LedgerPrefix(plan.Member), gating.Query(r.Stage, policy, plan.Op, plan.Digest), who, gate.Facts{})
-	if plan.Approval.Status = report.Pending; err != nil || v.Basis == nil {
+	facts := gate.Facts{Owners: gate.Owners{Needs: plan.Approval.Needs, Asked: gate.Record{Sources: plan.Sources, Head: plan.Head, Base: in.BaseTip}}}
+	v, err := gating.Decide(ctx, snap, project.LedgerPrefix(plan.Member), gating.Query(r.Stage, policy, plan.Op, plan.Digest), who, facts)
+	if plan.Approval = report.ApprovalOf(v); policy.Env.MergeApproves {
+		plan.Approval = plan.Approval.OrByMerge()
+	}
+	if err != nil || v.Basis == nil || policy.Env.MergeApproves && !v.Open {
 		return err == nil, err
 	}
-	if plan.Approval = report.ApprovalOf(v); plan.Sources != "" && v.Basis.Sources != "" {
-		return v.Open && v.Basis.Sources == plan.Sources, nil
+	hasQuorum := v.Open || v.Code == gate.CodeNoOwner || v.Code == gate.CodeDenied
+	if plan.Sources != "" && v.Basis.Sources != "" {
+		return hasQuorum && v.Basis.Sources == plan.Sources, nil
 	}
-	return v.Open && v.Basis.Head == change.Head, nil
+	return hasQuorum && v.Basis.Head == change.Head, nil
 }
 
 // restate updates the approval in a job's note and status, and what blocks its roots.
@@ -163,7 +168,7 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 	}})
 	in.Report.Sources, in.Held = shown.Sources, held
 	body := posted.Body
-	if len(lines) > 0 {
+	if in.Report.Approval.Needs = note.ParseNeeds(body); len(lines) > 0 && in.Report.Approval.Needs != nil {
 		if body, err = r.restateApproval(ctx, client, change, policy, at, in, body); err != nil {
 			return err
 		}

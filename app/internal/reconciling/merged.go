@@ -59,6 +59,7 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 	for _, at := range places {
 		m := &merge{Reconciler: r, client: client, change: change, policy: gating.PolicyOf(b.Declaration, at.Env), at: at, snap: snap}
 		v, err := m.view(ctx)
+		v.keepNote = at.Env.MergeApproves && m.facts.RecordDue
 		v.unlinked = !r.byJob(at) && recording.RecordedAsDirect(snap, at, change.MergeCommit)
 		if errs = append(errs, err); err == nil {
 			views = append(views, v)

@@ -45,6 +45,11 @@ func (r *Reconciler) outdated(ctx context.Context, snap *ledger.Snapshot, q reco
 	if len(plan.Shown.Sources) == 0 {
 		return false, nil
 	}
+	if q.Policy.Env.DeclaredAt == tip { // otherwise the base branch has no valid declaration
+		if moved, err := recording.RulesMoved(ctx, snap, q); err != nil || moved {
+			return moved, err
+		}
+	}
 	if applied, err := recording.AppliedSince(snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
 		return applied, err
 	}

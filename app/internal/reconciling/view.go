@@ -34,6 +34,7 @@ type view struct {
 	done     bool            // nothing more will happen here
 	former   bool            // the pull request no longer concerns this place
 	unlinked bool            // its merge is recorded as a direct push
+	keepNote bool            // the merge record has yet to read which plan the note showed
 }
 
 type status struct{ stage, state, description string }
@@ -116,6 +117,9 @@ func (r *Reconciler) show(ctx context.Context, client *repository.Client, change
 func (r *Reconciler) showView(ctx context.Context, client *repository.Client, change engine.Change, v view, before []PullState) error {
 	if r.byJob(v.at) {
 		return errors.Join(r.updateJobNote(ctx, client, change, v), r.showStatuses(ctx, client, change, v))
+	}
+	if v.keepNote {
+		return r.showStatuses(ctx, client, change, v)
 	}
 	last, found := StateAt(before, v.at.Env.Name, v.at.Member)
 	if r.byJob(last.place()) {

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -113,6 +114,9 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 		return tr, err
 	}
 	switch {
+	case member == project.RulesMember:
+		tr.cause.Reason = "the rules changed after the approval"
+		return tr, nil
 	case t.then.Sources[member] == "":
 		tr.cause.Reason = "the removed root changed after the approval"
 		return tr, nil

@@ -39,7 +39,7 @@ func (t *tracer) byPull(ctx context.Context, change, later baseChange, member st
 		return none, nil, nil
 	}
 	v, err := t.checkMerge(ctx, *m)
-	if err != nil || !v.Open {
+	if err != nil || !v.Open || v.Lacks[member] != "" {
 		return none, nil, err
 	}
 	side, err := MergeSide(t.snap, t.prefix(), t.Policy, *m)

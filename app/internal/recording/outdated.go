@@ -25,7 +25,9 @@ func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, ti
 		return false, err
 	}
 	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown).At(ctx, commit)
-	return !maps.Equal(now.Sources, q.Plan.Shown.Sources), err
+	then := maps.Clone(q.Plan.Shown.Sources)
+	delete(then, project.RulesMember) // see RulesMoved
+	return !maps.Equal(now.Sources, then), err
 }
 
 // LastApplied returns the record of an environment's newest apply, or nil.

@@ -55,12 +55,21 @@ type pullVerdict struct {
 
 func (p StoredPlan) side() cover.Side { return p.Shown.Side(p.Document) }
 
+func (p StoredPlan) gatePlan() gate.Plan {
+	return gate.Plan{Side: p.side(), Nothing: planning.OriginOf(p.Shown).Nothing}
+}
+
 func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Member) }
 
 // newestApproval finds the valid approval of the plan's digest, or else the newest valid one.
 func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (v pullVerdict, err error) {
 	v.query = gating.Query(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
-	if v.facts, err = gating.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, gate.Facts{MergedAt: q.mergedAt}); err == nil {
+	origin := planning.OriginOf(q.Plan.Shown)
+	if q.Who != nil {
+		repository.SetPlanned(q.Who, func() (string, error) { return q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })
+	}
+	v.facts = gate.Facts{MergedAt: q.mergedAt, Owners: gate.Owners{ByMember: true, Asked: gate.Record{Head: origin.Head, Base: origin.Base}}}
+	if v.facts, err = gating.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan()); err == nil {
 		v.decide(cover.Pull{}) // closed until the plans are compared
 	}
 	return v, err
@@ -98,9 +107,9 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 		approval.History[name] = traces[name].History
 	}
-	counted := v.counted()
-	approval.Side, approval.Approvers = v.approved, gate.Names(counted)
-	if len(slices.DeleteFunc(counted, gate.Record.HeadOnly)) < approval.Quorum {
+	own := v.ofBasis()
+	approval.Side, approval.Approvers, approval.Lacks = v.approved, gate.Names(own.Counted), own.Lacks
+	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)
 	}
 	comparison := cover.ForPull(approval, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing)
@@ -127,11 +136,11 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	return v, nil
 }
 
-// counted returns the valid approvals of what the basis approved.
-func (v *pullVerdict) counted() []gate.Record {
+// ofBasis returns the verdict on the plan that the basis approved.
+func (v *pullVerdict) ofBasis() gate.Verdict {
 	q, facts := v.query, v.facts
 	q.Digest, facts.Pull = v.Basis.PlanDigest, nil
-	return gate.Decide(q, facts).Counted
+	return gate.Decide(q, facts)
 }
 
 // approvedPlan loads the plan that was approved. If the ledger lacks it, it takes a plan with the
@@ -209,7 +218,10 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 		return report.Approval{Status: report.Pending}, err
 	}
 	a := v.approval(ctx, q)
-	a.Includes = v.includes
+	if v.query.Rule.MergeApproves && !q.Policy.ReviewRules {
+		a = a.OrByMerge()
+	}
+	a.Includes, a.Needs = v.includes, v.facts.Owners.Needs
 	return a, nil
 }
 
@@ -219,7 +231,7 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Appro
 	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
 		return a
 	case v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
-		a.Partial = gate.Names(v.counted())
+		a.Partial = gate.Names(v.ofBasis().Counted)
 		return a
 	case v.Open:
 		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
@@ -228,7 +240,7 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Appro
 		return a
 	case v.ByDigest.Satisfied && gating.Withheld(q.Plan.Document) != "":
 		// Approving again cannot help, and blockMerge must be able to open.
-		v.facts.Pull = nil
+		v.facts.Pull, v.facts.Owners.ByMember = nil, false
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))
 		a.NotStored = true
 		return a

@@ -148,6 +148,7 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		return nil, err
 	}
 	r := &recording{Stage: st, in: in, policy: p, landing: l}
+	r.policy.Env.DeclaredAt = r.base() // a commit is not checked by its own rules
 	err = r.readPeople(ctx)
 	if err == nil {
 		r.drafts, err = r.plan(ctx, b)
@@ -155,6 +156,9 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	for i := 0; i < len(r.drafts) && err == nil; i++ {
 		if in.Comments != nil && r.merged {
 			err = in.Comments.ReadPull(ctx, st, in, p.Env, r.drafts[i].member, r.change)
+		}
+		if err == nil {
+			err = r.approveByMerge(ctx, r.drafts[i])
 		}
 		if err == nil {
 			r.drafts[i].reproduced, err = r.reproduce(ctx, r.drafts[i])
@@ -258,7 +262,7 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 		if err != nil {
 			return draftRecord{}, err
 		}
-		if found && stored.Tree == r.commit.Tree && stored.Status != string(report.PlanFailed) {
+		if found && stored.Tree == r.commit.Tree && stored.Status != string(report.PlanFailed) && r.sameRules(ctx, proj.Member, stored) {
 			origin := planning.OriginOf(stored.Shown)
 			origin.Base, origin.Head = r.base(), r.commit.SHA
 			stored.Shown.Origin = &origin

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
@@ -23,11 +24,17 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
 		return shown, err
 	}
+	if plan.Policy.Env.MergeApproves { // only what it showed before the merge is approved
+		if change, err := s.Forge.Change(ctx, s.Repo, number); err != nil || change.State != engine.Open {
+			return shown, err
+		}
+	}
 	origin := planning.OriginOf(plan.Set.Shown())
 	next := note.ShownPlan{Digest: plan.Report.Digest, Sources: plan.Report.Sources, Head: origin.Head, Base: origin.Base}
 	for _, c := range comments {
 		// This is wider than the parser, which needs the name of the account that reads the comment.
-		if !strings.HasPrefix(c.Body, repository.CommentMarker) && strings.Contains(strings.ToLower(c.Body), string(command.Approve)) {
+		text := strings.ToLower(c.Body)
+		if !strings.HasPrefix(c.Body, repository.CommentMarker) && (strings.Contains(text, string(command.Approve)) || strings.Contains(text, string(command.Waive))) {
 			next.After = max(next.After, c.CreatedAt.Unix())
 		}
 	}

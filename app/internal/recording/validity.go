@@ -37,7 +37,7 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	return v.Open, err
 }
 
-// CheckMerge decides whether the approval in a merge record is still valid.
+// CheckMerge decides whether the approval in a merge record is still valid, except for the members in Lacks.
 func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (gate.Verdict, error) {
 	rule, err := gating.CurrentRule(ctx, site, p, m)
 	if err != nil {
@@ -60,7 +60,7 @@ func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapsho
 // MergeQuery returns what to ask the gate of an approved merge.
 func MergeQuery(p gating.Policy, m record.Merge) (gate.Query, gate.Facts) {
 	q := gate.Query{Op: m.Op, Gate: m.Gate, Env: p.Env.Name, Digest: *m.Approved, OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: mergeRule(p, m)}
-	return q, gate.Facts{MergedAt: m.Timestamp, Sources: cmp.Or(m.Evidence, cover.SourcesHash(m.Sources))}
+	return q, gate.Facts{Owners: gate.Owners{ByMember: true}, MergedAt: m.Timestamp, Sources: cmp.Or(m.Evidence, cover.SourcesHash(m.Sources))}
 }
 
 // mergeRule does not use the record's op, which could name a gate without a rule.

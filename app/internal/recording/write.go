@@ -32,6 +32,9 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				continue
 			}
 			m, supplied, err := r.record(ctx, snap, d, earlier)
+			if err == nil {
+				m.HeldRules, err = r.heldRules(ctx, snap, m)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -49,7 +52,7 @@ func (r *recording) files(m record.Merge) []ledger.File {
 	for _, c := range r.rebased {
 		part := record.Merge{
 			Commit: c.SHA, Base: c.Parent, PartOf: m.Commit, Env: m.Env, Member: m.Member, Gate: m.Gate, Status: string(report.Nothing),
-			Approval: record.Approval{Status: "pending"}, Authors: m.Authors, MergedBy: m.MergedBy, Timestamp: m.Timestamp,
+			Approval: record.Approval{Status: "pending"}, Authors: m.Authors, MergedBy: m.MergedBy, Timestamp: m.Timestamp, HeldRules: m.HeldRules,
 		}
 		files = append(files, ledger.File{Path: record.MergePath(prefix, m.Env, c.SHA), Content: part.JSON()})
 	}

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -19,6 +21,9 @@ type Approvers struct {
 	rules gate.Approvers
 	// unreadPull is the pull request whose reviewers the review rule still lacks, or 0.
 	unreadPull int
+	noOwners   bool
+	planned    func() (string, error)
+	outside    [][2]string // principals with a team that they are not in
 
 	Err error // the first read that failed in Refuse
 }
@@ -72,7 +77,7 @@ func ReadApprovers(ctx context.Context, a *Approvers, candidates []gate.Record) 
 		if err != nil {
 			return a.rules, err
 		}
-		if pull, _, ok := r.Review(); ok && reason.Code == "" {
+		if pull, _, ok := r.Review(); ok && (reason.Code == "" || reason.Code == gate.CodeNotListed) {
 			reviewed = pull
 		}
 	}
@@ -112,8 +117,10 @@ func (a *Approvers) readAccount(ctx context.Context, principal string) (err erro
 	if cached || !ours {
 		return nil
 	}
-	if account.CanWrite, err = CanWrite(ctx, a.site, login); account.CanWrite && err == nil {
-		err = a.readTeams(ctx, &account, principal, login)
+	permission, err := PermissionOf(ctx, a.site.Forge, a.site.Repo, login)
+	account.Admin = permission == forges.Admin
+	if account.CanWrite = account.Admin || permission == forges.Write; account.CanWrite && err == nil {
+		err = a.readTeams(ctx, &account, principal)
 	}
 	if err == nil {
 		a.rules.Forge.Accounts[principal] = account
@@ -122,21 +129,33 @@ func (a *Approvers) readAccount(ctx context.Context, principal string) (err erro
 }
 
 // readTeams reads only the memberships that can change the result.
-func (a *Approvers) readTeams(ctx context.Context, account *gate.Account, principal, login string) error {
+func (a *Approvers) readTeams(ctx context.Context, account *gate.Account, principal string) error {
 	for _, list := range a.rules.Lists() {
-		for _, entry := range list {
-			org, team, isTeam := a.site.Repo.Instance.Team(entry)
-			if !isTeam || account.Listed(principal, list) {
-				continue
-			}
-			if member, err := a.site.Forge.TeamMember(ctx, org, team, login); err != nil {
-				return err
-			} else if member {
-				account.Teams = append(account.Teams, entry)
-			}
+		if err := a.readList(ctx, account, principal, list); err != nil || !account.Listed(principal, list) {
+			return err
 		}
-		if !account.Listed(principal, list) {
-			break
+	}
+	return nil
+}
+
+func (a *Approvers) readList(ctx context.Context, account *gate.Account, principal string, list []string) error {
+	instance := a.site.Repo.Instance
+	login, _ := instance.Login(principal)
+	for _, entry := range list {
+		org, team, isTeam := instance.Team(entry)
+		if strings.HasPrefix(entry, "@") { // as CODEOWNERS spells it
+			org, team, isTeam = strings.Cut(entry[1:], "/")
+		}
+		if !isTeam || account.Listed(principal, list) || slices.Contains(a.outside, [2]string{principal, entry}) {
+			continue
+		}
+		switch member, err := a.site.Forge.TeamMember(ctx, org, team, login); {
+		case err != nil:
+			return err
+		case member:
+			account.Teams = append(account.Teams, entry)
+		default:
+			a.outside = append(a.outside, [2]string{principal, entry})
 		}
 	}
 	return nil

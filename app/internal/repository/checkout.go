@@ -97,7 +97,7 @@ func (s *Site) Declaration(ctx context.Context, commit string) (*project.Declara
 	if err != nil {
 		return nil, err
 	}
-	d.DefaultBranch = s.DefaultBranch
+	d.DefaultBranch, d.Commit = s.DefaultBranch, commit
 	return d, nil
 }
 

@@ -1,0 +1,124 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// rules are the policies and owners of a session's plans.
+type rules struct {
+	all    []project.Rule
+	checks []engine.Check
+	// changes are those that a pull request asks to approve.
+	changes  []project.RuleChange
+	key      string
+	warnings []string
+}
+
+// readRules does nothing for a session whose plans are neither approved nor applied.
+func (s *Session) readRules(ctx context.Context) (err error) {
+	in, r := s.in, &s.in.scope.rules
+	if in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
+		return nil
+	}
+	snap := in.scope.ledger
+	if snap == nil {
+		if snap, err = in.Site.Snapshot(ctx); err != nil {
+			return err
+		}
+	}
+	book, err := repository.ReadRules(ctx, in.Site, snap, in.Env, in.Project.Member)
+	if err != nil {
+		return err
+	}
+	if book.ByRoot() {
+		book.Remember(in.Checkout)
+	}
+	planned, err := book.Planned(ctx, in.Checkout.Commit)
+	if err != nil {
+		return err
+	}
+	r.all, r.key, r.warnings = book.For(planned), book.Key(), project.UnusedRules(in.Checkout.Workspace)
+	if err := in.findRuleChanges(ctx, book.Rulebook, planned); err != nil {
+		return err
+	}
+	for _, rule := range r.all {
+		if !rule.IsPolicy() {
+			continue
+		}
+		c := engine.Check{Rule: rule, Dir: filepath.Join(in.RunDir, "policy-"+s.NewID())}
+		c.Err = repository.WritePolicy(ctx, in.Site, rule.Check, c.Dir)
+		c.Replaced = slices.ContainsFunc(r.changes, func(change project.RuleChange) bool { return change.Old.Key() == rule.Key() })
+		r.checks = append(r.checks, c)
+	}
+	for _, old := range in.scope.sessions { // they plan the destroys of removed roots
+		old.in.scope.rules.checks = r.checks
+	}
+	return nil
+}
+
+// findRuleChanges leaves earlier unapproved changes to a pull request that edits the rules or the declaration.
+func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, planned project.RuleSet) error {
+	r := &in.scope.rules
+	changes, _ := book.Changes(planned)
+	if len(changes) == 0 {
+		return nil
+	}
+	file := in.Checkout.Workspace.Declaration.File
+	if in.Onto != "" {
+		files, err := in.Site.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
+		if err != nil || slices.Contains(files, file) || len(book[0].Changes(planned)) > 0 {
+			r.changes = changes
+			return err
+		}
+	}
+	changes, _ = book[1:].Changes(planned)
+	for _, c := range changes {
+		r.warnings = append(r.warnings, fmt.Sprintf("rule %s was changed without its owners' approval, so its earlier version holds too; to end that, have them approve a pull request with any edit to %s", c.Old.Name, file))
+	}
+	return nil
+}
+
+// checksOf returns the policies of a root. A pull request's environment can always be removed.
+func (in PlanInput) checksOf(root string) []engine.Check {
+	if in.instance != nil && in.instance.Destroy {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(in.scope.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
+}
+
+// redactFindings masks what looks like a secret. The driver has masked the known ones.
+func redactFindings(p *engine.Planned) {
+	for i := range p.Details.Findings {
+		f := &p.Details.Findings[i]
+		f.Message, f.Output = redact.Text(f.Message), redact.Text(f.Output)
+	}
+	for i := 0; p.Evidence != nil && i < len(p.Evidence.Objections); i++ {
+		o := &p.Evidence.Objections[i]
+		o.Message = redact.Text(o.Message)
+	}
+}
+
+// ForOwners returns a step's part of a set, with its sources, if applying it needs an owner or a waiver. Otherwise it is nil.
+func (s *Session) ForOwners(ctx context.Context, ref StepRef, set *PlanSet) (*PlanSet, error) {
+	m := newMember(ref)
+	m.planned = set.Members[m.name]
+	if len(s.in.scope.rules.all) == 0 || !slices.ContainsFunc(gate.Plan{Side: set.Side(), Nothing: set.Nothing()}.Needs(s.in.scope.rules.all), func(n gate.Need) bool {
+		return n.Member == m.name && !n.Idle
+	}) {
+		return nil, nil
+	}
+	own, err := set.Only([]string{m.name})
+	if err == nil && own.Sources[m.name] == "" {
+		err = s.addSources(ctx, own, []*member{m})
+	}
+	return own, err
+}

@@ -1,0 +1,73 @@
+package planning
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// addRuleChanges shows a pull request's changes to rules as a member of its plan, so that they are approved
+// like any other change. No apply has that member.
+func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
+	r := p.in.scope.rules
+	if set.rules, set.Warnings = r.key, append(set.Warnings, r.warnings...); len(r.changes) == 0 {
+		return nil
+	}
+	const name = project.RulesMember
+	part := changeset.Part{Member: changeset.Member{Member: name, Lexicon: "chant", Planner: "chant", Status: changeset.Planned}}
+	evidence, seen := &terraform.Evidence{}, map[string]int{}
+	var keys []string
+	for _, c := range r.changes {
+		e, key := ruleEntry(c)
+		if seen[c.Old.Name]++; seen[c.Old.Name] > 1 { // an earlier version that still holds
+			e.Address += fmt.Sprintf("[%d]", seen[c.Old.Name])
+		}
+		part.Entries, keys = append(part.Entries, e), append(keys, key)
+		evidence.Objections = append(evidence.Objections, terraform.Objection{Rule: c.Old.Name, Message: "the change to it", Owners: c.Old.Approvers, Count: c.Old.MinApprovals, Change: true})
+	}
+	d, err := digest.Of("rule-changes", textList(keys))
+	if err != nil {
+		return err
+	}
+	part.Member.PlanDigest = &d
+	parts := []changeset.Part{part}
+	for _, m := range members {
+		parts = append(parts, m.part)
+	}
+	set.Members[name], set.Sources[name] = &PlannedMember{Component: name, Planned: engine.Planned{Evidence: evidence}}, d.String()
+	set.Document, err = changeset.Compose(parts, p.Version)
+	return err
+}
+
+func ruleEntry(c project.RuleChange) (e changeset.Entry, key string) {
+	e = changeset.Entry{Member: project.RulesMember, Lexicon: "chant", Planner: "chant", Type: "rule", Address: "rule." + c.Old.Name, Action: changeset.Delete}
+	if c.New == nil {
+		return e, c.Old.Key()
+	}
+	before, after := ruleFields(c.Old), ruleFields(*c.New)
+	e.Action, after["moved or removed roots"] = changeset.Update, strings.Join(c.Moved, ", ")
+	for _, field := range slices.Sorted(maps.Keys(after)) {
+		if before[field] != after[field] {
+			e.Attributes = append(e.Attributes, changeset.Attribute{Path: field, Before: digest.StringOf(before[field]), After: digest.StringOf(after[field])})
+		}
+	}
+	return e, fmt.Sprint(c.Old.Key(), c.New.Key(), c.Moved)
+}
+
+func ruleFields(r project.Rule) map[string]string {
+	fields := map[string]string{"minApprovals": strconv.Itoa(r.MinApprovals), "command": r.Check.Command, "timeout": r.Check.Timeout.String(), "content": r.Check.Content}
+	for name, list := range map[string][]string{
+		"roots": r.Roots, "types": r.Types, "actions": r.Actions, "owners": r.Approvers, "policy": r.Check.Policy, "args": r.Check.Args, "files": r.Check.Files,
+	} {
+		fields[name] = strings.Join(list, ", ")
+	}
+	return fields
+}

@@ -1,0 +1,78 @@
+package repository
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// WithoutOwners is for a gate that a plan passes in addition to the one that asks its owners.
+func WithoutOwners(a *Approvers) { a.noOwners = true }
+
+// SetPlanned names the commit that a gate's plan was made from, if it may have other roots than the base branch.
+func SetPlanned(a *Approvers, commit func() (string, error)) { a.planned = commit }
+
+// OwnerRules returns the rules of a gate. asked is false after WithoutOwners.
+func OwnerRules(ctx context.Context, a *Approvers, snap *ledger.Snapshot, member string) (_ []project.Rule, asked bool, _ error) {
+	if a.noOwners {
+		return nil, false, nil
+	}
+	rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, member)
+	commit := ""
+	if err == nil && rules.ByRoot() && a.planned != nil {
+		commit, err = a.planned()
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	planned, err := rules.Planned(ctx, commit)
+	return rules.For(planned), true, err
+}
+
+// ReadOwners reads which of the needs' teams a principal is in.
+func ReadOwners(ctx context.Context, a *Approvers, principal string, needs []gate.Need) error {
+	if err := a.readAccount(ctx, principal); err != nil || a.rules.Forge == nil || !a.rules.Forge.Accounts[principal].CanWrite {
+		return err
+	}
+	account := a.rules.Forge.Accounts[principal]
+	for _, n := range needs {
+		if err := a.readList(ctx, &account, principal, n.Owners); err != nil {
+			return err
+		}
+	}
+	a.rules.Forge.Accounts[principal] = account
+	return nil
+}
+
+// CheckAct is CheckApprover for an approval or a waiver that is about to be written. It also accepts the
+// people whom a rule names. needs are those of the plan's objections, or nil if they are not known.
+func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approval, needs []gate.Need) (gate.Reason, error) {
+	refusal, err := CheckApprover(ctx, a, act.By)
+	if err != nil || act.Waives == "" && refusal.Code != gate.CodeNotListed {
+		return refusal, err
+	}
+	if act.Waives != "" && needs != nil {
+		needs = slices.DeleteFunc(slices.Clone(needs), func(n gate.Need) bool { return n.Finding != act.Waives })
+		refusal = gate.WhyNoWaiver(act, needs)
+	} else if act.Waives == "" {
+		snap, err := a.site.Snapshot(ctx)
+		if err != nil {
+			return refusal, err
+		}
+		rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, member)
+		if needs = []gate.Need{{Owners: rules.Owners()}}; err != nil {
+			return refusal, err
+		}
+	}
+	err = ReadOwners(ctx, a, act.By, needs)
+	facts := gate.Facts{Approvers: a.rules, Owners: gate.Owners{Offline: a.rules.Forge == nil}}
+	if err != nil || needs != nil && !slices.ContainsFunc(needs, func(n gate.Need) bool {
+		return facts.MayMeet(n, gate.Record{ResolvedBy: act.By, Waives: act.Waives})
+	}) {
+		return refusal, err
+	}
+	return a.rules.ForOwner(act.Waives != "").Check(act.By), nil
+}

@@ -1,0 +1,104 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// entryOf returns the entry at a path, or the submodule or link on the way to it. It is zero if there is none.
+func entryOf(ctx context.Context, s *Client, commit, name string) (found git.TreeEntry, _ error) {
+	for part := range strings.SplitSeq(name, "/") {
+		entries, err := s.Clone.ListTree(ctx, commit, found.Path)
+		i := slices.IndexFunc(entries, func(e git.TreeEntry) bool { return path.Base(e.Path) == part })
+		if i < 0 {
+			return git.TreeEntry{}, err
+		}
+		if found = entries[i]; found.Type != "tree" {
+			break
+		}
+	}
+	return found, nil
+}
+
+func contentOf(ctx context.Context, s *Client, c project.Check) (string, error) {
+	var objects []string
+	for _, name := range c.Paths() {
+		e, err := entryOf(ctx, s, c.Commit, name)
+		if err != nil {
+			return "", err
+		}
+		objects = append(objects, e.Mode+":"+e.OID)
+	}
+	return strings.Join(objects, " "), nil
+}
+
+// WritePolicy writes the files that a check lists, and no others, because only those need its owners' approval.
+func WritePolicy(ctx context.Context, s *Client, c project.Check, dir string) error {
+	w := policyWriter{site: s, commit: c.Commit, dir: dir}
+	defer func() { _ = git.RemoveWorktree(w.whole()) }()
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the sandbox's user reads it
+		return err
+	}
+	for _, name := range c.Paths() {
+		e, err := entryOf(ctx, s, c.Commit, name)
+		if err == nil && e.Path != "" {
+			err = w.write(ctx, e)
+		}
+		if err != nil {
+			return err
+		}
+		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
+			return fmt.Errorf("%s is not in commit %s; correct the policy's paths", name, project.Short(c.Commit))
+		}
+	}
+	return nil
+}
+
+type policyWriter struct {
+	site        *Client
+	commit, dir string
+}
+
+// whole is a checkout, which only a submodule needs.
+func (w policyWriter) whole() string { return w.dir + ".tree" }
+
+func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {
+	if !fs.ValidPath(e.Path) {
+		return fmt.Errorf("%q is not a valid path", e.Path)
+	}
+	to := filepath.Join(w.dir, e.Path)
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil { //nolint:gosec // the sandbox's user reads it
+		return err
+	}
+	switch _, missing := os.Lstat(to); {
+	case e.Type == "tree":
+		entries, err := w.site.Clone.ListTree(ctx, w.commit, e.Path)
+		for _, below := range entries {
+			err = errors.Join(err, w.write(ctx, below))
+		}
+		return err
+	case missing == nil:
+		return nil
+	case e.Type == "commit":
+		if _, err := os.Stat(w.whole()); err != nil {
+			if err := w.site.Clone.Worktree(ctx, w.commit, w.whole()); err != nil {
+				return err
+			}
+		}
+		return os.Rename(filepath.Join(w.whole(), e.Path), to)
+	case e.Mode == "120000":
+		return fmt.Errorf("%s is a symbolic link; list its target in the policy instead", e.Path)
+	}
+	data, err := w.site.Clone.ReadBlob(ctx, e.OID)
+	return errors.Join(err, os.WriteFile(to, data, 0o755)) //nolint:gosec // it may be a script
+}

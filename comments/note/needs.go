@@ -1,0 +1,116 @@
+package note
+
+import (
+	"bytes"
+	"compress/zlib"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// unmet returns the needs of the plan that the note asks about.
+func (in Input) unmet() []gate.Need {
+	if in.Report.Stage == report.Plan {
+		return in.Report.Approval.Missing
+	}
+	return in.Ask.Missing
+}
+
+// hasQuorum reports that only owners and waivers are missing.
+func (in Input) hasQuorum() bool {
+	return in.Report.Approval.Code == gate.CodeNoOwner || in.Report.Approval.Code == gate.CodeDenied
+}
+
+// wantedOwners is the heading's verdict if a policy denies the plan or only owners are missing, and otherwise "".
+func (in Input) wantedOwners() string {
+	var policies, owners []string
+	for _, n := range in.unmet() {
+		if n.Denied {
+			policies = append(policies, n.Rule)
+		}
+		owners = append(owners, n.Owners...)
+	}
+	slices.Sort(policies)
+	slices.Sort(owners)
+	switch {
+	case len(policies) > 0:
+		return "denied by policy " + nameList(slices.Compact(policies), 3)
+	case in.hasQuorum() && len(owners) > 0:
+		return "waits for approval from " + nameList(handles(slices.Compact(owners)), 3)
+	}
+	return ""
+}
+
+// needsList says whose approval or waiver is missing. approve is the line that approves the plan.
+func (in Input) needsList(approve string) string {
+	const shown = 10
+	var owners tally
+	var rows []string
+	for _, n := range in.unmet() {
+		who := fmt.Sprintf("%d of the environment's approvers", n.Count)
+		if n.Owners != nil {
+			who = fmt.Sprintf("%d of %s", n.Count, nameList(handles(n.Owners), 10))
+		}
+		if len(n.Given) > 0 {
+			who += " (so far " + nameList(people(n.Given), 10) + ")"
+		}
+		switch {
+		case n.Denied:
+			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\nChange the plan, or have %s waive this with:\n\n%s",
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), who, Fence("", strings.Replace(approve, "approve", "waive "+n.Finding, 1))))
+		case n.Finding != "":
+			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s (finding %s).\n", who, Inline(n.Rule), Inline(n.Finding)))
+		default:
+			owners.add(who+", by rule "+Inline(n.Rule), n.Member)
+		}
+	}
+	for i, who := range owners.words {
+		rows = slices.Insert(rows, i, "**Missing** for "+nameList(owners.names[who], 10)+": "+who+".\n")
+	}
+	if n := len(rows) - shown; n > 0 {
+		rows = append(rows[:shown], fmt.Sprintf("And %d more, which appear here as these are resolved.\n", n))
+	}
+	return strings.Join(slices.Insert(rows, 0, ""), "\n")
+}
+
+// byMerge reports that an open pull request needs no approval.
+func byMerge(r report.Report) bool {
+	return r.Stage == report.Plan && slices.Equal(r.Approval.ApprovedBy, []string{gate.Nobody})
+}
+
+const (
+	needsPrefix  = "<!-- chant-needs "
+	maxNeedsLine = 12_000
+)
+
+// needsLine is a hidden line of a job's note, for the jobs that do not have its plan.
+func needsLine(needs []gate.Need) string {
+	var packed bytes.Buffer
+	w := zlib.NewWriter(&packed)
+	if json.NewEncoder(w).Encode(needs) != nil || w.Close() != nil || base64.StdEncoding.EncodedLen(packed.Len()) > maxNeedsLine {
+		packed.Reset()
+	}
+	return needsPrefix + base64.StdEncoding.EncodeToString(packed.Bytes()) + " -->"
+}
+
+// ParseNeeds returns the needs of the plan in a job's note. They are nil if there were too many to store.
+func ParseNeeds(body string) []gate.Need {
+	needs := []gate.Need{}
+	hidden, _, _ := strings.Cut(body, "\n### ")
+	_, encoded, found := strings.Cut(hidden, "\n"+needsPrefix)
+	if !found {
+		return needs
+	}
+	encoded, _, _ = strings.Cut(encoded, " ")
+	r, err := zlib.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(encoded)))
+	if err != nil || json.NewDecoder(io.LimitReader(r, 1<<20)).Decode(&needs) != nil {
+		return nil
+	}
+	return needs
+}
