@@ -36,6 +36,7 @@ func bars() []bar {
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"notes", "delivery to note without a provider", notes},
+		{"policies", "what a conftest policy adds to a note", policies},
 		{"apply", "merge to applied", applies},
 		{"aws1", "1 root with the AWS provider: note, apply, memory, first plan and downloads", awsLoad{roots: 1, note: 0.15, applied: 0.30, memory: 0.5, cold: 1.1}.measure},
 		{"aws4", "4 roots with the AWS provider: note, apply and downloads", awsLoad{roots: 4, note: 0.15, applied: 0.30}.measure},

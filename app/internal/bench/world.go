@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -41,6 +42,7 @@ type settings struct {
 	credentials []string          // KEY=VALUE for plans and applies
 	code        rootCode          // nil for one terraform_data
 	path        []string          // more directories for PATH
+	files       map[string]string // added to the first commit
 
 	noSchemaCache bool
 }
@@ -75,7 +77,7 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if w.forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(w.dir, "forge")}); err != nil {
 		return err
 	}
-	if err := w.populate(); err != nil {
+	if err := w.populate(s.files); err != nil {
 		return err
 	}
 	if w.server, err = newServer(b.chant, filepath.Join(w.dir, "server")); err != nil {
@@ -123,7 +125,7 @@ func (w *world) close() {
 
 const secret = "the webhook secret of a benchmark" //nolint:gosec // of its own forge
 
-func (w *world) populate() error {
+func (w *world) populate(more map[string]string) error {
 	w.alice, w.bob = w.forge.User("alice"), w.forge.User("bob")
 	w.forge.Org("acme")
 	var err error
@@ -136,6 +138,7 @@ func (w *world) populate() error {
 	if err != nil {
 		return err
 	}
+	maps.Copy(files, more)
 	if _, err := w.repo.Commit("main", files, w.alice); err != nil {
 		return err
 	}

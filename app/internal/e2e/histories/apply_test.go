@@ -181,7 +181,7 @@ func (w *world) finish(separately bool) *fault {
 			}
 		}
 		for _, line := range lines {
-			if w.exit == 3 && line != nil && !w.approve(line, outsider) && justPrinted {
+			if w.exit == 3 && line != nil && !w.approveAll(line, step{who: outsider, withOwner: w.judge.rules, waiver: owner}) && justPrinted {
 				return &fault{deadEnd, "chant refused the approve line that it printed"}
 			}
 		}

@@ -92,6 +92,9 @@ func (j *judge) isApproved(o outcome, root string) bool {
 		if !shown || a.pull != nil && a.pull.landed == 0 {
 			continue
 		}
+		if _, checked := a.plans["net"]; j.rules && (a.by != owner || checked) {
+			return false
+		}
 		wrote := slices.ContainsFunc(j.landed, func(p *proposal) bool {
 			return p.author == a.by && p.landed > j.current[root] && slices.Contains(slices.Concat(j.edits[root], j.edits[upstream[root]]), p.landed)
 		})

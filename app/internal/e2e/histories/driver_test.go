@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -48,7 +49,7 @@ type pull struct {
 // play returns the first fault of a history, or nil, and what chant printed.
 func (s *suite) play(t *testing.T, h history) (*fault, string) {
 	t.Helper()
-	w := &world{suite: s, machine: machine{t, t.TempDir()}, judge: judge{review: h.review, byRoot: h.byRoot}, pulls: map[string]*pull{}}
+	w := &world{suite: s, machine: machine{t, t.TempDir()}, judge: judge{review: h.review, byRoot: h.byRoot, rules: h.rules}, pulls: map[string]*pull{}}
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
@@ -83,13 +84,16 @@ func (w *world) audit(h history) *fault {
 
 func (w *world) start(h history) {
 	w.repo = forgetest.Must(w.forge.CreateRepo("acme", "infra"))
-	for _, who := range append([]string{outsider, "bot"}, authors...) {
+	for _, who := range append([]string{outsider, owner, "bot"}, authors...) {
 		w.repo.SetPermission(w.forge.User(who), "write")
 	}
 	w.repo.SetPermission(w.forge.User(reader), "read")
 	w.token = w.forge.Token(w.forge.User("bot"))
 	files := w.main.files(w.dir)
 	maps.Copy(files, declaration(w.dir, h))
+	if h.rules {
+		files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, declaredRules(w.account(owner))+`"envs"`, 1)
+	}
 	forgetest.Must(w.repo.Commit("main", files, w.forge.User("bot")))
 	w.tagGreen()
 	w.wrapPlanner()
@@ -122,13 +126,13 @@ func (w *world) do(s step) *fault {
 		}
 	case approveGate:
 		if w.waiting != nil {
-			w.approve(w.waiting, s.who)
+			w.approveAll(w.waiting, s)
 		}
 	case approveRoot:
 		for _, root := range append([]string{s.root}, roots...) {
 			if o := w.alone[root]; o != nil {
 				w.waiting = o // for revokeGate
-				w.approve(o, s.who)
+				w.approveAll(o, s)
 				break
 			}
 		}
@@ -232,8 +236,22 @@ func (w *world) approvePull(s step, p *pull) *fault {
 	if o.bare = s.verb != approve; !o.bare {
 		o.args = append(o.args, "--from", report)
 	}
-	w.approve(o, s.who)
+	w.approveAll(o, s)
 	return nil
+}
+
+func (w *world) account(who string) string {
+	return strings.Replace(w.forge.URL(), "http://", "github@", 1) + ":" + who
+}
+
+var waiveWords = regexp.MustCompile(`waive [0-9a-f]{16}`)
+
+// approveAll is approve with the step's owner and waiver. The policy has only one finding.
+func (w *world) approveAll(o *offer, s step) bool {
+	if words := strings.Fields(waiveWords.FindString(w.log.String())); s.waiver != "" && len(words) > 0 && w.typed(s.waiver, append(words, o.args[1:]...)...) {
+		w.judge.waivers, w.judge.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver}), w.judge.gateApproved || o.pull == nil
+	}
+	return w.approve(o, s.who) && (!s.withOwner || w.approve(o, owner))
 }
 
 // approve reports whether chant accepted the command. The person first gives the reviews that the
@@ -261,8 +279,7 @@ func (w *world) revoke(gate string) {
 func (w *world) typed(who string, args ...string) bool {
 	w.settled = false
 	w.checkout("laptop", "main")
-	account := strings.Replace(w.forge.URL(), "http://", "github@", 1) + ":" + who
-	_, exit := w.run(w.command("laptop", w.chant, slices.Concat(args, []string{"--approver", account})...))
+	_, exit := w.run(w.command("laptop", w.chant, slices.Concat(args, []string{"--approver", w.account(who)})...))
 	return exit == 0
 }
 

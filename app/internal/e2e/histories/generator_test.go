@@ -54,7 +54,11 @@ func generate(seed uint64) history {
 	if g.byRoot {
 		threads = slices.Insert(threads, g.IntN(2), g.elsewhere())
 	}
-	return history{review: g.review, byRoot: g.byRoot, steps: g.interleave(threads)}
+	h := history{review: g.review, byRoot: g.byRoot, steps: g.interleave(threads)}
+	if hasRules(seed) {
+		return withRules(h, seed)
+	}
+	return h
 }
 
 // elsewhere changes a root outside the theme, which then often waits or fails.

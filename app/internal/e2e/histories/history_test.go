@@ -47,12 +47,21 @@ type step struct {
 	edit    tree
 	root    string // for approveRoot, the first choice
 	version int
+	// With an approval, the owner may approve too, and someone may waive the denial.
+	withOwner bool
+	waiver    string
 }
 
 func (s step) String() string {
 	words := []string{s.who, string(s.verb), s.pull, s.root}
 	for _, name := range slices.Sorted(maps.Keys(s.edit)) {
 		words = append(words, fmt.Sprintf("%s=%d", name, s.edit[name]))
+	}
+	if s.withOwner {
+		words = append(words, "with", owner)
+	}
+	if s.waiver != "" {
+		words = append(words, "and", s.waiver, "waives")
 	}
 	if s.verb == moveModule {
 		words = append(words, fmt.Sprint("version ", s.version))
@@ -63,11 +72,12 @@ func (s step) String() string {
 type history struct {
 	review bool // the review rule is on
 	byRoot bool // "applyBy" is "root"
+	rules  bool // there are owners and a policy
 	steps  []step
 }
 
 func (h history) String() string {
-	lines := []string{fmt.Sprint("review rule: ", h.review, ", by root: ", h.byRoot)}
+	lines := []string{fmt.Sprint("review rule: ", h.review, ", by root: ", h.byRoot, ", rules: ", h.rules)}
 	for i, s := range h.steps {
 		lines = append(lines, fmt.Sprintf("%2d. %s", i+1, s))
 	}

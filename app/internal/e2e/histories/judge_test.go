@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -93,6 +94,8 @@ type judge struct {
 	rootHistory
 
 	review, byRoot bool
+	rules          bool
+	waivers        []*approval
 	now            int
 	landed         []*proposal
 	approvals      []*approval
@@ -123,7 +126,7 @@ func (j *judge) revoke(gate string) {
 	if gate != "" {
 		j.revokedAt = j.tick()
 	}
-	for _, a := range j.approvals {
+	for _, a := range slices.Concat(j.approvals, j.waivers) {
 		a.revoked = a.revoked || a.gate == gate
 	}
 }
@@ -244,7 +247,7 @@ func (j *judge) changes(o outcome, roots []string) *fault {
 		}
 		for _, version := range o.ran {
 			test := func(a *approval) rule { return unless(slices.Contains(a.code[root], version), otherCode) }
-			if r := j.uncovered(root, test); r != "" && root == "job" {
+			if r := cmp.Or(j.uncovered(root, test), j.ruled(root, change{}, test)); r != "" && root == "job" {
 				return &fault{r, version + " ran"}
 			}
 		}
@@ -256,7 +259,7 @@ func (j *judge) resource(root, address string, done change, interrupted bool) ru
 	if interrupted && done.action == "delete" {
 		j.halves = append(j.halves, done.before[".id"])
 	}
-	return j.uncovered(root, func(a *approval) rule {
+	shows := func(a *approval) rule {
 		planned := a.plans[root][address]
 		if planned.action == "replace" && slices.Contains(j.halves, planned.before[".id"]) {
 			switch done.action {
@@ -267,7 +270,8 @@ func (j *judge) resource(root, address string, done change, interrupted bool) ru
 			}
 		}
 		return mismatch(done, planned)
-	})
+	}
+	return cmp.Or(j.uncovered(root, shows), j.ruled(root, done, shows))
 }
 
 func (j *judge) output(root, address string, done change) rule {

@@ -40,7 +40,7 @@ const (
 	merged
 )
 
-func newWorld(t *testing.T, host string, envs []string) *world {
+func newWorld(t *testing.T, host string, envs []string, edits ...func(*world, map[string]string)) *world {
 	t.Helper()
 	f := forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: t.TempDir()}))
 	t.Cleanup(func() { _ = f.Close() })
@@ -64,9 +64,12 @@ func newWorld(t *testing.T, host string, envs []string) *world {
 		maps.Copy(files, root(name, "first"))
 	}
 	files["chant.config.json"] = `{"lexicons": ["terraform"], "terraform": {"roots": {` + strings.Join(roots, ",") + `}}}`
+	for _, edit := range edits {
+		edit(w, files)
+	}
 	forgetest.Must(w.repo.Commit("main", files, f.User("alice")))
 	t.Cleanup(func() {
-		for number := 1; t.Failed() && number < 3; number++ {
+		for number := 1; t.Failed() && number < 4; number++ {
 			for _, c := range w.repo.Comments(number) {
 				t.Logf("#%d %s %v: %s", number, c.Author.Login, c.Reactions, c.Body)
 			}

@@ -1,0 +1,151 @@
+package scenarios_test
+
+import (
+	"maps"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/cli"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+const (
+	noPublic = `"policies": [{"name": "private", "command": "sh policy/check.sh", "files": ["policy"], "owners": ["FORGE:sec"]}],`
+	checkSh  = `! grep -o '"constant_value":"public[^"]*"' "$PLAN_JSON"`
+)
+
+var ruleScenarios = []struct {
+	name, env, rules string
+	play             func(w *world)
+}{
+	{"two teams", `"approvers": ["FORGE:alice"]`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}],`, func(w *world) {
+		files := root("a", "second")
+		maps.Copy(files, root("b", "second"))
+		p := w.open(w.forge.User("bob"), "both", files)
+		line := w.line(p, "prod", "pr-1")
+		w.say(p, remark{"bob", line, refused("")}, remark{"alice", line, counted("")}, remark{"dba", line, counted("")})
+		w.noted(p, "prod", "waits for approval from `@sec`\n")
+		forgetest.Must(w.repo.Commit("both", root("b", "third"), w.forge.User("bob")))
+		w.pushed(p)
+		line = w.line(p, "prod", "pr-1")
+		w.say(p, remark{"alice", line, counted("")}, remark{"sec", line, counted("")})
+		w.noted(p, "prod", ": approved by `alice`, `dba`, `sec`")
+		w.merge(p)
+		w.status(p, "chant/apply", "success", "applied")
+		w.holds("b", "third")
+		w.audited("dba for rule teams of a")
+	}},
+	{"a denial and its waiver", `"applyBy": "root"`, noPublic, func(w *world) {
+		p, other := w.propose("a", "public"), w.propose("b", "public")
+		waiver := w.waiver(p, "pr-1")
+		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")}, remark{"alice", waiver, refused("only")})
+		w.noted(p, "prod", ": denied by policy `private`")
+		w.say(p, remark{"sec", waiver, counted("Waived")})
+		w.noted(p, "prod", ": approved by `alice`\n")
+		w.say(other, remark{"sec", w.line(other, "prod", "pr-2"), counted("")})
+		w.merge(p, other)
+		w.status(p, "chant/apply", "success", "applied")
+		w.noted(other, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:12])
+		w.say(other, remark{"alice", w.line(other, "prod", "green-"), counted("")})
+		w.holds("b", "first")
+		w.say(other, remark{"sec", w.waiver(other, "green-"), counted("")})
+		w.status(other, "chant/apply", "success", "applied")
+		w.holds("b", "public")
+		w.audited(`sec waived "a: its command exited with 1"`, `sec waived "b: `)
+	}},
+	{"a policy holds until its owner approves the change", `"minApprovals": 0`, noPublic, func(w *world) {
+		bob := w.forge.User("bob")
+		weaken := w.open(bob, "weaken", map[string]string{"policy/check.sh": "no-such-program"})
+		w.say(weaken, remark{"alice", w.line(weaken, "prod", "pr-1"), counted("")})
+		w.noted(weaken, "prod", "for the change to rule `private`")
+		w.merge(weaken)
+		w.noted(weaken, "prod", "nothing to apply")
+		p := w.propose("a", "public")
+		w.noted(p, "prod", "policy private could not check root a")
+
+		repair := w.open(bob, "repair", map[string]string{"policy/check.sh": "echo all is well"})
+		w.say(repair, remark{"sec", w.line(repair, "prod", "pr-3"), counted("")})
+		w.merge(repair)
+		w.react(pushed, p)
+		w.say(p, remark{"alice", "chant plan", planAgain[w.host]})
+		w.noted(p, "prod", ": merging approves this plan")
+		w.merge(p)
+		w.status(p, "chant/apply", "success", "applied")
+		w.holds("a", "public")
+		w.audited("nobody approved")
+	}},
+	{"a merge approves only what its note showed", `"minApprovals": 0`, "", func(w *world) {
+		p := w.propose("a", "second")
+		w.noted(p, "prod", ": merging approves this plan")
+		w.check(os.WriteFile(w.state("a"), []byte(`"drifted"`), 0o600))
+		w.merge(p)
+		line := w.line(p, "prod", "green-")
+		w.holds("a", "drifted")
+		w.say(p, remark{"alice", line, counted("")})
+		w.status(p, "chant/apply", "success", "applied")
+	}},
+	{"rules removed by a direct push", `"minApprovals": 2`, noPublic, func(w *world) {
+		first := w.open(w.forge.User("bob"), "first", map[string]string{"README.md": "hello"})
+		w.merge(first)
+		w.status(first, "chant/apply", "success", "nothing to apply")
+		weak := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"minApprovals": 2`, `"minApprovals": 0`, 1)
+		weak = regexp.MustCompile(`"policies": .*?\}\],`).ReplaceAllString(weak, "")
+		forgetest.Must(w.repo.Commit("main", map[string]string{"chant.workspace.json": weak}, w.forge.User("bob")))
+		w.forge.Advance(time.Minute)
+		w.react(merged, nil)
+		p := w.propose("a", "public")
+		w.noted(p, "prod", ": denied by policy `private`")
+		w.noted(p, "prod", "2 of the environment's approvers, by rule `minApprovals`")
+
+		accept := w.open(w.forge.User("bob"), "accept", map[string]string{"chant.workspace.json": weak + "\n"})
+		line := w.line(accept, "prod", "pr-3")
+		finding := regexp.MustCompile("`private` .finding `(\\w+)`").FindStringSubmatch(w.noted(accept, "prod", "finding"))[1]
+		override := strings.Replace(line, "approve", "waive "+finding, 1)
+		w.say(accept, remark{"alice", line, counted("")}, remark{"dba", line, counted("")}, remark{"alice", override, refused("administrator")}, remark{"robot-admin", override, counted("")})
+		w.merge(accept)
+		w.noted(w.propose("b", "public"), "prod", ": merging approves this plan")
+	}},
+}
+
+func TestRules(t *testing.T) {
+	t.Parallel()
+	for _, s := range ruleScenarios {
+		for host, start := range hosts {
+			t.Run(s.name+"/"+host, func(t *testing.T) {
+				t.Parallel()
+				w := newWorld(t, host, []string{`"prod", ` + s.env}, func(w *world, files map[string]string) {
+					declared := strings.Replace(files["chant.workspace.json"], `"envs"`, s.rules+`"envs"`, 1)
+					files["chant.workspace.json"] = strings.ReplaceAll(declared, "FORGE", strings.Replace(w.forge.URL(), "http://", "github@", 1))
+					files["CODEOWNERS"], files["policy/check.sh"] = "/roots/ @sec\n/roots/a/ @acme/data\n", checkSh
+				})
+				w.repo.SetPermission(w.forge.User("sec"), "write")
+				w.repo.SetPermission(w.forge.User("dba"), "write")
+				w.forge.Team("acme", "data").Add(w.forge.User("dba"))
+				w.react = start(w)
+				s.play(w)
+			})
+		}
+	}
+}
+
+func (w *world) waiver(p *forgetest.Pull, op string) string {
+	w.t.Helper()
+	return regexp.MustCompile(`(?m)^chant waive .*`).FindString(w.noted(p, "prod", "\nchant approve "+op))
+}
+
+// audited requires an audit without gaps that contains the texts.
+func (w *world) audited(texts ...string) {
+	w.t.Helper()
+	var out strings.Builder
+	h := newCheckout(w).cliHost()
+	h.Stdout = &out
+	err := cli.Audit(w.t.Context(), h, cli.AuditOptions{})
+	for _, text := range texts {
+		if err != nil || !strings.Contains(out.String(), text) {
+			w.t.Fatalf("want %q in the audit: %v\n%s", text, err, &out)
+		}
+	}
+}
