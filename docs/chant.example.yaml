@@ -140,6 +140,9 @@ terraformDownload: false
 # Start providers directly, without the proxy that caches their schemas. See schema-cache.md.
 noSchemaCache: false
 
+# Let policy checks use the network. They read whole plans, with their secrets. See policies.md.
+policyNetwork: false
+
 timeouts:
   # Time after which the plan or apply of one root or group is interrupted.
   # For apply, 0s means no limit. See logs.md.
