@@ -78,7 +78,7 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 		r.fail(f.Line, field, next, "root name %q is not allowed", f.Name)
 	}
 	o, ok := r.object(f.Value, field, false, "dir", "workspace", "varFiles", "backendConfig", "delete", "estate",
-		"binary", "version", "watch", "volatile", "backendFiles", "dependsOn")
+		"binary", "version", "watch", "volatile", "backendFiles", "dependsOn", "hooks")
 	if !ok {
 		return Root{}, false
 	}
@@ -101,6 +101,7 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 	root.Version = o.name("version", exactVersion, "an exact version, such as 1.9.8")
 	root.Watch = o.words("watch", badWatch)
 	root.Volatile = o.words("volatile", badVolatile)
+	root.Hooks = r.hooks(o)
 	root.Delete, root.Estate = o.text("delete"), o.text("estate")
 	if root.Delete != "" {
 		o.oneOf("delete", "never", "owned-only", "gated")

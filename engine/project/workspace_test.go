@@ -57,6 +57,9 @@ func TestConfigProblemsNameFieldAndFix(t *testing.T) {
 		"delete value":           {`{"terraform":{"binary":"choudoufu","roots":{"net":{"dir":"net","delete":"nevr"}}}}`, []string{"terraform.roots.net.delete", `"never"`}},
 		"estate without effect":  {root(`,"estate":"e"`), []string{"terraform.roots.net.estate", "no effect"}},
 		"root name":              {`{"terraform":{"roots":{"a\nb":{"dir":"x"}}}}`, []string{"not allowed", "control"}},
+		"hooks as one text":      {`{"terraform":{"roots":{"a":{"dir":"a","hooks":{"beforeInit":"x"}}}}}`, []string{"roots.a.hooks.beforeInit: must be a list", "./generate.sh"}},
+		"a misspelt hook":        {`{"terraform":{"roots":{"a":{"dir":"a","hooks":{"before_init":["x"]}}}}}`, []string{`did you mean "beforeInit"`}},
+		"a blank hook":           {`{"terraform":{"roots":{"a":{"dir":"a","hooks":{"beforeInit":["x"," "]}}}}}`, []string{"hooks.beforeInit[1]: must not be blank"}},
 		"terraform of any kind":  {`{"terraform":"tofu"}`, []string{"terraform: must be an object"}},
 		"the config of any kind": {`[]`, []string{"must be an object"}},
 	} {

@@ -107,6 +107,8 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 	for root, component := range s.in.Project.Claims() {
 		if s.in.scope.unitOf(root) != nil {
 			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.UnitsRunAlone}
+		} else if s.in.Project.Roots[root].Hooks.Any() {
+			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.HooksRunAlone}
 		} else if scan := s.in.scope.roots[root]; scan != nil && scan.UsesName {
 			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: "it reads the name of the checkout"}
 		}

@@ -96,6 +96,9 @@ func (s *scanned) stateOf(name string) stateID {
 	id := stateID{location: s.roots[name].State}
 	if root := s.project.Roots[name]; !id.location.Exact() {
 		id.settings = fmt.Sprintf("%q %q %q", path.Join(s.project.Dir, root.Dir), root.Workspace, root.BackendConfig)
+		if root.Hooks.Any() && id.location.Backend() == "" { // they write the backend
+			id.settings += fmt.Sprintf(" %q", root.Hooks.BeforeInit)
+		}
 	}
 	return id
 }

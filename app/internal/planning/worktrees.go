@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -26,6 +27,7 @@ type worktrees struct {
 
 	mu   sync.Mutex          // one copy at a time: the first member starts while the next is copied
 	made map[string][]string // private directories, by member
+	uses int                 // of roots with hooks
 }
 
 // newWorktrees creates a phase's directory. The name must be unique.
@@ -43,6 +45,10 @@ func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 	defer t.mu.Unlock()
 	dir := filepath.Join(t.dir, SafeName(target.Member), target.CheckoutName)
 	own, made := t.made[target.Member]
+	if target.Root.Hooks.Any() { // what they write is found by comparing with the commit's files
+		t.uses++
+		dir, made = filepath.Join(t.dir, SafeName(target.Member), strconv.Itoa(t.uses), target.CheckoutName), false
+	}
 	if !made {
 		var err error
 		if own, err = t.copy(target, projectDir, dir); err != nil {

@@ -101,6 +101,12 @@ var inputCases = map[string]struct {
 	},
 	"an argument of a downloaded module": {files: files{mainFile: "module \"f\" {\n source = \"a/b/c\"\n paths = [{path = \"../../src\"}]\n}"}, in: "src/a"},
 	"a function that is not modelled":    {files: files{mainFile: uses(`file(replace("../../cfg/NAME.json", "NAME", "a"))`)}, in: "cfg/a.json"},
+	"hooks": {
+		files: files{"bin/run.sh": ". ../../lib/a.sh"},
+		req:   Request{Root: project.Root{Hooks: project.Hooks{BeforeInit: []string{`sh "$DIR/../../bin/run.sh" ../../cfg/$WORKSPACE.enc`, "$(git rev-parse --show-toplevel)/tools/gen"}}}},
+		in:    "bin/run.sh lib/a.sh cfg/dev.enc tools/gen envs/dev/README.md", out: "bin/unused.sh envs/prod/x",
+	},
+	"a hook in the parent directory": {req: Request{Root: project.Root{Hooks: project.Hooks{BeforeInit: []string{"make -C .. gen"}}}}, in: "envs/Makefile", out: "other/x"},
 	"scripts": {
 		files: files{
 			mainFile:     "resource \"a\" \"b\" {\n provisioner \"local-exec\" { command = \"sh ${path.module}/../../bin/run.sh --now\" }\n}",

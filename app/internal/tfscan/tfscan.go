@@ -134,6 +134,7 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 	for _, glob := range req.Root.Watch {
 		in.watch(path.Join(req.ProjectDir, glob))
 	}
+	s.scanHooks(root)
 	in.expand()
 	root.UsesName = s.usesName
 	t.findCommands(root)

@@ -20,7 +20,8 @@ import (
 
 // Apply applies exactly the saved plan, under a supervisor that outlives this
 // process. The target's worktree may be the one that was planned in or a fresh
-// checkout of the same commit. A plan that went stale, and any other end but
+// checkout of the same commit; a root with hooks needs the latter.
+// A plan that went stale, and any other end but
 // success, is a failed Outcome in which the tool says why. Only choudoufu reports
 // Moved. A run directory is applied from once.
 func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
@@ -33,7 +34,7 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 	if st.State != exec.None {
 		return engine.Outcome{}, engine.Tell(fmt.Errorf("applying root %s: its plan was already used (%s); plan again", name, st.State))
 	}
-	w, err := d.openWith(ctx, p.Target, p.Engine)
+	w, err := d.openFor(ctx, p, sink)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
@@ -204,6 +205,11 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 		return d.unknown(ctx, p.Target), true, nil
 	}
 	w, err := d.openWith(ctx, p.Target, d.ifInstalled(ctx, p.Engine))
+	if err != nil && p.Target.Root.Hooks.Any() && ctx.Err() == nil { // a state that the apply left must still be kept
+		out := d.unknown(ctx, p.Target)
+		out.Fault = errors.Join(out.Fault, err)
+		return out, true, nil
+	}
 	if err != nil {
 		return engine.Outcome{}, true, err
 	}
@@ -245,6 +251,9 @@ func (d *Driver) Declared(checkout, projectDir string, root project.Root) (map[s
 	at := composed.Module{Path: path.Join(filepath.ToSlash(projectDir), root.Dir), Root: true}
 	if isUnit(tree.FS(), at.Path) {
 		return nil, fmt.Errorf("the outputs of root %s are known only to Terragrunt", root.Name)
+	}
+	if root.Hooks.Any() {
+		return nil, fmt.Errorf("the outputs of root %s are known only after its hooks", root.Name)
 	}
 	config, err := composed.ReadConfig(tree.FS(), []composed.Module{at}, d.planner)
 	if err != nil {

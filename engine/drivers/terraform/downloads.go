@@ -28,7 +28,7 @@ func (w *workdir) downloads() ([]plans.Download, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the modules of root %s: %w", w.t.Root.Name, err)
 	}
-	return append(found, w.installedProviders()...), nil
+	return slices.Concat(found, w.generated, w.installedProviders()), nil
 }
 
 func (w *workdir) installedProviders() (found []plans.Download) {
@@ -90,6 +90,10 @@ func (w *workdir) hashFile(name string, e fs.DirEntry) (string, error) {
 		target, err := w.tree.Readlink(name)
 		return "link " + target, err
 	}
+	return w.hashContent(name)
+}
+
+func (w *workdir) hashContent(name string) (string, error) {
 	f, err := openRegular(w.tree, name)
 	if err != nil {
 		return "", err
@@ -128,7 +132,7 @@ func unpinnedWarnings(e *plans.Evidence) (warnings []string) {
 	for _, name := range e.Unpinned() {
 		if strings.Contains(name, "/") {
 			providers = append(providers, name)
-		} else {
+		} else if name != hooksField { // it has its own warning
 			modules = append(modules, name)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -107,4 +108,20 @@ func writeDurably(path string, data []byte) error {
 		return err
 	}
 	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// regularFS reads a directory that code has written to: ReadFile is bounded, and refuses a pipe.
+type regularFS struct{ dir *os.Root }
+
+func (r regularFS) Open(name string) (fs.File, error) {
+	return r.dir.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+}
+
+func (r regularFS) ReadFile(name string) ([]byte, error) {
+	f, err := openRegular(r.dir, name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	return readAtMost(f, maxConfigFile)
 }

@@ -68,6 +68,8 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 // misfit finds what excludes a member before anything runs.
 func (grp *group) misfit(m *member) *engine.GroupFallback {
 	switch {
+	case m.Target.Root.Hooks.Any():
+		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackEngine, Reason: HooksRunAlone}
 	case m.w == nil:
 	case m.w.unit != nil:
 		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackEngine, Reason: UnitsRunAlone}

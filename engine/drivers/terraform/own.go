@@ -17,11 +17,11 @@ import (
 // Own implements engine.Planner. A root may write to its own directory and to
 // those of the local modules it calls: archives and provisioners commonly write
 // to path.module. It has all of the checkout where the wall can't show the rest
-// read-only, and where the root is at the top, a symbolic link leads to one of
-// them, or their code may write above them.
+// read-only, and where the root is at the top or has hooks, a symbolic link leads to
+// one of them, or their code may write above them.
 func (d *Driver) Own(checkout, projectDir string, root project.Root) ([]string, error) {
 	all := []string{"."}
-	if !d.cfg.Wall.Mounts() {
+	if !d.cfg.Wall.Mounts() || root.Hooks.Any() {
 		return all, nil
 	}
 	tree := os.DirFS(checkout)

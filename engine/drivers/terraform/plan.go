@@ -27,7 +27,7 @@ const savedPlan = "saved.tfplan"
 // Plan runs init, plan and show. The saved plan is copied out of reach at once
 // and shown from there, so that what is shown is what is hashed.
 func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
-	w, err := d.open(ctx, t)
+	w, err := d.openFor(ctx, engine.Planned{Target: t}, sink)
 	if err != nil {
 		return engine.Planned{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // workdir is one target opened for a few runs of the tool: its directory is
@@ -46,6 +47,7 @@ type workdir struct {
 	lockText     []byte             // the working copy of the lock file
 	stepVars     string             // text of the step's variable file
 	earlyVars    []string           // flags for OpenTofu's other commands
+	generated    []plans.Download   // the configuration that hooks wrote
 	warnings     []warning
 	handover     handover // from the plan, when applying
 	unit         *unit    // nil unless the root is a Terragrunt unit
@@ -60,6 +62,12 @@ func (d *Driver) open(ctx context.Context, t engine.Target) (*workdir, error) {
 
 // openWith is open with the engine of a saved plan.
 func (d *Driver) openWith(ctx context.Context, t engine.Target, planned string) (*workdir, error) {
+	return d.openFor(ctx, engine.Planned{Target: t, Engine: planned}, nil)
+}
+
+// openFor opens the target of a plan that is to be made or applied. sink gets the output of hooks.
+func (d *Driver) openFor(ctx context.Context, p engine.Planned, sink engine.Sink) (*workdir, error) {
+	t := p.Target
 	w := &workdir{d: d, t: t}
 	for _, secret := range t.Secrets {
 		w.secrets = append(w.secrets, textsIn(secret)...)
@@ -74,7 +82,7 @@ func (d *Driver) openWith(ctx context.Context, t engine.Target, planned string) 
 		return nil, fmt.Errorf("waiting for the directory of root %s: %w", t.Root.Name, err)
 	}
 	w.unlock = unlock
-	if err := w.prepare(ctx, planned); err != nil {
+	if err := w.prepare(ctx, p, sink); err != nil {
 		w.close()
 		return nil, err
 	}
@@ -103,6 +111,14 @@ func (w *workdir) locate() error {
 	if err != nil || !info.IsDir() {
 		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s is not a directory of the checkout; correct \"dir\", or delete the root's entry to remove it", root.File, root.Line, root.Dir, root.Name))
 	}
+	if root.Hooks.Any() { // they may write the var files
+		return nil
+	}
+	return w.checkVarFiles()
+}
+
+func (w *workdir) checkVarFiles() error {
+	root := w.t.Root
 	for _, file := range root.VarFiles {
 		if _, err := w.base.Stat(filepath.Join(w.rel, filepath.FromSlash(file))); err != nil || filepath.IsAbs(file) {
 			return engine.Tell(fmt.Errorf("%s:%d: the var file %q of root %s is not in the checkout; correct \"varFiles\"", root.File, root.Line, file, root.Name))
@@ -115,7 +131,7 @@ func (w *workdir) locate() error {
 // collecting less often costs. An operator's own values come later and win.
 var collector = []string{"GOGC=400", "GOMEMLIMIT=2GiB"}
 
-func (w *workdir) prepare(ctx context.Context, planned string) error {
+func (w *workdir) prepare(ctx context.Context, p engine.Planned, sink engine.Sink) error {
 	fail := func(err error) error { return fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err) }
 	if err := checkPairs(w.d.cfg.Env); err != nil {
 		return engine.Tell(fail(err))
@@ -126,7 +142,7 @@ func (w *workdir) prepare(ctx context.Context, planned string) error {
 	if err := w.openDirs(); err != nil {
 		return fail(err)
 	}
-	if err := w.chooseBinary(ctx, planned); err != nil {
+	if err := w.chooseBinary(ctx, p.Engine); err != nil {
 		return err
 	}
 	w.env = exec.BaseEnv(filepath.Join(w.scratch, "home"), filepath.Join(w.scratch, "tmp"),
@@ -145,8 +161,11 @@ func (w *workdir) prepare(ctx context.Context, planned string) error {
 			return fail(err)
 		}
 	}
+	if err := w.runHooks(ctx, p, unit, sink); err != nil {
+		return err
+	}
 	if unit {
-		return w.enterUnit(ctx, planned != "")
+		return w.enterUnit(ctx, p.Engine != "")
 	}
 	return w.readConfig()
 }
@@ -238,6 +257,8 @@ type call struct {
 	proxies  proxies
 	// noWorkspace leaves TF_WORKSPACE out.
 	noWorkspace bool
+	// hook names a hook, whose args start with its own program.
+	hook string
 }
 
 // command builds the walled command of a call.
@@ -251,6 +272,9 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 		rel = w.unit.rel
 	} else if c.args[0] == "stack" {
 		cmd.Args[0], cmd.Dir, cmd.Env, rel = w.unit.terragrunt, filepath.Join(w.t.Worktree, w.t.Stack), slices.Clone(w.unit.env), w.t.Stack
+	}
+	if c.hook != "" {
+		cmd.Args, cmd.Env = c.args, append(cmd.Env, w.hookEnv()...)
 	}
 	switch {
 	case c.exact:
@@ -372,7 +396,7 @@ func (w *workdir) name(c call) string {
 	if w.unit != nil {
 		return "terragrunt " + c.args[0]
 	}
-	return w.d.planner + " " + c.args[0]
+	return cmp.Or(c.hook, w.d.planner+" "+c.args[0])
 }
 
 // existingBytes bounds the small files of ours and the tool's that are read

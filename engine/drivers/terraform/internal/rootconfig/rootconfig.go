@@ -22,6 +22,8 @@ type Root struct {
 	Backend   string // empty for none
 	Estate    string // of a live choudoufu root
 	Variables map[string]Variable
+	// BackendText has the settings of the backend or cloud block in effect, without spacing.
+	BackendText string
 	// Early says that OpenTofu may need variables to load the configuration.
 	Early bool
 	// Undeclared are the assignments in variable files that match no variable.
@@ -90,10 +92,10 @@ func (r *reader) config(module tffiles.Module) {
 	r.Early = len(module.Blocks("module")) > 0 || slices.ContainsFunc(slices.Concat(module.Blocks("terraform"), module.Blocks("provider")), hasReference)
 	for settings := range slices.Chunk(module.Blocks("terraform"), 1) {
 		for _, b := range tffiles.Nested(settings, "backend", "type") {
-			r.Backend = b.Labels[0]
+			r.Backend, r.BackendText = b.Labels[0], b.Labels[0]+textOf(module, b)
 		}
-		if len(tffiles.Nested(settings, "cloud")) > 0 {
-			r.Backend = "cloud"
+		for _, b := range tffiles.Nested(settings, "cloud") {
+			r.Backend, r.BackendText = "cloud", textOf(module, b)
 		}
 		for _, live := range tffiles.Nested(settings, "live") {
 			r.estate(live.Body)
@@ -115,6 +117,19 @@ func (r *reader) config(module tffiles.Module) {
 		}
 		r.Variables[name] = v
 	}
+}
+
+func textOf(module tffiles.Module, b *hcl.Block) string {
+	var texts []string
+	for _, file := range module {
+		for _, a := range arguments(b.Body) {
+			if a.Range.Filename == file.Path {
+				texts = append(texts, strings.Join(strings.Fields(string(a.Range.SliceBytes(file.Text))), ""))
+			}
+		}
+	}
+	slices.Sort(texts)
+	return strings.Join(texts, "\n")
 }
 
 // hasReference assumes that a block in JSON has one.

@@ -1,0 +1,35 @@
+package tfscan
+
+import (
+	"path"
+	"strings"
+)
+
+// scanHooks adds the paths that a root's hooks name, and drops what their files could make untrue.
+func (s *scan) scanHooks(root *Root) {
+	in := s.inputs
+	if !s.req.Root.Hooks.Any() {
+		return
+	}
+	in.runsPrograms, root.Empty = true, false
+	if root.BackendFile == "" && root.State.Backend() == "local" && (root.Unit == nil || root.State.InCheckout()) { // a hook has to write the backend
+		root.State, root.computedState = Location{wild, wild, wild}, true
+	}
+	for _, command := range s.req.Root.Hooks.BeforeInit {
+		for _, m := range findMentions(command) {
+			in.addMention(m, in.rootDir)
+		}
+		for _, word := range pathToken.FindAllStringSubmatch(command, -1) {
+			if word[1] == ".." {
+				in.add(path.Dir(in.rootDir), withoutDocs)
+			}
+			// What precedes the slash may stand for the top of the checkout.
+			if _, name, _ := strings.Cut(word[1], "/"); strings.Contains(command, "--show-toplevel") && strings.Trim(name, "./") != "" {
+				in.addMention(mention{name: name, maybePartial: word[2] != ""}, ".")
+			}
+		}
+		if gitQuestion.MatchString(command) {
+			root.UsesGit, s.usesName = true, s.usesName || nameFromGit.MatchString(command)
+		}
+	}
+}
