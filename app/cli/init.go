@@ -130,6 +130,9 @@ func (h *Host) sayRoots(r *scaffold.Result) {
 		note("workspace ", root.Workspace)
 		note("vars ", root.VarFiles...)
 		note("backend ", root.BackendFiles...)
+		if root.Hooks.Any() {
+			note("", "hooks")
+		}
 		note("after ", someOf(slices.Compact(slices.Sorted(slices.Values(slices.Concat(root.DependsOn, root.Follows)))), 5))
 		_, _ = fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", root.Name, root.Env, root.Dir, strings.Join(notes, "; "))
 	}

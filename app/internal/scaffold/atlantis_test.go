@@ -16,6 +16,7 @@ func importText(t *testing.T, text string, declared ...project.Root) *Result {
 	t.Helper()
 	files := fstest.MapFS{
 		"atlantis.yaml": {Data: []byte(text)}, "app/main.tf": {Data: []byte("terraform {\nbackend \"s3\" {}\n}")}, "app/a.hcl": {Data: []byte(`key = "a"`)},
+		"app/gen.sh": {Data: []byte("./nested")}, "app/init.sh": {Data: []byte("terraform init")},
 		"app/a.tfvars": {}, "app/b.tfvars": {}, "app/env/blue.tfvars": {}, "unit/terragrunt.hcl": {}, "unit/main.tf": {Data: []byte(plainCode)},
 	}
 	s := &scanner{fsys: files, tree: tfscan.NewTree(files), result: &Result{Branch: "main"}, existing: &existing{byDir: map[string][]project.Root{"app": declared}}}
@@ -66,7 +67,7 @@ func TestAtlantisSteps(t *testing.T) {
 		{`[env: {name: TF_WORKSPACE, command: ./pick}, run: terraform plan]`, "app blue" + assumed},
 		{`[run: ./plan.sh -var-file a.tfvars]`, "app blue a.tfvars" + assumed},
 		{`[run: sh -c "terraform plan -var-file=a.tfvars"]`, "app blue a.tfvars" + assumed},
-		{`[run: ./prepare, run: terraform plan]`, "app; assumed-workspace: p (default)"},
+		{`[run: ./prepare, run: terraform plan]`, "app; hooks: p; assumed-workspace: p (default)"},
 		{`[run: if true; then terraform workspace select blue; fi; terraform plan]`, "app blue" + assumed},
 		{`[run: TF_WORKSPACE=blue; terraform plan]`, "app blue" + assumed},
 		{`[plan]}, apply: {steps: [run: terraform apply -var-file=a.tfvars]`, builtIn + assumed},

@@ -19,11 +19,13 @@ func (a *atlantis) importWorkflow(r *Root, d *directory, name string) (why strin
 	if plan.unsure = plan.unsure || plan.planned == "" || isUnknown(workspace); isUnknown(workspace) {
 		workspace = named
 	}
+	plan.importHooks(workspace)
 	for _, f := range looseyaml.Fields(flow) {
 		if f.Name == "plan" {
 			continue
 		}
 		other := a.follow(&Root{Entry: Entry{Dir: r.Dir, Workspace: r.Workspace}, project: r.project}, name, f.Name, f.Value)
+		other.importHooks(workspace)
 		if f.Name == "apply" {
 			plan.missing = append(plan.missing, other.missing...)
 			plan.unsure = plan.unsure || cmp.Or(other.env["TF_WORKSPACE"], other.selected, workspace) != workspace ||
@@ -45,7 +47,7 @@ func (a *atlantis) importWorkflow(r *Root, d *directory, name string) (why strin
 }
 
 func (a *atlantis) follow(r *Root, flow, name string, n *project.Node) *workflowStage {
-	s := &workflowStage{atlantis: a, root: r, what: "workflow " + flow + ": " + name, env: shellVars{"WORKSPACE": cmp.Or(r.Workspace, "default")}}
+	s := &workflowStage{atlantis: a, root: r, name: name, what: "workflow " + flow + ": " + name, env: shellVars{"WORKSPACE": cmp.Or(r.Workspace, "default")}}
 	steps := n.Get("steps")
 	if steps == nil || steps.Kind == project.Null {
 		s.builtIn(name, "")

@@ -52,8 +52,8 @@ func (s *scanner) matchProjects(matched map[string]bool) {
 					continue
 				}
 				r.Name, r.Declared, matched[d.Name] = d.Name, true, true
-				if !r.sameSettings(d) {
-					s.warn("project-differs", "These declared roots stay as they are, but their projects have another workspace, var files or backend settings. Compare with `chant init --force --dry-run`.", d.Name+" ("+r.project.shown+")")
+				if !r.sameSettings(d) || r.Hooks.Any() && !d.Hooks.Any() {
+					s.warn("project-differs", "These declared roots stay as they are, but their projects have another workspace, var files, hooks or backend settings. Compare with `chant init --force --dry-run`.", d.Name+" ("+r.project.shown+")")
 				}
 			}
 		}

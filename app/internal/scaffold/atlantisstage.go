@@ -17,6 +17,7 @@ type workflowStage struct {
 	*atlantis
 
 	root     *Root
+	name     string
 	what     string
 	env      shellVars // of the env steps so far
 	selected string    // by the last `workspace select`
@@ -24,6 +25,9 @@ type workflowStage struct {
 	branches bool      // the current script has had a condition or a loop
 	unsure   bool      // something that cannot be followed may have changed the plan
 	missing  []string  // variables and flags that Terraform got and the root lacks
+
+	runs        []runStep
+	initialised bool
 }
 
 var (
@@ -49,7 +53,7 @@ func (s *workflowStage) step(name string, n *project.Node) {
 	s.branches = false
 	switch name {
 	case "run":
-		s.run(cmp.Or(looseyaml.Text(n), text("command")), s.runVars())
+		s.runStep(n)
 	case "env":
 		value := text("value")
 		if value == "" && text("command") != "" {
@@ -99,9 +103,8 @@ func (s *workflowStage) useBinary(program string) {
 	}
 }
 
-// run follows a script. Its variables end with it.
-func (s *workflowStage) run(script string, vars shellVars) {
-	first := ""
+// run follows a script and returns its programs. Its variables end with it.
+func (s *workflowStage) run(script string, vars shellVars) (programs []string) {
 	for _, words := range shellCommands(script) {
 		own, start := maps.Clone(vars), words[0]
 		for ; len(words) > 0; words = words[1:] {
@@ -117,7 +120,7 @@ func (s *workflowStage) run(script string, vars shellVars) {
 			s.unsure = s.unsure || strings.HasPrefix(start, "TF_") // it may not be exported
 			continue
 		}
-		first = cmp.Or(first, words[0])
+		programs = append(programs, words[0])
 		s.command(path.Base(vars.expand(words[0])), vars.arguments(words[1:]), own)
 		if slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "<<") }) {
 			s.unsure = s.unsure || s.planned == ""
@@ -125,10 +128,7 @@ func (s *workflowStage) run(script string, vars shellVars) {
 			break // the lines of a here-document are not commands
 		}
 	}
-	// Only the program is shown, because arguments may hold secrets.
-	if program, _, _ := strings.Cut(first, " "); program != "" {
-		s.lose(s.what+": run "+program, "chant runs init, plan and apply itself, and no custom commands; move other work to CI")
-	}
+	return programs
 }
 
 func (s *workflowStage) command(program string, args []string, vars shellVars) {
@@ -161,7 +161,7 @@ var (
 
 // terraform follows one Terraform command. source is as for importFlags.
 func (s *workflowStage) terraform(verb, source string, args []string, vars shellVars) {
-	if s.planned != "" {
+	if s.initialised = true; s.planned != "" {
 		s.unsure = s.unsure || verb == "plan"
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/cifiles"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Options say what to scan.
@@ -71,6 +72,7 @@ type Entry struct {
 	Version       string            `json:"version,omitempty"`
 	Watch         []string          `json:"watch,omitempty"`
 	DependsOn     []string          `json:"dependsOn,omitempty"`
+	Hooks         project.Hooks     `json:"hooks,omitzero"`
 }
 
 // Finding says why a directory or a setting was left out.

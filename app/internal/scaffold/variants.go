@@ -241,8 +241,8 @@ func (s *scanner) scanRoot(r *Root) (err error) {
 		maps.Copy(backend, settings)
 	}
 	maps.Copy(backend, r.BackendConfig)
-	if r.outline = d.Outline; r.Workspace != "" || len(r.VarFiles)+len(backend)+len(r.vars) > 0 {
-		r.outline, err = s.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend}})
+	if r.outline = d.Outline; r.Workspace != "" || len(r.VarFiles)+len(backend)+len(r.vars) > 0 || r.Hooks.Any() {
+		r.outline, err = s.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend, Hooks: r.Hooks}})
 	}
 	r.Terragrunt = d.Unit != nil
 	if r.Binary == "" && (d.Unit == nil || d.Unit.Binary == "") && s.usesTofu(r.Dir) {
@@ -267,6 +267,9 @@ func (r *Root) state() stateID {
 	id := stateID{location: r.outline.State}
 	if !id.location.Exact() {
 		id.settings = r.Dir + "\n" + r.Workspace + "\n" + encode(r.BackendFiles) + encode(r.BackendConfig)
+		if id.location.Backend() == "" { // hooks may write it
+			id.settings += encode(r.Hooks.BeforeInit)
+		}
 	}
 	return id
 }

@@ -22,7 +22,7 @@ func (s *scanner) warnAboutRoots() {
 			s.warn("local-state", "These roots store their state in the checkout, which chant discards after each run. Give them a remote backend.", r.Name)
 		case first != nil:
 			s.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
-		case r.Terragrunt:
+		case r.Terragrunt, r.Hooks.Any() && o.BackendFile == "":
 		case len(o.BackendLacks) > 0:
 			s.warn("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
 		case !o.State.Resolved() && o.Backend != "remote":
@@ -34,7 +34,7 @@ func (s *scanner) warnAboutRoots() {
 		if o.UsesWorkspace && r.Workspace == "" && r.project == nil && !r.Terragrunt {
 			s.warn("workspace", `These roots read terraform.workspace, but no file names their workspaces. They use "default"; declare a root with "workspace" for each other one.`, r.Name)
 		}
-		if len(o.Unset) > 0 && !r.Terragrunt {
+		if len(o.Unset) > 0 && !r.Terragrunt && !r.Hooks.Any() {
 			s.warn("unset-variables", `These variables have no value. Add "varFiles", or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
 		}
 		if r.Terragrunt && o.Unit.Problem != "" {
