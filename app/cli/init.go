@@ -25,6 +25,8 @@ type InitOptions struct {
 	DryRun  bool     `help:"Print the result and write nothing."`
 	Force   bool     `help:"Replace the existing declaration instead of adding to it."`
 	JSON    bool     `name:"json" help:"Print the result as JSON."`
+
+	AtlantisRepos string `placeholder:"FILE" help:"Import the policies in this repos.yaml of an Atlantis server. Default: repos.yaml at the top of the repository."`
 }
 
 // Init scans the checkout and writes its declaration, or adds new roots to it.
@@ -47,7 +49,10 @@ func Init(ctx context.Context, h *Host, o InitOptions) error {
 	if err != nil {
 		return err
 	}
-	result, err := scaffold.Infer(scaffold.Options{Dir: top, Survey: survey, Branch: o.Branch, Forge: o.Forge, Include: o.Include, Exclude: o.Exclude, Force: o.Force})
+	if o.AtlantisRepos != "" {
+		o.AtlantisRepos = h.path(o.AtlantisRepos)
+	}
+	result, err := scaffold.Infer(scaffold.Options{Dir: top, Survey: survey, Branch: o.Branch, Forge: o.Forge, Include: o.Include, Exclude: o.Exclude, Force: o.Force, AtlantisRepos: o.AtlantisRepos})
 	if err == nil && !o.DryRun {
 		if err := result.Write(top); err != nil {
 			return err

@@ -119,7 +119,7 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.edit(1, estateTF, "x = 1", "x = 2")
 			_, err := e.tryApprove("pr-1", e.plan(1).Report.Digest, HandApproval{Approval: gate.Approval{Head: e.forge.pulls[1].Head}})
 			e.check(err)
-			e.lost("111", "does not name the download of `module.m`")
+			e.lost("111", "does not name the content of `module.m`")
 		},
 		"nor as part of a quorum": func(e *estate) {
 			e.edit(9, "chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "minApprovals": 2`)
@@ -129,7 +129,7 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			_, err := e.tryApprove("pr-1", e.plan(1).Report.Digest, HandApproval{Approval: gate.Approval{Head: e.forge.pulls[1].Head}})
 			e.check(err)
 			e.check(e.approvePull("carol", 1))
-			e.lost("111", "does not name the download of `module.m`")
+			e.lost("111", "does not name the content of `module.m`")
 		},
 		"with the hash, it does": func(e *estate) {
 			e.planner.downloads = module("one")

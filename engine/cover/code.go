@@ -49,9 +49,9 @@ func (m *Merge) otherDownload(then, now memberPlan, newer *Merge) string {
 			continue
 		}
 		if i := slices.IndexFunc(approved, func(a terraform.Download) bool { return a.Name == d.Name }); i >= 0 {
-			return fmt.Sprintf("the download of `%s` is %.19s now, %.19s was approved", d.Name, d.Content, approved[i].Content)
+			return fmt.Sprintf("the content of `%s` is %.19s now, %.19s was approved", d.Name, d.Content, approved[i].Content)
 		}
-		return fmt.Sprintf("the approval does not name the download of `%s`; approve with the whole line that the plan printed", d.Name)
+		return fmt.Sprintf("the approval does not name the content of `%s`; approve with the whole line that the plan printed", d.Name)
 	}
 	return ""
 }

@@ -30,6 +30,7 @@ type atlantisProject struct {
 	name, shown string
 	dependsOn   []string
 	group       int
+	unchecked   bool // by policies
 }
 
 func (a *atlantis) leavesOut(dir string) bool {
@@ -58,8 +59,7 @@ func (s *scanner) loseField(owner string, f project.Field) {
 		"repo_locks":                    "pull requests lock nothing; a plan that changed needs a new approval",
 		"plan_requirements":             "plans need no approval; they run in a sandbox with plan credentials",
 		"import_requirements":           "there is no import command; use import blocks",
-		"policy_check":                  "run policy checks in CI and require them in ci.green",
-		"custom_policy_check":           "run policy checks in CI and require them in ci.green",
+		"custom_policy_check":           asCommandPolicy,
 	}[f.Name], "chant has no such setting"))
 }
 
@@ -188,11 +188,15 @@ func (a *atlantis) importField(r *Root, f project.Field) {
 		} else if value != "" {
 			a.lose(what, "it is not an exact version; use required_version")
 		}
+	case "policy_check":
+		r.project.unchecked, a.policies.used = value == "false", a.policies.used || value != "false"
 	case "terraform_distribution":
 		r.Binary = map[string]string{"opentofu": "tofu", "terraform": "terraform"}[value]
 	case "apply_requirements": // review rules, and applying only what is merged, meet these
 		for _, name := range looseyaml.Texts(f.Value) {
-			if !slices.Contains([]string{"approved", "mergeable", "undiverged"}, name) {
+			if name == "policies_passed" {
+				a.policies.used = true
+			} else if !slices.Contains([]string{"approved", "mergeable", "undiverged"}, name) {
 				a.lose(what+" "+name, "require a CI check in ci.green instead")
 			}
 		}

@@ -64,7 +64,7 @@ func (s *workflowStage) step(name string, n *project.Node) {
 		s.unsure = s.unsure || s.planned == ""
 		s.lose(s.what+": multienv", "set variables in the environment's credentials")
 	case "policy_check":
-		s.lose(s.what, "run policy checks in CI and require them in ci.green")
+		s.policyStep(s.what, n)
 	default:
 		s.builtIn(name, strings.Join(looseyaml.Texts(n.Get("extra_args")), " "))
 	}

@@ -110,8 +110,12 @@ func (s *scanner) componentGlobs(env string, components []string) []string {
 }
 
 func (s *scanner) renderWorkspace() error {
+	policies, err := s.newPolicies()
+	if err != nil {
+		return err
+	}
 	if s.existing.workspace != nil {
-		return s.extendWorkspace()
+		return s.extendWorkspace(policies)
 	}
 	var envs []string
 	for _, env := range s.newEnvs() {
@@ -123,6 +127,9 @@ func (s *scanner) renderWorkspace() error {
 		member("schema", "1"), member("minReader", `"0.108.0"`), member("security", `["review-rules"]`),
 	}
 	bot := []string{member("envs", block("[]", "    ", envs...))}
+	if len(policies) > 0 {
+		bot = append(bot, member("policies", block("[]", "    ", policies...)))
+	}
 	if s.result.GreenOnMerge {
 		bot = slices.Insert(bot, 0, member("greenOnMerge", "true"))
 	} else {
@@ -137,7 +144,7 @@ func (s *scanner) renderWorkspace() error {
 	return nil
 }
 
-func (s *scanner) extendWorkspace() error {
+func (s *scanner) extendWorkspace(policies []string) error {
 	e := s.existing
 	doc := &document{name: e.workspaceFile, text: string(e.present[e.workspaceFile])}
 	for i, env := range e.envs() {
@@ -152,6 +159,9 @@ func (s *scanner) extendWorkspace() error {
 	for _, env := range s.newEnvs() {
 		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs") }, encode(env))
 		s.warn("new-environment", `Anyone with write access may approve in these new environments. Set their "approvers" to narrow that.`, env.Name)
+	}
+	if len(policies) > 0 {
+		doc.addAt([]string{"x-bot", "policies"}, "[]", policies...)
 	}
 	for _, glob := range s.Exclude {
 		if !slices.Contains(e.exclude, glob) {

@@ -25,6 +25,8 @@ type Options struct {
 	Include, Exclude []string
 	// Force ignores an existing declaration.
 	Force bool
+	// AtlantisRepos is the path of the Atlantis server's repos.yaml, or "".
+	AtlantisRepos string
 }
 
 // Result is what was inferred, and the files that declare it.
@@ -109,6 +111,7 @@ type scanner struct {
 	dirs     map[string]*directory
 	loose    map[string][]string // var and backend files, by the directory that may use them
 	existing *existing
+	policies atlantisPolicies
 
 	families  map[string]bool // see family
 	namesEnvs bool            // some root's path or files name an environment
