@@ -22,7 +22,8 @@ type client struct {
 	rt                kinds.Runtime
 	sink              engine.Sink
 	program, dir      string
-	env, readable     []string
+	env               []string
+	files             kinds.SharedFiles
 	server, namespace string
 	secrets           []string // masked in kubectl's diagnostics
 	upstream          []string // sensitive outputs, masked everywhere
@@ -36,7 +37,7 @@ func (d driver) connect(ctx context.Context, t engine.Target, p *plan, sink engi
 		return err
 	}
 	defer os.RemoveAll(dir)
-	c := &client{rt: d.rt, sink: sink, dir: dir, upstream: p.Upstream}
+	c := &client{rt: d.rt, sink: sink, dir: dir, upstream: p.Upstream, files: kinds.SharedFiles{Runtime: d.rt, Dir: dir}}
 	if err := c.configure(t.Credentials, p.Context); err != nil {
 		return err
 	}
@@ -53,7 +54,7 @@ func (d driver) connect(ctx context.Context, t engine.Target, p *plan, sink engi
 // directory's owner.
 func (c *client) write(name string, data []byte) (string, error) {
 	path := filepath.Join(c.dir, name)
-	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, data, 0o700)) //nolint:gosec // may be an exec plugin
+	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, data, 0o600))
 }
 
 func (c *client) log(lines string) {
@@ -105,7 +106,7 @@ func (c *client) run(ctx context.Context, objects []object, args ...string) (exe
 	}
 	cmd, err := c.rt.Sandbox.Wrap(
 		exec.Cmd{Args: append([]string{c.program}, args...), Dir: c.dir, Env: c.env, Stdin: strings.NewReader(input.String())},
-		exec.View{ReadWrite: []string{c.dir}, ReadOnly: append([]string{c.program}, c.readable...), Limits: exec.DefaultLimits()})
+		exec.View{ReadWrite: []string{c.dir}, ReadOnly: append([]string{c.program}, c.files.Readable...), Limits: exec.DefaultLimits()})
 	if err != nil {
 		return exec.Result{}, err
 	}

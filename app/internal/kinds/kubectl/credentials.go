@@ -29,14 +29,11 @@ func (c *client) configure(credentials []string, contextName string) error {
 			kubeconfig = value
 			continue
 		}
-		for _, path := range terraform.CredentialPaths(key, value) {
-			shared, err := c.share(key, path)
-			if err != nil {
-				return err
-			}
-			value = strings.ReplaceAll(value, path, shared)
+		shared, err := c.files.Env(pair)
+		if err != nil {
+			return err
 		}
-		c.env = append(c.env, key+"="+value)
+		c.env = append(c.env, shared...)
 	}
 	if kubeconfig == "" {
 		return userError("kubectl-apply needs a kubeconfig; set KUBECONFIG to its absolute path in the plan and apply credentials")
@@ -46,50 +43,6 @@ func (c *client) configure(credentials []string, contextName string) error {
 		return err
 	}
 	return c.useContext(config, cmp.Or(contextName, config.current))
-}
-
-// checkPath refuses a path that is missing or would expose chant's own files.
-func (c *client) checkPath(setting, path string) error {
-	resolved, err := filepath.EvalSymlinks(path)
-	if err != nil || !filepath.IsAbs(path) {
-		return userError("%s must be the absolute path of an existing file; correct the credentials", setting)
-	}
-	for _, private := range append([]string{"/proc"}, c.rt.Private...) {
-		abs, err := filepath.Abs(private)
-		if err == nil {
-			abs, err = filepath.EvalSymlinks(abs)
-		}
-		if private != "" && err == nil && (within(abs, resolved) || within(resolved, abs)) {
-			return userError("%s names one of chant's own files; move it out of chant's state directory and configuration", setting)
-		}
-	}
-	return nil
-}
-
-func within(dir, path string) bool {
-	rel, err := filepath.Rel(dir, path)
-	return err == nil && filepath.IsLocal(rel)
-}
-
-// share returns the path at which kubectl can read a file. Isolation by user gets a copy,
-// because a file can be lent to only one user at a time.
-func (c *client) share(setting, path string) (string, error) {
-	if err := c.checkPath(setting, path); err != nil {
-		return "", err
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return "", err
-	}
-	if c.rt.Sandbox.Name() != exec.WallUser || !info.Mode().IsRegular() {
-		c.readable = append(c.readable, filepath.Clean(path))
-		return path, nil
-	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	return c.write(filepath.Join("files", path), data)
 }
 
 // kubeconfig is the merged files of KUBECONFIG. The first definition of a name wins.
@@ -106,7 +59,7 @@ type configEntry struct {
 func (c *client) readKubeconfig(paths string) (kubeconfig, error) {
 	config := kubeconfig{entries: map[string]configEntry{}}
 	for _, path := range slices.Backward(strings.FieldsFunc(paths, func(r rune) bool { return r == filepath.ListSeparator })) {
-		if err := c.checkPath("KUBECONFIG", path); err != nil {
+		if err := c.files.Check("KUBECONFIG", path); err != nil {
 			return config, err
 		}
 		data, err := os.ReadFile(path)
@@ -176,7 +129,7 @@ func (c *client) shareFiles(e configEntry, keys ...string) (digest.Value, error)
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(e.dir, path)
 		}
-		path, err := c.share("the kubeconfig's "+key, path)
+		path, err := c.files.Share("the kubeconfig's "+key, path)
 		if err != nil {
 			return digest.Value{}, err
 		}
