@@ -104,16 +104,9 @@ func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, c
 }
 
 // warn says what a person should know before components run.
-func (d *deployment) warn(h *Host, names []string) {
+func (d *deployment) warn(h *Host) {
 	if d.AppliesOnMerge() {
 		h.warnf("merges also apply to %s automatically; this run is not added to their record", d.env)
-	}
-	for _, c := range d.Components() {
-		for _, name := range names {
-			if c.Name == name && len(c.Verify) > 0 {
-				h.warnf("the verify phases of %s are not run by this version", name)
-			}
-		}
 	}
 }
 

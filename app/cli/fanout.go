@@ -82,7 +82,7 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 	if o.DryRun {
 		return h.finishDryRun(o, r.Run.Plan)
 	}
-	d.warn(h, selection.Order())
+	d.warn(h)
 	r.Gate, r.WaveGate, r.Wave, r.Canary = o.Gate, o.WaveGate, o.Wave, o.Canary
 	e := r.execute(ctx, h, o.DeployOptions, "fan-out")
 	if e.from = o.Output; e.failure == nil && e.out.Waiting != nil {

@@ -223,6 +223,9 @@ func (h *Host) printDetails(r report.Report, member string) {
 			h.sayf("    forget %s", e.Address)
 		}
 	}
+	for _, action := range r.ChangeSet.SideEffectsOf(member) {
+		h.sayf("    run %q", action.Address)
+	}
 	if slices.Contains(r.NoState, member) {
 		h.sayf("    this root has no state yet")
 	}

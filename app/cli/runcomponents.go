@@ -61,7 +61,7 @@ func (h *Host) runComponents(ctx context.Context, o RunOfOptions) error {
 	if err != nil {
 		return err
 	}
-	d.warn(h, selection.Order())
+	d.warn(h)
 	r.StopAfterFailure = true
 	e := r.execute(ctx, h, o.DeployOptions, "run")
 	e.left = r.Run.Due(selection.Order())

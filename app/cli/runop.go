@@ -63,7 +63,7 @@ func (h *Host) runOp(ctx context.Context, name string, o RunOfOptions) error {
 		progress = func(string) {}
 	}
 	progress(fmt.Sprintf("running %s in %s at commit %s, without uncommitted changes", name, d.env, project.Short(d.commit)))
-	d.warn(h, nil)
+	d.warn(h)
 	var out deploying.OpResult
 	err = h.whenFree(ctx, func() (err error) {
 		out, err = deploying.RunOp(ctx, d.Deployment, h.opHost(d, progress))

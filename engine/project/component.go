@@ -8,8 +8,8 @@ import (
 type Component struct {
 	Name      string
 	DependsOn []string
-	Disabled  bool // "enabled": false
-	Deploy    []DeployPhase
+	Disabled  bool          // "enabled": false
+	Deploy    []DeployPhase // ends with the commands of Verify
 	Verify    []DeployPhase
 	Rollback  []DeployPhase
 	File      string

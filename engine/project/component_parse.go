@@ -35,6 +35,7 @@ func ParseComponent(n *Node) (*Component, error) {
 	c.Verify = r.deployPhases(o, "verify")
 	c.Rollback = r.deployPhases(o, "rollback")
 	r.references(c)
+	c.Deploy = append(c.Deploy, onlyCommands(c.Verify)...)
 	if err := r.problems.Err(); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ func (c *Component) Ignored() []string {
 	}
 	warn(c.Node, "environments", "list the component in x-bot.envs[].components instead")
 	warn(c.Node, "build", "use a zip-package step, or build the artifact in CI")
-	warn(c.Node, "verify", "run these checks in CI")
+	warnings = append(warnings, c.skippedSteps()...)
 	for _, field := range []string{"archetype", "liveNames", "composites"} {
 		warn(c.Node, field, "remove it")
 	}

@@ -7,8 +7,11 @@ import (
 )
 
 // MemberOf names the change-set member that a step plans: its root, else its literal stack,
-// else the component.
+// else the component. A command adds a suffix to that.
 func (c *Component) MemberOf(s Step) string {
+	if s.IsCommand() {
+		return c.commandMember(s)
+	}
 	if root := s.RootOf(); root != "" {
 		return root
 	}

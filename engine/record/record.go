@@ -155,6 +155,8 @@ type Attempt struct {
 	ApprovedBy []string `json:"approvedBy,omitempty"`
 	// Settled reports that the attempt has recorded each member's outcome; see Roots and Holds.
 	Settled bool `json:"settled,omitempty"`
+	// Passed are the finished members of components with commands, which have no state to show that.
+	Passed []string `json:"passed,omitempty"`
 }
 
 // JSON is the record as stored: 2 spaces, final LF, no null lists.

@@ -294,7 +294,7 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 	if plan.Open, err = in.recovery(session).Run(ctx, ""); err != nil {
 		return nil, err
 	}
-	plan.Applied = a.appliedBefore(in.Resume)
+	plan.Applied, plan.Passed = a.appliedBefore(in.Resume), a.passedBefore()
 	if a.Set, err = planning.PlanMembers(ctx, st, plan); err == nil {
 		a.FanOut = a.Set.FanOut
 	}

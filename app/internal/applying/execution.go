@@ -90,6 +90,9 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 			return err
 		}
 	}
+	if err := ex.storeCommands(ctx); err != nil {
+		return err
+	}
 	err = ex.passes(ctx)
 	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {

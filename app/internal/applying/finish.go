@@ -30,7 +30,7 @@ func (ex *execution) finish(ctx context.Context) error {
 	a := ex.apply
 	ctx = context.WithoutCancel(ctx)
 	open, err := ex.lastGates(ctx)
-	if err := errors.Join(err, ex.storeAttempt(ctx, open && a.Passes().Complete())); err != nil {
+	if err := errors.Join(err, ex.storeCommands(ctx), ex.storeAttempt(ctx, open && a.Passes().Complete())); err != nil {
 		return err
 	}
 	if open && a.Passes().Complete() {

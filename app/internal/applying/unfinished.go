@@ -86,6 +86,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		}
 		if !complete {
 			attempt.ApprovedBy = lists.Union(attempt.ApprovedBy, a.usedApprovers())
+			attempt.Passed = a.passed()
 			files, err = a.holdsFiles(snap, stops, cancelled, ex.Now())
 		}
 		if err == nil && !complete {

@@ -117,7 +117,9 @@ func (j *job) admit(ctx context.Context, t *executor.Task) error {
 		return err
 	}
 	j.session.RemoveWorktree(t.Member()) // a later plan of the same root starts from the commit
-	j.applied.Store(true)
+	if !t.Component.Verifies(t.Step()) {
+		j.applied.Store(true)
+	}
 	return nil
 }
 
@@ -157,7 +159,7 @@ func (j *job) rollBack(ctx context.Context, steps []finished) (records []executo
 	wanted := j.applied.Load() && j.planned == nil && j.own == nil && executor.Interrupted(ctx) == nil
 	for _, s := range slices.Backward(steps) {
 		wanted = wanted && s.state.Status != run.Unknown
-		if s.IsGate() || s.state.Status != run.Applied && s.state.Status != run.NoChanges {
+		if s.IsGate() || c.Verifies(s.Step()) || s.state.Status != run.Applied && s.state.Status != run.NoChanges {
 			continue
 		}
 		why := "a " + s.state.Step + " has no rollback; what it applied stays"

@@ -147,6 +147,9 @@ func (r *opRun) prepare(ctx context.Context) error {
 			r.warnOnce(r.session.Warnings([]string{c.Name}))
 		case project.OpTerraformApply:
 			s.task.StepRef = r.steps[s.Reads[0]].root
+			if c := s.task.Component; slices.ContainsFunc(c.Steps(), project.Step.IsCommand) {
+				r.warnOnce([]string{"an Op applies only the root " + s.Member + "; to run the commands and verify phases of " + c.Name + " too, use chant run --components"})
+			}
 			sources, err := r.Sources(ctx, []string{s.task.Component.Name})
 			if err != nil {
 				return err

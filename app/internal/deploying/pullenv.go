@@ -173,6 +173,9 @@ func (in PullEnvInput) declaredAtBase(ctx context.Context) ([]*project.Workspace
 // admit refuses imports, which teardown would destroy. It records the state in the ledger before
 // the apply, so that any machine can destroy it.
 func (o *pullEnv) admit(ctx context.Context, d *Deployment, t *executor.Task) error {
+	if t.Step().IsCommand() { // it leaves nothing to destroy
+		return nil
+	}
 	for _, e := range t.Set.Document.EntriesOf(t.Member()) {
 		if e.Importing {
 			return failure.Refusef("root %s imports %s, which exists outside of %s and would be destroyed with it; import it when the pull request is merged", t.Member(), e.Address, d.in.Env)

@@ -130,19 +130,28 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 		s.current = declared
 	}
 	var due []string
+	members := 0
 	for _, c := range session.Components() {
 		if c.Disabled {
 			continue
 		}
 		for _, ref := range planning.MembersOf(c) {
 			name := ref.Member()
+			members++
+			// A command cannot drift. It is due only if a correction of its commit has left it to do.
+			if started := s.stopped[name].Started; ref.Step().IsCommand() && (started == "" || started == s.roots.At(name)) {
+				if started == commit {
+					due = append(due, name)
+				}
+				continue
+			}
 			// A removed member's state may belong to another one by now.
 			if declared[name] = c.Name; s.roots.At(name) == commit && s.current[name] != "" && s.unsettled(name) == "" {
 				due, s.upstreams[name] = append(due, name), slices.Concat(c.Dependencies(), []string{c.Name})
 			}
 		}
 	}
-	if len(due) == len(declared) {
+	if len(due) == members {
 		return session.PlanAll(ctx)
 	}
 	return session.PlanOnly(ctx, due)

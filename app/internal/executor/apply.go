@@ -28,6 +28,9 @@ func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) 
 	if g := t.group(); g != nil {
 		return ex.loadGroup(ctx, g)
 	}
+	if t.Step().IsCommand() {
+		return ex.loadCommand(unit), nil
+	}
 	driver, plan, err := ex.Session.SavedPlan(t.StepRef, t.Set)
 	plan.Target.Secrets = t.secrets
 	plan.Target.Accept = func(again engine.Planned) error { return ex.accept(t, again) }
@@ -115,10 +118,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	ex.Session.Progress("applying " + plan.title)
 	var lost error
 	stepCtx, step := runctl.Begin(ctx, runctl.Apply, plan.name)
-	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx); return lost }, func(line string) {
-		step.Line(line)
-		ex.Session.Progress(plan.prefix + ": " + line)
-	})
+	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx); return lost }, ex.sink(step, plan.prefix))
 	interrupted := step.End()
 	if lost != nil {
 		return nil, notStartedError{lost}
@@ -132,8 +132,17 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	for name, end := range ends {
 		if interrupted != nil && end.Error != "" && !strings.Contains(end.Error, interrupted.Error()) {
 			end.Error = interrupted.Error() + ": " + end.Error
-			ends[name] = end
 		}
+		end.Error += ex.onFailure(ctx, ex.Tasks[name], end.Outcome)
+		ends[name] = end
 	}
 	return ends, nil
+}
+
+// sink sends a step's output to its log and to the user.
+func (ex *Executor) sink(step *runctl.Step, prefix string) engine.Sink {
+	return func(line string) {
+		step.Line(line)
+		ex.Session.Progress(prefix + ": " + line)
+	}
 }

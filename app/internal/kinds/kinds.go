@@ -37,6 +37,8 @@ type Runtime struct {
 	Env []string
 	// Private lists paths that child processes must not read.
 	Private []string
+	// Writable lists the directories that the operator opens to a repository's own code.
+	Writable []string
 	// Terraform drives the project's roots. It may be nil if there are none.
 	Terraform Driver
 }

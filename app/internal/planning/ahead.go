@@ -30,6 +30,7 @@ func (in PlanInput) due(ctx context.Context) (names []string, err error) {
 			return nil, err
 		}
 		reached, _ := in.scope.reach(changes)
+		in.scope.reachedSince[base] = reached
 		names = lists.Union(names, slices.DeleteFunc(byBase[base], func(name string) bool { return !reached[name] }))
 	}
 	return names, nil
@@ -58,6 +59,7 @@ func (s *Session) Members() (names []string) {
 }
 
 // Upstream returns, for each member of a set, the members that it depends on or reads, directly or not.
+// For a command, these include the rest of its component, whose changes it prepares or checks.
 func (s *Session) Upstream(set *PlanSet) map[string][]string {
 	all := map[string][]string{}
 	for name, m := range set.Members {
@@ -66,7 +68,7 @@ func (s *Session) Upstream(set *PlanSet) map[string][]string {
 			c := cmp.Or(s.components[components[i]], &project.Component{})
 			components = lists.Union(components, slices.Concat(c.Dependencies(), s.in.scope.unordered[c.Name]))
 			for _, ref := range MembersOf(c) {
-				if i > 0 {
+				if i > 0 || ref.Index != m.Step && (StepRef{c, m.Step}).Step().IsCommand() {
 					all[name] = append(all[name], ref.Member())
 				}
 			}

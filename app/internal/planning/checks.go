@@ -34,6 +34,7 @@ func uniqueNames(members []*member) error {
 // checkStep refuses a step that cannot be planned with any input values.
 func (s *Session) checkStep(ref StepRef) error {
 	_, err := s.in.kindOf(ref.Step())
+	err = cmp.Or(err, s.checkCommands(ref))
 	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
 		return inputs.err
 	}
@@ -51,8 +52,11 @@ func (s *Session) CheckRunnable(names []string) error {
 			return &failure.Refusal{Message: c.Excluded}
 		case s.in.scope.conflicts[name] != nil:
 			return s.in.scope.conflicts[name]
-		case onFailureLine(c.Deploy) > 0:
-			return failure.Refusef("%s:%d: component %s has an onFailure, which is not supported; remove it to deploy this component", c.File, onFailureLine(c.Deploy), name)
+		}
+		for _, step := range c.OnFailure(c.Steps()...) {
+			if !step.IsCommand() {
+				return failure.Refusef(`%s:%d: component %s has an onFailure, which is not supported for this kind of step; use a "command" step, or remove it`, step.File, step.Line, name)
+			}
 		}
 		for i, step := range c.WithRollback().Steps() {
 			switch ref := (StepRef{c, i}); {
@@ -64,23 +68,6 @@ func (s *Session) CheckRunnable(names []string) error {
 		}
 	}
 	return nil
-}
-
-func onFailureLine(phases []project.DeployPhase) int {
-	for _, p := range phases {
-		if len(p.OnFailure) > 0 {
-			return p.Line
-		}
-		for _, s := range p.Steps {
-			if s.Phase == nil {
-				continue
-			}
-			if line := onFailureLine([]project.DeployPhase{*s.Phase}); line > 0 {
-				return line
-			}
-		}
-	}
-	return 0
 }
 
 // refuseUndeclared refuses a read of an undeclared output. A value left in the state would vanish
@@ -105,7 +92,7 @@ func (p *planner) declares(c *project.Component, output string) (declared, under
 	for _, step := range c.Steps() {
 		root, ok := p.in.Project.Roots[step.RootOf()]
 		switch {
-		case step.Gate != nil:
+		case step.Gate != nil, step.IsCommand():
 		case !ok:
 			understood = false
 		default:

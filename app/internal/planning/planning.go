@@ -55,6 +55,8 @@ type PlanInput struct {
 	WaveByWave bool
 	// Applied lists components already applied at this commit. They join no group.
 	Applied []string
+	// Passed lists the members that an earlier run finished at this commit, so that commands are not repeated.
+	Passed []string
 	// Gated has no effect: every apply checks the gates of components.
 	Gated bool
 	// Paths is x-bot.plan.paths. If set, only a pull request that touches one is planned.
@@ -114,6 +116,9 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	}
 	groups, members, err := p.planSelection(ctx, selection)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.skipPassed(members); err != nil {
 		return nil, err
 	}
 	if len(groups.plans) > 0 {

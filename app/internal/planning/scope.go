@@ -25,6 +25,7 @@ type scanned struct {
 	roots    map[string]*tfscan.Root
 	steps    map[stepID]*stepInputs // of the other kinds
 	tree     *tfscan.Tree
+	watched  map[string][]string // by root; see watchFailures
 }
 
 func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, error) {
@@ -36,12 +37,15 @@ func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, e
 		}
 	}
 	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}, steps: map[stepID]*stepInputs{}, tree: tree}
-	for name, root := range p.Roots {
+	if err := s.watchFailures(); err != nil {
+		return nil, err
+	}
+	for name := range p.Roots {
 		values, unresolved, err := project.Resolve(steps[name], project.Inputs{Env: env.Name, Vars: env.Vars})
 		if err != nil {
 			return nil, err
 		}
-		req := tfscan.Request{ProjectDir: p.Dir, Root: root, Vars: stepVars(values)}
+		req := tfscan.Request{ProjectDir: p.Dir, Root: s.root(name), Vars: stepVars(values)}
 		for _, read := range unresolved {
 			if len(read.Path) > 1 && read.Path[0] == "vars" {
 				req.Unknown = append(req.Unknown, read.Path[1])
@@ -137,6 +141,8 @@ type scope struct {
 	earlier  map[string]*scanned
 	sessions map[string]*Session
 	remote   string // see readRemote
+	// reachedSince has, by commit of PlanInput.Ahead, the components that later changes reach.
+	reachedSince map[string]map[string]bool
 	// deletesEnv says that the change stops declaring env.
 	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.
@@ -160,12 +166,11 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		components: map[string]*project.Component{}, unordered: map[string][]string{}, secretReaders: map[string]bool{},
 		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
+		reachedSince: map[string]map[string]bool{},
 	}
 	for _, c := range in.Project.Components {
 		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()
-		if line := onFailureLine(c.Deploy); line > 0 {
-			s.warn(c.Name, fmt.Sprintf(`%s:%d: "onFailure" has no effect; remove it`, c.File, line))
-		}
+		s.announceOnFailure(c)
 	}
 	if err := cmp.Or(s.assignEnvironments(ctx, *in), s.readRemote(ctx, *in)); err != nil {
 		return err

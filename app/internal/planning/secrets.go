@@ -61,7 +61,7 @@ func (p *secretPaths) declaresSecret(component, output string) bool {
 			if declared := p.declaredBy(root); declared == nil || declared[name] || name == project.AllOutputs {
 				return true
 			}
-		} else if step.Gate == nil {
+		} else if step.Gate == nil && !step.IsCommand() {
 			return true
 		}
 	}

@@ -42,7 +42,7 @@ func (in PlanInput) scanSteps(s *scanned) error {
 			}
 			ref := StepRef{c, i}
 			paths, problem := in.pathsOf(s, step)
-			files, err := s.tree.Paths(paths...)
+			files, err := s.filesOf(ref, paths)
 			if err != nil {
 				return fmt.Errorf("reading the inputs of %s: %w", ref.Member(), err)
 			}
@@ -63,14 +63,18 @@ func (in PlanInput) scanSteps(s *scanned) error {
 }
 
 func nameTaken(ref StepRef) error {
-	return failure.Refusef("%s:%d: another step or a root is also named %q; set this step's \"stack\" to a unique name", ref.Step().File, ref.Step().Line, ref.Member())
+	field := "stack"
+	if ref.Step().IsCommand() {
+		field = "name"
+	}
+	return failure.Refusef("%s:%d: another step or a root is also named %q; set this step's %q to a unique name", ref.Step().File, ref.Step().Line, ref.Member(), field)
 }
 
 // pathsOf returns the paths whose changes select a step. If its kind cannot list them, that is
 // the whole project, so that no change is missed.
 func (in PlanInput) pathsOf(s *scanned, step project.Step) (paths []string, problem error) {
 	values, unresolved, err := project.Resolve(step, project.Inputs{Env: in.Env.Name, Vars: in.Env.Vars})
-	if err != nil {
+	if err != nil || step.IsCommand() {
 		return nil, err
 	}
 	kind, err := in.kinds.Of(step)
@@ -135,17 +139,17 @@ func (s *scanned) inputsOf(ref StepRef) (project.Root, *tfscan.Inputs) {
 		return project.Root{}, step.files
 	}
 	if root := s.roots[ref.Member()]; root != nil {
-		return s.project.Roots[ref.Member()], root.Inputs
+		return s.root(ref.Member()), root.Inputs
 	}
 	return project.Root{}, nil
 }
 
-// stacks lists the members that are not roots.
+// stacks lists the members that are neither roots nor commands.
 func (s *scanned) stacks() []string {
 	var names []string
 	for _, c := range s.project.Components {
 		for _, ref := range StepsOf(c) {
-			if s.steps[ref.id()] != nil {
+			if s.steps[ref.id()] != nil && !ref.Step().IsCommand() {
 				names = append(names, ref.Member())
 			}
 		}

@@ -70,7 +70,11 @@ func (r StepRef) Unit() run.Unit {
 }
 
 // outputReads are the outputs that the step reads, of other components and of earlier phases.
+// A command has none: it is approved for any values, and gets them when it starts.
 func (r StepRef) outputReads() []project.Read {
+	if r.Step().IsCommand() {
+		return nil
+	}
 	reads := slices.DeleteFunc(r.Component.Reads(), func(read project.Read) bool { return read.Step != r.Index })
 	_, all, _ := upstream{}.resolve(r.Step(), project.Env{})
 	for _, read := range all {

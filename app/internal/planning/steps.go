@@ -44,6 +44,9 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err := cmp.Or(p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
 		return err
 	}
+	if m.Step().IsCommand() {
+		return p.planCommand(m)
+	}
 	if u := p.in.Uncovered[m.name]; u != nil {
 		*m.planned, m.part = *u.member.planned, u.member.part
 		return nil
@@ -66,7 +69,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return err
 	}
 	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
-		return p.missingVar(m, unresolved[i])
+		return p.missingVar(m.Step(), unresolved[i])
 	}
 	if m.planned.Unknown = slices.Concat(unresolved, u.missingImports(m.StepRef), absent.reads); len(m.planned.Unknown) > 0 {
 		return nil
@@ -118,12 +121,12 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 	return planned, nil
 }
 
-func (p *planner) missingVar(m *member, read project.Read) error {
-	next := "declare it in x-bot.envs[].vars of env " + p.in.Env.Name
-	if p.in.instance != nil {
+func (s *Session) missingVar(step project.Step, read project.Read) error {
+	next := "declare it in x-bot.envs[].vars of env " + s.in.Env.Name
+	if s.in.instance != nil {
 		next = "a pull request environment has only $env.name"
 	}
-	return failure.Refusef("%s:%d: %s has no value; %s", m.Step().File, read.Line, read, next)
+	return failure.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
 }
 
 // planComposition gives a member with no plan the digest of its component's declaration.

@@ -21,6 +21,7 @@ func Kinds() kinds.Registry {
 		gcp.Kind(),
 		artifact.Zip(),
 		artifact.Publish(),
+		{Name: project.CommandKind, Instances: true}, // package command runs it, without a driver
 	}
 }
 

@@ -1,0 +1,68 @@
+package planning
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// planCommand plans a command as an action, and runs nothing. The plan is not empty whatever the
+// other steps change. So it needs an approval, and its commit is not applied until it has passed.
+func (p *planner) planCommand(m *member) error {
+	c, _ := m.Step().Command() // see checkCommands
+	err := p.planComposition(m, c.Run)
+	m.part.SideEffects = []changeset.SideEffect{{Address: shownCommand(m.Step()), Type: project.CommandKind}}
+	return err
+}
+
+// shownCommand is a command on one line.
+func shownCommand(step project.Step) string {
+	c, _ := step.Command()
+	text := strings.Join(strings.Fields(strings.ReplaceAll(redact.Text(strings.TrimSpace(c.Run)), "\n", " ; ")), " ")
+	if short := fmt.Sprintf("%.200s", text); short != text {
+		return short + " ..."
+	}
+	return text
+}
+
+// announceOnFailure tells the reviewer of the commands that no member shows.
+func (s *scope) announceOnFailure(c *project.Component) {
+	for _, step := range c.OnFailure(c.Steps()...) {
+		if step.IsCommand() {
+			s.warn(c.Name, fmt.Sprintf("%s:%d: if its phase fails, %s runs: %s", step.File, step.Line, c.Name, shownCommand(step)))
+		}
+	}
+}
+
+// skipPassed empties the plan of each command that has passed with this code, unless a step before it
+// has to apply again. A later pass sees too few steps to tell.
+func (p *planner) skipPassed(members []*member) error {
+	due := map[string]bool{} // by component
+	for _, m := range members {
+		name := m.Component.Name
+		switch {
+		case p.in.Only != nil || due[name] || m.planned.Error != "" || !p.in.hasPassed(m):
+			due[name] = true
+		case m.Step().IsCommand():
+			m.planned.Planned.NoChanges = true
+			if err := p.planComposition(m, ""); err != nil {
+				return err
+			}
+		default:
+			doc := changeset.Document{Members: []changeset.Member{m.part.Member}, Entries: m.part.Entries}
+			due[name] = len(m.part.SideEffects) > 0 || !cover.Nothing(&doc, m.name, true)
+		}
+	}
+	return nil
+}
+
+// hasPassed reports whether an earlier run finished a member, and nothing has reached its component since.
+func (in PlanInput) hasPassed(m *member) bool {
+	commit, ahead := in.Ahead[m.name]
+	return slices.Contains(in.Passed, m.name) || ahead && !in.scope.reachedSince[commit][m.Component.Name] && !slices.Contains(in.Unfinished, m.name)
+}
