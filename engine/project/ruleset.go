@@ -20,14 +20,20 @@ type RuleSet struct {
 }
 
 // Location is the directory of a member, and the settings that choose its state.
-type Location struct{ Dir, State string }
+type Location struct {
+	Dir, State string
+	// Roots are those of a command's component, one a line. Their owners own the command too.
+	Roots string
+}
 
 // Locations returns those of a project's members.
 func Locations(p Project) map[string]Location {
 	all := map[string]Location{}
 	for _, c := range p.Components {
 		for _, step := range c.Steps() {
-			if step.Gate == nil {
+			if roots := c.Roots(); step.IsCommand() && len(roots) > 0 {
+				all[c.MemberOf(step)] = Location{Dir: path.Join(p.Dir, p.Roots[roots[0]].Dir), Roots: strings.Join(roots, "\n")}
+			} else if step.Gate == nil {
 				all[c.MemberOf(step)] = Location{Dir: path.Dir(c.File)}
 			}
 		}
@@ -50,6 +56,11 @@ func (s RuleSet) ByRoot() bool {
 // expand replaces each CODEOWNERS rule by one for each of the members that it gives owners.
 func (s RuleSet) expand(members map[string]Location) (rules []Rule) {
 	for _, r := range s.Rules {
+		for name, at := range members {
+			if at.Roots != "" && !r.IsPolicy() && slices.ContainsFunc(strings.Split(at.Roots, "\n"), r.Selects) {
+				r.also = append(r.also, name)
+			}
+		}
 		if r.CodeOwners == nil {
 			rules = append(rules, r)
 			continue
@@ -58,7 +69,7 @@ func (s RuleSet) expand(members map[string]Location) (rules []Rule) {
 			for _, entry := range r.CodeOwners.of(members[name].Dir) {
 				own := r
 				own.Name, own.Roots, own.CodeOwners = strings.TrimSpace(r.Name+" of "+name+" "+entry.Section), []string{name}, nil
-				own.Approvers, own.MinApprovals = entry.Owners, max(r.MinApprovals, entry.Count)
+				own.Approvers, own.MinApprovals, own.also = entry.Owners, max(r.MinApprovals, entry.Count), nil
 				rules = append(rules, own)
 			}
 		}
@@ -115,7 +126,7 @@ func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 		gone, added := s.moved(planned), planned.moved(s)
 		for _, r := range slices.Concat(s.expand(s.Members), s.expand(planned.Members), s.lostQuorum(b[0])) {
 			if r.Roots != nil && slices.ContainsFunc(gone, r.Selects) {
-				r.also = added
+				r.also = slices.Concat(r.also, added)
 			}
 			if i := slices.IndexFunc(rules, func(known Rule) bool { return hasRule([]Rule{known}, r) }); i >= 0 {
 				rules[i].also = slices.Concat(rules[i].also, r.also)

@@ -39,6 +39,8 @@ type Runtime struct {
 	Private []string
 	// Writable lists the directories that the operator opens to a repository's own code.
 	Writable []string
+	// WithPrograms adds the operator's programs to an environment's PATH, and returns their files. It may be nil.
+	WithPrograms func(env []string) (_, readable []string)
 	// Terraform drives the project's roots. It may be nil if there are none.
 	Terraform Driver
 }

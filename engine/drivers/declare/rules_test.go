@@ -104,3 +104,13 @@ func TestAChangeCannotEscapeItsOwners(t *testing.T) {
 		}
 	}
 }
+
+func TestARootsOwnersOwnItsCommands(t *testing.T) {
+	t.Parallel()
+	const rule = `"owners": [{"name": "data", "roots": ["db"], "approvers": ["github:dba"]}]`
+	without, with := ruleSet(t, rule, "", "db=db"), ruleSet(t, rule, "", "db=db")
+	with.Members["db-verify"] = project.Location{Dir: "db", Roots: "db"}
+	if added, removed := ownersOf(project.Rulebook{without}.For(with), "db-verify"), with.Changes(without); added != "1 [github:dba]" || len(removed) != 1 {
+		t.Errorf("adding it asks %q, and removing it %+v", added, removed)
+	}
+}

@@ -81,3 +81,11 @@ func (w *workdir) addPrograms() {
 		w.readable = append(w.readable, found.files...)
 	}
 }
+
+// WithPrograms gives another sandboxed command the programs that Terraform has. It returns the command's
+// environment, and the files to show.
+func (c Config) WithPrograms(env []string) (_, readable []string) {
+	w := workdir{d: &Driver{cfg: c}, env: env}
+	w.addPrograms()
+	return w.env, w.readable
+}

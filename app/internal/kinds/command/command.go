@@ -95,12 +95,16 @@ func (c Call) prepare(rt kinds.Runtime, scratch string) (exec.Cmd, error) {
 		return exec.Cmd{}, fmt.Errorf("copying the command's files: %w", err)
 	}
 	pairs, files := slices.Concat(rt.Env, c.Credentials), &kinds.SharedFiles{Runtime: rt, Dir: scratch}
+	base := exec.BaseEnv(home, tmp)
+	if rt.WithPrograms != nil {
+		base, files.Readable = rt.WithPrograms(base)
+	}
 	env, err := files.Env(pairs...)
 	if err != nil {
 		return exec.Cmd{}, err
 	}
 	return rt.Sandbox.Wrap(exec.Cmd{
-		Args: []string{"/bin/sh", "-ec", c.Run}, Dir: dir, Env: exec.BaseEnv(home, tmp, slices.Concat(env, c.Env)...),
+		Args: []string{"/bin/sh", "-ec", c.Run}, Dir: dir, Env: slices.Concat(base, env, c.Env),
 		Scrub: slices.Concat(terraform.CredentialSecrets(pairs), c.Secrets),
 	}, exec.View{ReadWrite: []string{scratch}, ReadOnly: files.Readable, Shared: rt.Writable, Limits: exec.DefaultLimits()})
 }
