@@ -262,7 +262,8 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 		if err != nil {
 			return draftRecord{}, err
 		}
-		if found && stored.Tree == r.commit.Tree && stored.Status != string(report.PlanFailed) && r.sameRules(ctx, proj.Member, stored) {
+		// A plan of nothing may be from a moment when the branch had the merge, and the forge had not said so.
+		if found && stored.Tree == r.commit.Tree && stored.Status == string(report.Planned) && r.sameRules(ctx, proj.Member, stored) {
 			origin := planning.OriginOf(stored.Shown)
 			origin.Base, origin.Head = r.base(), r.commit.SHA
 			stored.Shown.Origin = &origin
