@@ -81,6 +81,12 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	}
 	if o.ProgressJSON {
 		in.Progress = nil
+	} else {
+		in.Show = func(doc *changeset.Document) {
+			for _, line := range changeLines(doc, t.env) {
+				h.progress(line)
+			}
+		}
 	}
 	d := &deployment{checkout: c, commit: commit, env: t.env, remove: func() { f.wait(); remove() }}
 	if d.Deployment, err = deploying.OpenDeployment(ctx, st, in); err != nil {

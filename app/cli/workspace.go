@@ -43,7 +43,7 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	if c.findings, err = w.checkOps(); err != nil {
 		return err
 	}
-	for _, warning := range project.UnusedRules(w.Workspace) {
+	for _, warning := range declare.RuleWarnings(w.dir, w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "rules", Severity: "warning", Path: w.Declaration.File, Message: warning})
 	}
 	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {

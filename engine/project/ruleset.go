@@ -182,27 +182,3 @@ func (b Rulebook) Key() string {
 	}
 	return Rule{Roots: slices.Compact(keys)}.Key()
 }
-
-// UnusedRules returns a warning for each selector that matches no root of a workspace.
-func UnusedRules(w *Workspace) (warnings []string) {
-	if w.Declaration == nil || w.Declaration.Bot == nil {
-		return nil
-	}
-	for _, r := range w.Declaration.Bot.Rules {
-		var names []string
-		owned := 0
-		for _, p := range w.Projects {
-			members := Locations(p)
-			names, owned = slices.AppendSeq(names, maps.Keys(members)), owned+len(RuleSet{Rules: []Rule{r}}.expand(members))
-		}
-		for _, glob := range r.Roots {
-			if !slices.ContainsFunc(names, Rule{Roots: []string{glob}}.Selects) {
-				warnings = append(warnings, w.Declaration.File+": rule "+r.Name+": roots: "+glob+" matches no root's name; correct or remove it")
-			}
-		}
-		if r.CodeOwners != nil && owned == 0 {
-			warnings = append(warnings, r.CodeOwners.File+" gives no root an owner; check its patterns, and the syntax of rule "+r.Name)
-		}
-	}
-	return warnings
-}

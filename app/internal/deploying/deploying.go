@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/graph"
@@ -32,6 +33,8 @@ type DeployInput struct {
 	Progress func(line string)
 	// Follow receives progress events, one at a time. It may be nil.
 	Follow func(run.Event)
+	// Show presents a plan that waits for its owners. It may be nil.
+	Show func(*changeset.Document)
 }
 
 // Deployment deploys components of one project.

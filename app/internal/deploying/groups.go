@@ -33,6 +33,11 @@ func (r *rollout) composition() compose.Input {
 			in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "it already ran, or a dependency failed"}
 		}
 	}
+	for root, name := range r.session.Input().Project.Claims() {
+		if _, known := in.Refused[name]; !known && r.own == nil && r.session.HasOwners(root) {
+			in.Refused[name] = compose.Refusal{Kind: report.FallbackConfig, Reason: "its owners approve its own plan"}
+		}
+	}
 	return in
 }
 

@@ -29,7 +29,7 @@ type job struct {
 	save    func() error
 
 	answers map[int]gating.GateAnswer // by index of the gate
-	closed  *gating.GateAnswer
+	closed  atomic.Pointer[gating.GateAnswer]
 	applied atomic.Bool // a plan with changes was started
 }
 
@@ -98,7 +98,7 @@ func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error
 			}
 		}
 		if j.answers[step.Index] = answer; !answer.Approved {
-			j.closed = &answer
+			j.closed.Store(&answer)
 			return false, nil
 		}
 	}
@@ -138,7 +138,7 @@ func (j *job) refuseFrozen(ctx context.Context, member string) error {
 
 // result sums up one component's steps. complete is false if the run was interrupted first.
 func (j *job) result(steps ...finished) (result executor.ComponentResult, complete bool) {
-	result, complete = executor.ComponentResult{Status: fanout.OK, Gate: j.closed}, len(steps) > 0
+	result, complete = executor.ComponentResult{Status: fanout.OK, Gate: j.closed.Load()}, len(steps) > 0
 	for _, s := range steps {
 		note := ""
 		if answer := j.answers[s.Index]; s.IsGate() || !answer.Approved {

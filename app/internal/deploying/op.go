@@ -212,6 +212,11 @@ func (r *opRun) sumUp() {
 	all := executor.ComponentResult{Status: fanout.OK}
 	r.result.ChangeSets = map[string]*changeset.Document{}
 	for _, s := range r.steps {
+		if s.job != nil && r.result.Gate == nil {
+			if closed := s.job.closed.Load(); closed != nil {
+				s.answer, r.result.Gate = *closed, closed
+			}
+		}
 		all.Add(s.state, s.task.Took, s.answer.Reason)
 		switch {
 		case s.Kind == project.OpCompose && s.document != nil && s.ID != "":

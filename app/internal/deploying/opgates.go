@@ -39,11 +39,7 @@ func (r *opRun) gatesOpen(ctx context.Context, ref planning.StepRef) (bool, erro
 			}
 		}
 	}
-	open, err := s.job.gatesOpen(ctx, ref)
-	if err == nil && !open && r.result.Gate == nil {
-		s.answer, r.result.Gate = *s.job.closed, s.job.closed
-	}
-	return open, err
+	return s.job.gatesOpen(ctx, ref)
 }
 
 // ask decides a gate of the Op. One whose plans change nothing is open.

@@ -43,7 +43,7 @@ type Authorizer struct {
 	// GatesOpen checks the component gates in front of a step. A closed gate holds the step.
 	// No other GatesOpen or Save runs at the same time.
 	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
-	// Admit sees a plan with changes just before it applies. An error fails the step.
+	// Admit sees a plan with changes just before it applies. An error other than ErrGateClosed fails the step.
 	Admit func(ctx context.Context, t *Task) error
 }
 
@@ -115,6 +115,9 @@ func Interrupted(ctx context.Context) error { return cmp.Or(runctl.Cancelled(ctx
 // notStartedError is a failure before the driver changed anything. The step may start again.
 type notStartedError struct{ error }
 
+// ErrGateClosed holds a step whose gate could only be asked with its plan. The step must not be in a group.
+var ErrGateClosed = errors.New("its gate is closed")
+
 // errHalted stops a step that has not begun. State has the reason.
 var errHalted = errors.New("the run is halted")
 
@@ -156,6 +159,9 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	}
 	if cause, ok := errors.AsType[notStartedError](problem); ok {
 		return cmp.Or(ex.update(ctx, func() error { return ex.State.NotStarted(unit[0]) }), cause.error)
+	}
+	if errors.Is(problem, ErrGateClosed) && len(unit) == 1 {
+		return ex.update(ctx, func() error { return ex.State.Settle(unit[0], run.Outcome{NotReached: true}) })
 	}
 	if errors.Is(problem, errUncovered) {
 		ex.Session.Progress(unit[0] + " is held: " + problem.Error())

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -32,7 +33,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	snap := in.scope.ledger
 	if snap == nil {
 		if snap, err = in.Site.Snapshot(ctx); err != nil {
-			return err
+			return in.unlessWithoutRules(ctx, err)
 		}
 	}
 	book, err := repository.ReadRules(ctx, in.Site, snap, in.Env, in.Project.Member)
@@ -46,7 +47,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r.all, r.key, r.warnings = book.For(planned), book.Key(), project.UnusedRules(in.Checkout.Workspace)
+	r.all, r.key, r.warnings = book.For(planned), book.Key(), declare.RuleWarnings(in.Checkout.Dir, in.Checkout.Workspace)
 	if err := in.findRuleChanges(ctx, book.Rulebook, planned); err != nil {
 		return err
 	}
@@ -63,6 +64,15 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 		old.in.scope.rules.checks = r.checks
 	}
 	return nil
+}
+
+// unlessWithoutRules lets a pull request be planned without the ledger if its base declares no rules.
+// The apply checks any earlier ones that still hold.
+func (in PlanInput) unlessWithoutRules(ctx context.Context, ledgerErr error) error {
+	if d, err := in.Site.Declaration(ctx, in.Env.DeclaredAt); err == nil && !in.KeepTrees && len(d.RulesOf(in.Env.Name)) == 0 {
+		return nil
+	}
+	return ledgerErr
 }
 
 // findRuleChanges leaves earlier unapproved changes to a pull request that edits the rules or the declaration.
@@ -82,7 +92,7 @@ func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, 
 	}
 	changes, _ = book[1:].Changes(planned)
 	for _, c := range changes {
-		r.warnings = append(r.warnings, fmt.Sprintf("rule %s was changed without its owners' approval, so its earlier version holds too; to end that, have them approve a pull request with any edit to %s", c.Old.Name, file))
+		r.warnings = append(r.warnings, fmt.Sprintf("rule %s was changed without the approval of its owners, so its earlier version holds too; to end that, have them approve a pull request with any edit to %s", c.Old.Name, file))
 	}
 	return nil
 }
@@ -105,6 +115,11 @@ func redactFindings(p *engine.Planned) {
 		o := &p.Evidence.Objections[i]
 		o.Message = redact.Text(o.Message)
 	}
+}
+
+// HasOwners reports whether a plan of a root may need an owner.
+func (s *Session) HasOwners(root string) bool {
+	return slices.ContainsFunc(s.in.scope.rules.all, func(r project.Rule) bool { return !r.IsPolicy() && r.Selects(root) })
 }
 
 // ForOwners returns a step's part of a set, with its sources, if applying it needs an owner or a waiver. Otherwise it is nil.

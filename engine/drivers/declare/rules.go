@@ -1,6 +1,11 @@
 package declare
 
-import "github.com/chant-bot/chant/engine/project"
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/engine/project"
+)
 
 func loadCodeOwners(d *project.Declaration, read func(path string) ([]byte, bool, error)) error {
 	if d.Bot == nil {
@@ -24,4 +29,12 @@ func loadCodeOwners(d *project.Declaration, read func(path string) ([]byte, bool
 		}
 	}
 	return nil
+}
+
+// RuleWarnings describes the rules that select nothing, or that no plan could pass. dir is the workspace's checkout.
+func RuleWarnings(dir string, w *project.Workspace) []string {
+	return project.RuleWarnings(w, func(name string) bool {
+		_, err := os.Lstat(filepath.Join(dir, name))
+		return err == nil
+	})
 }

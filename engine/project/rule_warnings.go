@@ -1,0 +1,47 @@
+package project
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// RuleWarnings describes the rules that select nothing, or that no plan could pass.
+func RuleWarnings(w *Workspace, exists func(path string) bool) (warnings []string) {
+	if w.Declaration == nil || w.Declaration.Bot == nil {
+		return nil
+	}
+	for _, r := range w.Declaration.Bot.Rules {
+		var names []string
+		var owned []Rule
+		for _, p := range w.Projects {
+			members := Locations(p)
+			names, owned = slices.AppendSeq(names, maps.Keys(members)), append(owned, RuleSet{Rules: []Rule{r}}.expand(members)...)
+		}
+		where := w.Declaration.File + ": rule " + r.Name + ": "
+		for _, glob := range r.Roots {
+			if !slices.ContainsFunc(names, Rule{Roots: []string{glob}}.Selects) {
+				warnings = append(warnings, where+"roots: "+glob+" matches no root's name; correct or remove it")
+			}
+		}
+		for _, name := range slices.DeleteFunc(r.Check.Paths(), exists) {
+			warnings = append(warnings, where+name+" does not exist, so the plans that it checks fail; commit it or correct the path")
+		}
+		if r.CodeOwners != nil {
+			warnings = append(warnings, r.codeOwnersWarnings(owned)...)
+		}
+	}
+	return warnings
+}
+
+func (r Rule) codeOwnersWarnings(owned []Rule) (warnings []string) {
+	if len(owned) == 0 {
+		return []string{r.CodeOwners.File + " gives no root an owner; check its patterns, and the syntax of rule " + r.Name}
+	}
+	for _, o := range owned {
+		if !slices.ContainsFunc(o.Approvers, func(owner string) bool { return strings.LastIndex(owner, "@") == 0 }) {
+			warnings = append(warnings, r.CodeOwners.File+": nobody can approve for rule "+o.Name+"; write an owner as @user or @org/team")
+		}
+	}
+	return warnings
+}
