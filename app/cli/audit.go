@@ -105,6 +105,9 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 		case approval.Rule != "":
 			approval.Approver += " for rule " + approval.Rule
 		}
+		if approval.Assumed {
+			approval.Approver += " (if they had its team or role, which was not checked)"
+		}
 		h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
 	}
 }

@@ -183,7 +183,7 @@ func (h *Host) printCorrection(a *applying.Apply) {
 			h.sayf("to approve it: %s", applying.LineAt(a, at, pass).Command())
 		}
 	}
-	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved) {
+	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved || len(a.Missing) > 0) {
 		h.sayf("%s", a.Report.Message)
 	}
 	if waiting {

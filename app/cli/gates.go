@@ -35,6 +35,7 @@ type waitingGate struct {
 	ExpiresAt   string        `json:"expiresAt"`
 	Description string        `json:"description,omitempty"`
 	Approve     string        `json:"approve,omitempty"`
+	Missing     string        `json:"missing,omitempty"`
 }
 
 type waitingGates struct {
@@ -70,6 +71,9 @@ func Gates(ctx context.Context, h *Host, o GatesOptions) error {
 		}
 		h.sayf("%s", what)
 		h.sayf("  plan %s, waiting since %s, until %s", g.Digest, g.Since, g.ExpiresAt)
+		if g.Missing != "" {
+			h.sayf("  at the last run, %s", g.Missing)
+		}
 		h.sayf("  %s", g.Approve)
 	}
 	if len(all.Gates) == 0 {
@@ -117,7 +121,7 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
-				Approve: h.approveLineOf(g.Line),
+				Approve: h.approveLineOf(g.Line), Missing: g.Unmet,
 			})
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -16,13 +17,16 @@ func findingRows(r report.Report, runURL string) rowSet {
 		members := map[terraform.Finding][]string{}
 		for _, m := range detailedMembers(r) {
 			for _, f := range slices.DeleteFunc(slices.Clone(r.Details[m].Findings), func(f terraform.Finding) bool { return f.Level != level }) {
+				if f.Level == terraform.Denied && waived(r, m, f) {
+					f.Level += " and waived"
+				}
 				if members[f] = append(members[f], m); len(members[f]) == 1 {
 					order = append(order, f)
 				}
 			}
 		}
 		for _, f := range order {
-			row := fmt.Sprintf("- policy %s, **%s** in %s", Inline(f.Policy), level, nameList(members[f], 5))
+			row := fmt.Sprintf("- policy %s, **%s** in %s", Inline(f.Policy), f.Level, nameList(members[f], 5))
 			if f.Message != "" {
 				row += ": " + shortenText(f.Message, 700)
 			}
@@ -33,4 +37,15 @@ func findingRows(r report.Report, runURL string) rowSet {
 		}
 	}
 	return set
+}
+
+// waived relies on a denied plan being neither approved nor applied without its waivers.
+func waived(r report.Report, member string, f terraform.Finding) bool {
+	if r.Stage != report.Plan {
+		return slices.ContainsFunc(r.Members, func(m report.Member) bool { return m.Member == member && m.Status == report.MemberApplied })
+	}
+	same := func(n gate.Need) bool {
+		return n.Member == member && n.Rule == f.Policy && n.Message == f.Message && !n.Idle
+	}
+	return slices.ContainsFunc(r.Approval.Needs, same) && !slices.ContainsFunc(r.Approval.Missing, same)
 }

@@ -128,7 +128,7 @@ func refusedVerdict(in Input) string {
 // waitsAt names the first gate a started apply waits at.
 func waitsAt(in Input) string {
 	if a, ok := waitingAt(in.Report); a.round.Roots {
-		return wanted(in) + " for " + nameList(rootsOf(a.round), 3)
+		return wanted(in) + " for " + nameList(in.deniedOr(rootsOf(a.round)), 3)
 	} else if ok {
 		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
 	}

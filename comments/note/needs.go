@@ -16,10 +16,27 @@ import (
 
 // unmet returns the needs of the plan that the note asks about.
 func (in Input) unmet() []gate.Need {
+	needs := slices.Clone(in.Ask.Missing)
 	if in.Report.Stage == report.Plan {
-		return in.Report.Approval.Missing
+		needs = slices.Clone(in.Report.Approval.Missing)
 	}
-	return in.Ask.Missing
+	for i, n := range needs {
+		needs[i].Owners, needs[i].Given = in.here(n.Owners), in.here(n.Given)
+	}
+	return needs
+}
+
+// deniedOr returns the members that a policy denies or, if there are none, the others.
+func (in Input) deniedOr(others []string) (members []string) {
+	for _, n := range in.unmet() {
+		if n.Denied {
+			members = append(members, n.Member)
+		}
+	}
+	if members == nil {
+		return others
+	}
+	return slices.Compact(members)
 }
 
 // hasQuorum reports that only owners and waivers are missing.
@@ -65,7 +82,8 @@ func (in Input) needsList(approve string) string {
 			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\nChange the plan, or have %s waive this with:\n\n%s",
 				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), who, Fence("", strings.Replace(approve, "approve", "waive "+n.Finding, 1))))
 		case n.Finding != "":
-			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s (finding %s).\n", who, Inline(n.Rule), Inline(n.Finding)))
+			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s. If no owner is left, an administrator can use the approve line with %s in place of `approve`.\n",
+				who, Inline(n.Rule), Inline("waive "+n.Finding)))
 		default:
 			owners.add(who+", by rule "+Inline(n.Rule), n.Member)
 		}

@@ -30,6 +30,7 @@ type Query struct {
 	// Exclude is a caller's extra rule: it returns why an approval does not count, or "".
 	// chant's own rules are in Facts.
 	Exclude func(Record) string
+	Related Related
 
 	merges []cover.Included // of the review rule
 }

@@ -29,6 +29,8 @@ type Need struct {
 	Idle bool `json:"idle,omitempty"`
 	// Given are the people who count so far.
 	Given []string `json:"given,omitempty"`
+	// NoForge reports that the members of its teams could not be read.
+	NoForge bool `json:"noForge,omitempty"`
 }
 
 // String describes a need that is not met.
@@ -36,6 +38,9 @@ func (n Need) String() string {
 	who := fmt.Sprintf("%d of %s", n.Count, cmp.Or(strings.Join(n.Owners, ", "), "the environment's approvers"))
 	if len(n.Given) > 0 {
 		who += " (so far " + strings.Join(n.Given, ", ") + ")"
+	}
+	if n.NoForge {
+		who += " (a team counts only in a run with --forge)"
 	}
 	switch {
 	case n.Denied:

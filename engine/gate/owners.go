@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/cover"
 )
 
 // Owners are the facts about a gate's needs. The zero value has none.
@@ -14,6 +16,8 @@ type Owners struct {
 	Needs []Need
 	// NeedsOf returns the needs of the plan that an approval or a waiver was given for.
 	NeedsOf func(Record) []Need
+	// Related are the lines of Query.Related.
+	Related []Record
 	// ByMember lets the gate open with needs that are not met. The caller must honour Verdict.Lacks.
 	ByMember bool
 	// Offline assumes that people were in the teams, and were the administrators, that their acts need.
@@ -36,10 +40,17 @@ type Endorsement struct {
 	Need Need
 }
 
+// NeedsForge reports whether only the forge knows that the person may meet the need.
+func (e Endorsement) NeedsForge() bool {
+	return e.Need.Rule != "" && !(Facts{}).MayMeet(e.Need, e.Record)
+}
+
 // endorsers returns the valid approvals and waivers of any plan, also by people whom only a rule names.
 func (q Query) endorsers(f Facts) (valid []ballot) {
-	for _, b := range q.ballots(f, true) {
-		if b.problem.Code == "" && !b.ByMerge() {
+	for _, r := range Candidates(q, f) {
+		f := f
+		f.Sources, f.Approvers = "", f.Approvers.ForOwner(r.Waives != "")
+		if b := q.ballotOf(&r, f); b.problem.Code == "" && !b.ByMerge() {
 			valid = append(valid, b)
 		}
 	}
@@ -60,7 +71,7 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 			who := canonical(b.ResolvedBy)
 			override := !n.Denied && b.Waives != ""
 			counted := slices.Contains(n.Given, who) || b.key != "" && slices.Contains(keys, b.key)
-			if counted && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
+			if counted && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) || q.wroteAll(who, n.Member) {
 				continue
 			}
 			given, n.Given, keys, overridden = append(given, Endorsement{*b.Record, n}), append(n.Given, who), append(keys, b.key), overridden || override
@@ -68,14 +79,24 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 		if overridden || len(given) >= max(1, n.Count) {
 			met = append(met, given...)
 		} else {
+			n.NoForge = f.Approvers.Forge == nil && !f.Owners.Offline && hasTeam(n.Owners)
 			unmet = append(unmet, n)
 		}
 	}
 	return unmet, met
 }
 
+// wroteAll applies the review rule to one member of a gate whose members have different authors.
+func (q Query) wroteAll(who, member string) bool {
+	own := slices.DeleteFunc(slices.Clone(q.merges), func(m cover.Included) bool { return !m.Changed(member) })
+	return len(own) > 0 && !slices.ContainsFunc(own, func(m cover.Included) bool { return m.ApprovedBy([]string{who}, 1) })
+}
+
 // saw reports whether an act is for the member's plan that has a need. No signature covers a record's own fingerprints.
 func (q Query) saw(f Facts, r Record, n Need, subjects []Record) bool {
+	if q.Related.Used != nil && q.Related.Used(r.Op, n.Member) {
+		return false
+	}
 	if slices.ContainsFunc(subjects, func(s Record) bool { return sameSubject(r, s) }) {
 		return true
 	}
@@ -95,9 +116,11 @@ func (f Facts) MayMeet(n Need, r Record) bool {
 		lists = f.Approvers.Lists()
 	}
 	return !slices.ContainsFunc(lists, func(list []string) bool {
-		return !account.Listed(r.ResolvedBy, list) && (!f.Owners.Offline || !strings.Contains(strings.Join(list, ""), "/"))
+		return !account.Listed(r.ResolvedBy, list) && (!f.Owners.Offline || !hasTeam(list))
 	})
 }
+
+func hasTeam(list []string) bool { return strings.Contains(strings.Join(list, ""), "/") }
 
 // ForOwner returns the rules for an owner, who need not be one of the environment's approvers. A waiver needs no review.
 func (a Approvers) ForOwner(waives bool) Approvers {
@@ -140,7 +163,7 @@ func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 			v.Missing = append(v.Missing, n)
 		}
 	}
-	if slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
+	if f.Owners.Related = nil; slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
 		v.ByDigest.NeedsPending = false // a new pending record would void it
 	}
 	if len(v.Missing) == 0 || !hasQuorum || v.Open && o.ByMember {

@@ -114,3 +114,45 @@ func TestAMergeApprovesOnlyItsPullRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestAWaiverAtARelatedGate(t *testing.T) {
+	t.Parallel()
+	then, now := twoRoots(t, changeset.Update, "1", "1", denial), twoRoots(t, changeset.Update, "1", "2", denial)
+	at := func(second int64) string { return gate.Timestamp(time.Unix(second, 0)) }
+	revoke := func(second int64) func(*gate.Query, *gate.Facts) {
+		return func(_ *gate.Query, f *gate.Facts) {
+			f.Owners.Related = append(f.Owners.Related, gate.Record{Kind: gate.KindPending, Op: "pr-1", Gate: "g", RevokedBy: "bob", Timestamp: at(second)})
+		}
+	}
+	wrote := func(own, other string) func(*gate.Query, *gate.Facts) {
+		return func(_ *gate.Query, f *gate.Facts) {
+			f.Approvers.Review = &gate.ReviewRule{Merges: []cover.Included{{Authors: []string{"sec"}, Members: []string{own}}, {Authors: []string{"bob"}, Members: []string{other}}}}
+		}
+	}
+	for name, edit := range map[string]func(*gate.Query, *gate.Facts){
+		"counts after a revocation":       revoke(1),
+		"counts by another root's author": wrote("app", "db"),
+		"revoked":                         revoke(3),
+		"by its author":                   wrote("db", "app"),
+		"used": func(q *gate.Query, _ *gate.Facts) {
+			q.Related.Used = func(op, _ string) bool { return op == "green-1" }
+		},
+		"in another environment":            func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Environment = "dev" },
+		"of a correction":                   func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Gate = "g-drift-1" },
+		"of a pull request":                 func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Op = "pr-1" },
+		"for another plan of the same root": func(_ *gate.Query, f *gate.Facts) { f.Owners.Needs[0].Fingerprint = "other" },
+	} {
+		q := gate.Query{Op: "green-2", Gate: "g", Digest: now.Doc.Digest}
+		f := gate.Facts{
+			Plan: &now, Lines: []gate.Record{{Op: q.Op, Gate: "g", ResolvedBy: "alice", PlanDigest: q.Digest, Sources: now.Hash(), Timestamp: at(4)}},
+			Owners: gate.Owners{
+				Asked: gate.Record{Sources: now.Hash()}, Needs: now.Needs(nil), NeedsOf: func(gate.Record) []gate.Need { return then.Needs(nil) },
+				Related: []gate.Record{{Op: "green-1", Gate: "g-root-db", ResolvedBy: "sec", Waives: denial.ID("db"), PlanDigest: then.Doc.Digest, Sources: then.Hash(), Timestamp: at(2)}},
+			},
+		}
+		edit(&q, &f)
+		if v := gate.Decide(q, f); v.Open != strings.HasPrefix(name, "counts") {
+			t.Errorf("%s: open %t, %+v", name, v.Open, v.Reason)
+		}
+	}
+}

@@ -91,7 +91,7 @@ func Decide(q Query, f Facts) Verdict {
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)
-	ballots := q.ballots(f, false)
+	ballots := q.ballots(f)
 	for _, b := range ballots {
 		r, reason := b.Record, b.problem
 		if !b.void && !q.lacksQuorum(b, ballots) {
@@ -133,26 +133,29 @@ func Decide(q Query, f Facts) Verdict {
 	return v
 }
 
-// ballots checks each approval of the gate, newest first. Those of owners include waivers.
-func (q Query) ballots(f Facts, ofOwners bool) []ballot {
+// ballots checks each approval of the gate, newest first.
+func (q Query) ballots(f Facts) []ballot {
 	var out []ballot
 	for r, void := range q.approvals(f.Lines) {
-		f := f
-		if ofOwners {
-			f.Sources, f.Approvers = "", f.Approvers.ForOwner(r.Waives != "")
-		} else if r.Waives != "" {
+		if r.Waives != "" {
 			continue
 		}
 		b := ballot{Record: r, void: void.Code != "", problem: void}
 		if !b.void {
-			if q.Rule.Signed() && f.SignedWith != nil {
-				b.key = f.SignedWith(*r)
-			}
-			b.problem = q.ineligible(*r, b.key, f)
+			b = q.ballotOf(r, f)
 		}
 		out = append(out, b)
 	}
 	return out
+}
+
+func (q Query) ballotOf(r *Record, f Facts) ballot {
+	b := ballot{Record: r}
+	if q.Rule.Signed() && f.SignedWith != nil {
+		b.key = f.SignedWith(*r)
+	}
+	b.problem = q.ineligible(*r, b.key, f)
+	return b
 }
 
 // Candidates returns the approvals whose approvers Decide checks.
@@ -166,7 +169,7 @@ func Candidates(q Query, f Facts) []Record {
 			out = append(out, *r)
 		}
 	}
-	return out
+	return append(out, q.relatedActs(f)...)
 }
 
 // inadmissible makes the checks that need no data from the forge.

@@ -184,7 +184,8 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	v, err := gating.Decide(ctx, r.snap, then.Prefix, q.Query, q.Approvers, gate.Facts{}, known...)
+	q.Query.Related = r.apply.related(position)
+	v, err := gating.Decide(ctx, r.snap, then.Prefix, q.Query, q.Approvers, gate.Facts{Owners: gate.Owners{ByMember: true}}, known...)
 	if err != nil || !v.Open {
 		return v, err
 	}

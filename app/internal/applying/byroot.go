@@ -101,7 +101,8 @@ func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, cov
 		}
 		if out.Open { // approved just now, or its plan is not stored on the ledger
 			p.Gates, opened = []Opened{*p.Asked}, a.coverByGate(covered, p, out) || opened
-		} else if len(out.Missing) > 0 || out.Code != gate.CodeNotApproved && out.Code != gate.CodeOtherDigest {
+		} else if !slices.Contains([]gate.Code{gate.CodeNotApproved, gate.CodeOtherDigest, gate.CodeNoOwner, gate.CodeDenied}, out.Code) {
+			out.Missing = nil // listed separately
 			_, p.Closed = report.WhyClosed(out.Verdict)
 		}
 	}
@@ -210,6 +211,9 @@ func (a *Apply) reportRootGates() (message string) {
 		}
 		if p.Closed != "" {
 			reasons = append(reasons, "The gate is closed: "+strings.TrimSuffix(p.Closed, ".")+".")
+		}
+		if len(p.Missing) > 0 {
+			reasons = append(reasons, "At this gate, "+gate.WhyMissing(p.Missing).Message+".")
 		}
 		if p.Code == gate.CodeUnknownAuthor || p.Code == gate.CodeAuthor {
 			reasons = append(reasons, report.WithoutOutsider)

@@ -77,6 +77,7 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 	}
 	q := gating.Query(st, a.Policy, a.Op, g.Digest)
 	q.Gate, q.OnlyEnv, q.Rule = g.Gate, q.OnlyEnv && g.Gate == a.Policy.Env.Gate, a.ruleAt(g)
+	q.Related = a.related(0)
 	for _, p := range a.ComponentGates {
 		if p.Asked.Gate == g.Gate {
 			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
@@ -103,6 +104,24 @@ func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *
 		repository.WithoutOwners(who)
 	}
 	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: who}, err
+}
+
+// related returns the ops whose owners and waivers count at the gates of the commit at a position.
+func (a *Apply) related(position int) (r gate.Related) {
+	if a.Correction != nil || a.Report.Green == nil {
+		return r
+	}
+	merges, commits := a.Report.Green.Merges, map[string]string{}
+	for _, row := range merges {
+		op := project.OpGreen(row.Commit, a.Member)
+		if r.Ops, commits[op] = append(r.Ops, op), row.Commit; row.PR != nil {
+			r.Ops = append(r.Ops, project.OpPull(*row.PR, a.Member))
+		}
+	}
+	r.Used = func(op, member string) bool {
+		return commits[op] != "" && a.hasApplied(member, commits[op]) && !a.hasApplied(member, merges[position].Commit)
+	}
+	return r
 }
 
 // ruleAt returns the quorum and signature rule of one of the apply's gates.

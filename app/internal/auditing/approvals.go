@@ -43,18 +43,17 @@ func (e *environment) gateFile(op string) (gateFile, error) {
 // had already used, so only revocations do.
 func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate.Verdict, error) {
 	file, err := t.gateFile(q.Op)
-	applied, _ := time.Parse(time.RFC3339Nano, t.record.Timestamp) // checked when the record was parsed
 	approvals := file.approvals[q.Digest.Hex()]
 	if t.asksOwners(q, file) {
 		f.Owners.Offline = true
 		if f = gating.WithNeeds(t.snap, t.prefix, q, f, t.rulesAt(q)); project.OfChange(q.Op) {
 			approvals = file.all // an owner may have approved an earlier plan
 		}
+		if _, _, ofPull := project.PullOf(q.Op); err == nil && project.OfChange(q.Op) && !ofPull && t.record.Correction == 0 {
+			f.Owners.Related, err = t.relatedLines()
+		}
 	}
-	f.Lines = slices.DeleteFunc(slices.Concat(approvals, file.revocations), func(r gate.Record) bool {
-		at, _ := r.Time()
-		return at.After(applied.Add(clockSkew)) || !r.IsResolution() && at.After(applied)
-	})
+	f.Lines = t.untilApply(approvals, file.revocations)
 	slices.SortStableFunc(f.Lines, func(a, b gate.Record) int { return strings.Compare(a.Timestamp, b.Timestamp) })
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, t.member) }
 	if t.policy.ReviewRules {
@@ -65,6 +64,26 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 		f.Approvers.Env = t.policy.Env
 	}
 	return gate.Decide(q, f), err
+}
+
+func (t *tracer) untilApply(approvals, revocations []gate.Record) []gate.Record {
+	applied, _ := time.Parse(time.RFC3339Nano, t.record.Timestamp) // checked when the record was parsed
+	return slices.DeleteFunc(slices.Concat(approvals, revocations), func(r gate.Record) bool {
+		at, _ := r.Time()
+		return at.After(applied.Add(clockSkew)) || !r.IsResolution() && at.After(applied)
+	})
+}
+
+// relatedLines returns those at the gates of the applied commits.
+func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
+	for _, commit := range t.applied() {
+		file, err := t.gateFile(project.OpGreen(commit, t.member))
+		if err != nil {
+			return nil, err
+		}
+		lines = append(lines, t.untilApply(file.all, file.revocations)...)
+	}
+	return lines, nil
 }
 
 // asksOwners reports whether a gate may have had needs. Those of components and releases have none.
@@ -93,7 +112,7 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 	for _, r := range append(all, v.Endorsed...) {
 		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: signing.Verify(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
 		list := &t.approvals
-		if r.Waives != "" {
+		if a.Assumed = r.NeedsForge(); r.Waives != "" {
 			list, a.Waived = &t.waivers, r.Need.Member+": "+r.Need.Message
 		}
 		if slices.Contains(*list, a) {

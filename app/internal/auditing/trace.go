@@ -227,7 +227,8 @@ func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (g
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	return t.decide(q, gate.Facts{Sources: g.Sources}, rule)
+	covers := t.isRootsGate(g) || project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.member)
+	return t.decide(q, gate.Facts{Sources: g.Sources, Owners: gate.Owners{ByMember: covers}}, rule)
 }
 
 // addEarlier adds the plan of a commit's open gate to the coverage test.

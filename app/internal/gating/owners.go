@@ -69,6 +69,13 @@ func readOwners(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 	if f = WithNeeds(snap, prefix, q, f, rules, known...); f.Owners.NeedsOf == nil {
 		return f, nil
 	}
+	for _, op := range q.Related.Ops {
+		lines, err := GateLines(snap, prefix, op)
+		if err != nil {
+			return f, err
+		}
+		f.Owners.Related = append(f.Owners.Related, lines...)
+	}
 	candidates, needs := gate.Candidates(q, f), f.Owners.Needs
 	for _, r := range candidates {
 		needs = slices.Concat(needs, f.Owners.NeedsOf(r))

@@ -25,8 +25,8 @@ type WaitingPlan struct {
 	Env      string        `json:"env"`
 	Sources  string        `json:"sources"`
 	Document digest.Digest `json:"document"` // at a round or a wave, not the gate's digest
-	// Unmet reports that the last run found an owner or a waiver missing, which approvals alone do not show.
-	Unmet bool `json:"unmet,omitempty"`
+	// Unmet describes the owners and waivers that the last run found missing, which approvals alone do not show.
+	Unmet string `json:"unmet,omitempty"`
 }
 
 func waitingPath(prefix string, d digest.Digest) string {
@@ -58,8 +58,8 @@ func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Ver
 		return nil, nil
 	}
 	known, err := WaitingPlans(snap, prefix, q)
-	unmet := len(v.Missing) > 0
-	if n := len(known); err != nil || n == 0 && !unmet && v.ByDigest.Satisfied && plan.Has(v.Basis.Sources) || n > 0 && known[n-1].Sources == plan.Hash() && known[n-1].Unmet == unmet {
+	unmet := gate.WhyMissing(v.Missing).Message
+	if n := len(known); err != nil || n == 0 && unmet == "" && v.ByDigest.Satisfied && plan.Has(v.Basis.Sources) || n > 0 && known[n-1].Sources == plan.Hash() && known[n-1].Unmet == unmet {
 		return nil, err
 	}
 	files, hash, err := ApprovalFiles(prefix, plan.Doc, ShownOf(plan.Side))
@@ -113,6 +113,7 @@ func WaitingFor(snap *ledger.Snapshot, prefix string, a gate.Approval) (doc *cha
 type WaitingGate struct {
 	Pending gate.Record
 	Line    report.Line
+	Unmet   string
 }
 
 // WaitingGates returns the gates in an op's lines whose current plan is not approved. With a zero
@@ -132,8 +133,8 @@ func WaitingGates(snap *ledger.Snapshot, prefix string, lines []gate.Record, now
 		ofPlan := slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool {
 			return l.Gate != r.Gate || l.Sources != "" && plan.Sources != "" && !plan.has(snap, prefix, l.Sources)
 		})
-		if plan.Unmet || slices.ContainsFunc(gate.Waiting(ofPlan, now), func(w gate.Record) bool { return w.Environment == r.Environment }) {
-			out = append(out, WaitingGate{Pending: r, Line: line})
+		if plan.Unmet != "" || slices.ContainsFunc(gate.Waiting(ofPlan, now), func(w gate.Record) bool { return w.Environment == r.Environment }) {
+			out = append(out, WaitingGate{Pending: r, Line: line, Unmet: plan.Unmet})
 		}
 	}
 	return out, nil

@@ -48,12 +48,13 @@ func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 }
 
 func ruleEntry(c project.RuleChange) (e changeset.Entry, key string) {
-	e = changeset.Entry{Member: project.RulesMember, Lexicon: "chant", Planner: "chant", Type: "rule", Address: "rule." + c.Old.Name, Action: changeset.Delete}
-	if c.New == nil {
+	e = changeset.Entry{Member: project.RulesMember, Lexicon: "chant", Planner: "chant", Type: "rule", Address: "rule." + c.Old.Name, Action: changeset.Update}
+	if c.New == nil { // not a delete, which readers would count as a destroyed resource
+		e.Attributes = []changeset.Attribute{{Path: "state", Before: digest.StringOf("in force"), After: digest.StringOf("removed")}}
 		return e, c.Old.Key()
 	}
 	before, after := ruleFields(c.Old), ruleFields(*c.New)
-	e.Action, after["moved or removed roots"] = changeset.Update, strings.Join(c.Moved, ", ")
+	after["moved or removed roots"] = strings.Join(c.Moved, ", ")
 	for _, field := range slices.Sorted(maps.Keys(after)) {
 		if before[field] != after[field] {
 			e.Attributes = append(e.Attributes, changeset.Attribute{Path: field, Before: digest.StringOf(before[field]), After: digest.StringOf(after[field])})

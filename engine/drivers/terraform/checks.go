@@ -79,7 +79,7 @@ func (w *workdir) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]
 		return nil, err
 	}
 	run := func(script string, args ...string) (exec.Result, error) {
-		return w.checkProcess(ctx, c, file, slices.Concat([]string{"/bin/sh", "-c", script, "sh"}, args))
+		return w.checkProcess(ctx, c, file, slices.Concat([]string{"/bin/sh", "-ec", script, "sh"}, args))
 	}
 	if c.Check.Command == "" {
 		return runConftest(c.Check, run)

@@ -38,6 +38,7 @@ func TestChecks(t *testing.T) {
 		"unreadable output": {rego: warn, check: project.Check{Args: []string{"--help"}}, want: "no readable result"},
 		"the sandbox":       {check: project.Check{Command: seen}, want: "[{p passed  net none p.rego 1}] 0"},
 		"a command denies":  {check: project.Check{Command: "echo too dear; exit 3"}, want: "[{p denied its command exited with 3 too dear}] 1"},
+		"an early failure":  {check: project.Check{Command: "false\necho fine"}, want: "[{p denied its command exited with 1 }] 1"},
 		"no program":        {check: project.Check{Command: "absent"}, want: "install the program"},
 		"a negated absence": {check: project.Check{Command: "! absent"}, want: "install the program"},
 		"no script":         {check: project.Check{Command: "sh absent.sh"}, want: "policy p could not check root net"},

@@ -30,3 +30,8 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		})
 	}
 }
+
+func TestAHistoryWithOwnersAndDenials(t *testing.T) {
+	t.Parallel()
+	newSuite(t).try(t, 154)
+}

@@ -36,7 +36,7 @@ var ruleScenarios = []struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("b", "third")
-		w.audited("dba for rule teams of a")
+		w.audited("dba for rule teams of a (if they had its team", "sec for rule teams of b, ")
 	}},
 	{"a denial and its waiver", `"applyBy": "root"`, noPublic, func(w *world) {
 		p, other := w.propose("a", "public"), w.propose("b", "public")
@@ -55,6 +55,18 @@ var ruleScenarios = []struct {
 		w.status(other, "chant/apply", "success", "applied")
 		w.holds("b", "public")
 		w.audited(`sec waived "a: its command exited with 1"`, `sec waived "b: `)
+	}},
+	{"a waiver outlasts other roots and commits", `"applyBy": "root"`, noPublic, func(w *world) {
+		p, other := w.propose("a", "public"), w.propose("b", "public")
+		w.merge(p)
+		w.say(p, remark{"sec", w.waiver(p, "green-"), counted("")})
+		w.merge(other)
+		w.noted(other, "prod", ": denied by policy `private` for `b`\n")
+		w.say(other, remark{"alice", w.line(other, "prod", "green-"), counted("")})
+		w.status(p, "chant/apply", "success", "applied")
+		w.holds("a", "public")
+		w.holds("b", "first")
+		w.audited(`sec waived "a: `)
 	}},
 	{"a policy holds until its owner approves the change", `"minApprovals": 0`, noPublic, func(w *world) {
 		bob := w.forge.User("bob")
@@ -102,7 +114,7 @@ var ruleScenarios = []struct {
 
 		accept := w.open(w.forge.User("bob"), "accept", map[string]string{"chant.workspace.json": weak + "\n"})
 		line := w.line(accept, "prod", "pr-3")
-		finding := regexp.MustCompile("`private` .finding `(\\w+)`").FindStringSubmatch(w.noted(accept, "prod", "finding"))[1]
+		finding := regexp.MustCompile("`private`. If .*`waive (\\w+)`").FindStringSubmatch(w.noted(accept, "prod", "an administrator"))[1]
 		override := strings.Replace(line, "approve", "waive "+finding, 1)
 		w.say(accept, remark{"alice", line, counted("")}, remark{"dba", line, counted("")}, remark{"alice", override, refused("administrator")}, remark{"robot-admin", override, counted("")})
 		w.merge(accept)
