@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
+	osexec "os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -85,7 +85,7 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 		return err
 	}
 	w.server.path = s.path
-	if sandbox, err := exec.LookPath("bwrap"); err == nil && !strings.Contains(systemPath, filepath.Dir(sandbox)) {
+	if sandbox, err := osexec.LookPath("bwrap"); err == nil && !strings.Contains(systemPath, filepath.Dir(sandbox)) {
 		w.server.path = append(w.server.path, filepath.Dir(sandbox))
 	}
 	if err := w.configure(ctx, s); err != nil {
