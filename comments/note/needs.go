@@ -111,7 +111,7 @@ const (
 func needsLine(needs []gate.Need) string {
 	var packed bytes.Buffer
 	w := zlib.NewWriter(&packed)
-	if json.NewEncoder(w).Encode(needs) != nil || w.Close() != nil || base64.StdEncoding.EncodedLen(packed.Len()) > maxNeedsLine {
+	if err := json.NewEncoder(w).Encode(needs); err != nil || w.Close() != nil || base64.StdEncoding.EncodedLen(packed.Len()) > maxNeedsLine {
 		packed.Reset()
 	}
 	return needsPrefix + base64.StdEncoding.EncodeToString(packed.Bytes()) + " -->"

@@ -110,6 +110,9 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 		all = append(all, gate.Endorsement{Record: r})
 	}
 	for _, r := range append(all, v.Endorsed...) {
+		if member := r.Need.Member; isPart(t.record) && member != "" && member != project.RulesMember && !slices.Contains(t.members, member) {
+			continue // the apply of that member lists it
+		}
 		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: signing.Verify(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
 		list := &t.approvals
 		if a.Assumed = r.NeedsForge(); r.Waives != "" {

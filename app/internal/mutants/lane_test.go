@@ -24,7 +24,7 @@ func TestEveryMutantNamesTestsOfItsLane(t *testing.T) {
 			if !m.declares(t, regexp.MustCompile(`(?m)^func (`+test+`)`)) {
 				t.Errorf("no test of %s is named %s", m.killers, test)
 			}
-			if script == "" {
+			if script == "" || script == "job" { // the host of a test without a table
 				return
 			}
 			if _, name, ok := strings.Cut(script, "/cases/"); ok {

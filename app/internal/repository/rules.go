@@ -71,7 +71,7 @@ func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 	set := project.RuleSet{Commit: commit}
 	d, err := r.site.Declaration(ctx, commit)
 	if failure.ForUser(err) != nil {
-		return set, nil
+		return set, nil //nolint:nilerr // see above
 	} else if err != nil {
 		return set, err
 	}

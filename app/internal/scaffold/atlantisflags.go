@@ -69,7 +69,9 @@ func (s *workflowStage) importValue(flag, value string) (why string) {
 			r.BackendConfig = map[string]string{}
 		}
 		r.BackendConfig[key] = setting
-	case path.IsAbs(file) || !s.has(path.Join(r.Dir, file)) && (flag != "var-file" || !s.hookWrites(file)):
+	case flag == "backend-config" && !s.has(path.Join(r.Dir, file)) && s.hookWrites(file):
+		return `a hook cannot write backend settings; put them in "backendConfig", and their secrets in the credentials`
+	case path.IsAbs(file) || !s.has(path.Join(r.Dir, file)) && !s.hookWrites(file):
 		return "the repository has no such file"
 	case flag == "var-file":
 		r.VarFiles = last(r.VarFiles)
