@@ -85,6 +85,13 @@ type CredentialsSet struct {
 	File    string            `yaml:"file" help:"Absolute path of a .env file."`
 	Command []string          `yaml:"command" help:"Command that prints KEY=VALUE lines, such as short-lived credentials."`
 	Env     map[string]Secret `yaml:"env" help:"Variables, by name."`
+
+	AWSRole              string `yaml:"awsRole" help:"ARN of an AWS role that trusts this server's tokens."`
+	GoogleProvider       string `yaml:"googleProvider" help:"Workload identity provider that trusts this server, as projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME."`
+	GoogleServiceAccount string `yaml:"googleServiceAccount" help:"Email address of a service account to impersonate through googleProvider. Empty: direct access."`
+	AzureTenant          string `yaml:"azureTenant" help:"Tenant ID of azureClient."`
+	AzureClient          string `yaml:"azureClient" help:"Client ID of an Azure identity with a federated credential for this server."`
+	VaultRole            string `yaml:"vaultRole" help:"Role of Vault's JWT auth method, as ROLE or MOUNT/ROLE. The set also needs VAULT_ADDR."`
 }
 
 // Deliveries is about webhook deliveries.
