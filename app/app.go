@@ -71,8 +71,14 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	if err := s.lookForGroups(ctx, drivers); err != nil {
 		return nil, err
 	}
+	issuer := newIssuer(c, s.db, s.log)
+	if c.HasRoles() {
+		if err := issuer.Prepare(ctx); err != nil {
+			return nil, err
+		}
+	}
 	st := &stage.Stage{
-		Drivers: drivers, Credentials: credentials{c, where.listedAs, s.log}, Dir: filepath.Join(c.StateDir, "runs"),
+		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, where.settings}, Dir: filepath.Join(c.StateDir, "runs"),
 		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault,
 	}
 	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}

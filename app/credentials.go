@@ -6,10 +6,12 @@ import (
 	"log/slog"
 	"os"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/dotenv"
+	"github.com/chant-bot/chant/app/internal/issuing"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -27,22 +29,46 @@ type credentials struct {
 // mintTimeout bounds a command that makes credentials.
 const mintTimeout = time.Minute
 
-// For implements stage.Credentials.
+// For implements stage.Credentials, for the default entry. It issues no token.
 func (c credentials) For(ctx context.Context, repo engine.Repo, env string, kind stage.CredentialKind) ([]string, error) {
 	listed, _ := c.listedAs(repo)
-	if written := c.config.MiscasedEnv(listed, env); written != "" && c.log != nil {
-		c.log.WarnContext(ctx, "the environment gets no credentials because their entry differs in case; correct credentials[].env", "repo", listed.FullName(), "env", env, "entry", written)
+	return c.withoutTokens(ctx, stage.Access{Repo: listed, Env: env, Kind: kind})
+}
+
+func (c credentials) withoutTokens(ctx context.Context, a stage.Access) ([]string, error) {
+	set := c.setOf(a)
+	own, err := c.load(ctx, set, a)
+	if err != nil {
+		return nil, err
 	}
-	sets := c.config.CredentialsOf(listed, env)
-	set := sets.Plan
-	if kind == stage.ForApply {
-		set = sets.Apply
+	pairs, err := issuing.WithRoles(set, a.Kind, own, "")
+	if set.VaultRole+set.GoogleProvider != "" { // no variable tells these roles apart
+		pairs = append(pairs, "CHANT_PHASE="+string(a.Kind))
+	}
+	return pairs, err
+}
+
+func (c credentials) setOf(a stage.Access) config.CredentialsSet {
+	for _, e := range c.config.EntriesOf(a.Repo, a.Env) {
+		if e.Name == a.Entry && a.Kind == stage.ForApply {
+			return e.Apply
+		} else if e.Name == a.Entry {
+			return e.Plan
+		}
+	}
+	return config.CredentialsSet{}
+}
+
+// load returns a set's own variables.
+func (c credentials) load(ctx context.Context, set config.CredentialsSet, a stage.Access) ([]string, error) {
+	if written := c.config.MiscasedEnv(a.Repo, a.Env); written != "" && c.log != nil {
+		c.log.WarnContext(ctx, "the environment gets no credentials because their entry differs in case; correct credentials[].env", "repo", a.Repo.FullName(), "env", a.Env, "entry", written)
 	}
 	switch {
 	case set.File != "":
 		return readPairs(set.File)
 	case len(set.Command) > 0:
-		return mint(ctx, set.Command)
+		return mint(ctx, set.Command, "CHANT_REPOSITORY="+a.Repo.FullName(), "CHANT_ENV="+a.Env, "CHANT_PHASE="+string(a.Kind), "CHANT_ROOT="+strings.Join(a.Roots, "\n"))
 	}
 	out := make([]string, 0, len(set.Env))
 	for key, secret := range set.Env {
@@ -62,10 +88,10 @@ func readPairs(path string) ([]string, error) {
 }
 
 // mint runs an operator's own command, which may use the server's environment.
-func mint(ctx context.Context, command []string) ([]string, error) {
+func mint(ctx context.Context, command []string, about ...string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, mintTimeout)
 	defer cancel()
-	res, err := exec.Run(ctx, exec.Cmd{Args: command, Env: os.Environ(), MaxOutput: 1 << 20}) //nolint:forbidigo // as said above
+	res, err := exec.Run(ctx, exec.Cmd{Args: command, Env: append(os.Environ(), about...), MaxOutput: 1 << 20}) //nolint:forbidigo // as said above
 	if err == nil {
 		// Its output may hold what it minted, so it is not quoted.
 		if res.ExitCode != 0 {

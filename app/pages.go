@@ -29,7 +29,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 	}
 	s.wireSignIn(server, where)
 	served := &http.Server{
-		Addr: s.config.Listen, Handler: server.Handler(),
+		Addr: s.config.Listen, Handler: newIssuer(s.config, s.db, s.log).Serve(server.Handler()),
 		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
 	}
 	served.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))

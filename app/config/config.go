@@ -76,6 +76,10 @@ type Credentials struct {
 	Env        string         `yaml:"env" help:"Environment."`
 	Plan       CredentialsSet `yaml:"plan" help:"For plans, which run unapproved code."`
 	Apply      CredentialsSet `yaml:"apply" help:"For applying an approved plan only."`
+
+	Name   string   `yaml:"name" help:"Name of an entry with roots, in tokens and grants."`
+	Roots  []string `yaml:"roots" help:"Names or globs of the roots that get this entry. Empty: the roots that no other entry selects."`
+	Owners []string `yaml:"owners" help:"People and teams who let a new, renamed or moved root use this entry. Required with roots."`
 }
 
 // CredentialsSet says where KEY=VALUE pairs come from: exactly one of a file
@@ -178,12 +182,11 @@ func (c *Config) Allows(r engine.Repo) bool {
 	return c.allowed[foldRepo(r.Instance.Host+"/"+r.FullName())]
 }
 
-// CredentialsOf finds the sets of a repository and environment; two empty sets
+// CredentialsOf finds the default sets of a repository and environment; two empty sets
 // when none are configured.
 func (c *Config) CredentialsOf(r engine.Repo, env string) Credentials {
-	key := foldRepo(r.Instance.Host + "/" + r.FullName())
-	for _, set := range c.Credentials {
-		if set.Env == env && foldRepo(c.qualified(set.Repository)) == key {
+	for _, set := range c.EntriesOf(r, env) {
+		if set.Name == "" {
 			return set
 		}
 	}

@@ -123,8 +123,10 @@ func (c *Config) credentials(v *validator) {
 		folded := foldRepo(c.qualified(set.Repository))
 		v.check(c.allowed[folded], key+".repository", "%q is not among repositories", set.Repository)
 		v.check(envPattern.MatchString(set.Env), key+".env", "%q is not an environment's name; copy it from x-bot.envs or defaultEnv: at most 63 letters, digits, dots, dashes and underscores, starting with a letter or digit", set.Env)
-		v.check(!seen[folded+"\n"+set.Env], key, "%s has two entries for %s", set.Repository, set.Env)
-		seen[folded+"\n"+set.Env] = true
+		v.check(!seen[folded+"\n"+set.Env+"\n"+set.Name], key, "%s has two entries for %s", set.Repository, set.Env)
+		seen[folded+"\n"+set.Env+"\n"+set.Name] = true
+		c.validateRoots(v, key, set)
+		v.check(!set.Plan.sharesRole(set.Apply), key, "plan and apply use one role: pull request code would get the apply permissions; create a role for each")
 		set.Plan.validate(v, key+".plan")
 		set.Apply.validate(v, key+".apply")
 		v.check(set.Plan.File == "" || set.Plan.File != set.Apply.File, key, "plan and apply use one file: pull request code would get the apply credentials")
@@ -133,6 +135,7 @@ func (c *Config) credentials(v *validator) {
 }
 
 func (s CredentialsSet) validate(v *validator, key string) {
+	s.validateRoles(v, key)
 	sources := 0
 	for _, given := range []bool{s.File != "", len(s.Command) > 0, len(s.Env) > 0} {
 		if given {

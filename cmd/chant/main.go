@@ -44,6 +44,7 @@ type commands struct {
 	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Build and verify change-set documents."`
 	Schema     schemaCmd     `cmd:"" help:"Print the JSON Schema of a file, for editors."`
 	Config     configCmd     `cmd:"" help:"Inspect the server's configuration."`
+	OIDC       oidcCmd       `cmd:"" name:"oidc" help:"Manage the tokens with which runs log in to clouds."`
 	Migrate    migrateCmd    `cmd:"" help:"Migrate the server's database, or move it to PostgreSQL."`
 	Replay     replayCmd     `cmd:"" help:"Reprocess a stored webhook."`
 	Version    versionCmd    `cmd:"" help:"Print the version."`

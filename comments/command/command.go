@@ -29,9 +29,10 @@ const (
 	Unfreeze Verb = "unfreeze"
 	Replace  Verb = "replace"
 	Waive    Verb = "waive"
+	Grant    Verb = "grant"
 )
 
-var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace, Waive}
+var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace, Waive, Grant}
 
 // Command is one line that asks for something.
 type Command struct {
@@ -59,6 +60,8 @@ type Command struct {
 	Args string
 	// Finding is the one to waive.
 	Finding string
+	// Entry names the credentials to grant, to the root whose ID is in Mark.
+	Entry string
 }
 
 // Near is a line that looks like a command and is not run. Raw is foreign text:
@@ -202,6 +205,8 @@ func (c *Command) read(args []string) (why string) {
 			return ""
 		}
 		return c.readUnlock(args)
+	case Grant:
+		return c.readGrant(args)
 	case Replace:
 		return c.readReplace(args)
 	case Freeze, Unfreeze:
@@ -316,4 +321,12 @@ func extra(words []string) string {
 // IsFinding reports whether a word has the form of a finding's ID.
 func IsFinding(word string) bool {
 	return len(word) == 16 && strings.Trim(word, "0123456789abcdef") == ""
+}
+
+func (c *Command) readGrant(args []string) (why string) {
+	if len(args) != 3 || len(args[2]) != 32 || strings.Trim(args[2], "0123456789abcdef") != "" {
+		return "it needs an environment, an entry and a root's ID; copy the whole line from the note"
+	}
+	c.Env, c.Entry, c.Mark = args[0], args[1], args[2]
+	return ""
 }

@@ -65,6 +65,7 @@ func Help(app string) string {
 		"chant approve [<op> <gate>] --plan <full digest>   approve exactly this plan",
 		"    [--sources <full hash>]                        on the same line: only with this code",
 		"chant waive <finding> --plan <digest>              waive one denial of a policy that you own",
+		"chant grant <env> <entry> <id>                     let a new root use credentials that you own",
 		"chant revoke [<op> <gate>]                         revoke every approval of a gate",
 		"chant plan                                         plan again",
 		"chant plan <full head sha>                         plan a fork at this commit",

@@ -28,6 +28,8 @@ type Input struct {
 	// could not be planned as a whole: name all of its members with FallbackPlan and
 	// compose again, and they are planned one by one.
 	Refused map[string]Refusal
+	// Credentials names those of each component. The members of a group have the same.
+	Credentials map[string]string
 	// Unknown are the outputs that are read and have no value now, or whose value the
 	// plan of what makes them moves: as that gets known, compose again.
 	Unknown map[report.UnknownInput]bool

@@ -103,6 +103,9 @@ func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 		}
 	}
 	for _, j := range near {
+		if g.kind[j] == g.kind[i] && !g.sameCredentials(i, j) {
+			return Refusal{report.FallbackConfig, "it has other credentials than " + g.components[j].Name}
+		}
 		if beyond[j] {
 			return g.apartBy(i, j)
 		}

@@ -98,7 +98,7 @@ func (g *grouping) groupKind(c *project.Component) string {
 // value. A split only ever makes groups smaller, so it ends; each look at the whole
 // graph takes linear time, and few are needed.
 func (g *grouping) settle() {
-	same := func(i, j int) bool { return g.kind[i] == g.kind[j] }
+	same := func(i, j int) bool { return g.kind[i] == g.kind[j] && g.sameCredentials(i, j) }
 	g.connect(func(i int) bool { return g.kind[i] != "" }, same)
 	for {
 		if g.refine() || g.dropUnknown() {
@@ -109,6 +109,10 @@ func (g *grouping) settle() {
 		}
 		return
 	}
+}
+
+func (g *grouping) sameCredentials(i, j int) bool {
+	return g.in.Credentials[g.components[i].Name] == g.in.Credentials[g.components[j].Name]
 }
 
 // connect makes clusters of those that may be in one and are connected through

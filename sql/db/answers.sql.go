@@ -9,6 +9,22 @@ import (
 	"context"
 )
 
+const addSetting = `-- name: AddSetting :exec
+INSERT INTO settings (name, value, updated_at) VALUES ($1, $2, $3)
+ON CONFLICT (name) DO NOTHING
+`
+
+type AddSettingParams struct {
+	Name      string
+	Value     []byte
+	UpdatedAt int64
+}
+
+func (q *Queries) AddSetting(ctx context.Context, db DBTX, arg AddSettingParams) error {
+	_, err := db.ExecContext(ctx, addSetting, arg.Name, arg.Value, arg.UpdatedAt)
+	return err
+}
+
 const claimPost = `-- name: ClaimPost :execrows
 INSERT INTO posts (repo_key, target, hash, remote_id, posted_at)
 VALUES ($1, $2, $3, $4, $5)

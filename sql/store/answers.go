@@ -178,6 +178,15 @@ func (s Settings) Get(ctx context.Context, name string) ([]byte, error) {
 	return value, nil
 }
 
+// Add stores a value unless the name has one.
+func (s Settings) Add(ctx context.Context, name string, value []byte, at time.Time) error {
+	err := new(db.Queries).AddSetting(ctx, s.db.Write, db.AddSettingParams{Name: name, Value: blob(value), UpdatedAt: millis(at)})
+	if err != nil {
+		return fmt.Errorf("storing the setting %s: %w", name, err)
+	}
+	return nil
+}
+
 // Put stores a value.
 func (s Settings) Put(ctx context.Context, on Conn, name string, value []byte, at time.Time) error {
 	err := new(db.Queries).PutSetting(ctx, on, db.PutSettingParams{Name: name, Value: blob(value), UpdatedAt: millis(at)})

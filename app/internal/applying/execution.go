@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/executor"
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -57,12 +58,23 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 func (ex *execution) executor() (*executor.Executor, error) {
 	a := ex.apply
 	return &executor.Executor{
-		Authorizer: executor.Authorizer{Check: ex.checkAuthority, Approved: ex.checkLedger, GatesOpen: ex.gatesOpen},
+		Authorizer: executor.Authorizer{Check: ex.checkAuthority, Approved: ex.checkLedger, GatesOpen: ex.gatesOpen, Approvers: ex.approvers},
 		Session:    ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
 	}, errors.Join(ex.session.ResetWorktrees(ex.pass.Set.Trees), ex.reader.ResetWorktrees(""))
+}
+
+// approvers falls back to those of the whole apply, for a round that their approval covers.
+func (ex *execution) approvers(members []string) (names []string) {
+	for _, member := range members {
+		names = lists.Union(names, ex.apply.approversOf(ex.pass, member))
+	}
+	if len(names) == 0 {
+		return ex.apply.Report.Approval.ApprovedBy
+	}
+	return names
 }
 
 // execute applies the saved plans and records the result.

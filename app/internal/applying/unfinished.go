@@ -54,14 +54,19 @@ func (a *Apply) usedApprovers() (names []string) {
 			if m := p.State.Members[member]; m.Started == 0 || m.Status == run.NoChanges {
 				continue
 			}
-			if names = lists.Union(names, p.ApprovedBy); p == &a.Pass && p.State.Via != record.ViaMerges {
-				names = lists.Union(names, a.Report.Approval.ApprovedBy)
-			}
-			for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
-				if slices.Contains(p.Covering[key], member) {
-					names = lists.Union(names, a.Approvers[key])
-				}
-			}
+			names = lists.Union(names, a.approversOf(p, member))
+		}
+	}
+	return names
+}
+
+func (a *Apply) approversOf(p *Pass, member string) (names []string) {
+	if names = lists.Union(names, p.ApprovedBy); p == &a.Pass && p.State.Via != record.ViaMerges {
+		names = lists.Union(names, a.Report.Approval.ApprovedBy)
+	}
+	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
+		if slices.Contains(p.Covering[key], member) {
+			names = lists.Union(names, a.Approvers[key])
 		}
 	}
 	return names

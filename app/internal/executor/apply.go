@@ -21,6 +21,18 @@ type savedPlan struct {
 
 	apply   func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error)
 	recover func(ctx context.Context) (ends map[string]stepEnd, found bool, err error)
+	// done ends its credentials. It is set even if loading fails.
+	done func()
+}
+
+// sessionFor returns the session whose tokens name a unit's plan and approvers.
+func (ex *Executor) sessionFor(unit ...string) *planning.Session {
+	if ex.Approvers == nil {
+		return ex.Session
+	}
+	ex.mu.Lock()
+	defer ex.mu.Unlock()
+	return ex.Session.Approved(ex.Tasks[unit[0]].Set.Document.Digest, ex.Approvers(unit))
 }
 
 func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) {
@@ -31,11 +43,11 @@ func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) 
 	if t.Step().IsCommand() {
 		return ex.loadCommand(unit), nil
 	}
-	driver, plan, err := ex.Session.SavedPlan(t.StepRef, t.Set)
+	driver, plan, done, err := ex.sessionFor(unit...).SavedPlan(ctx, t.StepRef, t.Set)
 	plan.Target.Secrets = t.secrets
 	plan.Target.Accept = func(again engine.Planned) error { return ex.accept(t, again) }
 	return savedPlan{
-		name: t.Member(), title: t.Member(), prefix: t.Member(),
+		name: t.Member(), title: t.Member(), prefix: t.Member(), done: done,
 		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
 			plan.Target.Ready = ready
 			outcome, err := driver.Apply(ctx, plan, sink)
@@ -49,9 +61,9 @@ func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) 
 }
 
 func (ex *Executor) loadGroup(ctx context.Context, g *planning.GroupPlan) (savedPlan, error) {
-	grouper, plan, err := ex.Session.SavedGroup(g)
+	grouper, plan, done, err := ex.sessionFor(g.Members...).SavedGroup(ctx, g)
 	if err != nil {
-		return savedPlan{}, err
+		return savedPlan{done: done}, err
 	}
 	for i, name := range g.Members {
 		plan.Target.Members[i].Target.Secrets = ex.Tasks[name].secrets
@@ -59,7 +71,7 @@ func (ex *Executor) loadGroup(ctx context.Context, g *planning.GroupPlan) (saved
 	memo := ex.Memo
 	memo.Plan = g
 	return savedPlan{
-		name: g.Name(), title: g.String(), prefix: g.ID,
+		name: g.Name(), title: g.String(), prefix: g.ID, done: done,
 		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
 			plan.Target.Ready = ready
 			outcome, err := grouper.ApplyGroup(ctx, plan, sink)
@@ -110,6 +122,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		}
 	}
 	plan, err := ex.load(ctx, unit)
+	defer plan.done()
 	if _, forUser := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && !forUser {
 		return nil, notStartedError{err}
 	} else if err != nil {

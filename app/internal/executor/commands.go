@@ -13,10 +13,10 @@ import (
 func (ex *Executor) loadCommand(unit []string) savedPlan {
 	t := ex.Tasks[unit[0]]
 	return savedPlan{
-		name: t.Member(), title: t.Member(), prefix: t.Member(),
+		name: t.Member(), title: t.Member(), prefix: t.Member(), done: func() {},
 		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
 			var end run.Outcome
-			if err := ex.Session.RunCommand(ctx, ex.Outputs, t.StepRef, t.Step(), ready, sink); err != nil {
+			if err := ex.sessionFor(t.Member()).RunCommand(ctx, ex.Outputs, t.StepRef, t.Step(), ready, sink); err != nil {
 				end.Error = ex.Session.Words(ctx, err)
 			}
 			return sameEnd(unit, end), nil
@@ -41,7 +41,7 @@ func (ex *Executor) onFailure(ctx context.Context, t *Task, end run.Outcome) (pr
 	defer func() { _ = log.End() }() // a command that it stopped has said so
 	for _, step := range commands {
 		refused := Interrupted(ctx)
-		err := ex.Session.RunCommand(stepCtx, ex.Outputs, t.StepRef, step, func() error {
+		err := ex.sessionFor(t.Member()).RunCommand(stepCtx, ex.Outputs, t.StepRef, step, func() error {
 			refused = cmp.Or(refused, ex.ready(ctx))
 			return refused
 		}, ex.sink(log, name))

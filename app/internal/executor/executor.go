@@ -45,6 +45,8 @@ type Authorizer struct {
 	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
 	// Admit sees a plan with changes just before it applies. An error other than ErrGateClosed fails the step.
 	Admit func(ctx context.Context, t *Task) error
+	// Approvers returns the people under whose approval some members apply.
+	Approvers func(members []string) []string
 }
 
 // Executor runs the steps of one state in dependency order.

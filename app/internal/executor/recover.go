@@ -28,6 +28,7 @@ func (ex *Executor) recoverUnit(ctx context.Context, unit []string) error {
 	missing := planned && t.Set.PlanMissing(t.Member())
 	if planned && (!missing || t.group() != nil) {
 		plan, err := ex.load(ctx, unit)
+		defer plan.done()
 		if err != nil {
 			return err
 		}

@@ -68,7 +68,7 @@ func (s *SharedFiles) Share(setting, path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if s.Runtime.Sandbox.Name() != exec.WallUser || !info.Mode().IsRegular() {
+	if s.Runtime.Sandbox.Name() != exec.WallUser || exec.IsTokenFile(path) || !info.Mode().IsRegular() {
 		s.Readable = append(s.Readable, filepath.Clean(path))
 		return path, nil
 	}

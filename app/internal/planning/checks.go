@@ -110,7 +110,8 @@ func (p *planner) locateState(ctx context.Context, m *member) error {
 	if m.Step().RootOf() == "" || p.outputs.cannotEvaluate(ctx, m.name) {
 		return nil
 	}
-	_, target, err := p.bind(m.StepRef, nil)
+	_, target, done, err := p.bind(ctx, m.StepRef, nil)
+	defer done()
 	if err != nil {
 		return err
 	}

@@ -29,8 +29,14 @@ func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref StepRef, step 
 	if err := cmp.Or(invalid, err); err != nil {
 		return err
 	}
+	identity := []engine.Target{{Member: credentialsFrom(ref)}}
+	done, err := s.login(ctx, ref.Member()+" command", identity)
+	defer done()
+	if err != nil {
+		return err
+	}
 	call := command.Call{
-		Command: declared, Checkout: s.in.Checkout.Dir, Dir: s.in.Project.Dir, Files: files.Files(), Credentials: s.credentials, Ready: ready,
+		Command: declared, Checkout: s.in.Checkout.Dir, Dir: s.in.Project.Dir, Files: files.Files(), Credentials: identity[0].Credentials, Ready: ready,
 		Env: []string{"CHANT_ENV=" + s.in.Env.Name, "CHANT_COMPONENT=" + ref.Component.Name, "CHANT_STEP=" + ref.Member()},
 	}
 	if err := o.addVariables(ctx, &call, ref, step, sink); err != nil {

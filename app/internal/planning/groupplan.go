@@ -45,7 +45,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		}
 		vars, err := p.resolveInGroup(m, g, one.plan, outside)
 		if err == nil {
-			targets[i], err = p.in.bareTarget(m.StepRef, vars, p.credentials)
+			targets[i], err = p.in.bareTarget(m.StepRef, vars)
 			targets[i].Secrets = p.in.scope.secrets(m.StepRef, outside)
 		}
 		if err != nil {
@@ -83,6 +83,11 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 		return engine.PlannedGroup{}, fmt.Errorf("planning %s: the driver has no groups", plan)
 	}
 	tree := plan.Name()
+	done, err := p.login(ctx, tree, targets)
+	defer done()
+	if err != nil {
+		return engine.PlannedGroup{}, err
+	}
 	target, err := p.in.groupTarget(plan, targets)
 	var planned engine.PlannedGroup
 	if err == nil {

@@ -102,9 +102,10 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 	in := compose.Input{
 		Components: s.in.Project.Components, Selection: selection, WaveGates: s.in.WaveByWave,
 		Kinds: map[string]compose.Ability{project.TerraformApply: {Groups: can, Off: s.in.composeOff()}},
-		Live:  s.in.live(), Refused: map[string]compose.Refusal{},
+		Live:  s.in.live(), Refused: map[string]compose.Refusal{}, Credentials: map[string]string{},
 	}
 	for root, component := range s.in.Project.Claims() {
+		in.Credentials[component] = s.entryOf(root).Name
 		if s.in.scope.unitOf(root) != nil {
 			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.UnitsRunAlone}
 		} else if s.in.Project.Roots[root].Hooks.Any() {

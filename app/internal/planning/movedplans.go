@@ -114,7 +114,7 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 // valid reports whether a member's failure to plan can be due to its inputs.
 func (p *planner) valid(ctx context.Context, m *member) bool {
 	if m.Step().RootOf() == "" { // the preview reports an invalid step
-		driver, _, _ := p.bind(m.StepRef, nil)
+		driver, _, _ := p.withFiles(m.StepRef, nil)
 		_, can := driver.(kinds.Previewer)
 		return can
 	}
@@ -127,7 +127,8 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	}
 	p.in.trees.remove(m.name) // the failed plan may have changed its files
 	defer p.in.trees.remove(m.name)
-	_, target, err := p.bind(m.StepRef, nil)
+	_, target, done, err := p.bind(ctx, m.StepRef, nil)
+	defer done()
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return validator.Validate(ctx, target) }) == nil
 }

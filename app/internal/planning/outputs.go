@@ -85,7 +85,8 @@ func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 	if err != nil || ref.Step().RootOf() == "" && slices.ContainsFunc(missing, func(r project.Read) bool { return len(r.Path) == 1 }) {
 		return nil, err
 	}
-	driver, target, err := s.bind(ref, nil)
+	driver, target, done, err := s.bind(ctx, ref, nil)
+	defer done()
 	if err != nil {
 		return nil, err
 	}

@@ -77,12 +77,10 @@ type PlanInput struct {
 	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 
-	planOnly      bool // no apply follows
-	differingVars []string
-	otherIdentity bool
-	destroy       string // a root
-	unapplied     string // see removal
-	unnamed       bool   // no checkout has the repository's name
+	planOnly  bool   // no apply follows
+	destroy   string // a root
+	unapplied string // see removal
+	unnamed   bool   // no checkout has the repository's name
 }
 
 // PlanMembers plans the selected components against current outputs. A member's failure is recorded

@@ -44,7 +44,8 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 			return nil
 		}
 	}
-	driver, target, err := p.bind(m.StepRef, values)
+	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	defer done()
 	previewer, can := driver.(kinds.Previewer)
 	if err != nil || !can {
 		return err

@@ -45,7 +45,8 @@ func (s *Session) ReleaseLock(ctx context.Context, root StepRef, id string) erro
 	if !can {
 		return failure.Refusef("the driver of root %s cannot release state locks", root.Member())
 	}
-	_, target, err := s.bind(root, nil)
+	_, target, done, err := s.bind(ctx, root, nil)
+	defer done()
 	if err != nil {
 		return err
 	}

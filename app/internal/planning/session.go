@@ -26,7 +26,8 @@ type Session struct {
 
 	purpose     stage.CredentialKind
 	driver      stage.Driver // for Terraform; may be nil in a project without roots
-	credentials []string
+	credentials []string     // unless they depend on the root
+	approval    approval
 	removed     map[string]*Session // by removed root
 }
 
@@ -86,17 +87,17 @@ func inWorkspace(roots map[string]project.Root, name string) map[string]project.
 // Open returns a copy of the session with the credentials for one purpose.
 func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Session, error) {
 	o := *s
-	var err error
-	if o.credentials, err = s.Credentials.For(ctx, s.in.Site.Repo, s.in.Env.Name, purpose); err != nil {
+	o.purpose = purpose
+	err := o.openCredentials(ctx)
+	if err != nil {
 		return nil, fmt.Errorf("%s credentials of env %s: %w", purpose, s.in.Env.Name, err)
 	}
 	if o.driver, err = s.TerraformDriver(ctx, s.in.Site.Repo, s.in.Env.Name, s.in.Project, purpose); err != nil {
 		return nil, err
 	}
-	o.purpose, o.in.keeper = purpose, statelock.For(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
+	o.in.keeper = statelock.For(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
 		o.in.planOnly = !s.in.KeepTrees
-		o.in.differingVars, o.in.otherIdentity = differingVars(ctx, s.Stage, s.in, o.credentials)
 	}
 	if err := o.openRemovals(ctx); err != nil {
 		return nil, err
@@ -143,17 +144,28 @@ func (s *Session) Progress(line string) {
 	}
 }
 
-// bind returns a step's driver and its target, with files. values is nil unless the step is
-// to be planned or read.
-func (s *Session) bind(ref StepRef, values map[string]digest.Value) (kinds.Driver, engine.Target, error) {
+// bind returns a step's driver and its target, with files, and with credentials until done is called.
+// done is never nil. values is nil unless the step is to be planned or read.
+func (s *Session) bind(ctx context.Context, ref StepRef, values map[string]digest.Value) (_ kinds.Driver, _ engine.Target, done func(), _ error) {
 	if old, step := s.owner(ref); old != s {
-		return old.bind(step, values)
+		old.approval = s.approval
+		return old.bind(ctx, step, values)
 	}
+	driver, target, err := s.withFiles(ref, values)
+	if err != nil {
+		return nil, target, func() {}, err
+	}
+	targets := []engine.Target{target}
+	done, err = s.login(ctx, ref.Member(), targets)
+	return driver, targets[0], done, err
+}
+
+func (s *Session) withFiles(ref StepRef, values map[string]digest.Value) (kinds.Driver, engine.Target, error) {
 	kind, err := s.in.kindOf(ref.Step())
 	if err != nil {
 		return nil, engine.Target{}, err
 	}
-	target, err := s.in.bareTarget(ref, values, s.credentials)
+	target, err := s.in.bareTarget(ref, values)
 	switch {
 	case err != nil:
 	case ref.Step().RootOf() != "":
@@ -171,38 +183,40 @@ func (s *Session) bind(ref StepRef, values map[string]digest.Value) (kinds.Drive
 	return driver, target, err
 }
 
-// SavedPlan returns a step's plan in set with this session's credentials and files.
-func (s *Session) SavedPlan(ref StepRef, set *PlanSet) (kinds.Driver, engine.Planned, error) {
+// SavedPlan returns a step's plan in set with this session's credentials and files. For done, see bind.
+func (s *Session) SavedPlan(ctx context.Context, ref StepRef, set *PlanSet) (_ kinds.Driver, _ engine.Planned, done func(), _ error) {
 	at := *s
 	at.in.RunDir = cmp.Or(set.dir, s.in.RunDir)
 	plan := set.Members[ref.Member()].Planned
-	driver, target, err := at.bind(ref, nil)
+	driver, target, done, err := at.bind(ctx, ref, nil)
 	plan.Target = target
-	return driver, plan, err
+	return driver, plan, done, err
 }
 
 // SavedGroup is SavedPlan for a group.
-func (s *Session) SavedGroup(g *GroupPlan) (engine.Grouper, engine.PlannedGroup, error) {
-	plan := g.Planned
+func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Grouper, _ engine.PlannedGroup, done func(), _ error) {
+	plan, done := g.Planned, func() {}
 	grouper, can := s.driver.(engine.Grouper)
 	if !can {
-		return nil, plan, fmt.Errorf("applying %s: the driver does not support groups", g)
+		return nil, plan, done, fmt.Errorf("applying %s: the driver does not support groups", g)
 	}
 	var targets []engine.Target
 	claims := s.in.Project.Claims()
 	for _, name := range g.Members {
 		c := s.components[claims[name]]
 		if c == nil {
-			return nil, plan, failure.Refusef("no component has the root %s", name)
+			return nil, plan, done, failure.Refusef("no component has the root %s", name)
 		}
 		index := slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == name })
-		target, err := s.in.bareTarget(StepRef{c, index}, nil, s.credentials)
+		target, err := s.in.bareTarget(StepRef{c, index}, nil)
 		if err != nil {
-			return nil, plan, err
+			return nil, plan, done, err
 		}
 		targets = append(targets, target)
 	}
-	var err error
-	plan.Target, err = s.in.groupTarget(g, targets)
-	return grouper, plan, err
+	done, err := s.login(ctx, g.Name(), targets)
+	if err == nil {
+		plan.Target, err = s.in.groupTarget(g, targets)
+	}
+	return grouper, plan, done, err
 }

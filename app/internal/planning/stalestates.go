@@ -32,8 +32,8 @@ func (s *Session) StaleStates(ctx context.Context, ref StepRef, set *PlanSet) ([
 		if err != nil {
 			return engine.Target{}, err
 		}
-		cleanup = func() { reader.RemoveWorktree(name) }
-		_, target, err := reader.bind(ref, nil)
+		_, target, done, err := reader.bind(ctx, ref, nil)
+		cleanup = func() { done(); reader.RemoveWorktree(name) }
 		return target, err
 	}}
 	if group != nil {

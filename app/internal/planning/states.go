@@ -176,7 +176,9 @@ func (p *planner) inspect(ctx context.Context, root string) (found engine.Planne
 	}
 	p.in.trees.remove(root) // a failed plan may have changed its files
 	defer p.in.trees.remove(root)
-	if _, target, err := p.bind(ref, nil); err == nil {
+	_, target, done, err := p.bind(ctx, ref, nil)
+	defer done()
+	if err == nil {
 		target.Upstream = p.outputs.ofUnitsAbove(ctx, root)
 		_ = runctl.Read(ctx, func(ctx context.Context) (err error) {
 			found, err = inspector.Inspect(ctx, target)

@@ -75,7 +75,8 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return nil
 	}
 	m.planned.Reads = u.reads(m.StepRef)
-	driver, target, err := p.bind(m.StepRef, values)
+	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	defer done()
 	if err != nil {
 		return err
 	}
@@ -155,12 +156,11 @@ func (p *planner) hole(m *member) error {
 }
 
 // bareTarget is a step's target without files.
-func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value, credentials []string) (engine.Target, error) {
+func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (engine.Target, error) {
 	step, name := ref.Step(), ref.Member()
 	target := engine.Target{
 		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values), Destroy: name == in.destroy,
-		Credentials: credentials, Keeper: in.keeper, PlanOnly: in.planOnly, DifferingVars: in.differingVars,
-		OtherIdentity: in.otherIdentity, Replace: in.Roots[name],
+		Keeper: in.keeper, PlanOnly: in.planOnly, Replace: in.Roots[name],
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
 	}
 	if in.instance != nil {

@@ -221,7 +221,8 @@ func (p *planner) planOnMocks(ctx context.Context, m *member) {
 		return
 	}
 	defer p.in.trees.remove(m.name)
-	driver, target, err := p.bind(m.StepRef, values)
+	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	defer done()
 	var planned engine.Planned
 	if target.PlanOnly = true; err == nil {
 		planned, err = p.callDriver(ctx, m, u, target, driver.Plan)

@@ -42,6 +42,8 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 		return q.as(ctx, reconcile.Writer, q.cancel)
 	case command.Freeze, command.Unfreeze:
 		return q.as(ctx, reconcile.Writer, q.inEnv(q.freeze))
+	case command.Grant:
+		return q.as(ctx, reconcile.Writer, q.grant)
 	case command.Replace:
 		return q.as(ctx, reconcile.Writer, q.inEnv(q.replace))
 	case command.Unlock:

@@ -205,7 +205,8 @@ func (e *recoverer) recoverGroup(ctx context.Context, memo Memo) error {
 	if err != nil {
 		return err
 	}
-	grouper, planned, err := session.SavedGroup(memo.Plan)
+	grouper, planned, done, err := session.SavedGroup(ctx, memo.Plan)
+	defer done()
 	if err == nil {
 		err = Track(ctx, session, memo, "", &planned.Target)
 	}

@@ -91,9 +91,3 @@ func (st *Stage) Runtime(purpose CredentialKind) kinds.Runtime {
 	}
 	return kinds.Runtime{}
 }
-
-// StoredCredentials are Credentials whose apply set may be readable without minting it.
-type StoredCredentials interface {
-	// StoredForApply returns nothing if the set comes from a command or cannot be read.
-	StoredForApply(ctx context.Context, repo engine.Repo, env string) []string
-}

@@ -63,7 +63,7 @@ func (w *workdir) addEnv(pairs []string) error {
 // because a file can be lent to only one user at a time. An input variable keeps its
 // value, which is part of the plan.
 func (w *workdir) share(key, path string) (string, error) {
-	if w.d.cfg.Wall.Name() != exec.WallUser || strings.HasPrefix(key, "TF_VAR_") || slices.Contains(directoryKeys, key) {
+	if w.d.cfg.Wall.Name() != exec.WallUser || exec.IsTokenFile(path) || strings.HasPrefix(key, "TF_VAR_") || slices.Contains(directoryKeys, key) {
 		w.readable = append(w.readable, filepath.Clean(path))
 		return path, nil
 	}

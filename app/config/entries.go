@@ -1,0 +1,72 @@
+package config
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// DefaultEntry is what tokens call the credentials entry without roots.
+const DefaultEntry = "default"
+
+var (
+	entryPattern          = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
+	awsRolePattern        = regexp.MustCompile(`^arn:aws[a-z-]*:iam::\d{12}:role/\S+$`)
+	googleProviderPattern = regexp.MustCompile(`^projects/\d+/locations/[\w-]+/workloadIdentityPools/[\w-]+/providers/[\w-]+$`)
+	accountPattern        = regexp.MustCompile(`^[\w.-]+@[\w.-]+$`)
+	guidPattern           = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+	vaultRolePattern      = regexp.MustCompile(`^\w[\w.-]*(/\w[\w.-]*)*$`)
+)
+
+// EntriesOf returns every credentials entry of a repository and environment.
+func (c *Config) EntriesOf(r engine.Repo, env string) []Credentials {
+	return slices.DeleteFunc(slices.Clone(c.Credentials), func(e Credentials) bool {
+		return e.Env != env || foldRepo(c.qualified(e.Repository)) != foldRepo(r.Instance.Host+"/"+r.FullName())
+	})
+}
+
+// HasRoles reports whether any run logs in with the server's tokens.
+func (c *Config) HasRoles() bool {
+	return slices.ContainsFunc(c.Credentials, func(e Credentials) bool { return e.Plan.HasRole() || e.Apply.HasRole() })
+}
+
+// HasRole reports whether the set logs in with the server's tokens.
+func (s CredentialsSet) HasRole() bool {
+	return s.AWSRole+s.GoogleProvider+s.AzureClient+s.VaultRole != ""
+}
+
+func (c *Config) validateRoots(v *validator, key string, e Credentials) {
+	if e.Name == "" && len(e.Roots)+len(e.Owners) == 0 {
+		return
+	}
+	v.check(entryPattern.MatchString(e.Name) && e.Name != DefaultEntry, key+".name", "an entry for some roots needs a name other than default: at most 32 lower-case letters, digits and dashes, starting with a letter")
+	v.check(len(e.Roots) > 0 && !slices.Contains(e.Roots, ""), key+".roots", "list the names or globs of its roots, or remove name and owners")
+	v.check(!strings.ContainsAny(strings.Join(e.Roots, ""), "[{!,"), key+".roots", "a glob has only * and ?; write each as an item of the list")
+	v.check(len(e.Owners) > 0, key+".owners", "list the people or teams who let further roots use this entry")
+	repo, err := c.Named(e.Repository)
+	for _, owner := range e.Owners {
+		_, person := repo.Instance.Login(owner)
+		_, _, team := repo.Instance.Team(owner)
+		v.check(err != nil || person || team, key+".owners", "write %q as %s or %s", owner, repo.Instance.Principal("login"), repo.Instance.Principal("@org/team"))
+	}
+}
+
+func (s CredentialsSet) validateRoles(v *validator, key string) {
+	field := func(name, value string, required bool, pattern *regexp.Regexp, want string) {
+		v.check(value == "" && !required || pattern.MatchString(value), key+"."+name, "want %s", want)
+	}
+	field("awsRole", s.AWSRole, false, awsRolePattern, "a role's ARN, such as arn:aws:iam::123456789012:role/NAME")
+	field("googleProvider", s.GoogleProvider, s.GoogleServiceAccount != "", googleProviderPattern, "projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME")
+	field("googleServiceAccount", s.GoogleServiceAccount, false, accountPattern, "a service account's email address")
+	field("azureTenant", s.AzureTenant, s.AzureClient != "", guidPattern, "the tenant's ID, a GUID")
+	field("azureClient", s.AzureClient, s.AzureTenant != "", guidPattern, "the client ID, a GUID")
+	field("vaultRole", s.VaultRole, false, vaultRolePattern, "ROLE or MOUNT/ROLE")
+}
+
+// sharesRole leaves out googleProvider, whose permissions can depend on the token's phase.
+func (s CredentialsSet) sharesRole(other CredentialsSet) bool {
+	same := func(a, b string) bool { return a != "" && a == b }
+	return same(s.AWSRole, other.AWSRole) || same(s.GoogleServiceAccount, other.GoogleServiceAccount) || same(s.AzureClient, other.AzureClient) || same(s.VaultRole, other.VaultRole)
+}

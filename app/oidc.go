@@ -1,0 +1,52 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/issuing"
+	"github.com/chant-bot/chant/app/internal/setup"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+func newIssuer(c *config.Config, db *store.DB, log *slog.Logger) *issuing.Issuer {
+	return &issuing.Issuer{URL: strings.TrimSuffix(c.ExternalURL, "/"), DB: db, Key: setup.Store{DB: db, Config: c}.Key, Log: log}
+}
+
+// RotateKeys changes the key that signs the tokens of runs. With revoke, no earlier key stays valid.
+func RotateKeys(ctx context.Context, src config.ServerSource, revoke bool) error {
+	c, err := setup.Load(ctx, src)
+	if err != nil {
+		return err
+	}
+	db, err := openExisting(ctx, c)
+	if err != nil {
+		return err
+	}
+	return errors.Join(newIssuer(c, db, nil).Rotate(ctx, revoke), db.Close())
+}
+
+// AWSTrust returns the Terraform for the AWS roles of a credentials entry. Empty arguments are the
+// only repository, the default environment and its default entry.
+func AWSTrust(ctx context.Context, src config.ServerSource, repository, env, entry string) (string, error) {
+	c, err := setup.Load(ctx, src)
+	if err != nil {
+		return "", err
+	}
+	if repository == "" && len(c.Repositories) == 1 {
+		repository = c.Repositories[0]
+	}
+	repo, err := c.Named(repository)
+	if err != nil || !c.Allows(repo) {
+		return "", fmt.Errorf("--repository must be one of: %s", strings.Join(c.Repositories, ", "))
+	}
+	if env = cmp.Or(env, c.DefaultEnv); strings.ContainsAny(env+entry, "*?: ") {
+		return "", errors.New("--env and --entry take one name each, without wildcards")
+	}
+	return issuing.AWSTrust(c.ExternalURL, repo, env, entry), nil
+}
