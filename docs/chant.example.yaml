@@ -105,6 +105,21 @@ credentials:
       env:
         AWS_REGION: eu-central-1
         AWS_SECRET_ACCESS_KEY: file:/etc/chant/network-read.key
+  # An entry for some roots. Its roles need no stored key (see oidc.md).
+  - repository: acme/infra
+    env: prod
+    name: data
+    roots: ["db-*"]
+    owners: ["github:@acme/dba"]
+    plan:
+      awsRole: arn:aws:iam::123456789012:role/data-plan
+      # googleProvider: projects/123/locations/global/workloadIdentityPools/ci/providers/chant
+      # googleServiceAccount: plan@acme.iam.gserviceaccount.com
+      # azureTenant: 00000000-0000-0000-0000-000000000000
+      # azureClient: 00000000-0000-0000-0000-000000000000
+      # vaultRole: data-plan
+    apply:
+      awsRole: arn:aws:iam::123456789012:role/data-apply
 
 # Sandbox for repository code. auto uses the first available of bwrap and user.
 # none disables the sandbox and adds a warning to every note.

@@ -60,7 +60,7 @@ type Config struct {
 
 	Notifications Notifications `yaml:"notifications" help:"Where to send applies, failures, waiting approvals and drift."`
 
-	SetupKey Secret `yaml:"setupKey" help:"Key of 64 hexadecimal digits that encrypts the settings saved by the setup page. Replicas must share it. Empty: generated as setup.key in the state directory."`
+	SetupKey Secret `yaml:"setupKey" help:"Key of 64 hexadecimal digits that encrypts the settings saved by the setup page, and the OIDC signing keys. Replicas must share it. Empty: generated as setup.key in the state directory."`
 
 	privateFiles []string
 	setupKeyFile string

@@ -36,6 +36,10 @@ func TestGroups(t *testing.T) {
 			estate: []string{"net terraform-apply,kubectl-apply", "app terraform-apply net", "web terraform-apply app"},
 			groups: []string{"app web"}, falls: []string{"net steps"},
 		},
+		"a group has one set of credentials": {
+			estate: []string{"net terraform-apply", "app terraform-apply net", "web terraform-apply app"},
+			change: func(in *Input) { in.Credentials = map[string]string{"net": "network"} }, groups: []string{"app web"}, falls: []string{"net config"},
+		},
 		"gates are counted": {
 			estate: []string{"net terraform-apply", "app terraform-apply,gate net"}, falls: []string{"app steps", "net alone"},
 		},
