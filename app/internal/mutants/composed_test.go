@@ -30,7 +30,7 @@ var composed = []mutant{
 	},
 	{
 		name: "compose: kinds are mixed", function: "settle",
-		old: "return g.kind[i] == g.kind[j] }", new: "return i >= j }", killers: "./engine/compose",
+		old: "return g.kind[i] == g.kind[j] &&", new: "return i >= j &&", killers: "./engine/compose",
 	},
 	{
 		name: "compose: a path through what is outside splits nothing", function: "settle",
