@@ -310,7 +310,7 @@ linters:
       - path: ^(cmd|app/cli|app/config|app/demo)/
         linters: [forbidigo]
         text: (a library prints nothing|only a program reads)
-      - path: ^(cmd/|app/internal/testrun/|engine/drivers/exec/supervisor_main\.go)
+      - path: ^(cmd/|app/internal/testrun/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
         linters: [forbidigo]
         text: (take the caller's context|only a program reads)
       # The demo plays a person at a terminal.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/doctor"
 	"github.com/chant-bot/chant/app/internal/setup"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/sql/store"
@@ -185,7 +184,7 @@ func keyIsPrivate(ctx context.Context, c *config.Config) error {
 	if err != nil {
 		return err
 	}
-	exposed, err := doctor.Readable(ctx, sandbox, c.WritablePaths, []string{c.SetupKeyFile()})
+	exposed, err := exec.Readable(ctx, sandbox, c.WritablePaths, []string{c.SetupKeyFile()})
 	if err == nil && len(exposed) > 0 {
 		return fmt.Errorf("setupKey: pull request code could read %s; move it out of /usr and writablePaths, and give it mode 600", exposed[0])
 	}

@@ -103,7 +103,7 @@ func (c *Config) repositories(v *validator) {
 }
 
 func (c *Config) walls(v *validator) {
-	kinds := []string{"auto", "bwrap", "systemd", "user", "none"}
+	kinds := []string{"auto", "bwrap", "landlock", "systemd", "user", "none"}
 	v.check(slices.Contains(kinds, c.Isolation), "isolation", "want one of %s", strings.Join(kinds, ", "))
 	for i, path := range c.WritablePaths {
 		key := fmt.Sprintf("writablePaths[%d]", i)

@@ -27,6 +27,9 @@ func (bwrap) Name() string { return WallBwrap }
 
 func (bwrap) Mounts() bool { return true }
 
+// systemDirs hold programs and libraries, besides /usr.
+var systemDirs = [...]string{"/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32"}
+
 // systemEtc are the files of /etc that programs need to resolve names, check
 // certificates and load libraries. None holds a secret: /etc/ssl/private and
 // its like stay out.
@@ -84,7 +87,7 @@ func (b bwrap) Wrap(cmd Cmd, view View) (Cmd, error) {
 // such as /bin -> usr/bin.
 func systemBinds() ([]string, error) {
 	args := []string{"--ro-bind", "/usr", "/usr"}
-	for _, dir := range []string{"/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32"} {
+	for _, dir := range systemDirs {
 		info, err := os.Lstat(dir)
 		switch {
 		case errors.Is(err, os.ErrNotExist):

@@ -261,11 +261,16 @@ func (p *process) stop() {
 	case <-timer.C:
 	}
 	p.signal(syscall.SIGKILL)
-	<-p.done
+	select {
+	case <-p.done:
+	case <-time.After(defaultGrace):
+		_ = p.cmd.Process.Kill()
+		<-p.done
+	}
 }
 
-// signal reaches the command's whole group. A launcher is left alone by SIGINT:
-// it would die of it at once and lose its child's exit status.
+// signal reaches the command's whole group. A launcher is left alone: it has to
+// report its child's exit status and end what the child left behind.
 func (p *process) signal(sig syscall.Signal) {
 	leader := p.cmd.Process.Pid
 	if p.inner {
@@ -275,7 +280,7 @@ func (p *process) signal(sig syscall.Signal) {
 				_ = syscall.Kill(pid, sig)
 			}
 		}
-		if len(children) > 0 && sig == syscall.SIGINT {
+		if len(children) > 0 {
 			return
 		}
 	}
@@ -287,8 +292,15 @@ func (p *process) exitCode() int {
 	if state == nil {
 		return -1
 	}
-	if ws, ok := state.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
-		return 128 + int(ws.Signal())
+	if ws, ok := state.Sys().(syscall.WaitStatus); ok {
+		return exitCodeOf(ws)
 	}
 	return state.ExitCode()
+}
+
+func exitCodeOf(status syscall.WaitStatus) int {
+	if status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+	return status.ExitStatus()
 }

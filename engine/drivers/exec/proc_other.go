@@ -2,9 +2,14 @@
 
 package exec
 
-import "os"
+import (
+	"errors"
+	"os"
+)
 
 func awaitExit(int) bool { return false }
+
+func landlockVersion() (int, error) { return 0, errors.ErrUnsupported }
 
 func standBack(int) {}
 

@@ -14,7 +14,7 @@ import (
 // not its environment, state directory, clone or other runs.
 // The network stays open, since providers and backends need it.
 type Wall interface {
-	// Name is "bwrap", "systemd", "user" or "none".
+	// Name is "bwrap", "landlock", "systemd", "user" or "none".
 	Name() string
 	// Wrap returns the command behind the wall with the view's paths open to
 	// it. Paths are absolute and exist.
@@ -43,7 +43,7 @@ type View struct {
 	// wall can do that.
 	Detached bool
 	Limits   Limits
-	// NoNetwork leaves the command only its own loopback. Without a sandbox it has no effect.
+	// NoNetwork leaves the command at most its own loopback. Without a sandbox it has no effect.
 	NoNetwork bool
 }
 
@@ -83,21 +83,22 @@ func (v View) paths() []string { return slices.Concat(v.ReadOnly, v.ReadWrite, v
 
 // The names DetectWall takes.
 const (
-	WallAuto    = "auto"
-	WallBwrap   = "bwrap"
-	WallSystemd = "systemd"
-	WallUser    = "user"
-	WallNone    = "none"
+	WallAuto     = "auto"
+	WallBwrap    = "bwrap"
+	WallLandlock = "landlock"
+	WallSystemd  = "systemd"
+	WallUser     = "user"
+	WallNone     = "none"
 )
 
 const probeTimeout = 10 * time.Second
 
 // DetectWall returns the named wall after running a command behind it, or for
-// "auto" the first of bwrap, systemd and user that works. Only "none" is
+// "auto" the first of bwrap, landlock, systemd and user that works. Only "none" is
 // without isolation, and "auto" never chooses it: with no wall the error says
 // what each try failed of.
 func DetectWall(ctx context.Context, want string) (Wall, error) {
-	candidates := []Wall{newBwrap(), newSystemd(), newUser()}
+	candidates := []Wall{newBwrap(), landlocked{}, newSystemd(), newUser()}
 	switch want {
 	case WallNone:
 		return noWall{}, nil
@@ -105,6 +106,10 @@ func DetectWall(ctx context.Context, want string) (Wall, error) {
 		var failed []string
 		for _, w := range candidates {
 			err := probe(ctx, w)
+			if err == nil && w.Name() == WallLandlock {
+				version, _ := landlockVersion()
+				err = checkSockets(version, trustingSockets())
+			}
 			if err == nil {
 				return w, nil
 			}
@@ -121,7 +126,7 @@ func DetectWall(ctx context.Context, want string) (Wall, error) {
 			return w, nil
 		}
 	}
-	return nil, fmt.Errorf("isolation %q is unknown; use auto, bwrap, systemd, user or none", want)
+	return nil, fmt.Errorf("isolation %q is unknown; use auto, bwrap, landlock, systemd, user or none", want)
 }
 
 // probe runs a command behind the wall that proves both that it runs and that

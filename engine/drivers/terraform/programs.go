@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
 // programs are the operator's programs outside the system's directories.
@@ -77,7 +79,7 @@ func (w *workdir) addPrograms() {
 			w.env[i] = strings.Join(append([]string{pair}, more...), ":")
 		}
 	}
-	if w.d.cfg.Wall.Mounts() {
+	if sandbox := w.d.cfg.Wall; sandbox.Mounts() || sandbox.Name() == exec.WallLandlock {
 		w.readable = append(w.readable, found.files...)
 	}
 }

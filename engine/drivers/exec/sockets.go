@@ -1,0 +1,27 @@
+package exec
+
+import (
+	"fmt"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// trustingSockets belong to services that run commands or give out data on the strength of a client's user id.
+func trustingSockets() []string {
+	own := fmt.Sprint("/run/user/", os.Geteuid())
+	return []string{
+		"/var/run/docker.sock", "/run/containerd/containerd.sock", "/run/podman/podman.sock", "/run/systemd/private",
+		"/run/postgresql/.s.PGSQL.5432", own + "/bus", own + "/systemd/private", own + "/docker.sock", own + "/podman/podman.sock",
+	}
+}
+
+// checkSockets names a socket that would lead out of Landlock, which covers sockets from version 9.
+func checkSockets(version int, sockets []string) error {
+	for _, path := range sockets {
+		if version < 9 && unix.Access(path, unix.W_OK) == nil {
+			return fmt.Errorf("this kernel cannot keep planned code from using %s (set isolation to landlock to accept that)", path)
+		}
+	}
+	return nil
+}
