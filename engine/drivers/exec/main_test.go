@@ -19,6 +19,10 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == parentArg {
 		actAsParent(os.Args[2], os.Args[3:])
 	}
+	if len(os.Args) == 4 && os.Args[1] == tryArg {
+		fmt.Print(try(os.Args[2], os.Args[3]))
+		syscall.Exit(0)
+	}
 	// A shell has what it starts in the background ignore interrupts, and all that is
 	// started from there, unless they are handled on the way.
 	if signal.Ignored(os.Interrupt) {

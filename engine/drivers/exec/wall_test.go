@@ -17,22 +17,27 @@ import (
 // testWalls are the walls that isolate, working here.
 func testWalls(t *testing.T) []Wall {
 	t.Helper()
-	testenv.Sandbox(t)
-	walls := []Wall{}
-	b, err := DetectWall(t.Context(), WallBwrap)
-	if err != nil {
-		t.Fatalf("%v (apt-get install bubblewrap)", err)
+	if os.Getenv(unprivileged) != "" {
+		return []Wall{sandboxNamed(t, WallLandlock)}
 	}
-	walls = append(walls, b)
-	if os.Geteuid() != 0 {
-		t.Log("isolation by user is left out: it needs root")
-		return walls
+	walls := []Wall{sandboxNamed(t, WallBwrap)}
+	if os.Geteuid() == 0 {
+		walls = append(walls, sandboxNamed(t, WallUser))
 	}
-	u, err := DetectWall(t.Context(), WallUser)
+	if checkLandlock(landlockVersion()) == nil {
+		walls = append(walls, sandboxNamed(t, WallLandlock))
+	}
+	return walls
+}
+
+func sandboxNamed(t *testing.T, name string) Wall {
+	t.Helper()
+	testenv.Isolation(t, name)
+	sandbox, err := DetectWall(t.Context(), name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return append(walls, u)
+	return sandbox
 }
 
 // workDir is a directory that other users can reach, which t.TempDir is not.
@@ -140,7 +145,7 @@ func TestTheHostileCodeWouldFindThingsWithoutAWall(t *testing.T) {
 }
 
 // The files that say what the kernel runs, and how, ask for root's id alone, which
-// code behind a server that is root has. It only looks: a write would change the
+// code behind a server that is root has. It only opens them: a write would change the
 // machine of whoever runs the test.
 func TestCodeSetsNothingOfTheKernel(t *testing.T) {
 	t.Parallel()
@@ -151,7 +156,7 @@ func TestCodeSetsNothingOfTheKernel(t *testing.T) {
 			cmd, err := wall.Wrap(shell(`
 cd /proc
 for f in sys/kernel/core_pattern sys/kernel/modprobe sys/vm/drop_caches sys/net/ipv4/ip_forward sysrq-trigger irq/default_smp_affinity; do
-	if test -w $f; then echo $f; fi
+	if (: >>$f); then echo $f; fi
 done
 echo looked`), View{ReadWrite: []string{work}, Limits: DefaultLimits()})
 			if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // waitingRoot's apply says that it runs and waits to be let go on.
@@ -78,8 +79,10 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (running)") {
 		t.Errorf("the same plan again gave %v", err)
 	}
-	if _, err := d.Apply(context.Background(), second, nil); !errors.Is(err, exec.ErrRunning) {
-		t.Errorf("a second plan beside the orphan gave %v", err)
+	if d.cfg.Wall.Mounts() { // otherwise runs of one root wait for each other
+		if _, err := d.Apply(context.Background(), second, nil); !errors.Is(err, exec.ErrRunning) {
+			t.Errorf("a second plan beside the orphan gave %v", err)
+		}
 	}
 	if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {
 		t.Fatal(err)
@@ -97,6 +100,7 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 // that the backend did not take, and does not make it again.
 func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	t.Parallel()
+	testenv.Sandbox(t) // only with mounts can a plan run beside the apply
 	backend := &stateServer{}
 	server := httptest.NewServer(backend)
 	t.Cleanup(server.Close)

@@ -98,7 +98,7 @@ func TestRootsMeetInANewDatabase(t *testing.T) {
 
 func TestAGroupIsAppliedBehindEveryWall(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{exec.WallBwrap, exec.WallUser, exec.WallNone} {
+	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			testenv.Isolation(t, name)

@@ -39,13 +39,10 @@ func (s *site) fresh(d *Driver) engine.Target {
 
 func inEachSandbox(t *testing.T, test func(t *testing.T, sandbox func(*Config))) {
 	t.Helper()
-	for _, name := range []string{exec.WallBwrap, exec.WallUser, exec.WallNone} {
+	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testenv.Sandbox(t)
-			if name == exec.WallUser {
-				testenv.Root(t)
-			}
+			testenv.Isolation(t, name)
 			wall, err := exec.DetectWall(t.Context(), name)
 			if err != nil {
 				t.Fatal(err)

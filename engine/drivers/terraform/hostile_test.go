@@ -54,7 +54,7 @@ output "state" { value = data.terraform_remote_state.other.outputs.loot }
 
 func TestAHostilePlanReadsNothingOfTheServer(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{exec.WallBwrap, exec.WallUser} {
+	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			testenv.Isolation(t, name)

@@ -165,7 +165,9 @@ const backend = "terraform {\n  backend \"local\" {}\n}\n"
 // newSite writes the files of a checkout; the root is roots/net.
 func newSite(t testing.TB, files map[string]string) *site {
 	t.Helper()
-	testenv.Sandbox(t)
+	if os.Getenv("TEST_UNPRIVILEGED") == "" {
+		testenv.Sandbox(t)
+	}
 	testenv.Planner(t)
 	s := &site{t: t, checkout: shortDir(t), state: shortDir(t), lines: &lines{}}
 	if err := os.Chmod(s.state, 0o777); err != nil {

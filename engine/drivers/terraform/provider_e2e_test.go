@@ -32,7 +32,7 @@ output "said" { value = data.probe_command.c.output }
 
 func TestAProviderWorksBehindEveryWall(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{exec.WallBwrap, exec.WallUser, exec.WallNone} {
+	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			testenv.Isolation(t, name)

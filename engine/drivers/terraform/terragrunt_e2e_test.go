@@ -40,7 +40,7 @@ func newUnit(t *testing.T, files map[string]string) *site {
 const includeRoot = "include \"root\" { path = find_in_parent_folders(\"root.hcl\") }\n"
 
 func TestAUnitAppliesInAFreshCheckoutWithHooksAndProviders(t *testing.T) {
-	for _, name := range []string{exec.WallBwrap, exec.WallUser, exec.WallNone} {
+	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			testenv.Isolation(t, name)
 			wall, err := exec.DetectWall(t.Context(), name)

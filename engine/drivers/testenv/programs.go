@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	landlock "github.com/landlock-lsm/go-landlock/landlock/syscall"
 )
 
 // Dir is where `make tools` installs: $TEST_TOOLS, or .cache/tools in the module.
@@ -150,6 +152,10 @@ func Isolation(t testing.TB, name string) {
 	switch name {
 	case "auto", "bwrap":
 		Sandbox(t)
+	case "landlock":
+		if version, err := landlock.LandlockGetABIVersion(); err != nil || version < 3 {
+			Missing(t, "Landlock does not work here: use Linux 6.2 or newer")
+		}
 	case "user":
 		Root(t)
 	}
