@@ -33,11 +33,11 @@ database:
   port: 5432
 
 # Sandbox for repository code. bwrap needs user namespaces, so the pod gets its own user
-# namespace, an unmasked /proc, and no seccomp or AppArmor profile. none disables the
-# sandbox and adds a warning to every note. Only none passes the baseline and restricted
-# Pod Security levels.
+# namespace, an unmasked /proc, and no seccomp or AppArmor profile. For the baseline and
+# restricted Pod Security levels use landlock, which needs nodes with Linux 6.2 or newer.
+# none disables the sandbox and adds a warning to every note.
 isolation: bwrap
-# Optional profile, as {type: Localhost, localhostProfile: ...}. It must allow clone,
+# Optional profile, as {type: Localhost, localhostProfile: ...}. For bwrap it must allow clone,
 # unshare, setns, mount, umount2 and pivot_root.
 seccompProfile: {}
 

@@ -80,7 +80,7 @@ data:
       token: file:/etc/chant/secrets/gitlab-token
       webhookSecrets:
       - file:/etc/chant/secrets/gitlab-webhook-secret
-    isolation: none
+    isolation: landlock
     listen: :8080
     pages:
       token: file:/etc/chant/secrets/pages-token
@@ -137,7 +137,7 @@ spec:
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: chant-0.1.0
       annotations:
-        checksum/config: 3c1540763558e5f3cefe7a05f1f088995804ca0499becb61a94161b427c55290
+        checksum/config: e0ed3f5061f73d226e19a3d309719156df1e2c0727af8e971f0ab7b51f4e2665
     spec:
       serviceAccountName: chant
       automountServiceAccountToken: false

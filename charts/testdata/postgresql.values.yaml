@@ -4,7 +4,7 @@ image:
   pullSecrets: [{name: images}]
 replicas: 3
 secretName: chant-keys
-isolation: none
+isolation: landlock
 reports: {enabled: true}
 database: {url: "postgres://chant@db.example.com:6432/chant?sslmode=verify-full", port: 6432}
 storage: {size: 5Gi, className: fast}

@@ -79,11 +79,11 @@ func TestChart(t *testing.T) {
 		args    []string
 		refusal string
 	}{
-		"default-privileged": {"privileged", []string{"-f", values + "sqlite.values.yaml"}, ""},
-		"default-baseline":   {"baseline", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "baseline`},
-		"default-restricted": {"restricted", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "restricted`},
-		"none-restricted":    {"restricted", []string{"-f", values + "postgresql.values.yaml"}, ""},
-		"setup-restricted":   {"restricted", []string{"-f", values + "setup.values.yaml", "--set", "isolation=none"}, ""},
+		"default-privileged":  {"privileged", []string{"-f", values + "sqlite.values.yaml"}, ""},
+		"default-baseline":    {"baseline", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "baseline`},
+		"default-restricted":  {"restricted", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "restricted`},
+		"landlock-restricted": {"restricted", []string{"-f", values + "postgresql.values.yaml"}, ""},
+		"setup-restricted":    {"restricted", []string{"-f", values + "setup.values.yaml", "--set", "isolation=none"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
