@@ -121,7 +121,7 @@ credentials:
     apply:
       awsRole: arn:aws:iam::123456789012:role/data-apply
 
-# Sandbox for repository code. auto uses the first available of bwrap and user.
+# Sandbox for repository code. auto uses the first available of bwrap, landlock and user.
 # none disables the sandbox and adds a warning to every note.
 isolation: auto
 
