@@ -89,9 +89,10 @@ func newWorld(t *testing.T, start func(forgetest.Options) (*forgetest.Forge, err
 // wrapTerraform records the environment of each command. The program is copied to where the sandbox sees it.
 func (w *world) wrapTerraform() {
 	w.Helper()
-	program := filepath.Join(w.state, "planner")
+	program := filepath.Join(w.home, "bin/planner")
+	w.check(os.Mkdir(filepath.Dir(program), 0o700))
 	w.check(exec.CommandContext(w.Context(), "cp", testenv.Planner(w), program).Run())
-	w.write(filepath.Join(w.state, "terraform"), fmt.Sprintf("#!/bin/sh\nenv >>%q/env-\"$1\"\nexec %q \"$@\"\n", w.state, program))
+	w.write(filepath.Join(w.home, "bin/recorded"), fmt.Sprintf("#!/bin/sh\nenv >>%q/env-\"$1\"\nexec %q \"$@\"\n", w.state, program))
 }
 
 func (w *world) check(err error) {
@@ -133,9 +134,9 @@ func (w *world) exec(dir, program string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.WaitDelay = dir, time.Second
 	cmd.Env = []string{
-		"PATH=" + os.Getenv(binVar) + ":" + os.Getenv("PATH"), "HOME=" + w.home, "GIT_CONFIG_NOSYSTEM=1", "NO_COLOR=1",
+		"PATH=" + os.Getenv(binVar) + ":" + w.home + "/bin:" + os.Getenv("PATH"), "HOME=" + w.home, "GIT_CONFIG_NOSYSTEM=1", "NO_COLOR=1",
 		"ACT_DISABLE_VERSION_CHECK=1", "DOCKER_HOST=unix://" + w.home + "/none.sock", "CHECKPOINT_DISABLE=1",
-		"CHANT_TERRAFORM=" + w.state + "/terraform", "CHANT_WRITABLE=" + w.state,
+		"CHANT_TERRAFORM=" + w.home + "/bin/recorded", "CHANT_WRITABLE=" + w.state,
 		"CHANT_PASS_ENV=default,*TOKEN,*KEY", "CLOUD_TOKEN=passed", "TMPDIR=" + w.home,
 	}
 	out, err := cmd.CombinedOutput()
