@@ -129,7 +129,7 @@ func TestTheProxyUsesNoSchemaThatPlannedCodeWrote(t *testing.T) {
 	d := s.proxyingCode(targetA)
 	s.plan(d)
 	s.proxyingCode(targetA + `data "probe_command" "c" {
-  script = "! touch ` + schemaFile(t, d) + ` && truncate -s 0 .terraform/providers/*/*/*/*/*/chant-schema"
+  script = "! truncate -s 0 ` + schemaFile(t, d) + ` && truncate -s 0 .terraform/providers/*/*/*/*/*/chant-schema"
 }`)
 	if s.apply(d, s.replan(d)); strings.Contains(s.lines.text(), "schema cache") {
 		t.Errorf("log:\n%s", s.lines.text())
