@@ -62,7 +62,7 @@ func (l launch) reap() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	command, err := os.StartProcess(os.Args[0], slices.Concat([]string{os.Args[0], confineArg}, os.Args[2:]), &os.ProcAttr{
+	command, err := os.StartProcess(os.Args[0], slices.Concat([]string{os.Args[0], confineArg}, os.Args[2:]), &os.ProcAttr{ //nolint:gosec // this program again
 		Files: []*os.File{os.Stdin, os.Stdout, os.Stderr},
 		Sys:   &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL},
 	})
