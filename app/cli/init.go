@@ -87,7 +87,7 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 	}
 	var others []scaffold.Finding
 	for _, c := range r.OtherChecks {
-		others = append(others, scaffold.Finding{What: c.Name, Why: c.Unfit})
+		others = append(others, scaffold.Finding{What: c.Name + " in " + c.File, Why: c.Unfit})
 	}
 	h.sayFindings("Checks that cannot be required", others, 5)
 	h.sayLeftOut(r)

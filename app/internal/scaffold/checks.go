@@ -58,7 +58,11 @@ func (s *scanner) readChecks() {
 	r.Required = append(r.Required, cifiles.Required(workflows)...)
 	r.GreenOnMerge = len(r.Required) == 0
 	for _, w := range workflows {
-		r.OtherChecks = append(r.OtherChecks, slices.DeleteFunc(slices.Clone(w.Checks), func(c cifiles.Check) bool { return c.Unfit == "" })...)
+		for _, c := range w.Checks {
+			if c.Unfit != "" {
+				r.OtherChecks = append(r.OtherChecks, OtherCheck{c, w.File})
+			}
+		}
 		s.warnAboutWorkflow(w)
 	}
 	if s.existing.workspace != nil {

@@ -15,12 +15,13 @@ import (
 
 // envEntry is an item of x-bot.envs.
 type envEntry struct {
-	Name         string   `json:"name"`
-	Branch       string   `json:"branch"`
-	ApplyOnMerge bool     `json:"applyOnMerge"`
-	ApplyBy      string   `json:"applyBy"`
-	Gate         string   `json:"gate,omitempty"`
-	Components   []string `json:"components,omitempty"`
+	Name            string   `json:"name"`
+	Branch          string   `json:"branch"`
+	ApplyOnMerge    bool     `json:"applyOnMerge"`
+	ApproveOnReview bool     `json:"approveOnReview,omitempty"`
+	ApplyBy         string   `json:"applyBy"`
+	Gate            string   `json:"gate,omitempty"`
+	Components      []string `json:"components,omitempty"`
 }
 
 // render fills in the files, and checks that they load and deploy every new root.
@@ -89,6 +90,8 @@ func (s *scanner) newEnvs() (envs []envEntry) {
 			continue
 		}
 		env := envEntry{Name: name, Branch: s.result.Branch, ApplyBy: "root", ApplyOnMerge: s.existing.workspace == nil || s.existing.workspace.Declaration.Green != nil}
+		// A new environment is no easier to approve than the declared ones.
+		env.ApproveOnReview = !slices.ContainsFunc(declared, func(e project.Env) bool { return !e.ApproveOnReview })
 		several := len(byEnv)+len(declared) > 1
 		if several {
 			env.Gate = project.DefaultGate + "-" + name

@@ -31,18 +31,25 @@ type Options struct {
 
 // Result is what was inferred, and the files that declare it.
 type Result struct {
-	Branch       string          `json:"branch"`
-	Forge        string          `json:"forge"`
-	Roots        []*Root         `json:"roots"`
-	Required     []string        `json:"requiredChecks"`
-	OtherChecks  []cifiles.Check `json:"otherChecks"`
-	GreenOnMerge bool            `json:"greenOnMerge"`
-	ReviewRules  bool            `json:"reviewRules"`
-	Skipped      []Finding       `json:"skipped"`    // directories that are not roots
-	Unparsed     []Finding       `json:"unparsed"`   // roots that could not be read
-	NotCarried   []Finding       `json:"notCarried"` // settings of atlantis.yaml
-	Warnings     []Warning       `json:"warnings"`
-	Files        []File          `json:"files"`
+	Branch       string       `json:"branch"`
+	Forge        string       `json:"forge"`
+	Roots        []*Root      `json:"roots"`
+	Required     []string     `json:"requiredChecks"`
+	OtherChecks  []OtherCheck `json:"otherChecks"`
+	GreenOnMerge bool         `json:"greenOnMerge"`
+	ReviewRules  bool         `json:"reviewRules"`
+	Skipped      []Finding    `json:"skipped"`    // directories that are not roots
+	Unparsed     []Finding    `json:"unparsed"`   // roots that could not be read
+	NotCarried   []Finding    `json:"notCarried"` // settings of atlantis.yaml
+	Warnings     []Warning    `json:"warnings"`
+	Files        []File       `json:"files"`
+}
+
+// OtherCheck is a check that cannot be required. Another file may have one of the same name that can.
+type OtherCheck struct {
+	cifiles.Check
+
+	File string `json:"file"`
 }
 
 // Root is one inferred root. Declared says that the declaration had it before.
@@ -120,7 +127,7 @@ type scanner struct {
 // Infer scans a checkout and writes nothing. The files of the result are known to load.
 func Infer(o Options) (*Result, error) {
 	s := &scanner{Options: o, fsys: os.DirFS(o.Dir), result: &Result{
-		Roots: []*Root{}, Required: []string{}, OtherChecks: []cifiles.Check{},
+		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{},
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}
 	s.tree = tfscan.NewTree(s.fsys)

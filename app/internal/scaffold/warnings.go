@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"maps"
+	"path"
 	"slices"
 	"strings"
 )
@@ -43,11 +44,32 @@ func (s *scanner) warnAboutRoots() {
 		if r.Terragrunt && o.Unit.OnlyAlone {
 			s.warn("terragrunt", "These units have an exclude block that affects only run --all, so chant plans and applies them. Set no_run = true in the block to skip them.", r.Name)
 		}
+		s.warnAboutVersion(r)
 		providers[r.Env] = append(providers[r.Env], r.needsCredentials()...)
 	}
 	for _, env := range slices.Sorted(maps.Keys(providers)) {
 		if names := sortedSet(providers[env]); len(names) > 0 {
 			s.warn("credentials", "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
+		}
+	}
+}
+
+// warnAboutVersion does not look for the version, because the server is usually another machine.
+func (s *scanner) warnAboutVersion(r *Root) {
+	const message = "These pin a version. Install it on the server or set terraformDownload; `chant doctor --branch NAME` checks it before the merge."
+	if r.Version != "" {
+		s.warn("version", message, r.Name+" ("+r.Version+")")
+		return
+	}
+	for dir := r.Dir; ; dir = path.Dir(dir) {
+		for _, name := range []string{".terraform-version", ".opentofu-version"} {
+			if file := path.Join(dir, name); s.has(file) && (r.Binary != "tofu" || name == ".opentofu-version") {
+				s.warn("version", message, file)
+				return
+			}
+		}
+		if dir == path.Dir(dir) {
+			return
 		}
 	}
 }
