@@ -2,6 +2,7 @@ package forges
 
 import (
 	"context"
+	"errors"
 
 	"github.com/chant-bot/chant/engine"
 )
@@ -59,4 +60,20 @@ type WebhookWriter interface {
 // TagRemover is a forge on which git cannot delete a protected tag.
 type TagRemover interface {
 	RemoveTag(ctx context.Context, repo engine.Repo, name string) error
+}
+
+// ReviewInspector reads whether a branch takes changes without a review.
+type ReviewInspector interface {
+	// Unreviewed says why a user with write access needs no review, or returns "".
+	Unreviewed(ctx context.Context, repo engine.Repo, branch string) (string, error)
+}
+
+// ErrRuleExists means that no rule was added, because it could override or widen an existing one.
+var ErrRuleExists = errors.New("an existing rule may cover it, and chant changes none")
+
+// Protector restricts refs to chant's account, or to its role on GitLab. It may return ErrRuleExists.
+type Protector interface {
+	ReserveBranch(ctx context.Context, repo engine.Repo, branch string) error
+	// ReserveTags takes a prefix that ends with a slash.
+	ReserveTags(ctx context.Context, repo engine.Repo, prefix string) error
 }

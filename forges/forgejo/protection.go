@@ -19,15 +19,43 @@ func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (fo
 		return forges.Protection{}, err
 	}
 	if tag, ok := strings.CutPrefix(ref, "refs/tags/"); ok {
-		rules, err := get(ctx, c, repo, request{"listing protected tags", needsAdmin}, func(client *gitea.Client, owner, name string) ([]*gitea.TagProtection, *gitea.Response, error) {
-			return client.ListTagProtection(owner, name, gitea.ListRepoTagProtectionsOptions{})
-		})
+		rules, err := c.tagRules(ctx, repo)
 		return tagProtection(rules, tag, self.Login), err
 	}
+	rule, err := c.branchRule(ctx, repo, strings.TrimPrefix(ref, "refs/heads/"))
+	return branchProtection(rule, self.Login), err
+}
+
+// Unreviewed implements forges.ReviewInspector.
+func (c *Conn) Unreviewed(ctx context.Context, repo engine.Repo, branch string) (string, error) {
+	switch r, err := c.branchRule(ctx, repo, branch); {
+	case r == nil:
+		return "no rule covers it", err
+	case r.RequiredApprovals == 0:
+		return "the rule " + r.RuleName + " requires no approval", nil
+	case r.EnablePush && !r.EnablePushWhitelist:
+		return "the rule " + r.RuleName + " allows direct pushes", nil
+	}
+	return "", nil
+}
+
+func (c *Conn) tagRules(ctx context.Context, repo engine.Repo) ([]*gitea.TagProtection, error) {
+	return get(ctx, c, repo, request{"listing protected tags", needsAdmin}, func(client *gitea.Client, owner, name string) ([]*gitea.TagProtection, *gitea.Response, error) {
+		return client.ListTagProtection(owner, name, gitea.ListRepoTagProtectionsOptions{})
+	})
+}
+
+// branchRule returns the first matching rule, or nil: the server lists them by priority.
+func (c *Conn) branchRule(ctx context.Context, repo engine.Repo, branch string) (*gitea.BranchProtection, error) {
 	rules, err := get(ctx, c, repo, request{"listing protected branches", needsAdmin}, func(client *gitea.Client, owner, name string) ([]*gitea.BranchProtection, *gitea.Response, error) {
 		return client.ListBranchProtections(owner, name, gitea.ListBranchProtectionsOptions{})
 	})
-	return branchProtection(rules, strings.TrimPrefix(ref, "refs/heads/"), self.Login), err
+	for _, r := range rules {
+		if refglob.ForgejoBranch(r.RuleName, branch) {
+			return r, err
+		}
+	}
+	return nil, err
 }
 
 // tagProtection allows the users of every matching rule.
@@ -45,13 +73,10 @@ func tagProtection(rules []*gitea.TagProtection, tag, self string) forges.Protec
 	return allowList(users, teams, self)
 }
 
-// branchProtection applies the first matching rule: the server lists them by priority.
-func branchProtection(rules []*gitea.BranchProtection, branch, self string) forges.Protection {
-	at := slices.IndexFunc(rules, func(r *gitea.BranchProtection) bool { return refglob.ForgejoBranch(r.RuleName, branch) })
-	if at < 0 {
+func branchProtection(r *gitea.BranchProtection, self string) forges.Protection {
+	if r == nil {
 		return forges.Protection{Open: "no rule covers it"}
 	}
-	r := rules[at]
 	var p forges.Protection
 	switch {
 	case !r.EnablePush:

@@ -60,6 +60,30 @@ func protectionRoute(list, needs string) route {
 	}}
 }
 
+// protectRoute adds a rule. GitLab takes each of levels as a number, by default Maintainer, and shows it as a list.
+func protectRoute(list, needs string, levels ...string) route {
+	return route{method: "POST", path: "/" + list, repo: true, needs: needs, handle: func(c *call) (int, any, *APIError) {
+		rule := object{}
+		if err := c.decode(&rule); err != nil {
+			return 0, nil, err
+		}
+		for _, name := range levels {
+			level, given := rule[name].(float64)
+			if !given {
+				level = 40
+			}
+			who := map[float64]string{0: "No one", 30: "Developers + Maintainers", 40: "Maintainers"}[level]
+			rule[name+"s"] = []object{{"access_level": level, "access_level_description": who}}
+			delete(rule, name)
+		}
+		if c.repo.settings.protections == nil {
+			c.repo.settings.protections = map[string][]object{}
+		}
+		c.repo.settings.protections[list] = append(c.repo.settings.protections[list], rule)
+		return 201, rule, nil
+	}}
+}
+
 // hookRoutes list, create and delete webhooks. create returns the fields to show, the URL and the secret.
 func hookRoutes(needs string, create func(*call) (fields object, url, secret string, err *APIError)) []route {
 	return []route{
@@ -98,6 +122,7 @@ func (d forgejo) setupRoutes() []route {
 	const admin = "repository:admin"
 	return append(hookRoutes(admin, d.createHook),
 		protectionRoute("branch_protections", admin), protectionRoute("tag_protections", admin),
+		protectRoute("branch_protections", admin), protectRoute("tag_protections", admin),
 		// Only the checks of scope and role are modelled.
 		route{method: "PATCH", path: "/hooks/0", repo: true, needs: admin, handle: func(*call) (int, any, *APIError) { return 0, nil, notFound() }},
 		route{method: "POST", path: "/user/applications/oauth2", needs: "user", handle: func(*call) (int, any, *APIError) {
@@ -140,7 +165,9 @@ func (d forgejo) createHook(c *call) (fields object, url, secret string, err *AP
 
 func (d gitlab) setupRoutes() []route {
 	return append(hookRoutes("maintain", d.createHook),
-		protectionRoute("protected_branches", "write"), protectionRoute("protected_tags", "maintain"),
+		protectionRoute("protected_branches", "write"), protectionRoute("protected_tags", "maintain"), protectionRoute("approval_rules", ""),
+		protectRoute("protected_branches", "maintain", "push_access_level", "merge_access_level"),
+		protectRoute("protected_tags", "maintain", "create_access_level"),
 		route{method: "GET", path: "/personal_access_tokens/self", handle: func(c *call) (int, any, *APIError) {
 			scopes := []string{"api"}
 			if c.grant.permissions != nil {

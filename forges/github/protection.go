@@ -31,7 +31,10 @@ type ruleset struct {
 		} `json:"ref_name"`
 	} `json:"conditions"`
 	Rules []struct {
-		Type string `json:"type"`
+		Type       string `json:"type"`
+		Parameters struct {
+			Reviews int `json:"required_approving_review_count"`
+		} `json:"parameters"`
 	} `json:"rules"`
 }
 
@@ -40,24 +43,52 @@ var blockingRules = []string{"creation", "update", "pull_request", "required_sig
 
 // Protection implements forges.Inspector.
 func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (forges.Protection, error) {
-	path, err := repoPath(repo)
+	sets, err := c.rulesets(ctx, repo, ref, false)
 	if err != nil {
 		return forges.Protection{}, err
+	}
+	return protection(sets, c.all.config.AppID), nil
+}
+
+// Unreviewed implements forges.ReviewInspector.
+func (c *Conn) Unreviewed(ctx context.Context, repo engine.Repo, branch string) (string, error) {
+	_, info, err := c.Repository(ctx, repo)
+	if err != nil {
+		return "", err
+	}
+	sets, err := c.rulesets(ctx, repo, "refs/heads/"+branch, branch == info.DefaultBranch)
+	for _, set := range sets {
+		for _, rule := range set.Rules {
+			if rule.Parameters.Reviews > 0 {
+				return "", nil
+			}
+		}
+	}
+	return "no active ruleset requires an approval", err
+}
+
+// rulesets returns the active rulesets that cover a ref.
+func (c *Conn) rulesets(ctx context.Context, repo engine.Repo, ref string, isDefault bool) ([]ruleset, error) {
+	path, err := repoPath(repo)
+	if err != nil {
+		return nil, err
 	}
 	const needs = "metadata:read, and a paid plan for a private repository"
 	listed, err := list[ruleset](ctx, c, "listing rulesets", needs, path+"/rulesets", url.Values{"includes_parents": {"true"}})
 	if err != nil {
-		return forges.Protection{}, err
+		return nil, err
 	}
 	branch, isBranch := strings.CutPrefix(ref, "refs/heads/")
-	matches := func(pattern string) bool { return pattern == "~ALL" || refglob.GitHub(pattern, ref) }
+	matches := func(pattern string) bool {
+		return pattern == "~ALL" || pattern == "~DEFAULT_BRANCH" && isDefault || refglob.GitHub(pattern, ref)
+	}
 	var sets []ruleset
 	for _, r := range listed {
 		if r.Enforcement != "active" || r.Target != map[bool]string{true: "branch", false: "tag"}[isBranch] {
 			continue
 		}
 		if err := c.get(ctx, "reading the ruleset "+r.Name, needs, fmt.Sprintf("%s/rulesets/%d", path, r.ID), &r); err != nil {
-			return forges.Protection{}, err
+			return nil, err
 		}
 		if names := r.Conditions.RefName; slices.ContainsFunc(names.Include, matches) && !slices.ContainsFunc(names.Exclude, matches) {
 			sets = append(sets, r)
@@ -72,10 +103,10 @@ func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (fo
 			err = errors.New("it has a classic branch protection rule, which chant may not read")
 		}
 		if err != nil && !errors.Is(err, forges.ErrNotFound) {
-			return forges.Protection{}, err
+			return nil, err
 		}
 	}
-	return protection(sets, c.all.config.AppID), nil
+	return sets, nil
 }
 
 // protection combines rulesets, all of which apply.

@@ -2,6 +2,8 @@ package gitlab
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strings"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go"
@@ -24,7 +26,7 @@ func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (fo
 	var r refRules
 	tag, isTag := strings.CutPrefix(ref, "refs/tags/")
 	if isTag {
-		r, err = c.tagRules(ctx, pid, tag)
+		r, err = c.tagRules(ctx, pid, tag, refglob.GitLab)
 	} else {
 		r, err = c.branchRules(ctx, pid, strings.TrimPrefix(ref, "refs/heads/"))
 	}
@@ -34,18 +36,46 @@ func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (fo
 	return p, err
 }
 
+// Unreviewed implements forges.ReviewInspector.
+func (c *Conn) Unreviewed(ctx context.Context, repo engine.Repo, branch string) (string, error) {
+	pid, err := c.project(ctx, repo)
+	if err != nil {
+		return "", err
+	}
+	r, err := c.branchRules(ctx, pid, branch)
+	if err != nil || !r.matched || slices.ContainsFunc(r.push, func(a *gogitlab.BranchAccessDescription) bool {
+		return a.AccessLevel == gogitlab.DeveloperPermissions
+	}) {
+		return "Developers may push to it", err
+	}
+	rules, err := list("listing approval rules", needsRead, func(o gogitlab.ListOptions) ([]*gogitlab.ProjectApprovalRule, *gogitlab.Response, error) {
+		return c.client.Projects.GetProjectApprovalRules(pid, &gogitlab.GetProjectApprovalRulesListsOptions{ListOptions: o}, with(ctx))
+	})
+	if errors.Is(err, forges.ErrNotFound) {
+		return "this GitLab has no approval rules", nil
+	}
+	covers := func(b *gogitlab.ProtectedBranch) bool { return refglob.GitLab(b.Name, branch) }
+	for _, rule := range rules {
+		// A report's rule applies only when a scan finds something.
+		if rule.ApprovalsRequired > 0 && rule.RuleType != "report_approver" && (len(rule.ProtectedBranches) == 0 || slices.ContainsFunc(rule.ProtectedBranches, covers)) {
+			return "", nil
+		}
+	}
+	return "no approval rule covers it", err
+}
+
 // refRules are the entries of all the rules that match a ref.
 type refRules struct {
 	matched     bool
 	push, merge []*gogitlab.BranchAccessDescription
 }
 
-func (c *Conn) tagRules(ctx context.Context, pid int64, tag string) (r refRules, err error) {
+func (c *Conn) tagRules(ctx context.Context, pid int64, tag string, matches func(pattern, tag string) bool) (r refRules, err error) {
 	rules, err := list("listing protected tags", needsMaintainer, func(o gogitlab.ListOptions) ([]*gogitlab.ProtectedTag, *gogitlab.Response, error) {
 		return c.client.ProtectedTags.ListProtectedTags(pid, &gogitlab.ListProtectedTagsOptions{ListOptions: o}, with(ctx))
 	})
 	for _, rule := range rules {
-		if !refglob.GitLab(rule.Name, tag) {
+		if !matches(rule.Name, tag) {
 			continue
 		}
 		r.matched = true

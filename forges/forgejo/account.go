@@ -1,0 +1,48 @@
+package forgejo
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+
+	"code.gitea.io/sdk/gitea"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges/transport"
+)
+
+// CreateAccount creates an ordinary account for chant and returns its token. The password is discarded.
+func (c *Conn) CreateAccount(ctx context.Context, login string) (string, error) {
+	password := rand.Text() + "aA1!" // meets every PASSWORD_COMPLEXITY
+	_, err := call(ctx, c, request{"creating the account " + login, "a site administrator, with the scope write:admin"}, func(client *gitea.Client) (*gitea.User, *gitea.Response, error) {
+		return client.AdminCreateUser(gitea.CreateUserOption{Username: login, Email: login + "@chant.invalid", Password: password, MustChangePassword: new(false)})
+	})
+	if err != nil {
+		return "", err
+	}
+	token, err := call(ctx, c, request{"creating its token", "basic authentication"}, func(client *gitea.Client) (*gitea.AccessToken, *gitea.Response, error) {
+		// Only a password can create a token, and the connection's client would send its own token instead.
+		client.SetHTTPClient(&http.Client{Transport: transport.Bound(c.config.Transport, maxBody), CheckRedirect: transport.CheckRedirect, Timeout: c.config.Timeout})
+		client.SetBasicAuth(login, password)
+		return client.CreateAccessToken(gitea.CreateAccessTokenOption{
+			Name: "chant", Scopes: []gitea.AccessTokenScope{"write:repository", "write:issue", "write:user", "read:organization"},
+		})
+	})
+	if err != nil {
+		return "", fmt.Errorf("the account %s now exists, but you must set its password and generate its token: %w", login, err)
+	}
+	return token.Token, nil
+}
+
+// AddAdministrator makes an account an administrator of a repository.
+func (c *Conn) AddAdministrator(ctx context.Context, repo engine.Repo, login string) error {
+	_, err := call(ctx, c, request{"adding " + login + " to " + repo.FullName(), needsAdmin}, func(client *gitea.Client) (struct{}, *gitea.Response, error) {
+		resp, err := client.AddCollaborator(repo.Owner, repo.Name, login, gitea.AddCollaboratorOption{Permission: new(gitea.AccessModeAdmin)})
+		if err == nil {
+			resp.StatusCode = http.StatusOK // call reports 204 as not found
+		}
+		return struct{}{}, resp, err
+	})
+	return err
+}
