@@ -17,6 +17,8 @@ import (
 type DoctorOptions struct {
 	// Repositories limits the checks. Empty means every served repository.
 	Repositories []string
+	// Branch has the files to check. Empty means the default branch.
+	Branch string
 	// Wait is how long a webhook may take to arrive.
 	Wait     time.Duration
 	Progress func(text string)
@@ -43,6 +45,7 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	d := &doctor.Doctor{
 		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
 		Credentials: credentials{config: c, listedAs: where.listedAs}, Wait: o.Wait, Progress: o.Progress,
+		Branch: o.Branch,
 		Planner: func(binary string) terraform.Config {
 			return planners.settings(engine.Repo{}, "", binary, stage.ForPlan)
 		},

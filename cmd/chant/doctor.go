@@ -16,6 +16,7 @@ type doctorCmd struct {
 	cli.ConfigOptions
 
 	Repositories []string      `arg:"" optional:"" name:"repository" help:"Repositories to check, as owner/name or host/owner/name. Default: all."`
+	Branch       string        `placeholder:"NAME" help:"Check the files of this branch, before it is merged. Default: the default branch."`
 	JSON         bool          `name:"json" help:"Print a JSON document."`
 	Wait         time.Duration `default:"30s" help:"How long to wait for the webhook of the test push."`
 }
@@ -30,7 +31,7 @@ func (c *doctorCmd) Run(ctx context.Context, h *cli.Host) error {
 		return err
 	}
 	report, err := app.Doctor(ctx, settings, app.DoctorOptions{
-		Repositories: c.Repositories, Wait: c.Wait, Progress: func(text string) { fmt.Fprintln(h.Stderr, text) },
+		Repositories: c.Repositories, Branch: c.Branch, Wait: c.Wait, Progress: func(text string) { fmt.Fprintln(h.Stderr, text) },
 	})
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/green"
 )
 
-// workflows reads the CI files of the default branch.
+// workflows reads the CI files of the checkout.
 func (r *repository) workflows() ([]cifiles.Workflow, error) {
 	root, err := os.OpenRoot(r.checkout)
 	if err != nil {

@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -33,6 +34,8 @@ type Doctor struct {
 	// DB is nil if it could not be opened, and DBErr says why.
 	DB    *store.DB
 	DBErr error
+	// Branch has the files to check. Empty means the default branch.
+	Branch string
 	// Wait is how long a webhook may take to arrive.
 	Wait     time.Duration
 	Progress func(text string)
@@ -67,7 +70,8 @@ type repository struct {
 	forge        forges.Forge
 	inspector    forges.Inspector
 	clone        *git.Clone
-	checkout     string // of the default branch
+	branch       string
+	checkout     string // of branch
 	workspace    *project.Workspace
 }
 
@@ -90,7 +94,7 @@ func (r *repository) run(ctx context.Context) {
 		r.add("teams", r.teams(ctx)...)
 	}
 	if access.status != OK {
-		r.add("other checks", unchecked("they need the repository's default branch"))
+		r.add("other checks", unchecked("they need a checkout of the repository"))
 		return
 	}
 	r.pushChecks(ctx)
@@ -99,7 +103,7 @@ func (r *repository) run(ctx context.Context) {
 	for _, c := range []struct {
 		name string
 		run  func(context.Context) []finding
-	}{{"ci-on-tags", r.ciOnTags}, {"check-names", r.checkNames}, {"planners", r.planners}, {"credentials", r.credentials}} {
+	}{{"branch-review", r.reviews}, {"ci-on-tags", r.ciOnTags}, {"check-names", r.checkNames}, {"planners", r.planners}, {"credentials", r.credentials}} {
 		if r.workspace == nil {
 			r.add(c.name, unchecked("it needs a valid declaration"))
 		} else {
@@ -108,7 +112,7 @@ func (r *repository) run(ctx context.Context) {
 	}
 }
 
-// open finds the repository and checks out its default branch.
+// open finds the repository and checks out the branch.
 func (r *repository) open(ctx context.Context, dir string) finding {
 	var err error
 	if r.listed, err = r.Config.Named(r.name); err == nil {
@@ -135,7 +139,11 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 	if err != nil {
 		return failed("%v", err).fixBy("let chant read the repository's contents, and this machine reach %s", r.info.CloneURL)
 	}
-	tip, err := r.clone.Ref(ctx, "refs/remotes/origin/"+r.info.DefaultBranch)
+	r.branch = cmp.Or(r.Branch, r.info.DefaultBranch)
+	tip, err := r.clone.Ref(ctx, "refs/remotes/origin/"+r.branch)
+	if tip == "" && r.Branch != "" {
+		return failed("it has no branch %q", r.Branch).fixBy("push the branch, correct --branch, or name only the repositories that have it")
+	}
 	if err == nil && tip == "" {
 		return failed("it has no default branch yet").fixBy("push a first commit")
 	}
@@ -144,9 +152,9 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 		err = r.clone.Worktree(ctx, tip, r.checkout)
 	}
 	if err != nil {
-		return failed("checking out %s: %v", r.info.DefaultBranch, err).fixBy("correct the repository; plans need the same checkout")
+		return failed("checking out %s: %v", r.branch, err).fixBy("correct the repository; plans need the same checkout")
 	}
-	return passed("cloned %s at %.12s", r.info.DefaultBranch, tip)
+	return passed("cloned %s at %.12s", r.branch, tip)
 }
 
 func (r *repository) permissions(ctx context.Context) (out []finding) {
@@ -175,10 +183,10 @@ func (r *repository) permissions(ctx context.Context) (out []finding) {
 func (r *repository) declaration() finding {
 	w, err := declare.Load(r.checkout)
 	if errors.Is(err, project.ErrNoDeclaration) {
-		return failed("%s has no chant.workspace.json", r.info.DefaultBranch).fixBy("run `chant init` in a checkout, and merge its files")
+		return failed("%s has no chant.workspace.json", r.branch).fixBy("run `chant init` in a checkout, and merge its files; --branch NAME checks them before the merge")
 	}
 	if err != nil {
-		return failed("%v", err).fixBy("correct these files on %s", r.info.DefaultBranch)
+		return failed("%v", err).fixBy("correct these files on %s", r.branch)
 	}
 	r.workspace, w.Declaration.DefaultBranch = w, r.info.DefaultBranch
 	roots := 0

@@ -41,6 +41,8 @@ const (
 	jobs     = "\njobs: {lint: {runs-on: any, steps: [{run: make}]}}\n"
 	ruleset  = `{"id": %d, "name": "chant", "target": %q, "enforcement": "active", "current_user_can_bypass": %q,
 		"conditions": {"ref_name": {"include": [%q], "exclude": []}}, "rules": [{"type": "creation"}, {"type": "update"}, {"type": "deletion"}]}`
+	reviewed = `{"id": 3, "target": "branch", "enforcement": "active", "conditions": {"ref_name": {"include": ["~DEFAULT_BRANCH"]}},
+		"rules": [{"type": "pull_request", "parameters": {"required_approving_review_count": 1}}]}`
 )
 
 // world is a correct installation with a running server.
@@ -51,6 +53,7 @@ type world struct {
 	repo         *forgetest.Repo
 	app          *forgetest.App
 	installation *forgetest.Installation
+	branch       string
 	wait         time.Duration
 }
 
@@ -92,11 +95,13 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 		w.rulesets("always", "refs/tags/ci/**/*")
 	case engine.GitLab:
 		hooks = must(gitlab.New(gitlab.Config{Instance: instance, APIURL: w.forge.APIURL(), Token: set[key+"token"]}))
-		w.protect("protected_branches", `[{"name": "chant/lifecycle", "push_access_levels": [{"access_level": 40, "user_id": %d}], "merge_access_levels": [{"access_level": 0}]}]`, bot.ID)
+		w.protect("protected_branches", `[{"name": "chant/lifecycle", "push_access_levels": [{"access_level": 40, "user_id": %d}], "merge_access_levels": [{"access_level": 0}]}, {"name": "main"}]`, bot.ID)
+		w.protect("approval_rules", `[{"approvals_required": 1}]`)
 		w.protect("protected_tags", `[{"name": "ci/*", "create_access_levels": [{"access_level": 40, "user_id": %d}]}]`, bot.ID)
 	case engine.Forgejo:
 		hooks = must(forgejo.New(forgejo.Config{Instance: instance, APIURL: w.forge.APIURL(), Token: set[key+"token"]}))
-		w.protect("branch_protections", `[{"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": ["chant"], "enable_merge_whitelist": true}]`)
+		w.protect("branch_protections", `[{"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": ["chant"], "enable_merge_whitelist": true},
+			{"rule_name": "main", "required_approvals": 1}]`)
 		w.protect("tag_protections", `[{"name_pattern": "ci/**", "whitelist_usernames": ["chant"]}]`)
 	}
 	w.config = must(config.Load(config.Source{Set: set}))
@@ -136,7 +141,7 @@ func (w *world) protect(list, format string, args ...any) {
 }
 
 func (w *world) rulesets(bypass, tags string) {
-	w.protect("rulesets", "["+ruleset+","+ruleset+"]", 1, "branch", bypass, "refs/heads/chant/lifecycle", 2, "tag", bypass, tags)
+	w.protect("rulesets", "["+ruleset+","+ruleset+","+reviewed+"]", 1, "branch", bypass, "refs/heads/chant/lifecycle", 2, "tag", bypass, tags)
 }
 
 func (w *world) testRefs() string {
@@ -149,7 +154,7 @@ func (w *world) expect(want ...string) {
 	if w.config.Isolation == "none" {
 		want = append(want, "sandbox: warning: isolation is none")
 	}
-	report := must(app.Doctor(w.t.Context(), w.config, app.DoctorOptions{Wait: w.wait, Progress: func(string) {}}))
+	report := must(app.Doctor(w.t.Context(), w.config, app.DoctorOptions{Branch: w.branch, Wait: w.wait, Progress: func(string) {}}))
 	fails := slices.ContainsFunc(want, func(s string) bool { return strings.Contains(s, ": failed") })
 	for _, r := range report.Checks {
 		line := fmt.Sprintf("%s: %s: %s\n%s", r.Check, r.Status, r.Message, r.Fix)
@@ -183,7 +188,8 @@ func TestOnGitea(t *testing.T) {
 	w.repo.EditWebhooks("active", false)
 	w.repo.EditWebhooks("events", []string{"push", "delete", "pull_request", "pull_request_sync", "pull_request_review"})
 	w.repo.EditWebhooks("config", map[string]string{"url": "http://old.test/webhooks/forgejo", "content_type": "form"})
-	w.protect("branch_protections", `[{"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": ["alice"]}]`)
+	w.protect("branch_protections", `[{"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": ["alice"]},
+		{"rule_name": "main", "required_approvals": 1, "enable_push": true}]`)
 	w.protect("tag_protections", `[{"name_pattern": "ci/green/*", "whitelist_usernames": ["chant"]}]`)
 	check(t, w.repo.SetPushRules(forgetest.PushRules{Protected: "refs/chant/", Message: "no custom refs"}))
 	w.commit(map[string]string{
@@ -204,7 +210,7 @@ func TestOnGitea(t *testing.T) {
 		"webhook: warning…status", "webhook-delivery: failed…ALLOWED_HOST_LIST",
 		"push-ledger: failed…not on the rule's allowlist", "push-lease: failed…no custom refs",
 		"ledger-protection: failed…merge allowlist", "tag-protection: failed…no rule covers it",
-		"ci-on-tags: failed: "+workflow, "check-names: failed…matches tset", "planners: failed…>= 99",
+		"ci-on-tags: failed: "+workflow, "check-names: failed…matches tset", "planners: failed…>= 99", "branch-review: warning…direct pushes",
 	)
 }
 
@@ -243,7 +249,7 @@ func TestOnGitHub(t *testing.T) {
 	w.protect("rulesets", "[]")
 	w.expect(
 		"webhook: failed: no webhook points to", "webhook-delivery: failed…no webhook of the test push", "push-tag: failed",
-		"ledger-protection: failed…creation, update, deletion", "tag-protection: failed", "credentials: warning",
+		"ledger-protection: failed…creation, update, deletion", "tag-protection: failed", "credentials: warning", "branch-review: warning…no active ruleset",
 	)
 
 	w.installation.Uninstall()
@@ -262,9 +268,20 @@ func TestOnGitLab(t *testing.T) {
 	w.commit(map[string]string{"chant.workspace.json": `{"name": 7}`})
 	w.expect(
 		"permissions: warning…Maintainer", "push-ledger: failed…no rule lets chant push", "push-tag: unchecked…not pushed",
-		"webhook: unchecked", "webhook-delivery: unchecked", "ledger-protection: warning…Maintainers", "tag-protection: unchecked",
+		"webhook: unchecked", "webhook-delivery: unchecked", "ledger-protection: warning…Maintainers", "tag-protection: unchecked", "branch-review: unchecked",
 		"declaration: failed: chant.workspace.json", "ci-on-tags: unchecked", "check-names: unchecked", "planners: unchecked", "credentials: unchecked",
 	)
+}
+
+func TestABranchBeforeItIsMerged(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitLab)
+	w.branch = "add-chant"
+	w.expect(`repository: failed: it has no branch "add-chant"`, "other checks: unchecked")
+	must(w.repo.Remove("main", w.forge.User("alice"), "chant.workspace.json"))
+	must(w.repo.Commit(w.branch, map[string]string{"chant.workspace.json": declaration, ".terraform-version": "1.9.1"}, w.forge.User("alice")))
+	w.protect("approval_rules", `[{"approvals_required": 1, "protected_branches": [{"name": "add-*"}]}]`)
+	w.expect("planners: failed….terraform-version", "credentials: ok", "branch-review: warning…reach main without a review: no approval rule")
 }
 
 func TestTestRefsAreRemovedOrReported(t *testing.T) {

@@ -66,7 +66,7 @@ func (r *repository) credentials(ctx context.Context) (out []finding) {
 	for _, env := range r.serverEnvs() {
 		plan, planErr := r.Credentials.For(ctx, r.listed, env.Name, stage.ForPlan)
 		apply, applyErr := r.Credentials.For(ctx, r.listed, env.Name, stage.ForApply)
-		fix := "add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
+		fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
 		switch err := errors.Join(planErr, applyErr); {
 		case err != nil:
 			out = append(out, failed("%s: %v", env.Name, err).fixBy("correct that file or command"))
