@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -121,10 +122,48 @@ func (c *Config) addStored(values map[string]string) error {
 			c.Repositories[i] = hostOf(from.WebURL) + "/" + name
 		}
 	}
+	if text := values["credentials"]; text != "" && from != nil {
+		unused, err := c.addStoredCredentials(text, hostOf(from.WebURL))
+		if err != nil {
+			return err
+		}
+		overridden = append(overridden, unused...)
+	}
 	if len(overridden) > 0 {
 		c.notes = append(c.notes, "the file, environment or flags override these settings from the setup page: "+strings.Join(overridden, ", "))
 	}
 	return nil
+}
+
+// addStoredCredentials adds a JSON list of entries for the repositories of one host. It leaves out
+// those that the file has too, and those whose repository is no longer served.
+func (c *Config) addStoredCredentials(text, host string) (unused []string, err error) {
+	var entries []Credentials
+	if err := json.Unmarshal([]byte(text), &entries); err != nil {
+		return nil, fmt.Errorf("stored setting credentials: %w", err)
+	}
+	v, inFile := &validator{}, c.Credentials
+	for _, e := range entries {
+		key := "credentials of " + e.Repository + " in " + e.Env
+		if len(c.Forges()) > 1 && c.qualified(e.Repository) == "" {
+			e.Repository = host + "/" + e.Repository
+		}
+		same := func(name string) bool { return strings.EqualFold(c.qualified(name), c.qualified(e.Repository)) }
+		if !slices.ContainsFunc(c.Repositories, same) || slices.ContainsFunc(inFile, func(f Credentials) bool { return same(f.Repository) && f.Env == e.Env && f.Name == "" }) {
+			unused = append(unused, key)
+			continue
+		}
+		for _, vars := range []map[string]Secret{e.Plan.Env, e.Apply.Env} {
+			for name, s := range vars {
+				vars[name] = Secret{text: redacted, value: s.text}
+			}
+		}
+		// The later checks name an entry by its index, which the page does not show.
+		e.Plan.validate(v, key+": plan")
+		e.Apply.validate(v, key+": apply")
+		c.Credentials, c.stored = append(c.Credentials, e), append(c.stored, key)
+	}
+	return unused, errors.Join(v.errs...)
 }
 
 // setStored never reads a stored secret as a file: or env: reference.

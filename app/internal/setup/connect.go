@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgejo"
@@ -19,8 +20,8 @@ import (
 )
 
 type connectView struct {
-	Kind                                                 engine.ForgeKind
-	WebURL, Organisation, Visibility, ClientID, Callback string
+	Kind                                                          engine.ForgeKind
+	WebURL, Organisation, Visibility, ClientID, Callback, Account string
 }
 
 // forgejoScopes goes with every refusal, because the forge reveals missing scopes one request at a time.
@@ -39,7 +40,7 @@ func (p *Pages) connectForm(r *http.Request, v *session) (view, error) {
 	}
 	return view{template: "connect", Title: "Connect " + forgeNames[kind], Connect: connectView{
 		Kind: kind, WebURL: cmp.Or(r.PostFormValue("webUrl"), address), Callback: v.Draft.callback(),
-		Organisation: field(r, "organisation"), Visibility: field(r, "visibility"), ClientID: field(r, "clientId"),
+		Organisation: field(r, "organisation"), Visibility: field(r, "visibility"), ClientID: field(r, "clientId"), Account: field(r, "account"),
 	}}, nil
 }
 
@@ -86,6 +87,11 @@ func takeToken(r *http.Request, v *session, f Forge) error {
 		}
 		return fmt.Errorf("%w; check the token, and that the URL is the forge's home page", err)
 	}
+	if admin, ok := conn.(*forgejo.Conn); ok && field(r, "account") != "" {
+		if err := f.createAccount(withoutCancel(r), admin, field(r, "account"), v.Draft.Forge); err != nil {
+			return err
+		}
+	}
 	f.WebhookSecret = rand.Text()
 	// A new token for the same forge leaves its webhooks and sign-in working.
 	if old := v.Draft.Forge; old.Kind == f.Kind && old.WebURL == f.WebURL {
@@ -109,12 +115,22 @@ type oneToken struct{ forges.Forge }
 
 func (o oneToken) For(context.Context, engine.Repo) (forges.Forge, error) { return o.Forge, nil }
 
-func (f Forge) instance() engine.Instance {
+func (f *Forge) instance() engine.Instance {
 	u, err := url.Parse(f.WebURL)
 	if err != nil {
 		return engine.Instance{}
 	}
 	return engine.Instance{Kind: f.Kind, Host: u.Host}
+}
+
+// served lists the configured repositories that are on this forge.
+func (f *Forge) served(c *config.Config) (repos []engine.Repo) {
+	for _, name := range c.Repositories {
+		if repo, err := c.Named(name); err == nil && repo.Instance == f.instance() {
+			repos = append(repos, repo)
+		}
+	}
+	return repos
 }
 
 func dial(f Forge) (connection, error) {

@@ -16,10 +16,24 @@ import (
 )
 
 type chooseView struct {
-	Repositories []choice
-	Fixed        []string // by the file, environment or flags
-	InstallURL   string
-	HasToken     bool
+	Repositories       []choice
+	Fixed              []string // by the file, environment or flags
+	InstallURL         string
+	HasToken, NewToken bool
+	Kind               engine.ForgeKind
+	Account            string // that setup created
+	Protect            protection
+	Credentials        []entryView
+	Revision           int
+}
+
+// Names lists the repositories that credentials can be for.
+func (c chooseView) Names() []string {
+	names := slices.Clone(c.Fixed)
+	for _, repo := range c.Repositories {
+		names = append(names, repo.Name)
+	}
+	return names
 }
 
 type choice struct {
@@ -28,9 +42,12 @@ type choice struct {
 }
 
 type doneView struct {
-	ExternalURL, PagesToken string
-	SignIn                  bool
-	Repositories, Notes     []string
+	ExternalURL, PagesToken        string
+	SignIn                         bool
+	Repositories, Notes, Protected []string
+	Kind                           engine.ForgeKind
+	Account                        string
+	Trusts                         []trustView
 }
 
 func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
@@ -38,7 +55,11 @@ func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
 	if !f.connected() {
 		return view{redirect: "/setup"}, nil
 	}
-	page := view{template: "repositories", Title: "Choose repositories", Choose: chooseView{HasToken: v.Draft.PagesToken != ""}}
+	page := view{template: "repositories", Title: "Choose repositories", Choose: chooseView{
+		HasToken: v.Draft.PagesToken != "", NewToken: r.PostForm.Has("newToken"), Kind: f.Kind, Account: f.Account,
+		Protect:     protection{Refs: r.PostForm.Has("protect") || r.Method == http.MethodGet, Review: r.PostForm.Has("review")},
+		Credentials: entryViews(v.Draft.Credentials, c.DefaultEnv), Revision: v.Revision,
+	}}
 	if f.AppURL != "" {
 		page.Choose.InstallURL = f.AppURL + "/installations/new"
 	}
@@ -46,7 +67,7 @@ func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
 		page.Choose.Fixed = c.Repositories
 		return page, nil
 	}
-	conn, err := dial(f)
+	conn, err := dial(f.asAdmin())
 	if err != nil {
 		return page.refuse(err), nil
 	}
@@ -80,11 +101,23 @@ func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
 }
 
 func (p *Pages) finish(r *http.Request, v *session) (view, error) {
+	mistakes := v.readCredentials(r)
 	page, err := p.repositories(r, v)
 	if err != nil || page.redirect != "" || page.Problems != nil {
 		return page, err
 	}
-	s, done := v.Draft, &doneView{}
+	if mistakes != nil {
+		return page.refuse(mistakes), nil
+	}
+	if r.PostForm.Has("more") {
+		return page, nil
+	}
+	return p.save(withoutCancel(r), v.Draft, page)
+}
+
+// save checks the choices on the page, prepares the forge and stores the settings.
+func (p *Pages) save(ctx context.Context, s Settings, page view) (view, error) {
+	done := &doneView{Kind: s.Forge.Kind, Account: s.Forge.Account}
 	s.Repositories = nil
 	for _, c := range page.Choose.Repositories {
 		if c.Checked {
@@ -94,18 +127,20 @@ func (p *Pages) finish(r *http.Request, v *session) (view, error) {
 	if len(s.Repositories)+len(page.Choose.Fixed) == 0 {
 		return page.refuse(errors.New("choose at least one repository")), nil
 	}
+	if err := errors.Join(s.nameRoles(), checkServed(s.Credentials, slices.Concat(s.Repositories, page.Choose.Fixed))); err != nil {
+		return page.refuse(err), nil
+	}
 	// There is always a token: without one, the pages would be open to a proxy on loopback.
-	renew := r.PostForm.Has("newToken")
+	renew := page.Choose.NewToken
 	if p.fixed("pages.token", !p.Store.Config.Pages.Token.IsZero()) {
 		s.PagesToken = ""
 	} else if s.PagesToken == "" || renew {
 		s.PagesToken = rand.Text()
 		done.PagesToken = s.PagesToken
 	}
-	ctx := withoutCancel(r)
 	c, err := p.configuration(s)
 	if err == nil {
-		done.Notes, err = prepare(ctx, &s, c)
+		err = prepare(ctx, &s, c, page.Choose.Protect, done)
 	}
 	if err != nil {
 		return page.refuse(err), nil
@@ -117,6 +152,7 @@ func (p *Pages) finish(r *http.Request, v *session) (view, error) {
 		return view{}, err
 	}
 	p.Saved()
+	done.addTrusts(s)
 	done.ExternalURL, done.Repositories, done.Notes = c.ExternalURL, c.Repositories, append(done.Notes, c.Notes()...)
 	return view{template: "done", Title: "chant is connected", Done: done}, nil
 }
@@ -133,30 +169,29 @@ func (p *Pages) configuration(s Settings) (*config.Config, error) {
 	return c, p.Check(c)
 }
 
-// prepare checks access to every repository, and only then creates the webhooks and the OAuth application.
-func prepare(ctx context.Context, s *Settings, c *config.Config) (notes []string, err error) {
+// prepare checks access to every repository, and only then creates the webhooks, the rules and the OAuth application.
+func prepare(ctx context.Context, s *Settings, c *config.Config, protect protection, done *doneView) error {
 	conn, err := dial(s.Forge)
+	if err == nil {
+		err = s.Forge.admitAccount(ctx, c)
+	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var errs []error
 	var repos []engine.Repo
-	for _, name := range c.Repositories {
-		repo, err := c.Named(name)
-		if err != nil || repo.Instance != s.Forge.instance() {
-			continue
-		}
-		repo, optional, err := checkAccess(ctx, conn, repo)
+	for _, named := range s.Forge.served(c) {
+		repo, optional, err := checkAccess(ctx, conn, named)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", name, err))
+			errs = append(errs, fmt.Errorf("%s: %w", named.FullName(), err))
 		}
-		repos, notes = append(repos, repo), append(notes, optional...)
+		repos, done.Notes = append(repos, repo), append(done.Notes, optional...)
 	}
 	if len(errs) > 0 {
 		if s.Forge.Kind == engine.Forgejo {
 			errs = append(errs, errors.New(forgejoScopes))
 		}
-		return nil, errors.Join(errs...)
+		return errors.Join(errs...)
 	}
 	if s.Forge.AppID != 0 {
 		repos = repos[:min(1, len(repos))] // an app has one webhook
@@ -167,9 +202,13 @@ func prepare(ctx context.Context, s *Settings, c *config.Config) (notes []string
 		}
 	}
 	if len(errs) > 0 {
-		return nil, errors.Join(errs...)
+		return errors.Join(errs...)
 	}
-	return append(notes, registerSignIn(ctx, conn, s)...), nil
+	for _, repo := range repos {
+		protect.add(ctx, conn, repo, done)
+	}
+	done.Notes = append(done.Notes, registerSignIn(ctx, conn, s)...)
+	return nil
 }
 
 func checkAccess(ctx context.Context, conn connection, named engine.Repo) (repo engine.Repo, notes []string, err error) {

@@ -29,6 +29,8 @@ type session struct {
 	State string `json:"state"`
 
 	Draft Settings `json:"draft"`
+	// Revision counts the edits of the draft's credentials.
+	Revision int `json:"revision"`
 	// Pending is the forge that the user chose. It replaces the draft's once it has credentials.
 	Pending Forge `json:"pending"`
 }

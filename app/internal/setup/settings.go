@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"encoding/json"
 	"maps"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ type Settings struct {
 	Repositories []string `json:"repositories"`
 	PagesToken   string   `json:"pagesToken"`
 	Forge        Forge    `json:"forge"`
+	Credentials  []entry  `json:"credentials,omitempty"`
 }
 
 // Forge is the connection to one forge.
@@ -30,9 +32,12 @@ type Forge struct {
 	ClientSecret  string           `json:"clientSecret"`
 	// Callback is the redirect URL that the OAuth application was registered with.
 	Callback string `json:"callback"`
+	// AdminToken created Account, and gives it access to the repositories. Only an unfinished setup has them.
+	AdminToken string `json:"adminToken,omitempty"`
+	Account    string `json:"account,omitempty"`
 }
 
-func (f Forge) connected() bool { return f.AppID != 0 || f.Token != "" }
+func (f *Forge) connected() bool { return f.AppID != 0 || f.Token != "" }
 
 // connectTo replaces the connection. The names of repositories do not carry over to another server.
 func (s *Settings) connectTo(f Forge) {
@@ -52,6 +57,10 @@ func (s Settings) values() map[string]string {
 	}
 	if f.AppID != 0 {
 		values[prefix+"appId"] = strconv.FormatInt(f.AppID, 10)
+	}
+	if len(s.Credentials) > 0 {
+		text, _ := json.Marshal(s.Credentials) // it has only strings
+		values["credentials"] = string(text)
 	}
 	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
 	return values

@@ -36,7 +36,7 @@ func (p *Pages) startPage(r *http.Request, v *session) view {
 	if v.Draft.Forge.connected() {
 		s.Current, s.Forge = v.Draft.Forge.WebURL, "keep"
 	}
-	return view{template: "start", Title: "Set up chant", Start: s}
+	return view{template: "start", Title: "Set up chant", Start: s, Connect: connectView{WebURL: field(r, "webUrl"), Account: field(r, "account")}}
 }
 
 func (p *Pages) start(r *http.Request, v *session) (view, error) { return p.startPage(r, v), nil }
@@ -57,6 +57,9 @@ func (p *Pages) chooseForge(r *http.Request, v *session) (view, error) {
 		return view{redirect: "/setup/repositories"}, nil
 	case kind == engine.GitHub || kind == engine.GitLab || kind == engine.Forgejo:
 		v.Pending = Forge{Kind: kind}
+		if kind == engine.Forgejo && field(r, "token") != "" {
+			return p.connect(r, v)
+		}
 		return view{redirect: "/setup/connect"}, nil
 	}
 	return page.refuse(errors.New("choose a forge")), nil
