@@ -3,20 +3,19 @@
 package gitea_test
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/internal/browsertest"
@@ -37,6 +36,8 @@ func newMachine(t *testing.T) machine {
 	m := machine{t, must(os.MkdirTemp("", "chant-home-"))(t), must(testenv.Unprivileged())(t)} //nolint:usetesting // other users cannot enter t.TempDir
 	t.Cleanup(func() { _ = os.RemoveAll(m.home) })
 	giteatest.Output(t, exec.Command("install", "-D", testenv.Program(t, "tofu"), filepath.Join(m.home, "bin", "tofu")))
+	// As in a container, bubblewrap does not work.
+	giteatest.Output(t, exec.Command("install", "/bin/false", filepath.Join(m.home, "bin", "bwrap")))
 	if m.user != nil {
 		giteatest.Output(t, exec.Command("chown", "-R", fmt.Sprint(m.user.Uid), m.home))
 	}
@@ -46,8 +47,8 @@ func newMachine(t *testing.T) machine {
 func (m machine) command(script string) *exec.Cmd {
 	cmd := exec.Command("/bin/sh", "-ec", script)
 	cmd.Dir, cmd.SysProcAttr = m.home, &syscall.SysProcAttr{Credential: m.user}
-	// The free port is the only setting. A user would keep 8080.
-	cmd.Env = []string{"HOME=" + m.home, "PATH=" + m.home + "/bin:/usr/bin:/bin", "CHANT_LISTEN=127.0.0.1:0", "CHECKPOINT_DISABLE=1"}
+	// A user would keep port 8080, and download providers.
+	cmd.Env = []string{"HOME=" + m.home, "PATH=" + m.home + "/bin:/usr/bin:/bin", "CHANT_LISTEN=127.0.0.1:0", "CHANT_PROVIDER_MIRROR=" + os.Getenv(mirrorVar), "CHECKPOINT_DISABLE=1"}
 	return cmd
 }
 
@@ -80,107 +81,109 @@ func (m machine) serve() (link string) {
 	return link
 }
 
-// doctor requires that exactly these checks are not ok.
-func (m machine) doctor(want ...string) {
+// doctor requires that every check is ok, under Landlock.
+func (m machine) doctor(flags string) {
 	m.t.Helper()
-	out, err := m.command("chant doctor --json").Output()
+	out, err := m.command("chant doctor --json " + flags).Output()
 	var report app.DoctorReport
 	if err := json.Unmarshal(out, &report); err != nil {
 		m.t.Fatalf("%v: %s", err, out)
 	}
-	var got []string
-	for _, r := range report.Checks {
-		if r.Status != "ok" {
-			got = append(got, r.Check+" "+string(r.Status))
-		}
-	}
-	if !slices.Equal(got, want) || (err != nil) != report.Failed() {
-		m.t.Fatalf("want %q; doctor ended with %v:\n%s", want, err, report.Text())
+	if text := report.Text(); err != nil || !strings.Contains(text, " 0 failed, 0 with warnings, 0 unchecked") || !strings.Contains(text, "landlock runs") {
+		m.t.Errorf("doctor ended with %v", err)
 	}
 	m.t.Log("\n" + report.Text())
 }
 
 const networkRoot = `terraform {
   required_version = ">= 1.6"
-  backend "http" {
-    address = %q
+  backend "s3" {
+    bucket         = "state"
+    key            = "network"
+    region         = "us-east-1"
+    use_path_style = true
+    use_lockfile   = true
   }
 }
 
-resource "terraform_data" "vpc" {
-  input = "10.0.0.0/16"
+provider "aws" {
+  region = "us-east-1"
+}
+
+resource "aws_ssm_parameter" "cidr" {
+  name           = "cidr"
+  type           = "String"
+  insecure_value = "10.0.0.0/16"
 }
 `
 
-// remoteState serves one state for the http backend.
-func remoteState(t *testing.T) (address string, state *atomic.Value) {
-	t.Helper()
-	state = new(atomic.Value)
-	state.Store("")
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
-			state.Store(string(body))
-		}
-		fmt.Fprint(w, state.Load())
-	}))
-	t.Cleanup(server.Close)
-	return server.URL, state
-}
-
-func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
-	testenv.Sandbox(t)
-	w := &world{t: t, repo: "acme/infra", env: "prod", Server: giteatest.Start(t, "alice", "bob", "chant")}
-	w.Do(t, giteatest.Admin, "POST", "orgs", object{"username": "acme"}, nil)
-	w.Do(t, giteatest.Admin, "POST", "orgs/acme/repos", object{"name": "infra", "auto_init": true, "default_branch": "main"}, nil)
-	for user, permission := range map[string]string{"alice": "write", "bob": "write", "chant": "admin"} {
-		w.as(giteatest.Admin, "PUT", "collaborators/"+user, object{"permission": permission}, nil)
+// An action is a command, a submitted page, or a change on the forge. Installing is not one.
+func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
+	if ranOffline(t) {
+		return
 	}
-	backend, state := remoteState(t)
-	w.commit("alice", "main", map[string]string{"network/main.tf": fmt.Sprintf(networkRoot, backend)})
-	m := newMachine(t)
-
-	// 1. Install.
+	testenv.Isolation(t, "landlock")
+	w := &world{t: t, repo: "acme/infra", env: "prod", Server: giteatest.Start(t, "alice", "bob")}
+	w.Do(t, giteatest.Admin, "POST", "orgs", object{"username": "acme"}, nil)
+	w.Do(t, giteatest.Admin, "POST", "orgs/acme/repos", object{"name": "infra", "private": true, "auto_init": true, "default_branch": "main"}, nil)
+	for _, user := range []string{"alice", "bob"} {
+		w.as(giteatest.Admin, "PUT", "collaborators/"+user, object{"permission": "write"}, nil)
+	}
+	w.commit("alice", "main", map[string]string{"network/main.tf": networkRoot})
+	m, aws := newMachine(t), startCloud(t)
+	aws.Bucket(t, "state")
 	archive := must(dist.Release{Source: "../../../..", Out: m.home, Version: "v1.2.3", Quick: true}.Build(t.Context(), dist.Host()))(t)
 	m.run("tar -xf " + archive + " -C bin chant")
+	actions := 0
+	action := func(what string) {
+		actions++
+		if t.Logf("%d. %s", actions, what); actions > 10 {
+			t.Error("too many actions")
+		}
+	}
 
-	// 2. Start.
+	action("allow webhooks to a private address") // in giteatest's app.ini
+
+	action("generate an administrator's token")
+	token := w.Token(t, giteatest.Admin, "write:admin", "write:repository", "read:user")
+
+	action("chant serve")
 	link := m.serve()
+	base, _, _ := strings.Cut(link, "/setup")
 
-	// 3. Connect the forge.
+	action("the page for the forge")
 	b := browsertest.Start(t)
+	connect := func(token, account string) {
+		b.Fill("#webUrl", w.URL)
+		b.Fill("#token", token)
+		if account != "" {
+			b.Fill("#account", account)
+		}
+		b.Follow("button")
+	}
 	b.Open(link)
 	b.Click(`[value=forgejo]`)
 	b.Look("setup-start")
+	connect(token, "chant")
+
+	action("the page for repositories, protection and roles")
+	b.Click("[name=review]")
+	b.Fill("#c0awsAccount", "123456789012")
+	b.Fill("#c0planvars", aws.endpoints)
+	b.Fill("#c0applyvars", aws.endpoints)
+	b.Look("setup-repositories")
 	b.Follow("button")
-	connect := func(scopes ...string) {
-		b.Fill("#webUrl", w.URL)
-		b.Fill("#token", w.Token(t, "chant", scopes...))
-		b.Follow("button")
-		b.Look("setup-repositories")
-		b.Follow("button")
-	}
-	b.Look("setup-connect")
-	connect("read:repository", "read:issue", "read:user")
-	b.WaitText("chant needs the scope write:repository, for statuses and pushes; and the scope write:issue")
-	b.Look("setup-refused")
-	b.Open(strings.Split(link, "?")[0] + "/connect")
-	connect("write:repository", "write:issue", "write:user", "read:organization")
-	b.WaitText("Sign in to chant")
+	b.WaitText("Protected the branch main")
 	b.Look("setup-done")
-	b.Follow("a.primary")
-	b.Follow("a.primary") // sign in through the OAuth application that setup created
-	b.Fill("#user_name", "alice")
-	b.Fill("#password", "secret-secret")
-	b.Follow("form button.primary")
-	b.Follow("#authorize-app")
-	b.WaitText("Sign out")
-	b.Open(link)
-	b.WaitText("Setup is closed")
+	read := func(script string) string { return browsertest.Run(b, script, chromedp.Evaluate[string](script)) }
 
-	// 4. Run chant init.
-	m.run("git clone -q " + w.Remote("bob", w.repo) + " infra; cd infra; git switch -qc add-chant; chant init")
+	action("apply the page's Terraform")
+	roles := aws.apply(string(must(base64.StdEncoding.DecodeString(read(`document.querySelector("a.trust").href.split(",")[1]`)))(t)))
 
-	// 5. Open a pull request.
+	action("chant init")
+	m.run("git clone -q " + w.Remote("bob", w.repo) + " infra; cd infra; git switch -qc add-chant; " + read(`document.querySelector("#init").innerText`))
+
+	action("open a pull request")
 	m.run(`cd infra; sed -i s/10.0.0.0/10.1.0.0/ network/main.tf; git add -A
 		git -c user.name=bob -c user.email=bob@example.com commit -qm "Move the network"; git push -q origin add-chant`)
 	var made struct{ Number int }
@@ -192,35 +195,61 @@ func TestFromTheArchiveToAPlanInFiveSteps(t *testing.T) {
 	if note := w.note(p).Body; strings.Contains(note, "did not plan") {
 		t.Fatal(note)
 	}
-	w.noted(p, "terraform_data.vpc")
+	w.noted(p, "aws_ssm_parameter.cidr")
+
+	// The user needs none of these checks.
+	aws.assumed(roles["plan"])
+	m.doctor("--branch add-chant")
+	b.Follow("a.primary")
+	b.Follow("a.primary") // sign in through the OAuth application that setup created
+	b.Fill("#user_name", "alice")
+	b.Fill("#password", "secret-secret")
+	b.Follow("form button.primary")
+	b.Follow("#authorize-app")
+	b.WaitText("Sign out")
+	b.Open(link)
+	b.WaitText("Setup is closed")
 	b.Open(fmt.Sprintf("%s/acme/infra/pulls/%d", w.URL, p.number))
-	b.WaitText("terraform_data.vpc")
+	b.WaitText("aws_ssm_parameter.cidr")
 	b.WaitText("chant approve")
 	b.Screenshot("setup-first-note")
 
+	action("the approving review")
 	w.as("alice", "POST", fmt.Sprintf("pulls/%d/reviews", p.number), object{"event": "APPROVED", "body": w.line(p, p.op())}, nil)
 	w.noted(p, "alice")
+
+	action("the merge")
 	w.merges(p, "merge")
-	giteatest.Eventually(t, "the first apply", func() bool { return strings.Contains(state.Load().(string), "10.1.0.0/16") })
+	w.status(p.head, "chant/apply", "success", "applied")
+	_, state := aws.S3(t, http.MethodGet, "state/network", "")
+	for _, got := range [][]byte{state, aws.Call(t, "ssm", "AmazonSSM.GetParameter", `{"Name": "cidr"}`)} {
+		if !strings.Contains(string(got), "10.1.0.0/16") {
+			t.Errorf("after the apply: %s", got)
+		}
+	}
+	aws.assumed(roles["plan"], roles["apply"])
 
-	m.doctor("ledger-protection failed", "tag-protection failed", "credentials warning")
-	w.as(giteatest.Admin, "POST", "branch_protections", object{
-		"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": []string{"chant"},
-		"enable_merge_whitelist": true, "merge_whitelist_usernames": []string{"chant"},
-	}, nil)
-	w.as(giteatest.Admin, "POST", "tag_protections", object{"name_pattern": "ci/**", "whitelist_usernames": []string{"chant"}}, nil)
-
-	// A second setup leaves one webhook, which doctor then tests.
-	base, _, _ := strings.Cut(link, "/setup")
+	// A second setup, with the account's own token, leaves one webhook, which doctor then tests.
+	w.Do(t, giteatest.Admin, "PATCH", "admin/users/chant", object{"login_name": "chant", "password": "secret-secret"}, nil)
 	b.Open(base + regexp.MustCompile(`/setup\?token=\w+`).FindString(m.run("chant setup")))
+	b.Click(`[value=forgejo]`)
+	connect(token, "chant")
+	b.WaitText("choose another name")
+	b.Look("setup-connect")
+	b.Open(base + "/setup/connect")
+	connect(w.Token(t, "chant", "read:repository", "read:issue", "read:user"), "")
 	b.Follow("button")
+	b.WaitText("chant needs the scope write:repository, for statuses and pushes; and the scope write:issue")
+	b.Look("setup-refused")
+	b.Open(base + "/setup/connect")
+	connect(w.Token(t, "chant", "write:repository", "write:issue", "write:user", "read:organization"), "")
 	b.Follow("button")
 	b.WaitText("chant is connected")
 	var hooks []object
 	if w.as(giteatest.Admin, "GET", "hooks", nil, &hooks); len(hooks) != 1 {
 		t.Errorf("webhooks: %v", hooks)
 	}
-	m.doctor("credentials warning")
+	m.doctor("")
 	if refs := m.run("git -C infra ls-remote origin"); strings.Contains(refs, "doctor") {
 		t.Errorf("test refs remain:\n%s", refs)
 	}
