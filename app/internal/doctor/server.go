@@ -3,11 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -29,13 +25,13 @@ func (d *Doctor) database() finding {
 
 func (d *Doctor) sandbox(ctx context.Context) finding {
 	if d.Config.Isolation == exec.WallNone {
-		return warning("isolation is none: pull request code can read the server's secrets").fixBy("install bubblewrap and set isolation to auto")
+		return warning("isolation is none: pull request code can read the server's secrets").fixBy("set isolation to auto, which uses bubblewrap or Landlock")
 	}
 	sandbox, err := exec.DetectWall(ctx, d.Config.Isolation)
 	if err != nil {
-		return failed("%v", err).fixBy("install bubblewrap, and let the server's user create user namespaces")
+		return failed("%v", err).fixBy("use Linux 6.2 or newer with Landlock, or install bubblewrap and allow user namespaces")
 	}
-	exposed, err := Readable(ctx, sandbox, d.Config.WritablePaths, append(d.Config.PrivatePaths(), d.Config.SetupKeyFile()))
+	exposed, err := exec.Readable(ctx, sandbox, d.Config.WritablePaths, append(d.Config.PrivatePaths(), d.Config.SetupKeyFile()))
 	switch {
 	case err != nil:
 		return unchecked("%v", err)
@@ -44,34 +40,4 @@ func (d *Doctor) sandbox(ctx context.Context) finding {
 			fixBy("move them out of /usr and writablePaths, and remove other users' access")
 	}
 	return passed("%s runs, and hides the server's state and secrets", sandbox.Name())
-}
-
-// Readable returns the paths that a command in the sandbox can read. shared are the writablePaths.
-func Readable(ctx context.Context, sandbox exec.Wall, shared, paths []string) ([]string, error) {
-	dir, err := os.MkdirTemp("", "chant-probe-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	view := exec.View{ReadWrite: []string{dir}, Limits: exec.DefaultLimits()}
-	for _, path := range shared {
-		view.Shared = append(view.Shared, filepath.Clean(path))
-	}
-	args := []string{"/bin/sh", "-c", `for path; do if test -r "$path"; then echo "$path"; fi; done`, "sh"}
-	for _, path := range paths {
-		if target, err := filepath.EvalSymlinks(path); path != "" && err == nil {
-			args = append(args, target)
-		}
-	}
-	cmd, err := sandbox.Wrap(exec.Cmd{Args: args, Dir: dir, Env: exec.BaseEnv(dir, dir), MaxOutput: 1 << 20, Grace: time.Second}, view)
-	if err != nil {
-		return nil, err
-	}
-	res, err := exec.Run(ctx, cmd)
-	if err == nil {
-		err = res.Err("testing the sandbox")
-	}
-	exposed := strings.FieldsFunc(string(res.Stdout), func(r rune) bool { return r == '\n' })
-	slices.Sort(exposed)
-	return slices.Compact(exposed), err
 }
