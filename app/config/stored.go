@@ -139,7 +139,7 @@ func (c *Config) addStored(values map[string]string) error {
 // those that the file has too, and those whose repository is no longer served.
 func (c *Config) addStoredCredentials(text, host string) (unused []string, err error) {
 	var entries []Credentials
-	if err := json.Unmarshal([]byte(text), &entries); err != nil {
+	if err := json.Unmarshal([]byte(text), &entries); err != nil { //nolint:musttag // the keys are the field names
 		return nil, fmt.Errorf("stored setting credentials: %w", err)
 	}
 	v, inFile := &validator{}, c.Credentials

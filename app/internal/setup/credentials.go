@@ -86,7 +86,7 @@ func entryViews(entries []entry, defaultEnv string) (views []entryView) {
 // readCredentials puts the form into the draft even if it has mistakes, so that secrets need not be entered again.
 func (v *session) readCredentials(r *http.Request) error {
 	// Entries are matched by position, so an older form could move secrets to another environment.
-	if field(r, "revision") != strconv.Itoa(v.Revision) {
+	if r.PostForm.Has("revision") && field(r, "revision") != strconv.Itoa(v.Revision) {
 		return errors.New("this form was out of date, and nothing was changed; check it and send it again")
 	}
 	v.Revision++

@@ -59,7 +59,7 @@ func (s Settings) values() map[string]string {
 		values[prefix+"appId"] = strconv.FormatInt(f.AppID, 10)
 	}
 	if len(s.Credentials) > 0 {
-		text, _ := json.Marshal(s.Credentials) // it has only strings
+		text, _ := json.Marshal(s.Credentials) //nolint:errchkjson // it has only strings
 		values["credentials"] = string(text)
 	}
 	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })

@@ -60,6 +60,9 @@ func (p *Pages) chooseForge(r *http.Request, v *session) (view, error) {
 		if kind == engine.Forgejo && field(r, "token") != "" {
 			return p.connect(r, v)
 		}
+		if kind == engine.Forgejo && page.Connect.WebURL != "" {
+			return p.connectForm(r, v) // a redirect would lose it
+		}
 		return view{redirect: "/setup/connect"}, nil
 	}
 	return page.refuse(errors.New("choose a forge")), nil
