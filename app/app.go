@@ -73,7 +73,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	issuer := newIssuer(c, s.db, s.log)
 	if c.HasRoles() {
-		if err := issuer.Prepare(ctx); err != nil {
+		if err := errors.Join(issuer.Prepare(ctx), keyIsPrivate(ctx, c)); err != nil {
 			return nil, err
 		}
 	}

@@ -44,7 +44,7 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	where, planners := &sites{config: c, forges: connections, now: time.Now}, newDrivers(c, nil)
 	d := &doctor.Doctor{
 		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
-		Credentials: credentials{config: c, listedAs: where.listedAs}, Wait: o.Wait, Progress: o.Progress,
+		Credentials: credentials{config: c}.withoutTokens, Wait: o.Wait, Progress: o.Progress,
 		Branch: o.Branch,
 		Planner: func(binary string) terraform.Config {
 			return planners.settings(engine.Repo{}, "", binary, stage.ForPlan)

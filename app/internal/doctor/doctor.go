@@ -28,7 +28,7 @@ type Doctor struct {
 	Prerequisites func() error
 	Forge         func(context.Context, engine.Repo) (forges.Forge, error)
 	GitAuth       func(engine.Repo) git.Auth
-	Credentials   stage.Credentials
+	Credentials   func(context.Context, stage.Access) ([]string, error)
 	// Planner returns the driver's settings for a project's binary, which may be empty.
 	Planner func(binary string) terraform.Config
 	// DB is nil if it could not be opened, and DBErr says why.

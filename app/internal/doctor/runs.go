@@ -64,20 +64,11 @@ func (r *repository) planners(ctx context.Context) (out []finding) {
 // credentials loads each set as a run would, which runs its command. It reports only their sizes.
 func (r *repository) credentials(ctx context.Context) (out []finding) {
 	for _, env := range r.serverEnvs() {
-		plan, planErr := r.Credentials.For(ctx, r.listed, env.Name, stage.ForPlan)
-		apply, applyErr := r.Credentials.For(ctx, r.listed, env.Name, stage.ForApply)
-		fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
-		switch err := errors.Join(planErr, applyErr); {
-		case err != nil:
-			out = append(out, failed("%s: %v", env.Name, err).fixBy("correct that file or command"))
-		case len(plan)+len(apply) == 0:
-			out = append(out, warning("%s has none, so providers and backends get none", env.Name).fixBy("%s", fix))
-		case len(plan) == 0 || len(apply) == 0 && env.ApplyOnMerge:
-			out = append(out, warning("%s has them for only one of plan and apply", env.Name).fixBy("%s", fix))
-		case slices.Equal(slices.Sorted(slices.Values(plan)), slices.Sorted(slices.Values(apply))):
-			out = append(out, warning("%s uses the same ones to plan and apply, so pull request code gets them", env.Name).fixBy("give plan a read-only identity"))
-		default:
-			out = append(out, passed("%s loads; variables for plan: %d, for apply: %d", env.Name, len(plan), len(apply)))
+		out = append(out, r.credentialsEntry(ctx, env, ""))
+		for _, e := range r.Config.EntriesOf(r.listed, env.Name) {
+			if e.Name != "" {
+				out = append(out, r.credentialsEntry(ctx, env, e.Name))
+			}
 		}
 	}
 	for _, set := range r.Config.Credentials {
@@ -91,4 +82,26 @@ func (r *repository) credentials(ctx context.Context) (out []finding) {
 		return []finding{unchecked("every environment runs in CI, with the credentials stored there")}
 	}
 	return out
+}
+
+func (r *repository) credentialsEntry(ctx context.Context, env project.Env, entry string) finding {
+	what := env.Name
+	if entry != "" {
+		what = "the entry " + entry + " of " + env.Name
+	}
+	plan, planErr := r.Credentials(ctx, stage.Access{Repo: r.listed, Env: env.Name, Entry: entry, Kind: stage.ForPlan})
+	apply, applyErr := r.Credentials(ctx, stage.Access{Repo: r.listed, Env: env.Name, Entry: entry, Kind: stage.ForApply})
+	fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
+	switch err := errors.Join(planErr, applyErr); {
+	case err != nil:
+		return failed("%s: %v", what, err).fixBy("correct that file or command")
+	case len(plan)+len(apply) == 0:
+		return warning("%s has none, so providers and backends get none", what).fixBy("%s", fix)
+	case len(plan) == 0 || len(apply) == 0 && env.ApplyOnMerge:
+		return warning("%s has them for only one of plan and apply", what).fixBy("%s", fix)
+	case slices.Equal(slices.Sorted(slices.Values(plan)), slices.Sorted(slices.Values(apply))):
+		return warning("%s uses the same ones to plan and apply, so pull request code gets them", what).fixBy("give plan a read-only identity")
+	default:
+		return passed("%s loads; variables for plan: %d, for apply: %d", what, len(plan), len(apply))
+	}
 }

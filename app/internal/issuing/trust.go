@@ -23,11 +23,16 @@ func AWSTrust(issuerURL string, repo engine.Repo, env, entry string) string {
 	pattern := func(kind stage.CredentialKind) string {
 		return quote(subjectPrefix(stage.Access{Repo: repo, Env: env, Kind: kind, Entry: entry}) + ":root:*")
 	}
+	return strings.NewReplacer(
+		"ISSUER", quote(strings.TrimSuffix(issuerURL, "/")), "NAME", quote(AWSRoleName(repo, env, entry)), "AUDIENCE", quote(awsAudience), "PLAN", pattern(stage.ForPlan), "APPLY", pattern(stage.ForApply),
+	).Replace(trust)
+}
+
+// AWSRoleName returns the name of the roles of AWSTrust, without -plan or -apply.
+func AWSRoleName(repo engine.Repo, env, entry string) string {
 	name := notInRoleName.ReplaceAllString(strings.TrimSpace("chant "+repo.FullName()+" "+env+" "+entry), "-")
 	if len(name+"-apply") > 64 {
 		name = fmt.Sprintf("%.49s-%.4x", name, sha256.Sum256([]byte(name)))
 	}
-	return strings.NewReplacer(
-		"ISSUER", quote(strings.TrimSuffix(issuerURL, "/")), "NAME", quote(name), "AUDIENCE", quote(awsAudience), "PLAN", pattern(stage.ForPlan), "APPLY", pattern(stage.ForApply),
-	).Replace(trust)
+	return name
 }

@@ -93,7 +93,8 @@ func (s Store) put(ctx context.Context, rows map[string][]byte) error {
 	})
 }
 
-func (s Store) key() (sealed.Key, error) {
+// Key returns the key of the database's secrets, which it creates if there is none.
+func (s Store) Key() (sealed.Key, error) {
 	if s.Config.SetupKey.IsZero() {
 		return sealed.OwnKey(s.Config.SetupKeyFile())
 	}
@@ -115,7 +116,7 @@ func read[T Settings | session](ctx context.Context, s Store, name string) (valu
 	if !Used(s.Config) {
 		return value, false, errors.New("the database has encrypted settings, but their key is missing; " + keyAdvice)
 	}
-	key, err := s.key()
+	key, err := s.Key()
 	if err != nil {
 		return value, false, err
 	}
@@ -126,7 +127,7 @@ func read[T Settings | session](ctx context.Context, s Store, name string) (valu
 }
 
 func seal[T Settings | session](s Store, name string, value T) ([]byte, error) {
-	key, err := s.key()
+	key, err := s.Key()
 	if err != nil {
 		return nil, err
 	}

@@ -13,15 +13,12 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-var (
-	awsAccount = regexp.MustCompile(`^\d{12}$`)
-	roleName   = regexp.MustCompile(`\bname += "(chant[\w.-]+)"`)
-)
+var awsAccount = regexp.MustCompile(`^\d{12}$`)
 
-func (s Settings) trust(e entry) string {
+func (s Settings) repoOf(e entry) engine.Repo {
 	instance := s.Forge.instance()
 	name := strings.TrimPrefix(e.Repository, instance.Host+"/")
-	return issuing.AWSTrust(s.ExternalURL, engine.Repo{Instance: instance, Owner: path.Dir(name), Name: path.Base(name)}, e.Env, "")
+	return engine.Repo{Instance: instance, Owner: path.Dir(name), Name: path.Base(name)}
 }
 
 // nameRoles replaces each AWS account with the roles that the Terraform will create there. They
@@ -38,7 +35,7 @@ func (s *Settings) nameRoles() error {
 		case e.Plan.AWSRole+e.Apply.AWSRole != "":
 			return fmt.Errorf("%s in %s: enter either an AWS account ID or the ARNs of existing roles", e.Repository, e.Env)
 		}
-		arn := "arn:aws:iam::" + account + ":role/" + roleName.FindStringSubmatch(s.trust(e))[1]
+		arn := "arn:aws:iam::" + account + ":role/" + issuing.AWSRoleName(s.repoOf(e), e.Env, "")
 		e.AWSAccount, e.Plan.AWSRole, e.Apply.AWSRole = "", arn+"-plan", arn+"-apply"
 		s.Credentials[i] = e
 	}
@@ -55,7 +52,7 @@ func (t trustView) Download() template.URL {
 func (d *doneView) addTrusts(s Settings) {
 	for _, e := range s.Credentials {
 		if e.Plan.AWSRole+e.Apply.AWSRole != "" {
-			d.Trusts = append(d.Trusts, trustView{e.Repository, e.Env, s.trust(e)})
+			d.Trusts = append(d.Trusts, trustView{e.Repository, e.Env, issuing.AWSTrust(s.ExternalURL, s.repoOf(e), e.Env, "")})
 		}
 	}
 	if len(d.Trusts) > 0 && !strings.HasPrefix(s.ExternalURL, "https://") {
