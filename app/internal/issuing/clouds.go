@@ -88,7 +88,7 @@ func valueOf(pairs []string, name string) (value string) {
 
 // externalAccount returns the file that tells Google's clients how to exchange the token in dir.
 func externalAccount(s config.CredentialsSet, dir string) ([]byte, error) {
-	account := struct {
+	account := struct { //nolint:gosec // it has no secret
 		Type        string            `json:"type"`
 		Audience    string            `json:"audience"`
 		TokenType   string            `json:"subject_token_type"`

@@ -45,7 +45,7 @@ func (i *Issuer) Serve(next http.Handler) http.Handler {
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "max-age=300")
-		_, _ = w.Write(body)
+		_, _ = w.Write(body) //nolint:gosec // JSON with nothing from the request
 	})
 }
 

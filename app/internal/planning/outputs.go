@@ -66,7 +66,7 @@ func (o *Outputs) merged(ctx context.Context, refs []StepRef) (outputs, error) {
 func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 	s := o.session
 	if _, err := s.in.kinds.Of(ref.Step()); err != nil || ref.Step().IsCommand() {
-		return nil, nil //nolint:nilerr // gates, commands and unsupported steps have no outputs
+		return nil, nil // gates, commands and unsupported steps have no outputs
 	}
 	if err := s.in.Open.Of(ref.Member()); err != nil {
 		return nil, err

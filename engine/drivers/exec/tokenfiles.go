@@ -6,7 +6,7 @@ import (
 )
 
 // TokenDirPrefix starts the name of a directory with the token files of one step.
-const TokenDirPrefix = "chant-login-"
+const TokenDirPrefix = "chant-login-" //nolint:gosec // not a secret
 
 // IsTokenFile reports whether a file is rewritten while its step runs, so that a copy would expire.
 func IsTokenFile(path string) bool {
