@@ -35,7 +35,7 @@ var (
 func (c *CodeOwners) Parse(text string) error {
 	r := &reader{code: CodeInvalid, file: c.File}
 	var section ownersEntry
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, line := range strings.Split(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text), "\n") {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}

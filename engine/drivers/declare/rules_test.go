@@ -65,6 +65,7 @@ func TestCodeOwners(t *testing.T) {
 	t.Parallel()
 	for _, c := range [][3]string{
 		{"", "* @all\r\n/infra/db/ @Org/DBA # databases\r\n", "1 [@org/dba]"},
+		{"", "* @all\r/infra/db/ @dba\r", "1 [@dba]"},
 		{"", "db/ @dba\n*.tf @all", "1 [@all]"},
 		{"", "* @all\ndb @dba", "1 [@dba]"},
 		{"", "* @all\n/db @dba\ninfra/* @top\ninfra/d @d", "1 [@all]"},
