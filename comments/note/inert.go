@@ -170,6 +170,9 @@ func blank(r rune) bool {
 
 // shorten keeps at most limit code points: both ends, and how many there were.
 func shorten(s string, limit int) string {
+	if len(s) > limit {
+		s = redact.Text(s) // a part of a secret is no longer recognised
+	}
 	n := utf8.RuneCountInString(s)
 	if n <= limit {
 		return s

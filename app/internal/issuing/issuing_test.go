@@ -19,7 +19,9 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/sql/sqltest"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -81,6 +83,9 @@ func TestEachCloudGetsItsOwnToken(t *testing.T) {
 	}
 	if got := verified(t.Context(), i, "api://AzureADTokenExchange", read(t, valueOf(pairs, "ARM_OIDC_TOKEN_FILE_PATH"))); got != prefix {
 		t.Errorf("Azure: %s", got)
+	}
+	if got := exec.Mask("a "+read(t, valueOf(pairs, "AWS_WEB_IDENTITY_TOKEN_FILE"))+" b", terraform.CredentialSecrets(pairs)); got != "a *** b" {
+		t.Errorf("a log shows %s", got)
 	}
 	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"access_token": %q, "expires_in": 3600}`, verified(r.Context(), i, "https:"+r.FormValue("audience"), r.FormValue("subject_token")))

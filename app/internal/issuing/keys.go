@@ -28,7 +28,10 @@ type Issuer struct {
 	renewEvery time.Duration // for tests
 }
 
-const keysRow = "oidc keys"
+const (
+	keysRow   = "oidc keys"
+	keyPrefix = "chant-" // see exec.TokenStart
+)
 
 // The stored keys are the next one, the one that signs, and the previous one. The next is published
 // early because verifiers cache the set.
@@ -93,7 +96,7 @@ func (i *Issuer) rotated(keys []jose.JSONWebKey) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		keys = append([]jose.JSONWebKey{{Key: private, KeyID: rand.Text(), Algorithm: string(jose.RS256), Use: "sig"}}, keys...)
+		keys = append([]jose.JSONWebKey{{Key: private, KeyID: keyPrefix + rand.Text(), Algorithm: string(jose.RS256), Use: "sig"}}, keys...)
 	}
 	data, jsonErr := json.Marshal(keys[:min(len(keys), maxKeys)])
 	key, err := i.Key()

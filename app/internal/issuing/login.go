@@ -67,6 +67,16 @@ func tokenDir(a stage.Access) (dir string, err error) {
 	return dir, os.Chmod(dir, 0o711) //nolint:gosec // the sandbox's user passes through it
 }
 
+// RemoveExpired removes the token files that a killed server left. It spares recent ones, whose apply may resume.
+func RemoveExpired() {
+	files, _ := filepath.Glob(filepath.Join(os.TempDir(), exec.TokenDirPrefix+"*", "*"))
+	for _, file := range files {
+		if info, err := os.Lstat(file); err == nil && filepath.Base(file) != googleConfig && time.Since(info.ModTime()) > 24*time.Hour {
+			_ = os.RemoveAll(filepath.Dir(file))
+		}
+	}
+}
+
 func (l *login) start(ctx context.Context, own []string) ([]string, error) {
 	pairs, err := WithRoles(l.set, l.access.Kind, own, l.dir)
 	if err != nil {

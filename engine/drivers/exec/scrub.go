@@ -84,7 +84,7 @@ func (s *scrubber) next(chunk []byte) []byte {
 		return chunk
 	}
 	s.buf, s.flat = append(s.buf, chunk...), append(s.flat, unwrapped(chunk)...)
-	return s.drain(s.undecided())
+	return s.drain(min(s.undecided(), openToken(s.flat)))
 }
 
 // undecided is the first position from which a value may have begun whose rest
@@ -142,7 +142,9 @@ func (s *scrubber) match(b []byte) (from, to int) {
 	for i := from; i < to; i++ {
 		for _, secret := range s.secrets {
 			if bytes.HasPrefix(b[i:], secret) {
-				to = max(to, i+len(secret))
+				if to = max(to, i+len(secret)); string(secret) == TokenStart {
+					to = max(to, i+tokenLength(b[i:]))
+				}
 			}
 		}
 	}

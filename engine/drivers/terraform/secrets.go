@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
 // Shorter values would be masked by chance.
@@ -36,6 +38,9 @@ func secretValues(pairs []string, shortest int, public func(key, value string) b
 			values = append(values, value)
 		}
 		values = append(values, embeddedSecrets(value, shortest)...)
+		if exec.IsTokenFile(value) {
+			values = append(values, exec.TokenStart)
+		}
 	}
 	return slices.DeleteFunc(values, func(v string) bool { return len(v) < shortest })
 }
