@@ -20,6 +20,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/issuing"
 	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/reconciling"
@@ -73,12 +74,13 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	issuer := newIssuer(c, s.db, s.log)
 	if c.HasRoles() {
+		issuing.RemoveExpired()
 		if err := errors.Join(issuer.Prepare(ctx), keyIsPrivate(ctx, c)); err != nil {
 			return nil, err
 		}
 	}
 	st := &stage.Stage{
-		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, where.settings}, Dir: filepath.Join(c.StateDir, "runs"),
+		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, s.db}, Dir: filepath.Join(c.StateDir, "runs"),
 		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault,
 	}
 	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}

@@ -64,11 +64,15 @@ func (c credentials) load(ctx context.Context, set config.CredentialsSet, a stag
 	if written := c.config.MiscasedEnv(a.Repo, a.Env); written != "" && c.log != nil {
 		c.log.WarnContext(ctx, "the environment gets no credentials because their entry differs in case; correct credentials[].env", "repo", a.Repo.FullName(), "env", a.Env, "entry", written)
 	}
-	switch {
-	case set.File != "":
-		return readPairs(set.File)
-	case len(set.Command) > 0:
+	if len(set.Command) > 0 {
 		return mint(ctx, set.Command, "CHANT_REPOSITORY="+a.Repo.FullName(), "CHANT_ENV="+a.Env, "CHANT_PHASE="+string(a.Kind), "CHANT_ROOT="+strings.Join(a.Roots, "\n"))
+	}
+	return storedPairs(set)
+}
+
+func storedPairs(set config.CredentialsSet) ([]string, error) {
+	if set.File != "" {
+		return readPairs(set.File)
 	}
 	out := make([]string, 0, len(set.Env))
 	for key, secret := range set.Env {

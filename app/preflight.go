@@ -8,6 +8,8 @@ import (
 	osexec "os/exec"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/issuing"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -49,8 +51,8 @@ func prerequisites(c *config.Config) error {
 	}
 	for i, set := range c.Credentials {
 		errs = append(errs,
-			under(fmt.Sprintf("credentials[%d].plan", i), available(set.Plan)),
-			under(fmt.Sprintf("credentials[%d].apply", i), available(set.Apply)))
+			under(fmt.Sprintf("credentials[%d].plan", i), available(set.Plan, stage.ForPlan)),
+			under(fmt.Sprintf("credentials[%d].apply", i), available(set.Apply, stage.ForApply)))
 	}
 	return errors.Join(errs...)
 }
@@ -64,17 +66,18 @@ func isDirectory(path string) error {
 
 // available tells why a set cannot be handed out. A command is found, not run: it
 // may mint something.
-func available(set config.CredentialsSet) error {
-	switch {
-	case set.File != "":
-		_, err := readPairs(set.File)
-		return err
-	case len(set.Command) > 0:
+func available(set config.CredentialsSet, kind stage.CredentialKind) error {
+	if len(set.Command) > 0 {
 		if _, err := osexec.LookPath(set.Command[0]); err != nil {
 			return fmt.Errorf("the command %s cannot be found; install it, or give its path", set.Command[0])
 		}
+		return nil
 	}
-	return nil
+	own, err := storedPairs(set)
+	if err == nil {
+		_, err = issuing.WithRoles(set, kind, own, "")
+	}
+	return err
 }
 
 // under puts the key of a setting before what is wrong there.

@@ -2,11 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/issuing"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -20,7 +15,7 @@ type rootCredentials struct {
 	credentials
 
 	issuer *issuing.Issuer
-	grants store.Settings
+	db     *store.DB
 }
 
 var _ stage.RootCredentials = rootCredentials{}
@@ -55,38 +50,4 @@ func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) []s
 	}
 	pairs, _ := c.withoutTokens(ctx, a) // the apply reports a failure
 	return pairs
-}
-
-func grantRow(repo engine.Repo, env string, e stage.Entry, id string) string {
-	return fmt.Sprintf("grant %s %s %s %s", repo.Key(), env, e.Name, id)
-}
-
-// adoptedID names the row with the roots that existed before an entry.
-const adoptedID = "adopted"
-
-// Adopt implements stage.RootCredentials.
-func (c rootCredentials) Adopt(ctx context.Context, repo engine.Repo, env string, e stage.Entry, existing func() ([]string, error)) error {
-	row := grantRow(repo, env, e, adoptedID)
-	if _, err := c.grants.Get(ctx, row); !errors.Is(err, store.ErrNotFound) {
-		return err
-	}
-	ids, err := existing()
-	if err != nil {
-		return err
-	}
-	return c.grants.Add(ctx, row, []byte(strings.Join(ids, " ")), time.Now())
-}
-
-// Grant implements stage.RootCredentials.
-func (c rootCredentials) Grant(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id, by string) error {
-	return c.grants.Add(ctx, grantRow(repo, env, e, id), []byte(by), time.Now())
-}
-
-// Granted implements stage.RootCredentials.
-func (c rootCredentials) Granted(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id string) (bool, error) {
-	if _, err := c.grants.Get(ctx, grantRow(repo, env, e, id)); !errors.Is(err, store.ErrNotFound) {
-		return err == nil, err
-	}
-	adopted, err := c.grants.Get(ctx, grantRow(repo, env, e, adoptedID))
-	return slices.Contains(strings.Fields(string(adopted)), id), err
 }

@@ -108,6 +108,7 @@ func TestAMistakeIsNamed(t *testing.T) {
 		"a role that is no ARN":                           {text: minimal + "credentials: [{repository: acme/infra, env: prod, plan: {awsRole: admin}}]\n", want: "credentials[0].plan.awsRole: want"},
 		"a tenant without a client":                       {text: minimal + "credentials: [{repository: acme/infra, env: prod, plan: {azureTenant: t}}]\n", want: "credentials[0].plan.azureClient: want"},
 		"one role for both phases":                        {text: minimal + "credentials: [{repository: acme/infra, env: prod, plan: {vaultRole: r}, apply: {vaultRole: r}}]\n", want: "use one role"},
+		"another entry's apply role":                      {text: minimal + "credentials: [{repository: acme/infra, env: dev, plan: {vaultRole: r}}, {repository: acme/infra, env: prod, apply: {vaultRole: r}}]\n", want: "use one role"},
 		"two sources in one set":                          {text: minimal + "credentials: [{repository: acme/infra, env: prod, plan: {file: /c, command: [x]}}]\n", want: "credentials[0].plan: give one of"},
 		"a variable that steers terraform":                {text: minimal + "credentials: [{repository: acme/infra, env: prod, plan: {env: {TF_CLI_ARGS_plan: x}}}]\n", want: `credentials[0].plan.env: "TF_CLI_ARGS_plan" is not an allowed variable name`},
 		"a database of another kind":                      {text: minimal + "database: mysql://x/y\n", want: "database: want a path, or a URL such as postgres://"},

@@ -70,3 +70,12 @@ func (s CredentialsSet) sharesRole(other CredentialsSet) bool {
 	same := func(a, b string) bool { return a != "" && a == b }
 	return same(s.AWSRole, other.AWSRole) || same(s.GoogleServiceAccount, other.GoogleServiceAccount) || same(s.AzureClient, other.AzureClient) || same(s.VaultRole, other.VaultRole)
 }
+
+// validateApart refuses plan credentials with which any entry applies. Two default entries could always share a file.
+func (c *Config) validateApart(v *validator, key string, e Credentials) {
+	for _, other := range c.Credentials {
+		oneFile := e.Name != other.Name && e.Plan.File != "" && e.Plan.File == other.Apply.File
+		v.check(!oneFile && !e.Plan.sharesRole(other.Apply), key, "plans of %s in %s and applies of %s in %s use one role or file: pull request code would get the apply permissions; give plans their own",
+			e.Repository, e.Env, other.Repository, other.Env)
+	}
+}

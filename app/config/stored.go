@@ -191,7 +191,7 @@ func (c *Config) suppliedBySetup(err error) bool {
 	}
 	// Repository names mean nothing until the forge is known. Setup checks them before it saves.
 	return strings.HasPrefix(key, "repositories") || strings.HasPrefix(key, "submoduleRepositories") ||
-		strings.HasPrefix(key, "credentials[") && strings.HasSuffix(key, "].repository")
+		strings.HasPrefix(key, "credentials[") && (strings.HasSuffix(key, "].repository") || strings.HasSuffix(key, "].owners"))
 }
 
 // unset marks a setting whose default depends on the machine.

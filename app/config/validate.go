@@ -126,7 +126,7 @@ func (c *Config) credentials(v *validator) {
 		v.check(!seen[folded+"\n"+set.Env+"\n"+set.Name], key, "%s has two entries for %s", set.Repository, set.Env)
 		seen[folded+"\n"+set.Env+"\n"+set.Name] = true
 		c.validateRoots(v, key, set)
-		v.check(!set.Plan.sharesRole(set.Apply), key, "plan and apply use one role: pull request code would get the apply permissions; create a role for each")
+		c.validateApart(v, key, set)
 		set.Plan.validate(v, key+".plan")
 		set.Apply.validate(v, key+".apply")
 		v.check(set.Plan.File == "" || set.Plan.File != set.Apply.File, key, "plan and apply use one file: pull request code would get the apply credentials")

@@ -203,8 +203,10 @@ func TestOnGitea(t *testing.T) {
 	w.config.Credentials = []config.Credentials{
 		{Repository: "acme/infra", Env: "prod", Plan: config.CredentialsSet{File: filepath.Join(shared, "plan.env")}},
 		{Repository: "acme/infra", Env: "production"},
+		{Repository: "acme/infra", Env: "prod", Name: "data", Roots: []string{"absent"}},
 	}
 	w.expect(
+		"credentials: warning…data of prod has none", "credentials: warning…gets no root by",
 		"prerequisites: failed…line 1", "sandbox: failed…plan.env", "credentials: failed: prod…line 1", "credentials: warning…production is unused",
 		"webhook: failed…URL is not", "webhook: failed…not active", "webhook: failed…content type", "webhook: failed…pull_request_comment",
 		"webhook: warning…status", "webhook-delivery: failed…ALLOWED_HOST_LIST",

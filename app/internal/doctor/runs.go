@@ -70,6 +70,7 @@ func (r *repository) credentials(ctx context.Context) (out []finding) {
 				out = append(out, r.credentialsEntry(ctx, env, e.Name))
 			}
 		}
+		out = append(out, r.unusedGlobs(env)...)
 	}
 	for _, set := range r.Config.Credentials {
 		repo, err := r.Config.Named(set.Repository)
@@ -104,4 +105,23 @@ func (r *repository) credentialsEntry(ctx context.Context, env project.Env, entr
 	default:
 		return passed("%s loads; variables for plan: %d, for apply: %d", what, len(plan), len(apply))
 	}
+}
+
+// unusedGlobs warns because the roots that a glob was meant for get other credentials.
+func (r *repository) unusedGlobs(env project.Env) (out []finding) {
+	var left []string
+	for _, p := range r.workspace.Projects {
+		for name := range project.Locations(p) {
+			left = append(left, strings.TrimPrefix(p.Member+"/", "/")+name)
+		}
+	}
+	for _, e := range r.Config.EntriesOf(r.listed, env.Name) {
+		for _, glob := range e.Roots {
+			before := len(left)
+			if left = slices.DeleteFunc(left, project.Rule{Roots: []string{glob}}.Selects); len(left) == before {
+				out = append(out, warning("the entry %s of %s gets no root by %q", e.Name, env.Name, glob).fixBy("correct its spelling, or move it above the entry that has those roots"))
+			}
+		}
+	}
+	return out
 }

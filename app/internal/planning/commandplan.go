@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +14,10 @@ import (
 
 // planCommand plans a command as an action, and runs nothing. The plan is not empty whatever the
 // other steps change. So it needs an approval, and its commit is not applied until it has passed.
-func (p *planner) planCommand(m *member) error {
+func (p *planner) planCommand(ctx context.Context, m *member) error {
+	if err := p.checkGrant(ctx, credentialsFrom(m.StepRef)); err != nil {
+		return err
+	}
 	c, _ := m.Step().Command() // see checkCommands
 	err := p.planComposition(m, c.Run)
 	m.part.SideEffects = []changeset.SideEffect{{Address: shownCommand(m.Step()), Type: project.CommandKind}}

@@ -30,7 +30,7 @@ func (s *Session) Approved(plan digest.Digest, by []string) *Session {
 // openCredentials loads the one set of a host that has none for single roots.
 func (s *Session) openCredentials(ctx context.Context) (err error) {
 	if host, byRoot := s.Credentials.(stage.RootCredentials); byRoot {
-		return s.adoptRoots(ctx, host)
+		return s.updateGrants(ctx, host)
 	}
 	s.credentials, err = s.Credentials.For(ctx, s.in.Site.Repo, s.in.Env.Name, s.purpose)
 	return err
@@ -70,7 +70,7 @@ func (s *Session) login(ctx context.Context, step string, targets []engine.Targe
 		if s.entryOf(t.Member).Name != entry.Name {
 			return done, engine.Tell(failure.Refusef("%s and %s were planned together, and now have different credentials; restore the server's credentials entries, or apply again", targets[0].Member, t.Member))
 		}
-		if err := s.checkGrant(ctx, host, entry, t.Member); err != nil {
+		if err := s.checkGrant(ctx, t.Member); err != nil {
 			return done, err
 		}
 		a.Roots = append(a.Roots, s.qualified(t.Member))
@@ -80,7 +80,8 @@ func (s *Session) login(ctx context.Context, step string, targets []engine.Targe
 	case err != nil && s.purpose == stage.ForApply: // not the step's failure: it starts when the run is tried again
 		return done, fmt.Errorf("apply credentials of %s: %w", step, err)
 	case err != nil:
-		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s: %s", step, s.Words(ctx, err)))
+		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s; its operator finds the cause with chant doctor or in the log (%s), and `chant plan` then tries again",
+			step, strings.TrimPrefix(s.Words(ctx, err), "internal error, ")))
 	}
 	var differing []string
 	var other bool

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // grantID identifies a root by its name and directory.
@@ -22,8 +24,10 @@ func grantID(p project.Project, member, dir string) string {
 }
 
 // checkGrant refuses a restricted entry to a root that its owners have not accepted, since a pull request can name any root.
-func (s *Session) checkGrant(ctx context.Context, host stage.RootCredentials, e stage.Entry, member string) error {
-	if e.Name == "" {
+func (s *Session) checkGrant(ctx context.Context, member string) error {
+	e := s.entryOf(member)
+	host, byRoot := s.Credentials.(stage.RootCredentials)
+	if !byRoot || e.Name == "" {
 		return nil
 	}
 	dir := project.Locations(s.in.Project)[member].Dir
@@ -35,31 +39,37 @@ func (s *Session) checkGrant(ctx context.Context, host stage.RootCredentials, e 
 		member, dir, e.Name, strings.Join(e.Owners, ", "), s.in.Env.Name, e.Name, id))
 }
 
-func (s *Session) adoptRoots(ctx context.Context, host stage.RootCredentials) error {
-	for _, e := range host.Entries(s.in.Site.Repo, s.in.Env.Name) {
-		if err := host.Adopt(ctx, s.in.Site.Repo, s.in.Env.Name, e, func() ([]string, error) { return s.existingRoots(ctx) }); err != nil {
+// updateGrants follows the last applied commit or, before any apply, the default branch.
+func (s *Session) updateGrants(ctx context.Context, host stage.RootCredentials) error {
+	site, env, member := s.in.Site, s.in.Env.Name, s.in.Project.Member
+	entries := host.Entries(site.Repo, env)
+	if len(entries) == 0 {
+		return nil
+	}
+	snap, err := site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(member), env)
+	if err != nil {
+		return err
+	}
+	applied = cmp.Or(applied, &record.Apply{})
+	for _, e := range entries {
+		if err := host.Adopt(ctx, site.Repo, env, e, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, true) }); err != nil {
 			return err
 		}
 	}
-	return nil
+	return host.Expire(ctx, site.Repo, env, member, applied.Timestamp, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, false) })
 }
 
-// existingRoots returns the IDs of the roots at the last applied commit, or else on the default branch.
-func (s *Session) existingRoots(ctx context.Context) (ids []string, _ error) {
+// rootsAt returns the IDs of the roots of this project, or of all. "" is the default branch.
+func (s *Session) rootsAt(ctx context.Context, commit string, all bool) (ids []string, err error) {
 	site := s.in.Site
-	snap, err := site.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var commit string
-	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(s.in.Project.Member), s.in.Env.Name)
-	if applied != nil {
-		commit = applied.Commit
-	} else if err == nil {
-		commit, err = site.TipOf(ctx, site.DefaultBranch)
-	}
-	if err != nil {
-		return nil, err
+	if commit == "" {
+		if commit, err = site.TipOf(ctx, site.DefaultBranch); err != nil {
+			return nil, err
+		}
 	}
 	dir := filepath.Join(s.in.RunDir, "existing-"+s.NewID())
 	defer func() { _ = git.RemoveWorktree(dir) }()
@@ -71,7 +81,9 @@ func (s *Session) existingRoots(ctx context.Context) (ids []string, _ error) {
 	}
 	for _, p := range checkout.Workspace.Projects {
 		for member, at := range project.Locations(p) {
-			ids = append(ids, grantID(p, member, at.Dir))
+			if all || p.Member == s.in.Project.Member {
+				ids = append(ids, grantID(p, member, at.Dir))
+			}
 		}
 	}
 	return ids, nil

@@ -45,7 +45,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return err
 	}
 	if m.Step().IsCommand() {
-		return p.planCommand(m)
+		return p.planCommand(ctx, m)
 	}
 	if u := p.in.Uncovered[m.name]; u != nil {
 		*m.planned, m.part = *u.member.planned, u.member.part

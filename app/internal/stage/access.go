@@ -37,6 +37,9 @@ type RootCredentials interface {
 
 	// Adopt grants an entry to the roots that existed before it. It calls existing only for a new entry.
 	Adopt(ctx context.Context, repo engine.Repo, env string, e Entry, existing func() (ids []string, err error)) error
+	// Expire ends the grants of the roots that a workspace member no longer has, as of the apply with a
+	// timestamp. It calls existing only for a newer apply than before.
+	Expire(ctx context.Context, repo engine.Repo, env, member, applied string, existing func() (ids []string, err error)) error
 	// Grant lets the root with an ID use an entry, and Granted reports whether it may.
 	Grant(ctx context.Context, repo engine.Repo, env string, e Entry, id, by string) error
 	Granted(ctx context.Context, repo engine.Repo, env string, e Entry, id string) (bool, error)

@@ -57,9 +57,10 @@ func TestEachRootGetsItsOwnToken(t *testing.T) {
 func TestAMovedRootNeedsAGrant(t *testing.T) {
 	t.Parallel()
 	w := withRoles(t)
+	declared := forgetest.Must(w.repo.ReadFile("main", "chant.config.json"))
 	move := func(dir string) *forgetest.Pull {
 		files := root(dir, "second")
-		files["chant.config.json"] = strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.config.json")), "roots/b", "roots/"+dir, 1)
+		files["chant.config.json"] = strings.Replace(declared, "roots/b", "roots/"+dir, 1)
 		return w.open(w.forge.User("bob"), dir, files)
 	}
 	p := move("here")
@@ -72,4 +73,6 @@ func TestAMovedRootNeedsAGrant(t *testing.T) {
 	w.merge(p)
 	w.status(p, "chant/apply", "success", "applied")
 	w.holds("b", "second")
+	back := w.open(w.forge.User("bob"), "back", map[string]string{"chant.config.json": declared})
+	w.noted(back, "prod", "\nchant grant prod data ")
 }
