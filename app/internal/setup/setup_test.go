@@ -96,7 +96,9 @@ func TestTokenForges(t *testing.T) {
 			}
 			if !tt.signIn {
 				withToken := strings.Replace(s.url, "://", "://anyone:"+b.find(`id="pages-token">(\w+)`)+"@", 1)
-				newBrowser(t).open(withToken+"/").shows(ok, "acme/infra")
+				await(t, "the server to read the repository", func() bool {
+					return strings.Contains(newBrowser(t).open(withToken+"/").shows(ok, "Environments").page, "acme/infra")
+				})
 			}
 			// A proxy on the same machine looks like this.
 			if anonymous := newBrowser(t).open(s.url + "/"); strings.Contains(anonymous.page, "acme/infra") {
