@@ -56,7 +56,7 @@ func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, memb
 	return settings.Put(ctx, c.db.Write, row, []byte(applied+" "+strings.Join(ids, " ")), time.Now())
 }
 
-// Grant implements stage.RootCredentials. A grant by nobody has ended.
+// Grant implements stage.RootCredentials. An empty by revokes the grant.
 func (c rootCredentials) Grant(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id, by string) error {
 	return store.NewSettings(c.db).Put(ctx, c.db.Write, grantRow(repo, env, e, id), []byte(by), time.Now())
 }

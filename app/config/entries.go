@@ -71,7 +71,8 @@ func (s CredentialsSet) sharesRole(other CredentialsSet) bool {
 	return same(s.AWSRole, other.AWSRole) || same(s.GoogleServiceAccount, other.GoogleServiceAccount) || same(s.AzureClient, other.AzureClient) || same(s.VaultRole, other.VaultRole)
 }
 
-// validateApart refuses plan credentials with which any entry applies. Two default entries could always share a file.
+// validateApart refuses a plan role or file that any entry also uses to apply. For compatibility,
+// entries of the same name in different environments or repositories may share a file.
 func (c *Config) validateApart(v *validator, key string, e Credentials) {
 	for _, other := range c.Credentials {
 		oneFile := e.Name != other.Name && e.Plan.File != "" && e.Plan.File == other.Apply.File

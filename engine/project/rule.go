@@ -35,9 +35,10 @@ type Check struct {
 	Command string        `json:"command,omitempty"`
 	Files   []string      `json:"files,omitempty"`
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// Content identifies what the paths hold at Commit. Both are set by whoever reads them.
+	// Content lists the Git hashes of Policy and Files, so that editing a file changes the rule.
 	Content string `json:"content,omitempty"`
-	Commit  string `json:"-"`
+	// Commit is the commit that those files are read from. Users set neither field.
+	Commit string `json:"-"`
 }
 
 // Paths returns the files and directories that the check may read.

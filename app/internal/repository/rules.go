@@ -134,7 +134,7 @@ func (r Rules) members(ctx context.Context, commit string) (map[string]project.L
 	return r.Remember(checkout), nil
 }
 
-// Remember saves Planned a checkout.
+// Remember caches the roots of a checkout, so that Planned need not check it out again.
 func (r Rules) Remember(c *Checkout) map[string]project.Location {
 	p, _ := FindProject(c.Workspace, r.member)
 	found := project.Locations(p)
