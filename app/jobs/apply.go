@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -158,13 +159,15 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 		return w.resume(ctx, in, kept)
 	}
-	in.Found = func(commit string) error {
+	logAt := func(commit string) error {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
 		return nil
 	}
+	in.Found = logAt
 	if err := w.repair(ctx, in); err != nil {
 		return nil, nil, err
 	}
+	in.Found = func(commit string) error { return cmp.Or(logAt(commit), w.Reconciler.Recorded(ctx, in, commit)) }
 	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
 		return nil, nil, err
 	}

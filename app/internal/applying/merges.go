@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -27,12 +28,13 @@ func invalidDependency(ctx context.Context, st *stage.Stage, site *repository.Si
 	return "", nil
 }
 
-// Relinked reports whether a merge record has been completed since the apply read it: a direct push
-// has got its pull request, or a provisional record is final.
+// Relinked reports whether a merge record has been written or completed since the apply read it: a
+// direct push has got its pull request, or a provisional record is final.
 func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
-	for _, then := range a.Merges {
-		now, err := repository.ReadMerge(snap, a.Prefix, then.Env, then.Commit)
-		if err != nil || now != nil && (then.Direct() && !now.Direct() || then.Provisional && !now.Provisional) {
+	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+		then := a.mergeAt(row.Commit)
+		now, err := repository.ReadMerge(snap, a.Prefix, a.Report.Env, row.Commit)
+		if err != nil || now != nil && (then == nil || then.Direct() && !now.Direct() || then.Provisional && !now.Provisional) {
 			return err == nil, err
 		}
 	}

@@ -168,16 +168,23 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 	if t.Policy.Env.InCI() {
 		return failure.Refusef("%s has moved to CI", in.Env)
 	}
-	switch commits, err := unrecorded(ctx, in.Site, in.Branch, t.Policy.Env); {
-	case includes(commits, t.Commit):
-		return failure.Refusef("%s is applied when its merge is recorded", project.Short(t.Commit))
-	case err != nil || asked:
+	if err := r.Recorded(ctx, in, t.Commit); err != nil || asked {
 		return err
 	}
 	if due, err := r.targetDue(ctx, in.Site, t, in.Member); err != nil || due {
 		return err
 	}
 	return failure.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
+}
+
+// Recorded refuses a commit that is still to be recorded. An apply asks again for the commit that it
+// has chosen, because a newer one can turn green while it takes its lease.
+func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit string) error {
+	commits, err := unrecorded(ctx, in.Site, in.Branch, project.Env{Name: in.Env})
+	if includes(commits, commit) {
+		return failure.Refusef("%s is applied when its merge is recorded", project.Short(commit))
+	}
+	return err
 }
 
 // unrecorded returns the commits of a branch that are still to be recorded.

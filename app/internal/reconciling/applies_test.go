@@ -147,3 +147,21 @@ func (noRuns) NewestRun(context.Context, engine.Repo, string, string) (Run, bool
 func (noRuns) RunCarrying(context.Context, engine.Repo, string, string, string) (Run, bool, error) {
 	return Run{}, false, nil
 }
+
+func TestAnApplyThatMissedARecordRunsAgain(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("1")}})
+	a := &applying.Apply{Report: report.Report{Env: "prod", Status: report.PlanFailed, Green: &report.Green{Merges: []report.Merge{{Commit: commit}}}}}
+	due := func(want bool) {
+		t.Helper()
+		if apply, err := new(Reconciler).ofRun(t.Context(), cloned(t, remote), Run{Apply: a}); err != nil || apply.Due() != want {
+			t.Errorf("got %+v, %v; want due: %v", apply, err, want)
+		}
+	}
+	due(false)
+	recordMerge(t, remote, commit, commit)
+	due(true)
+	a.Merges = []record.Merge{{Commit: commit}}
+	due(false)
+}
