@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/redact"
@@ -109,12 +110,23 @@ func (in PlanInput) checksOf(root string) []engine.Check {
 func redactFindings(p *engine.Planned) {
 	for i := range p.Details.Findings {
 		f := &p.Details.Findings[i]
-		f.Message, f.Output = redact.Text(f.Message), redact.Text(f.Output)
+		f.Message, f.Output = findingText(f.Message), findingText(f.Output)
 	}
 	for i := 0; p.Evidence != nil && i < len(p.Evidence.Objections); i++ {
 		o := &p.Evidence.Objections[i]
-		o.Message = redact.Text(o.Message)
+		o.Message = findingText(o.Message)
 	}
+}
+
+// maxFindingText bounds what is stored of a policy's output, in bytes.
+const maxFindingText = 4000
+
+// findingText masks before it cuts, because half a secret is not recognised.
+func findingText(text string) string {
+	if text = redact.Text(text); len(text) > maxFindingText {
+		return strings.ToValidUTF8(text[:maxFindingText], "") + "..."
+	}
+	return text
 }
 
 // HasOwners reports whether a plan of a root may need an owner.

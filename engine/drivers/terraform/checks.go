@@ -18,9 +18,6 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// maxCheckText bounds what is stored of a check's output, in bytes.
-const maxCheckText = 4000
-
 var shellNotFound = regexp.MustCompile(`(?m)^\S+: (?:line )?\d+: \S+: (?:command )?not found$`)
 
 // runChecks adds the findings of the target's policies to a plan. A policy that cannot run fails the plan.
@@ -58,10 +55,7 @@ func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.
 }
 
 func (w *workdir) checkText(text string) string {
-	if text = strings.TrimSpace(w.mask(text)); len(text) > maxCheckText {
-		text = text[:maxCheckText] + "..."
-	}
-	return strings.ToValidUTF8(text, "")
+	return strings.ToValidUTF8(strings.TrimSpace(w.mask(text)), "")
 }
 
 // runCheck uses a new directory, because the root's code could write to the plan's.
@@ -113,7 +107,7 @@ func (w *workdir) checkProcess(ctx context.Context, c engine.Check, file string,
 		return res, err
 	}
 	err = cfg.Pool.Do(ctx, func() error {
-		ctx, cancel := context.WithTimeoutCause(ctx, c.Check.Timeout, fmt.Errorf("it did not end within its timeout of %s", c.Check.Timeout))
+		ctx, cancel := context.WithTimeoutCause(ctx, c.Check.Timeout, fmt.Errorf(`it did not end within its timeout of %s; raise the policy's "timeout"`, c.Check.Timeout))
 		defer cancel()
 		res, err = exec.Run(ctx, cmd)
 		return cmp.Or(context.Cause(ctx), err)
