@@ -6,23 +6,27 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
-// Press is a press of a cancel or retry button on a page.
+// Press is a press of a button on a page.
 type Press struct {
-	Login  string
-	Cancel bool // else retry
+	Login string
+	// Approve is the line that the page displayed. Without it and Cancel, the button retries.
+	Approve report.Line
+	Cancel  bool
 	// Number is the pull request whose plan is meant. If it is 0, Run is the apply that is meant.
 	Number int
 	Run    Run
-	URL    string // of the page, for the audit
+	URL    string // path of the page
 }
 
-// Press runs a button like the comments `chant cancel`, `chant plan` and `chant apply`, and audits it.
+// Press runs a button like the comments `chant approve`, `chant cancel`, `chant plan` and `chant apply`, and audits it.
 // It returns why the press was refused, with commands in backquotes, or "" if it was accepted.
 func (r *Reconciler) Press(ctx context.Context, client *repository.Client, p Press) (refused string, err error) {
 	q := &request{Reconciler: r, client: client, comment: forges.Comment{Ref: engine.CommentRef{Number: p.Number}, Author: engine.Actor{Login: p.Login}, URL: p.URL}}
@@ -30,17 +34,21 @@ func (r *Reconciler) Press(ctx context.Context, client *repository.Client, p Pre
 	if err != nil {
 		return "", err
 	}
-	if a.rule == ruleOutdated || a.rule == ruleNothingToCancel || a.rule == string(note.NoPermission) {
+	if a.rule == ruleOutdated || a.rule == ruleNothingToCancel || a.rule == string(note.NoPermission) && a.refused == nil {
 		refused, a.refused = a.reply, &note.Refused{}
 	} else if a.refused != nil {
 		refused = strings.ReplaceAll(note.Refusal(*a.refused), "```", "`")
 	}
 	action := "button retry"
-	if p.Cancel {
+	if p.approves() {
+		action = "button approve"
+	} else if p.Cancel {
 		action = "button cancel"
 	}
 	return strings.TrimSpace(refused), q.audit(ctx, action, a)
 }
+
+func (p Press) approves() bool { return p.Approve != report.Line{} }
 
 const ruleOutdated = "outdated page"
 
@@ -48,6 +56,8 @@ func (q *request) press(ctx context.Context, p Press) (answer, error) {
 	switch may, err := repository.CanWrite(ctx, q.client, p.Login); {
 	case err != nil || !may:
 		return answer{rule: string(note.NoPermission), reply: "Refused: this requires write permission on the repository, which your account does not have."}, err
+	case p.approves():
+		return q.pressApprove(ctx, p)
 	case p.Number == 0:
 		return q.pressOnRun(ctx, p)
 	case p.Cancel:
@@ -55,6 +65,21 @@ func (q *request) press(ctx context.Context, p Press) (answer, error) {
 	}
 	// No head is given, so the plan of a fork still needs a comment that names it.
 	return q.as(ctx, reconcile.Anyone, q.plan)
+}
+
+// pressApprove runs the displayed line as a comment that is written now.
+func (q *request) pressApprove(ctx context.Context, p Press) (answer, error) {
+	if self, err := q.client.Forge.Self(ctx); err != nil || strings.EqualFold(self.Login, p.Login) && !q.client.SharedAccount {
+		return answer{rule: string(note.NoPermission), reply: "Refused: chant's own account cannot approve."}, err
+	}
+	line := p.Approve
+	q.cmd = command.Command{Verb: command.Approve, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources}
+	// The ledger takes one approval for each URL.
+	q.comment.URL, q.comment.CreatedAt = q.Pages+p.URL+"#approval-"+q.NewID(), q.Now()
+	if p.Number == 0 {
+		q.branch = p.Run.Apply.Branch
+	}
+	return q.as(ctx, reconcile.Anyone, q.approve)
 }
 
 // pressOnRun acts on one environment and project, and only while the run is its newest.
