@@ -40,6 +40,7 @@ type commands struct {
 	Gates      gatesCmd      `cmd:"" help:"List waiting gates. Open pull requests show theirs in their notes."`
 	Drift      driftCmd      `cmd:"" help:"Plan the last applied commit to find changes made outside chant."`
 	Audit      auditCmd      `cmd:"" help:"Trace every applied commit to its approvals and verify their signatures, offline."`
+	Why        whyCmd        `cmd:"" help:"List the applied changes to a resource, with their pull requests and approvers, offline."`
 	Ledger     ledgerCmd     `cmd:"" help:"Manage the branch that stores approvals and records."`
 	ChangeSet  changeSetCmd  `cmd:"" name:"change-set" help:"Build and verify change-set documents."`
 	Schema     schemaCmd     `cmd:"" help:"Print the JSON Schema of a file, for editors."`

@@ -140,7 +140,8 @@ func (ex *execution) claim(ctx context.Context) error {
 			Rounds: a.heldForRounds(), Started: record.Unfinished(a.State.Commit, repository.SHAs(ex.line), attempt, applied),
 			ApprovedBy: a.earlierApprovers(), Settled: a.Correction != nil && attempt != nil && attempt.Settled,
 		}
-		return []ledger.File{{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: mine.JSON()}}, nil
+		changes, err := a.changesFiles(snap, false)
+		return append(changes, ledger.File{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: mine.JSON()}), err
 	})
 	return repository.Pushed(written, err)
 }

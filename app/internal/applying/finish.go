@@ -146,8 +146,9 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			return nil, err
 		}
 		files, err := a.recordFiles(snap, done, applied)
-		if err != nil || len(files) == 0 {
-			return nil, err
+		changes, changesErr := a.changesFiles(snap, true)
+		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
+			return changes, err
 		}
 		token := a.Token
 		if via == record.ViaNothing {
@@ -166,7 +167,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		}
 		holds, err := a.holdsFiles(snap, nil, nil, st.Now())
 		states, statesErr := a.statesFiles(snap, true)
-		return slices.Concat(files, holds, states), errors.Join(err, statesErr)
+		return slices.Concat(files, changes, holds, states), errors.Join(err, statesErr)
 	})
 	return repository.Pushed(written, err)
 }

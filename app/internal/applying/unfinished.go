@@ -2,6 +2,7 @@ package applying
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -60,12 +61,13 @@ func (a *Apply) usedApprovers() (names []string) {
 	return names
 }
 
-func (a *Apply) approversOf(p *Pass, member string) (names []string) {
+// approversOf returns who approved a member, apart from the approvals of some merge commits.
+func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []string) {
 	if names = lists.Union(names, p.ApprovedBy); p == &a.Pass && p.State.Via != record.ViaMerges {
 		names = lists.Union(names, a.Report.Approval.ApprovedBy)
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
-		if slices.Contains(p.Covering[key], member) {
+		if slices.Contains(p.Covering[key], member) && !slices.Contains(except, key) {
 			names = lists.Union(names, a.Approvers[key])
 		}
 	}
@@ -107,7 +109,8 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		if !slices.Equal(before, attempt.JSON()) {
 			files = append(files, ledger.File{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: attempt.JSON()})
 		}
-		return files, err
+		changes, changesErr := a.changesFiles(snap, true)
+		return append(files, changes...), errors.Join(err, changesErr)
 	})
 	return repository.Pushed(written, err)
 }

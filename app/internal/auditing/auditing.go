@@ -80,6 +80,8 @@ const (
 	codeUncovered  = "uncovered"
 )
 
+var errNoLedger = failure.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
+
 type auditor struct {
 	site    *repository.Site
 	snap    *ledger.Snapshot
@@ -89,25 +91,36 @@ type auditor struct {
 
 // Run audits every apply on the clone's copy of the ledger. current gives the environments' branches.
 func Run(ctx context.Context, site *repository.Site, current *project.Declaration) (Report, error) {
-	snap, err := site.Ledger.Offline(ctx)
+	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
+		return errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx))
+	})
 	if err != nil {
 		return Report{}, err
 	}
+	err = a.checkDeletions(ctx)
+	return a.report, err
+}
+
+// eachEnvironment visits the environments that have records on the clone's copy of the ledger.
+func eachEnvironment(ctx context.Context, site *repository.Site, current *project.Declaration, visit func(*environment) error) (*auditor, error) {
+	snap, err := site.Ledger.Offline(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if snap.Tip() == "" {
-		return Report{}, failure.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
+		return nil, errNoLedger
 	}
 	a := &auditor{site: site, snap: snap, current: current, report: Report{Ledger: snap.Tip(), Applies: []Apply{}, Gaps: []Gap{}}}
 	members, err := snap.List("_members")
 	if err != nil {
-		return Report{}, err
+		return nil, err
 	}
 	for _, dir := range append([]string{""}, members...) {
-		if err := a.project(ctx, strings.TrimSuffix(dir, "/")); err != nil {
-			return Report{}, err
+		if err := a.project(strings.TrimSuffix(dir, "/"), visit); err != nil {
+			return nil, err
 		}
 	}
-	err = a.checkDeletions(ctx)
-	return a.report, err
+	return a, nil
 }
 
 // checkDeletions reports the files that were removed from the ledger, which chant never does. A removed
@@ -122,17 +135,18 @@ func (a *auditor) checkDeletions(ctx context.Context) error {
 	return err
 }
 
-func (a *auditor) project(ctx context.Context, member string) error {
+func (a *auditor) project(member string, visit func(*environment) error) error {
 	prefix := project.LedgerPrefix(member)
 	dirs, dirsErr := a.snap.List(prefix + "_applies")
 	files, filesErr := a.snap.List(prefix + "_green-applies")
 	parts, partsErr := a.snap.List(prefix + "_partial-applies")
 	holds, holdsErr := a.snap.List(prefix + "_holds")
-	if err := errors.Join(dirsErr, filesErr, partsErr, holdsErr); err != nil {
+	runs, runsErr := a.snap.List(prefix + "_changes")
+	if err := errors.Join(runsErr, dirsErr, filesErr, partsErr, holdsErr); err != nil {
 		return err
 	}
 	var envs []string
-	for _, dir := range slices.Concat(dirs, parts) {
+	for _, dir := range slices.Concat(dirs, parts, runs) {
 		envs = append(envs, strings.TrimSuffix(dir, "/"))
 	}
 	for _, file := range slices.Concat(files, holds) {
@@ -146,7 +160,7 @@ func (a *auditor) project(ctx context.Context, member string) error {
 			env = name
 		}
 		e := &environment{auditor: a, name: env, member: member, prefix: prefix, gates: map[string]gateFile{}, ahead: map[string]string{}}
-		if err := errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx)); err != nil {
+		if err := visit(e); err != nil {
 			return fmt.Errorf("auditing %s: %w", env, err)
 		}
 	}

@@ -1,0 +1,112 @@
+package applying
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// changesFiles records what the run is about to change, or has changed once it has ended.
+func (a *Apply) changesFiles(snap *ledger.Snapshot, ended bool) ([]ledger.File, error) {
+	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Report.Head, Timestamp: a.StartedAt, Cause: a.cause()}
+	origins, err := ReadOrigins(snap, a.Prefix, a.Merges)
+	if err != nil || a.StartedAt == "" { // an earlier version started it
+		return nil, err
+	}
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		for _, name := range p.State.Order {
+			if outcome := a.outcomeOf(p.State.Members[name], ended); outcome != "" {
+				c.Roots = append(c.Roots, record.RootChanges{Root: name, Outcome: outcome, Resources: a.resourceChanges(p, name, origins)})
+			}
+		}
+	}
+	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token), Content: c.JSON()}
+	if stored, found, err := snap.Read(file.Path); err != nil || !found && len(c.Roots) == 0 || slices.Equal(stored, file.Content) {
+		return nil, err
+	}
+	return []ledger.File{file}, nil
+}
+
+func (a *Apply) cause() string {
+	switch {
+	case a.Correction.repair() != nil:
+		return record.ForReplacement
+	case a.Correction != nil:
+		return record.ForDrift
+	case a.Release != nil:
+		return record.ForRelease
+	}
+	return ""
+}
+
+// outcomeOf returns "" for a member that changes nothing in a pass.
+func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
+	switch {
+	case m.Status == run.Applied:
+		return record.OutcomeApplied
+	case m.Status == run.Failed && m.Started > 0 && !m.Moved:
+		return record.OutcomeFailed
+	case m.Status == run.Unknown, m.Status == run.Running, m.Status == run.Pending && !ended && a.Stops[m.Member].Cause == "":
+		return record.OutcomeUnknown
+	}
+	return ""
+}
+
+func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
+	origins = slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !a.carries(member, o.Merge) })
+	add := func(c record.ResourceChange, address string) {
+		c.Pulls, c.Approvers = origins.Pulls(member, address), a.approversOfResource(p, member, address, origins)
+		if r := a.Correction.repair(); r != nil && r.PR > 0 {
+			c.Pulls = []int{r.PR}
+		}
+		all = append(all, c)
+	}
+	for _, m := range p.Set.Members[member].Planned.Details.Moved {
+		add(record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)}, m.To)
+	}
+	for _, e := range p.Set.Document.EntriesOf(member) {
+		for _, c := range ChangesOf(e) {
+			add(c, e.Address)
+		}
+	}
+	return all
+}
+
+// approversOfResource leaves out those who approved only other resources of the member.
+func (a *Apply) approversOfResource(p *Pass, member, address string, origins Origins) []string {
+	var others []string
+	for _, o := range origins {
+		if o.omits(member, address) {
+			others = append(others, o.Commit)
+		}
+	}
+	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
+		if len(names) > 0 {
+			return names
+		}
+	}
+	return a.approvers() // a round that the apply's approvals cover, or a release
+}
+
+// ChangesOf returns what an entry does to its resource: an import, another action, both or nothing.
+func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
+	c := record.ResourceChange{Address: redact.Text(e.Address), Action: "import"}
+	if e.Importing {
+		all = append(all, c)
+	}
+	if c.Action = string(e.Action); e.Action == changeset.NoOp || e.Action == changeset.Read {
+		return all
+	}
+	if e.Deposed != "" {
+		c.Action += " deposed"
+	}
+	for i := 0; i < len(e.Attributes) && (e.Action == changeset.Update || e.Action == changeset.Replace); i++ {
+		c.Attributes = append(c.Attributes, redact.Text(e.Attributes[i].Path))
+	}
+	return append(all, c)
+}

@@ -1,0 +1,76 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Changes lists what one run did to each resource, without values. It decides nothing. It is
+// written when the run starts, so that a run that crashes leaves one, and replaced when it ends.
+type Changes struct {
+	Version   int    `json:"version"`
+	Env       string `json:"env"`
+	Commit    string `json:"commit"`
+	Timestamp string `json:"timestamp"` // of the start
+	// Cause is empty for the apply of merges.
+	Cause string        `json:"cause,omitempty"`
+	Roots []RootChanges `json:"roots,omitempty"`
+}
+
+// The causes of a run.
+const (
+	ForDrift       = "drift correction"
+	ForReplacement = "requested replacement"
+	ForRelease     = "release"
+)
+
+// Outcome says whether a root's plan was applied.
+type Outcome string
+
+// The outcomes. After the last two, any part of the plan may have been applied.
+const (
+	OutcomeApplied Outcome = "applied"
+	OutcomeFailed  Outcome = "failed"
+	OutcomeUnknown Outcome = "unknown"
+)
+
+// RootChanges is one plan of one root.
+type RootChanges struct {
+	Root      string           `json:"root"`
+	Outcome   Outcome          `json:"outcome"`
+	Resources []ResourceChange `json:"resources,omitempty"`
+}
+
+// ResourceChange is a change to one resource.
+type ResourceChange struct {
+	Address    string   `json:"address"`
+	Action     string   `json:"action"`         // that of a change set, import or move
+	From       string   `json:"from,omitempty"` // the address before a move
+	Attributes []string `json:"attributes,omitempty"`
+	Pulls      []int    `json:"pullRequests,omitempty"`
+	Approvers  []string `json:"approvers,omitempty"`
+}
+
+// ChangesPath returns the ledger path of a run's changes.
+func ChangesPath(prefix, env, commit, token string) string {
+	return sharded(prefix+"_changes/", env, commit+"-"+token)
+}
+
+// JSON returns the record as stored.
+func (c Changes) JSON() []byte {
+	c.Version = Version
+	return encode(c)
+}
+
+// ParseChanges reads a record of changes.
+func ParseChanges(data []byte) (Changes, error) {
+	var c Changes
+	err := decode(data, &c)
+	if err == nil {
+		err = errors.Join(version(c.Version), sha("commit", c.Commit))
+	}
+	if err != nil {
+		return Changes{}, fmt.Errorf("reading the changes of an apply: %w", err)
+	}
+	return c, nil
+}
