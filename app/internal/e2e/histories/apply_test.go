@@ -3,6 +3,7 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -76,7 +77,7 @@ func (w *world) apply(s step) *fault {
 	for _, root := range roots {
 		o.left[root] = w.plan(w.main, root)
 	}
-	f := w.judge.applied(o)
+	f := cmp.Or(w.judge.applied(o), w.explained(o))
 	w.exit, w.settled = o.exit, o.exit == 0
 	gate, alone := w.offered(out, report, w.main)
 	if gate != nil {

@@ -32,6 +32,7 @@ type world struct {
 	module  int
 	pulls   map[string]*pull
 	reports int
+	told    int               // changes that chant why has listed
 	greens  []string          // the commits of the apply jobs, oldest first
 	exit    int               // of the last one
 	settled bool              // nothing has happened since that job
