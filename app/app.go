@@ -214,6 +214,7 @@ func (s *Server) serve(ctx context.Context, listener net.Listener, listening fun
 	case err = <-served:
 	case <-ctx.Done():
 	}
+	s.log.Info("stopping; unfinished jobs resume at the next start", "wait", stopGrace)
 	endGroups()
 	return errors.Join(err, s.close(context.WithoutCancel(ctx)))
 }
@@ -226,7 +227,7 @@ func (s *Server) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopGrace)
 	defer cancel()
 	err := s.http.Shutdown(ctx)
-	err = errors.Join(err, s.inbox.Close(), s.jobs.Stop(ctx), s.db.Close())
+	err = errors.Join(err, s.inbox.Close(), explainStop(s.jobs.Stop(ctx)), s.db.Close())
 	s.lock.Unlock()
 	return err
 }
