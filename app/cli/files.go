@@ -142,13 +142,20 @@ func (h *Host) conclude(o CommonOptions, out outcome) error {
 // summary is a report in a few lines.
 func (h *Host) summary(out outcome, dir string) {
 	r, unenforced := out.report, out.note.Ask.Unenforced
-	_, said := note.Status(r)
+	counted := r
+	if out.note.Report.Stage == report.Apply { // the note also counts later waves and earlier passes
+		counted = out.note.Report
+	}
+	_, said := note.Status(counted)
 	message := r.Message
 	if message != "" && strings.HasSuffix(said, message) {
 		said, message = message, "" // the status says nothing more
 	}
 	if !strings.HasPrefix(said, string(r.Status)+":") {
 		said = string(r.Status) + ": " + said
+	}
+	if omitsEarlierRuns(counted) {
+		said += " (not counting earlier runs)"
 	}
 	h.sayf("%s", said)
 	if r.Resumed != nil { // before a message that nothing of this plan was applied
@@ -157,7 +164,7 @@ func (h *Host) summary(out outcome, dir string) {
 	if message != "" {
 		h.sayf("%s", message)
 	}
-	for _, m := range r.Members {
+	for _, m := range counted.Members {
 		h.sayf("  %s: %s", m.Member, memberLine(m))
 		if r.Stage == report.Plan || r.Status == report.Refused {
 			h.printDetails(r, m.Member)
@@ -204,6 +211,13 @@ func (h *Host) summary(out outcome, dir string) {
 		}
 	}
 	h.sayf("report in %s", dir)
+}
+
+// omitsEarlierRuns reports whether a resumed apply has no counts for what was applied before it.
+func omitsEarlierRuns(r report.Report) bool {
+	return r.Status == report.Applied && r.Resumed != nil && !slices.ContainsFunc(r.Members, func(m report.Member) bool {
+		return slices.Contains(r.Resumed.Applied, m.Component) && m.Counts != report.Counts{}
+	})
 }
 
 func (h *Host) sayUncovered(rows []report.Cover) {

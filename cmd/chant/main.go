@@ -47,7 +47,7 @@ type commands struct {
 	OIDC       oidcCmd       `cmd:"" name:"oidc" help:"Manage the tokens with which runs log in to clouds."`
 	Migrate    migrateCmd    `cmd:"" help:"Migrate the server's database, or move it to PostgreSQL."`
 	Replay     replayCmd     `cmd:"" help:"Reprocess a stored webhook."`
-	Version    versionCmd    `cmd:"" help:"Print the version."`
+	Version    versionCmd    `cmd:"" help:"Print the version. Also: chant --version."`
 	Build      buildCmd      `cmd:"" help:"Generate a CI pipeline that plans, records and applies."`
 	Workspace  workspaceCmd  `cmd:"" help:"Check the workspace and its generated files, or list its members."`
 	Completion completionCmd `cmd:"" help:"Print the completion script for bash, zsh or fish."`
@@ -96,6 +96,9 @@ func execute(ctx context.Context, args []string, host *cli.Host) int {
 		// still fails.
 		_, _ = parser.Parse([]string{"--help"}) // ends by kong.Exit
 		return cli.Misused
+	}
+	if args[0] == "--version" {
+		args = append([]string{"version"}, args[1:]...)
 	}
 	line, err := parser.Parse(args)
 	if ended >= 0 {

@@ -102,6 +102,14 @@ func TestGroups(t *testing.T) {
 			},
 			falls: []string{"app off", "net off"},
 		},
+		"off, after a member has applied": {
+			estate: []string{"net terraform-apply", "app terraform-apply net"},
+			change: func(in *Input) {
+				in.Kinds[apply] = Ability{Groups: true, Off: "terraform.compose: off"}
+				in.Refused = map[string]Refusal{"net": {report.FallbackAlone, "it has applied"}}
+			},
+			falls: []string{"app off", "net off"},
+		},
 		"live": {
 			estate: []string{"net terraform-apply", "app terraform-apply net", "web terraform-apply net"}, change: func(in *Input) { in.Live = map[string]bool{"app": true} },
 			groups: []string{"net web"}, falls: []string{"app live"},

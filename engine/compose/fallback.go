@@ -14,14 +14,8 @@ import (
 func (g *grouping) takeBack() map[int]Refusal {
 	reasons := map[int]Refusal{}
 	for _, members := range g.clusters() {
-		kind := g.kind[members[0]]
-		var why Refusal
-		switch off := g.in.Kinds[kind].Off; {
-		case off != "":
-			why = Refusal{report.FallbackOff, fmt.Sprintf("%s prevents %s from planning components together", off, kind)}
-		case g.in.WaveGates:
-			why = Refusal{report.FallbackWaveGate, "under a wave gate each component is planned separately, after the previous wave has applied"}
-		default:
+		why, disabled := g.disabled(g.kind[members[0]])
+		if !disabled {
 			continue
 		}
 		for _, i := range members {
@@ -29,6 +23,17 @@ func (g *grouping) takeBack() map[int]Refusal {
 		}
 	}
 	return reasons
+}
+
+// disabled returns the setting that prevents all groups of a kind, if there is one.
+func (g *grouping) disabled(kind string) (Refusal, bool) {
+	switch off := g.in.Kinds[kind].Off; {
+	case off != "":
+		return Refusal{report.FallbackOff, fmt.Sprintf("%s prevents %s from planning components together", off, kind)}, true
+	case g.in.WaveGates:
+		return Refusal{report.FallbackWaveGate, "under a wave gate each component is planned separately, after the previous wave has applied"}, true
+	}
+	return Refusal{}, false
 }
 
 // fallbacks explains, in run order, every component that is in no group and could
@@ -55,6 +60,9 @@ func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 				beyond[kind] = g.reachesBeyond(kind)
 			}
 			why = g.apartFrom(i, beyond[kind])
+		}
+		if setting, disabled := g.disabled(kind); disabled && why.Kind == report.FallbackAlone {
+			why = setting
 		}
 		out = append(out, report.Fallback{Component: c.Name, Kind: why.Kind, Reason: why.Reason})
 	}

@@ -47,6 +47,11 @@ func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a 
 	if in.Resume == nil {
 		return false, nil, nil
 	}
+	if old := r.Apply(); len(r.Failed) == 0 { // a finished apply leaves its record behind
+		if _, finished, err := snap.Read(record.AppliesPath(a.Prefix, old.Env, old.Head)); err == nil && finished {
+			return false, nil, nil
+		}
+	}
 	return false, []string{"the resume record is not used: " + reason + ". Everything is planned and checked again"}, nil
 }
 

@@ -18,6 +18,8 @@ import (
 type savedPlan struct {
 	// name identifies its log and its worktree; title and prefix are for progress lines.
 	name, title, prefix string
+	// members is set for a group.
+	members []string
 
 	apply   func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error)
 	recover func(ctx context.Context) (ends map[string]stepEnd, found bool, err error)
@@ -71,7 +73,7 @@ func (ex *Executor) loadGroup(ctx context.Context, g *planning.GroupPlan) (saved
 	memo := ex.Memo
 	memo.Plan = g
 	return savedPlan{
-		name: g.Name(), title: g.String(), prefix: g.ID, done: done,
+		name: g.Name(), title: g.String(), prefix: g.Name(), members: g.Members, done: done,
 		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
 			plan.Target.Ready = ready
 			outcome, err := grouper.ApplyGroup(ctx, plan, sink)
@@ -131,7 +133,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	ex.Session.Progress("applying " + plan.title)
 	var lost error
 	stepCtx, step := runctl.Begin(ctx, runctl.Apply, plan.name)
-	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx); return lost }, ex.sink(step, plan.prefix))
+	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx); return lost }, ex.sink(step, plan.prefix, plan.members...))
 	interrupted := step.End()
 	if lost != nil {
 		return nil, notStartedError{lost}
@@ -152,10 +154,13 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	return ends, nil
 }
 
-// sink sends a step's output to its log and to the user.
-func (ex *Executor) sink(step *runctl.Step, prefix string) engine.Sink {
+// sink sends a step's output to its log and to the user. A line that names one of members needs no prefix.
+func (ex *Executor) sink(step *runctl.Step, prefix string, members ...string) engine.Sink {
 	return func(line string) {
 		step.Line(line)
-		ex.Session.Progress(prefix + ": " + line)
+		if name, _, _ := strings.Cut(line, ": "); !slices.Contains(members, name) {
+			line = prefix + ": " + line
+		}
+		ex.Session.Progress(line)
 	}
 }

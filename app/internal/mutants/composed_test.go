@@ -65,11 +65,11 @@ var composed = []mutant{
 		old: "if len(in.Unknown) > known {", new: "if len(in.Unknown) > known && false {", killers: "./app/internal/planning", run: "TestReaderOfChangingOutputIsAHole",
 	},
 	{
-		name: "compose: a wave gate leaves groups", function: "takeBack",
+		name: "compose: a wave gate leaves groups", function: "disabled",
 		old: "case g.in.WaveGates:", new: "case false:", killers: "./engine/compose",
 	},
 	{
-		name: "compose: switched off, groups form", function: "takeBack",
+		name: "compose: switched off, groups form", function: "disabled",
 		old: `case off != "":`, new: "case false:", killers: "./engine/compose",
 	},
 	{

@@ -136,6 +136,7 @@ func (g *Grouper) open(ctx context.Context, t engine.GroupTarget, planned string
 	}
 	grp.names = strings.NewReplacer(names...)
 	if sink != nil {
+		sink = withoutGroupingWarnings(sink)
 		var mu sync.Mutex
 		grp.sink = func(line string) {
 			mu.Lock()
