@@ -53,6 +53,8 @@ func asCode(text string) string {
 	return "`" + text + "`"
 }
 
+func flagItem(name, help string) string { return "- " + asCode(name) + ": " + help + "\n" }
+
 func flagRow(f *kong.Flag) string {
 	name, help := "--"+f.Name, asText(f.Help)
 	if !f.IsBool() {
@@ -67,7 +69,7 @@ func flagRow(f *kong.Flag) string {
 	if len(f.Envs) > 0 {
 		help += " Variable: " + asCode(strings.Join(f.Envs, "`, `")) + "."
 	}
-	return tableRow(asCode(name), help)
+	return flagItem(name, help)
 }
 
 func flagRows(flags []*kong.Flag) (rows []string) {
@@ -87,28 +89,60 @@ func commandReference(t *testing.T) string {
 	}
 	var runOptions struct{ cli.RunOptions }
 	shared := flagRows(kong.Must(&runOptions).Model.Flags)
-	const head = "| Argument or flag | Meaning |\n|---|---|\n"
-	var index, pages strings.Builder
+	sections := []flagSection{{"the [run flags](#run-flags)", shared}}
+	var pages strings.Builder
 	for _, command := range parser.Model.Leaves(true) {
 		name := command.FullPath()
-		index.WriteString(tableRow(fmt.Sprintf("[`%s`](#%s)", name, strings.ReplaceAll(name, " ", "-")), asText(command.Help)))
 		fmt.Fprintf(&pages, "\n## %s\n\n%s\n", name, asText(command.Help))
 		var rows []string
 		for _, arg := range command.Positional {
-			rows = append(rows, tableRow(asCode(arg.Summary()), asText(arg.Help)))
+			rows = append(rows, flagItem(arg.Summary(), asText(arg.Help)))
 		}
 		rows = append(rows, flagRows(slices.Concat(command.AllFlags(true)...))...)
-		if own := slices.DeleteFunc(slices.Clone(rows), func(row string) bool { return slices.Contains(shared, row) }); len(own) == len(rows)-len(shared) {
-			rows = own
-			pages.WriteString("It also takes the [run flags](#run-flags).\n")
+		own, links := splitRepeated(rows, sections)
+		if len(links) > 0 {
+			pages.WriteString("It takes " + strings.Join(links, "; ") + ".\n")
 		}
-		if len(rows) > 0 {
-			pages.WriteString("\n" + head + strings.Join(rows, ""))
+		if len(own) > 0 {
+			pages.WriteString("\n" + strings.Join(own, ""))
 		}
+		sections = append(sections, flagSection{fmt.Sprintf("[`%s`](#%s)", strings.TrimPrefix(name, "chant "), strings.ReplaceAll(name, " ", "-")), rows})
 	}
 	return generated + "# Commands\n\n" + strings.SplitN(description, "\n\n", 2)[1] +
-		"\nCommands written in pull requests are in [comments](comments.md).\n\n| Command | Purpose |\n|---|---|\n" + index.String() +
-		"\n## Run flags\n\nCommands that plan or apply share these.\n\n" + head + strings.Join(shared, "") + pages.String()
+		"\nCommands written in pull requests are in [comments](comments.md).\n" +
+		"\n## Run flags\n\nCommands that plan or apply share these.\n\n" + strings.Join(shared, "") + pages.String()
+}
+
+// flagSection is a part of the page that later commands can refer to.
+type flagSection struct {
+	link string
+	rows []string
+}
+
+// splitRepeated replaces the rows that earlier sections have with links. The first section is the run flags.
+func splitRepeated(rows []string, earlier []flagSection) (own, links []string) {
+	for _, s := range earlier {
+		if len(rows) > 3 && slices.Equal(rows, s.rows) {
+			return nil, []string{"the arguments and flags of " + s.link}
+		}
+	}
+	own = slices.Clone(rows)
+	for i, s := range earlier {
+		var names []string
+		own = slices.DeleteFunc(own, func(row string) bool {
+			repeated := slices.Contains(s.rows, row)
+			if repeated {
+				names = append(names, asCode(strings.Trim(strings.Fields(row)[1], "`:")))
+			}
+			return repeated
+		})
+		if i == 0 && len(names) == len(s.rows) {
+			links = append(links, s.link)
+		} else if len(names) > 0 {
+			links = append(links, strings.Join(names, ", ")+" as in "+s.link)
+		}
+	}
+	return own, links
 }
 
 func settingReference(t *testing.T) string {
@@ -133,6 +167,8 @@ func settingReference(t *testing.T) string {
 			case field.Type == reflect.TypeFor[config.Forge]() && key != "github":
 				variable := strings.TrimSuffix(variables[key+".token"], "TOKEN") + "*"
 				rows.WriteString(tableRow(asCode(key+".*"), asCode(variable), asCode(value.FieldByName("WebURL").String()), field.Tag.Get("help")+" It has the settings of `github`, except those of the App."))
+			case key == "credentials[].apply":
+				rows.WriteString(tableRow(asCode(key+".*"), "", "", "The same settings as `plan`, for approved applies."))
 			case isSection(field.Type):
 				walk(key+".", value)
 			case field.Type.Kind() == reflect.Slice && isSection(field.Type.Elem()):
