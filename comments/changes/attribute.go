@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/chant-bot/chant/comments/redact"
@@ -52,6 +53,15 @@ func attributeLines(a changeset.Attribute, partial terraform.PartialValue) []Lin
 		return []Line{{Hidden, a.Path + ": " + sensitive + suffix}}
 	case redact.SecretName(a.Path):
 		return []Line{{Hidden, a.Path + ": " + redact.Mark + suffix}}
+	}
+	omitted := 0
+	if a.Unknown {
+		a.Before, partial.After, omitted = changedKeys(a.Before, partial.After, partial.Unknown)
+	} else {
+		a.Before, a.After, omitted = changedKeys(a.Before, a.After, digest.Value{})
+	}
+	if omitted > 0 {
+		suffix = fmt.Sprintf("  (and %d unchanged)", omitted) + suffix
 	}
 	before, after := readable(a.Before), readable(a.After)
 	if a.Unknown {

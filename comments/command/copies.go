@@ -20,6 +20,7 @@ var ownText = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
 	`One command a line`,
 	`\S+, component \S+, is`,
 	`comment or review with:`,
+	`approving review, then comment with:`,
 	`(is right|you mean|is safe|of them), comment:`,
 }, "|"), " ", `[\s\p{Zs}*]+`))
 

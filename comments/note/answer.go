@@ -96,7 +96,7 @@ func Explain(in Input, member string) string {
 				return explainMember(in, m)
 			}
 		}
-		return "No member " + Inline(member) + " in this plan. Its members: " + nameList(memberNames(r.Members), 30) + ".\n"
+		return "No " + unit(r.ChangeSet) + " " + Inline(member) + " in this plan. It has: " + nameList(memberNames(r.Members), 30) + ".\n"
 	}
 	var b strings.Builder
 	b.WriteString(heading(in) + ".\n\n")

@@ -131,7 +131,11 @@ func (in Input) toApprove(what string, line report.Line) string {
 	if in.ByReview {
 		then += " A new approving review also approves this plan."
 	}
-	return "To approve " + what + ", comment or review with:\n\n" + Fence("", line.Comment()) + "\n" + who + then + "\n" + in.needsList(line.Comment())
+	how := "comment or review with"
+	if in.Ask.Review && in.Report.Stage == report.Plan {
+		how = "first give an approving review, then comment with"
+	}
+	return "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n" + who + then + "\n" + in.needsList(line.Comment())
 }
 
 // placeholder shows the form of an account on the note's forge.
@@ -162,8 +166,8 @@ func (in Input) whyNobody() string {
 	}
 	for _, m := range in.Report.Approval.Includes {
 		if a.tooFew(m.Authors) {
-			return only + ", and the authors of this pull request and of " + mergeName(m) + " cannot. " + addOne +
-				", have one of those authors open this change instead, or get " + mergeName(m) + " applied or reverted first."
+			return only + ", and the authors of this pull request and of " + in.mergeName(m) + " cannot. " + addOne +
+				", have one of those authors open this change instead, or get " + in.mergeName(m) + " applied or reverted first."
 		}
 	}
 	return ""
@@ -218,14 +222,14 @@ func CoversNothing(holes []string, members int) string {
 		alone = ", so nothing can apply under it"
 	}
 	return "An approval of this plan does not cover " + nameList(holes, 10) + alone +
-		": a member that reads a pending output is planned once the value is known, and then needs its own approval.\n"
+		": whatever reads a pending output is planned once the value is known, and then needs its own approval.\n"
 }
 
 func follows(in Input) string {
 	if in.ApplyOnMerge {
-		return "Merging deploys nothing; once the merge is green it applies if this approval covers what is planned then."
+		return "This applies after the merge, once CI passes, if the approval covers what is planned then."
 	}
-	return "Merging deploys nothing; it records the plan and this approval for a release."
+	return "The merge records this plan and its approval. It applies with a release."
 }
 
 func unclaimed(r report.Report) string {

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -61,11 +63,22 @@ func otherNames(r report.Report) nameSet {
 	if r.ChangeSet != nil {
 		for _, e := range r.ChangeSet.Entries {
 			if e.Importing {
-				imports.items = append(imports.items, newNamed(e.Member, changes.Name(e), ""))
+				imports.items = append(imports.items, newNamed(e.Member, changes.Name(e), importedFrom(e, r.Details[e.Member].Causes[e.Address])))
 			}
 		}
 	}
 	return nonEmpty(removed, updated, moves, imports)
+}
+
+// importedFrom gives the ID of an import, unless it shares text with a value that is hidden by its name.
+func importedFrom(e changeset.Entry, c terraform.Cause) string {
+	switch {
+	case c.SensitiveID || c.ImportID != "" && slices.ContainsFunc(append([]string{e.Type}, c.IDAttributes...), redact.SecretName):
+		return " (its ID is hidden)"
+	case c.ImportID == "":
+		return ""
+	}
+	return " (ID " + Inline(c.ImportID) + ")"
 }
 
 // topStateChanges come before the plan. Any others are listed with the warnings.
@@ -146,11 +159,11 @@ func changesBesideResources(r report.Report) bool {
 }
 
 // outputValues shows each member's output changes as line differences.
-func outputValues(title string, details map[string]report.Details) foldedPart {
+func outputValues(title string, doc *changeset.Document, details map[string]report.Details) foldedPart {
 	members := slices.DeleteFunc(slices.Sorted(maps.Keys(details)), func(m string) bool { return len(details[m].Outputs) == 0 })
 	partials := changes.PartialsOf(nil, details)
 	return foldedPart{
-		summary: title + plural(len(members), "member"),
+		summary: title + plural(len(members), unit(doc)),
 		noun:    "output list",
 		n:       len(members),
 		block: func(i int) string {

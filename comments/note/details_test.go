@@ -58,5 +58,5 @@ func TestNoteWithoutAPlan(t *testing.T) {
 	wantInNote(t, Input{Report: report.Report{Status: report.Nothing, Warnings: []string{"Root b has no component"}}}, "Root b has no component")
 	wantInNote(t, Input{Report: report.Report{Status: report.PlanFailed, Members: []report.Member{
 		{Member: "a", Status: report.MemberPlanFailed}, {Member: "b", Status: report.MemberPlanned},
-	}}}, "changes unknown in 1 member")
+	}}}, "changes unknown in 1 root")
 }

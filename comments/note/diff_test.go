@@ -44,7 +44,7 @@ func TestHowMuchIsUnfolded(t *testing.T) {
 		got := Render(oneRoot(t, updates(tt.resources, tt.attributes)...), 65_536)
 		open, _, _ := strings.Cut(got, "<details>")
 		last := fmt.Sprintf("~ t.r%d", tt.resources-1)
-		if strings.Contains(open, last) != tt.names || strings.Contains(open, `"new"`) != tt.values || strings.Contains(open, "| member |") == tt.names {
+		if strings.Contains(open, last) != tt.names || strings.Contains(open, `"new"`) != tt.values || strings.Contains(open, "| root |") == tt.names {
 			t.Errorf("%+v: unfolded is\n%s", tt, open)
 		}
 		if n := strings.Count(got, `: "new"`); n != tt.resources*tt.attributes || strings.Count(got, last) != 1 {

@@ -78,16 +78,16 @@ func foldedParts(in Input, alike shared, open diff) []foldedPart {
 			shown = diffOf(a.Document, a.Details, askedRoom)
 		}
 		parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", a.Document)},
-			outputValues("Outputs of "+what+", ", a.Details), attributes("Attributes of "+what+", ", a.Document, a.Details))...)
+			outputValues("Outputs of "+what+", ", a.Document, a.Details), attributes("Attributes of "+what+", ", a.Document, a.Details))...)
 	}
 	doc := in.Report.ChangeSet
 	var list []foldedPart
 	if len(alike) > 0 {
-		list, doc = alike.whatChanges(), alike.examplesFirst(doc)
+		list, doc = alike.whatChanges(unit(doc)), alike.examplesFirst(doc)
 	} else {
 		list = []foldedPart{whatChanges("What changes, ", doc)}
 	}
-	parts = append(parts, open.rest(list, outputValues("Outputs, ", in.Report.Details), attributes("Attributes, ", doc, in.Report.Details))...)
+	parts = append(parts, open.rest(list, outputValues("Outputs, ", in.Report.ChangeSet, in.Report.Details), attributes("Attributes, ", doc, in.Report.Details))...)
 	return append(parts, fallbacks(in), earlier(in))
 }
 
@@ -135,7 +135,7 @@ func whatChanges(title string, doc *changeset.Document) foldedPart {
 		}
 	}
 	return foldedPart{
-		summary: title + plural(members, "member"),
+		summary: title + plural(members, unit(doc)),
 		noun:    "change list",
 		n:       len(chunks),
 		block: func(i int) string {

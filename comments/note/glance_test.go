@@ -70,15 +70,15 @@ func TestMembersWithoutAChangeAreFoldedAwayWhereTheyAreMany(t *testing.T) {
 		}
 		got := Render(in, 65_536)
 		rows := strings.Count(got, "| – | `idle-")
-		folded := strings.Contains(got, fmt.Sprintf("<details><summary>%d members without a change</summary>", n))
+		folded := strings.Contains(got, fmt.Sprintf("<details><summary>%d roots without a change</summary>", n))
 		if wanted := n >= manyIdle; folded != wanted || wanted && rows != 0 || !wanted && rows != n {
-			t.Errorf("%d members: %d rows, folded %v", n, rows, folded)
+			t.Errorf("%d roots: %d rows, folded %v", n, rows, folded)
 		}
 		if slices.ContainsFunc(idle, func(name string) bool { return !strings.Contains(got, "`"+name+"`") }) {
-			t.Errorf("%d members: not all of them are named", n)
+			t.Errorf("%d roots: not all of them are named", n)
 		}
-		if !strings.Contains(got, fmt.Sprintf("2 to update in 3 of %d members", n+4)) {
-			t.Errorf("%d members: how many of them change is not said:\n%s", n, got[:600])
+		if !strings.Contains(got, fmt.Sprintf("2 to update in 3 of %d roots", n+4)) {
+			t.Errorf("%d roots: how many of them change is not said:\n%s", n, got[:600])
 		}
 	}
 }

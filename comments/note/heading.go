@@ -19,6 +19,7 @@ func head(in Input) string {
 	if weight := weightLine(in, false); weight != "" {
 		b.WriteString("\n" + weight)
 	}
+	b.WriteString(nextLine(in))
 	if in.Blocked != "" {
 		b.WriteString("\n" + in.Blocked)
 	}
@@ -29,14 +30,33 @@ func head(in Input) string {
 		b.WriteString("\nAn earlier attempt applied " + nameList(r.Resumed.Applied, 20) + "; only the rest ran.\n")
 	}
 	b.WriteString(afterBlock(in) + errorBlocks(r))
-	if r.Status == report.PlanFailed && in.Again != "" {
-		b.WriteString("\n> " + Text(in.Again) + "\n")
-	}
 	b.WriteString("\n" + stopsBlock(in))
 	if a, ok := waitingAt(r); ok {
 		b.WriteString(a.block(in) + rootsBlock(in) + "**The apply as first planned**: " + countsLine(r) + "\n\n")
 	}
 	return b.String()
+}
+
+const nextStart = "\n**Next:** "
+
+// nextLine says what to do. A failed or blocked apply says so in its message.
+func nextLine(in Input) string {
+	r, next := in.Report, ""
+	switch _, asks := AskedLine(in); {
+	case in.Progress != "":
+	case r.Status == report.PlanFailed:
+		next = Text(in.Again)
+	case asks && len(in.deniedOr(nil)) > 0:
+		next = "Change the plan, or have the denial waived as shown below."
+	case asks:
+		next = "Review the changes, and approve them with the line below."
+	case r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && !needsApproval(in):
+		next = "Merge when ready."
+	}
+	if next == "" {
+		return ""
+	}
+	return nextStart + next + "\n"
 }
 
 // heading is the verdict and who must act next, in one line.
@@ -69,12 +89,15 @@ func verdict(in Input) string {
 		return Text(in.Progress)
 	}
 	r := in.Report
+	if words := cancellation(r); words != "" {
+		return shortenText(words, 200)
+	}
 	switch r.Status {
 	case report.Planned:
 		return plannedVerdict(in)
 	case report.PlanFailed:
 		if n := count(r, report.MemberPlanFailed); n > 0 {
-			return fmt.Sprintf("%d of %s did not plan", n, plural(len(r.Members), "member"))
+			return fmt.Sprintf("%d of %s did not plan", n, plural(len(r.Members), unit(r.ChangeSet)))
 		}
 		return "could not be planned"
 	case report.Nothing:
@@ -85,7 +108,7 @@ func verdict(in Input) string {
 	case report.Applied:
 		return "applied" + under(r)
 	case report.Failed:
-		return fmt.Sprintf("%d of %s failed", count(r, report.MemberFailed)+count(r, report.MemberPlanFailed), plural(len(r.Members), "member"))
+		return fmt.Sprintf("%d of %s failed", count(r, report.MemberFailed)+count(r, report.MemberPlanFailed), plural(len(r.Members), unit(r.ChangeSet)))
 	case report.Waiting:
 		return waitsAt(in)
 	case report.Refused:
@@ -237,11 +260,11 @@ func countsLine(r report.Report) string {
 		parts = []string{"nothing planned yet"}
 	}
 	if failed > 0 {
-		parts = append(parts, "**changes unknown in "+plural(failed, "member")+" that did not plan**")
+		parts = append(parts, "**changes unknown in "+plural(failed, unit(r.ChangeSet))+" that did not plan**")
 	}
 	parts = append(parts, detailCounts(r)...)
 	if waiting > 0 {
-		parts = append(parts, plural(waiting, "member")+" "+waits(waiting))
+		parts = append(parts, plural(waiting, unit(r.ChangeSet))+" "+waits(waiting))
 	}
 	if code := codeSummary(r); code != "" {
 		parts = append(parts, "runs code: "+code)
@@ -284,7 +307,7 @@ func resourceCounts(r report.Report, unknown int) []string {
 	case t != changes.Totals{}:
 		parts = append(parts, fmt.Sprintf("%d %s, %d %s in %s", t.Create, tense[3], t.Update, tense[4], changed(r)))
 	case failedPlans(r) == 0 && !changesBesideResources(r):
-		parts = append(parts, "no change in "+plural(len(r.Members)-unknown, "member"))
+		parts = append(parts, "no change in "+plural(len(r.Members)-unknown, unit(r.ChangeSet)))
 	}
 	if t.Import > 0 {
 		parts = append(parts, fmt.Sprintf("%d %s", t.Import, tense[5]))
@@ -295,7 +318,7 @@ func resourceCounts(r report.Report, unknown int) []string {
 // changed says in how many of the members anything changes.
 func changed(r report.Report) string {
 	if r.ChangeSet == nil {
-		return plural(len(r.Members), "member")
+		return plural(len(r.Members), unit(r.ChangeSet))
 	}
 	with := map[string]bool{}
 	for _, e := range r.ChangeSet.Entries {
@@ -304,9 +327,9 @@ func changed(r report.Report) string {
 		}
 	}
 	if len(with) >= len(r.Members) {
-		return plural(len(r.Members), "member")
+		return plural(len(r.Members), unit(r.ChangeSet))
 	}
-	return fmt.Sprintf("%d of %s", len(with), plural(len(r.Members), "member"))
+	return fmt.Sprintf("%d of %s", len(with), plural(len(r.Members), unit(r.ChangeSet)))
 }
 
 // waits is said of so many members that read what is not there yet.
@@ -333,7 +356,7 @@ func placeLine(in Input) string {
 		fmt.Fprintf(&b, "Head %s", sha(r.Head))
 		switch {
 		case in.BaseTip != "" && in.BaseBranch != "":
-			if b.WriteString(" merged into " + Inline(in.BaseBranch)); in.BaseMoved != "" {
+			if b.WriteString(" against " + Inline(in.BaseBranch)); in.BaseMoved != "" {
 				b.WriteString(" at " + sha(in.BaseTip))
 			}
 		case r.Base != "":
@@ -379,9 +402,9 @@ func notices(in Input) []string {
 		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
 	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair {
-		out = append(out, coverage(r), carries(g))
+		out = append(out, coverage(r), in.carries(g))
 	}
-	out = append(out, includes(r.Approval, in.Ask.MinApprovals)...)
+	out = append(out, in.includes()...)
 	if _, later := waitingAt(r); later || needsApproval(in) {
 		if why := in.whyNobody(); why != "" {
 			out = append(out, why)
@@ -418,9 +441,9 @@ func coverage(r report.Report) string {
 			}
 		}
 	}
-	s := fmt.Sprintf("%d of %s with changes covered by %s", merges, plural(due, "member"), source)
+	s := fmt.Sprintf("%d of %s with changes covered by %s", merges, plural(due, unit(r.ChangeSet)), source)
 	if gate > 0 {
-		s = fmt.Sprintf("%d of %s with changes approved at %s", gate, plural(due, "member"), Inline(r.Op))
+		s = fmt.Sprintf("%d of %s with changes approved at %s", gate, plural(due, unit(r.ChangeSet)), Inline(r.Op))
 	}
 	for _, name := range later.words {
 		s += fmt.Sprintf(", %d approved at %s", len(later.names[name]), name)
@@ -440,7 +463,11 @@ func errorBlocks(r report.Report) string {
 		if n++; n > shown {
 			continue
 		}
-		fmt.Fprintf(&b, "\n%s failed:\n\n%s", Inline(m.Member), Fence("", shorten(visible(m.Error), longest)))
+		how := "failed"
+		if wasCancelled(r, m) {
+			how = "was cancelled"
+		}
+		fmt.Fprintf(&b, "\n%s %s:\n\n%s", Inline(m.Member), how, Fence("", shorten(visible(m.Error), longest)))
 	}
 	if n > shown {
 		fmt.Fprintf(&b, "\nand %s more, on the run page.\n", plural(n-shown, "error"))

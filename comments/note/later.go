@@ -120,7 +120,7 @@ func reads(r report.Round) string {
 	for _, m := range r.Members {
 		if len(m.Reads) == 0 {
 			if n++; n <= shown {
-				fmt.Fprintf(&b, "- %s depends on a member that was held back\n", Inline(m.Member))
+				fmt.Fprintf(&b, "- %s depends on one that was held back\n", Inline(m.Member))
 			}
 		}
 		for _, read := range m.Reads {

@@ -10,23 +10,24 @@ import (
 )
 
 // carries lists the merges of a green commit.
-func carries(g *report.Green) string {
+func (in Input) carries(g *report.Green) string {
 	if len(g.Merges) == 0 {
 		return "Includes no merges since the last apply."
 	}
-	return "Includes " + mergeList(g.Merges) + "."
+	return "Includes " + in.mergeList(g.Merges) + "."
 }
 
 // includes names the unapplied merges in a pull request's plan, and those that still need an approver.
-func includes(a report.Approval, quorum int) []string {
+func (in Input) includes() []string {
+	a, quorum := in.Report.Approval, in.Ask.MinApprovals
 	merges := a.Includes
 	if len(merges) == 0 {
 		return nil
 	}
-	lines := []string{"This plan includes merges that are not applied yet: " + mergeList(merges) + "."}
+	lines := []string{"This plan includes merges that are not applied yet: " + in.mergeList(merges) + "."}
 	for _, m := range merges[:min(len(merges), shownMerges)] {
 		if len(m.Authors) > 0 && !(cover.Included{Authors: m.Authors}).ApprovedBy(slices.Concat(a.ApprovedBy, a.Partial), quorum) {
-			lines = append(lines, mergeName(m)+" needs an approver of this plan who did not write it: not "+nameList(handles(m.Authors), 10)+".")
+			lines = append(lines, in.mergeName(m)+" needs an approver of this plan who did not write it: not "+nameList(handles(m.Authors), 10)+".")
 		}
 	}
 	return lines
@@ -34,7 +35,7 @@ func includes(a report.Approval, quorum int) []string {
 
 const shownMerges = 20
 
-func mergeList(merges []report.Merge) string {
+func (in Input) mergeList(merges []report.Merge) string {
 	var parts []string
 	for _, m := range merges[:min(len(merges), shownMerges)] {
 		var state string
@@ -43,12 +44,12 @@ func mergeList(merges []report.Merge) string {
 			state = "no pull request"
 		case m.Invalid != "":
 			state = "its approval does not count"
-		case m.Approved == nil:
-			state = "not approved"
+		case m.Approved == nil: // the record does not say whether an approver, an owner or a waiver was missing
+			state = "not fully approved"
 		default:
 			state = "approved by " + nameList(people(m.ApprovedBy), 3)
 		}
-		parts = append(parts, mergeName(m)+" ("+state+")")
+		parts = append(parts, in.mergeName(m)+" ("+state+")")
 	}
 	if rest := len(merges) - shownMerges; rest > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", rest))
@@ -56,9 +57,9 @@ func mergeList(merges []report.Merge) string {
 	return strings.Join(parts, ", ")
 }
 
-func mergeName(m report.Merge) string {
+func (in Input) mergeName(m report.Merge) string {
 	if m.PR != nil {
-		return prName(*m.PR)
+		return in.prName(*m.PR)
 	}
 	return sha(m.Commit)
 }

@@ -14,7 +14,7 @@ func TestOnlyMergesThatLackAnApproverAreAskedFor(t *testing.T) {
 		{PR: new(6), Authors: []string{"github:alice"}}, {PR: new(7), Authors: []string{"github:bob"}},
 	}}
 	got := Render(in, 65_536)
-	if strings.Contains(got, "`#6` needs") || !strings.Contains(got, "`#7` needs") || !strings.Contains(got, "So far: `bob`") {
+	if strings.Contains(got, "#6 needs") || !strings.Contains(got, "#7 needs") || !strings.Contains(got, "So far: `bob`") {
 		t.Errorf("bob's approval counts for #6 only:\n%s", got)
 	}
 }

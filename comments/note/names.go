@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,6 +28,13 @@ type namedKind struct {
 // what runs code.
 type nameSet []namedKind
 
+// replaceReasons are by Terraform's action_reason.
+var replaceReasons = map[string]string{
+	"replace_because_tainted": " (it is tainted, as after a failed create)",
+	"replace_by_triggers":     " (`replace_triggered_by` forces it)",
+	"replace_by_request":      " (requested)",
+}
+
 func namesOf(r report.Report) nameSet {
 	destroy := namedKind{verb: "destroy", noun: "to destroy"}
 	replace := namedKind{verb: "replace", noun: "to replace"}
@@ -39,9 +47,9 @@ func namesOf(r report.Report) nameSet {
 			case changeset.Forget:
 				forget.items = append(forget.items, newNamed(e.Member, changes.Name(e), ""))
 			case changeset.Replace:
-				why := ""
+				why := replaceReasons[r.Details[e.Member].Causes[e.Address].Reason]
 				if paths := changes.Forcing(e); len(paths) > 0 {
-					why = " (" + nameList(paths, 4) + " forces it)"
+					why += " (" + nameList(paths, 4) + " forces it)"
 				}
 				replace.items = append(replace.items, newNamed(e.Member, changes.Name(e), why))
 			}
@@ -61,14 +69,11 @@ func codeNames(r report.Report) nameSet {
 	slices.Sort(members)
 	for _, m := range members {
 		c := r.RunsCode[m]
-		for _, p := range c.Provisioners {
+		for _, p := range provisionersOf(r, m) {
 			runs.items = append(runs.items, newNamed(m, p.Address, " (provisioner "+Inline(p.Type)+")"))
 		}
 		for _, address := range c.External {
 			runs.items = append(runs.items, newNamed(m, address, " (external data source)"))
-		}
-		if c.DeferredReads {
-			runs.items = append(runs.items, newNamed(m, "data sources", " (read during apply)"))
 		}
 		if c.ProviderConfigChanged {
 			config.items = append(config.items, newNamed(m, "provider configuration", ""))
@@ -89,13 +94,34 @@ func codeNames(r report.Report) nameSet {
 	return nameSet{runs, config, effects}
 }
 
+var instanceKey = regexp.MustCompile(`\[(\d+|"([^"\\]|\\.)*")\]`)
+
+// provisionersOf omits the provisioners of resources that a complete plan only updates or leaves alone.
+func provisionersOf(r report.Report, member string) []report.Provisioner {
+	all := r.RunsCode[member].Provisioners
+	if len(all) == 0 || r.ChangeSet == nil {
+		return all
+	}
+	if m, _ := r.ChangeSet.Member(member); m.Lexicon != "terraform" || len(m.Holes) > 0 {
+		return all
+	}
+	runs := map[string]bool{}
+	for _, e := range r.ChangeSet.EntriesOf(member) {
+		resource := instanceKey.ReplaceAllString(e.Address, "")
+		runs[resource] = runs[resource] || e.Action != changeset.NoOp && e.Action != changeset.Update
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(p report.Provisioner) bool {
+		run, planned := runs[p.Address]
+		return planned && !run
+	})
+}
+
 // codeSummary is the short form for the counts line.
 func codeSummary(r report.Report) string {
-	var provisioners, external, deferred, provider, backend int
-	for _, c := range r.RunsCode {
-		provisioners += len(c.Provisioners)
+	var provisioners, external, provider, backend int
+	for m, c := range r.RunsCode {
+		provisioners += len(provisionersOf(r, m))
 		external += len(c.External)
-		deferred += one(c.DeferredReads)
 		provider += one(c.ProviderConfigChanged)
 		backend += one(c.BackendChanged)
 	}
@@ -105,9 +131,6 @@ func codeSummary(r report.Report) string {
 	}
 	if external > 0 {
 		parts = append(parts, plural(external, "external data source"))
-	}
-	if deferred > 0 {
-		parts = append(parts, "reads deferred to apply")
 	}
 	if provider > 0 {
 		parts = append(parts, "provider configuration changed")

@@ -139,7 +139,7 @@ func Render(in Input, limit int) string {
 	if listed += open.text; rows.onlyCounts && len(open.members) == len(in.Report.Members) {
 		rows.rows = nil
 	}
-	listed += alike.table(budget-length(listed)-length(rows.render(0)), in.RunURL)
+	listed += alike.table(unit(in.Report.ChangeSet), budget-length(listed)-length(rows.render(0)), in.RunURL)
 	listed += detailLists(in.Report, min(detailsRoom, budget-length(listed)-length(rows.render(0))), in.RunURL)
 	budget -= length(listed)
 	table := rows.render(budget)

@@ -81,7 +81,7 @@ func waves(in Input) string {
 	if len(r.Waves) == 0 {
 		return ""
 	}
-	table := rowSet{noun: "wave", runURL: in.RunURL, header: "| wave | gate | status | decided by | plan | members |\n|---:|---|---|---|---|---|\n"}
+	table := rowSet{noun: "wave", runURL: in.RunURL, header: "| wave | gate | status | decided by | plan | " + unit(r.ChangeSet) + "s |\n|---:|---|---|---|---|---|\n"}
 	for _, w := range r.Waves {
 		var members tally
 		for _, m := range r.In(w.Components) {

@@ -270,7 +270,7 @@ func TestAVeryLargeApplyInWavesRoundsAndGroupsKeepsItsLineToApprove(t *testing.T
 	}
 	got := Render(in, 65_536)
 	if length(got) > 65_536 || !strings.Contains(got, "\nchant approve green-1a2b3c4d5e6f pr-apply-round-2 --plan "+digestOf(t, "abc1").String()+"\n") ||
-		!strings.Contains(got, "| wave | member |") {
+		!strings.Contains(got, "| wave | root |") {
 		t.Errorf("%d code points, or the line or the table is lost:\n%s", length(got), got[:min(len(got), 3000)])
 	}
 }

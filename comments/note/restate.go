@@ -48,5 +48,9 @@ func Restate(body string, in Input) string {
 		approval = in.toApprove(exactly, in.Report.Line())
 	}
 	_, rest, _ = strings.Cut(rest, "\n")
+	if above, old, found := strings.Cut(rest, nextStart); found {
+		_, below, _ := strings.Cut(old, "\n")
+		rest = above + nextLine(in) + below
+	}
 	return hidden + "\n### " + heading(in) + "\n" + rest + "\n" + open + approval + end + strings.TrimSuffix(after, "\n")
 }

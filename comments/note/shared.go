@@ -19,9 +19,9 @@ const sharedRoom = 6_000
 type shared []summary.Group
 
 // table has one short row for each group. The folded lists have the rest.
-func (groups shared) table(budget int, runURL string) string {
+func (groups shared) table(noun string, budget int, runURL string) string {
 	const members, lines = 2, 3
-	set := rowSet{noun: "distinct change", runURL: runURL, header: "| change | members | each member |\n|---|---|---|\n"}
+	set := rowSet{noun: "distinct change", runURL: runURL, header: "| change | " + noun + "s | each " + noun + " |\n|---|---|---|\n"}
 	for _, g := range groups {
 		what := nameList(changes.GroupLines(g), lines)
 		if g.Extends != "" {
@@ -47,7 +47,7 @@ func (groups shared) members() map[string]bool {
 }
 
 // whatChanges lists the changes of all groups, and then their members, which take more room.
-func (groups shared) whatChanges() []foldedPart {
+func (groups shared) whatChanges(noun string) []foldedPart {
 	const namesPerBlock = 50
 	type chunk struct {
 		group summary.Group
@@ -66,10 +66,10 @@ func (groups shared) whatChanges() []foldedPart {
 		summary: "What changes, " + plural(len(groups), "distinct change"), noun: "change list", n: len(titles),
 		block: func(i int) string {
 			g := titles[i].group
-			return Inline(g.ID) + ": " + groupTitle(g, summary.ByMember, false, Inline) + "\n\n" + Fence("diff", strings.Join(titles[i].items, "\n"))
+			return Inline(g.ID) + ": " + groupTitle(g, summary.Unit(noun), false, Inline) + "\n\n" + Fence("diff", strings.Join(titles[i].items, "\n"))
 		},
 	}, {
-		summary: "Members of each change", noun: "member list", n: len(names),
+		summary: capital(noun) + "s of each change", noun: noun + " list", n: len(names),
 		block: func(i int) string {
 			return Inline(names[i].group.ID) + ": " + nameList(names[i].items, namesPerBlock) + "\n"
 		},
@@ -93,7 +93,7 @@ func (s rowSet) folded(title string) foldedPart {
 	const perBlock = 50
 	blocks := slices.Collect(slices.Chunk(s.rows, perBlock))
 	return foldedPart{
-		summary: title + plural(len(s.rows), s.noun), noun: "member table", n: len(blocks),
+		summary: title + plural(len(s.rows), s.noun), noun: s.noun + " table", n: len(blocks),
 		block: func(i int) string { return s.header + strings.Join(blocks[i], "") },
 	}
 }

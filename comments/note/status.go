@@ -49,10 +49,13 @@ func PendingStatus(verb string, awaited []string) (state, description string) {
 	if len(awaited) == 0 {
 		return Pending, cut(verb + " is queued")
 	}
-	return Pending, cut(fmt.Sprintf("waits: %s still to %s: %s", plural(len(awaited), "member"), verb, strings.Join(awaited, ", ")))
+	return Pending, cut(fmt.Sprintf("waits: %s still to %s: %s", plural(len(awaited), "root"), verb, strings.Join(awaited, ", ")))
 }
 
 func decide(r report.Report) (state, description string) {
+	if words := cancellation(r); words != "" {
+		return Failure, words
+	}
 	switch r.Status {
 	case report.Planned:
 		if r.Approval.Status == report.Changed {
@@ -90,9 +93,9 @@ func decide(r report.Report) (state, description string) {
 // weight is what a plan does: members, changes, and what is lost.
 func weight(r report.Report) string {
 	t := changes.Count(r.ChangeSet)
-	s := fmt.Sprintf("%s, %d to change, %d to destroy or replace", plural(len(r.Members), "member"), t.Create+t.Update+t.Replace, t.Delete+t.Replace)
+	s := fmt.Sprintf("%s, %s to change, %d to destroy or replace", plural(len(r.Members), unit(r.ChangeSet)), plural(t.Create+t.Update+t.Replace, "resource"), t.Delete+t.Replace)
 	if r.Status == report.Applied {
-		s = fmt.Sprintf("%s, %d changed, %d destroyed or replaced", plural(len(r.Members), "member"), t.Create+t.Update+t.Replace, t.Delete+t.Replace)
+		s = fmt.Sprintf("%s, %s changed, %d destroyed or replaced", plural(len(r.Members), unit(r.ChangeSet)), plural(t.Create+t.Update+t.Replace, "resource"), t.Delete+t.Replace)
 	}
 	if n := waitingMembers(r); n > 0 {
 		s += fmt.Sprintf(", %d %s", n, waits(n))
@@ -117,7 +120,7 @@ func failedNames(r report.Report, how string, statuses ...report.MemberStatus) s
 	if len(names) == 0 {
 		return "failed: " + oneLineOf(r.Message)
 	}
-	s := fmt.Sprintf("failed: %d of %s %s: %s", len(names), plural(len(r.Members), "member"), how, strings.Join(names, ", "))
+	s := fmt.Sprintf("failed: %d of %s %s: %s", len(names), plural(len(r.Members), unit(r.ChangeSet)), how, strings.Join(names, ", "))
 	if n := count(r, report.MemberBlocked); n > 0 {
 		s += fmt.Sprintf("; %d blocked", n)
 	}
@@ -135,7 +138,7 @@ func refusedStatus(r report.Report) (state, description string) {
 			uncovered += one(c.Status == report.Uncovered)
 			due += one(c.Status != report.NothingDue)
 		}
-		return Pending, fmt.Sprintf("waits: %d of %s not covered, approval at %s%s", uncovered, plural(due, "member"), r.Op, planSuffix(r))
+		return Pending, fmt.Sprintf("waits: %d of %s not covered, approval at %s%s", uncovered, plural(due, unit(r.ChangeSet)), r.Op, planSuffix(r))
 	case report.PlanChanged:
 		s := "refused: the plan changed after review"
 		if r.Approval.Approved != nil {
@@ -163,7 +166,7 @@ func waitingStatus(r report.Report) string {
 			return "waits for approval of plan " + round.Digest.Short() + ": " + strings.Join(rootsOf(round), ", ")
 		}
 		if round.Status == report.WaveWaiting {
-			return fmt.Sprintf("waits: %s held back, approval at %s, plan %s", plural(len(round.Members), "member"), round.Gate, round.Digest.Short())
+			return fmt.Sprintf("waits: %s held back, approval at %s, plan %s", plural(len(round.Members), unit(r.ChangeSet)), round.Gate, round.Digest.Short())
 		}
 	}
 	if words := stoppedWords(r); words != "" {

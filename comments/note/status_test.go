@@ -14,20 +14,20 @@ func TestStatusesSayTheDecisionFirst(t *testing.T) {
 		change             func(*report.Report)
 		state, description string
 	}{
-		"planned": {func(*report.Report) {}, Success, "planned: 4 members, 4 to change, 2 to destroy or replace"},
+		"planned": {func(*report.Report) {}, Success, "planned: 4 roots, 4 resources to change, 2 to destroy or replace"},
 		"plan failed": {func(r *report.Report) {
 			r.Status, r.Members[2].Status = report.PlanFailed, report.MemberPlanFailed
-		}, Failure, "failed: 1 of 4 members did not plan: data, plan 9b1f04c2a7d3"},
+		}, Failure, "failed: 1 of 4 roots did not plan: data, plan 9b1f04c2a7d3"},
 		"conflict": {func(r *report.Report) {
 			r.Status, r.Members, r.Message = report.PlanFailed, nil, "the head does not merge\ninto main"
 		}, Failure, "failed: the head does not merge into main"},
 		"nothing to plan": {func(r *report.Report) { r.Status = report.Nothing }, Success, "nothing to plan: no component is touched"},
-		"applied":         {func(r *report.Report) { r.Stage, r.Status = report.Apply, report.Applied }, Success, "applied: 4 members, 4 changed, 3 destroyed or replaced"},
+		"applied":         {func(r *report.Report) { r.Stage, r.Status = report.Apply, report.Applied }, Success, "applied: 4 roots, 4 resources changed, 3 destroyed or replaced"},
 		"applied nothing": {func(r *report.Report) { r.Stage, r.Status, r.Members = report.Apply, report.Applied, nil }, Success, "nothing to apply"},
 		"failed and blocked": {func(r *report.Report) {
 			r.Stage, r.Status = report.Apply, report.Failed
 			r.Members[3].Status, r.Members[1].Status = report.MemberFailed, report.MemberBlocked
-		}, Failure, "failed: 1 of 4 members failed: net; 1 blocked, plan 9b1f04c2a7d3"},
+		}, Failure, "failed: 1 of 4 roots failed: net; 1 blocked, plan 9b1f04c2a7d3"},
 		"plan changed": {func(r *report.Report) {
 			r.Stage, r.Status, r.Refusal = report.Apply, report.Refused, report.PlanChanged
 			d := r.Digest
@@ -44,8 +44,8 @@ func TestStatusesSayTheDecisionFirst(t *testing.T) {
 		"waits, a round": {func(r *report.Report) {
 			r.Status = report.Waiting
 			r.Rounds = []report.Round{{Round: 2, Gate: "pr-apply-round-2", Status: report.WaveWaiting, Digest: r.Digest, Members: []report.RoundMember{{Member: "app"}}}}
-		}, Pending, "waits: 1 member held back, approval at pr-apply-round-2, plan 9b1f04c2a7d3"},
-		"a status this version does not know": {func(r *report.Report) { r.Status = "x" }, Pending, "waits: 4 members still to plan: access, app, data, net"},
+		}, Pending, "waits: 1 root held back, approval at pr-apply-round-2, plan 9b1f04c2a7d3"},
+		"a status this version does not know": {func(r *report.Report) { r.Status = "x" }, Pending, "waits: 4 roots still to plan: access, app, data, net"},
 	} {
 		r := estate(t).Report
 		c.change(&r)
@@ -59,7 +59,7 @@ func TestStatusesSayTheDecisionFirst(t *testing.T) {
 func TestAnUncoveredGreenApplyCountsMembersInItsStatus(t *testing.T) {
 	t.Parallel()
 	state, description := Status(greenApply(t).Report)
-	if state != Pending || description != "waits: 2 of 3 members not covered, approval at green-1a2b3c4d5e6f, plan 9b1f04c2a7d3" {
+	if state != Pending || description != "waits: 2 of 3 roots not covered, approval at green-1a2b3c4d5e6f, plan 9b1f04c2a7d3" {
 		t.Errorf("%s %q", state, description)
 	}
 }
@@ -68,11 +68,11 @@ func TestAnUncoveredGreenApplyCountsMembersInItsStatus(t *testing.T) {
 func TestAnApplyAskedForBeforeItsPlansIsPendingAndNamesWhoIsAwaited(t *testing.T) {
 	t.Parallel()
 	state, description := PendingStatus("plan", []string{"net", "data"})
-	if state != Pending || description != "waits: 2 members still to plan: net, data" {
+	if state != Pending || description != "waits: 2 roots still to plan: net, data" {
 		t.Errorf("%s %q", state, description)
 	}
 	r := report.Report{Stage: report.Apply, Members: []report.Member{{Member: "net"}, {Member: "data", Status: report.MemberApplied}}}
-	if state, description := Status(r); state != Pending || description != "waits: 1 member still to apply: net" {
+	if state, description := Status(r); state != Pending || description != "waits: 1 root still to apply: net" {
 		t.Errorf("%s %q", state, description)
 	}
 	if state, description := PendingStatus("apply", nil); state != Pending || description != "apply is queued" {
@@ -84,7 +84,7 @@ func TestABlockingPlanIsPendingUntilItsDigestIsApproved(t *testing.T) {
 	t.Parallel()
 	r := estate(t).Report
 	state, description := BlockingStatus(r, false)
-	if state != Pending || !strings.HasPrefix(description, "waits for approval of plan 9b1f04c2a7d3: 4 members") {
+	if state != Pending || !strings.HasPrefix(description, "waits for approval of plan 9b1f04c2a7d3: 4 roots") {
 		t.Errorf("%s %q", state, description)
 	}
 	if state, _ := BlockingStatus(r, true); state != Success {

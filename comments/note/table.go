@@ -61,7 +61,7 @@ const manyIdle = 6
 // planned members about which the table of groups says everything.
 func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 	r := in.Report
-	set = rowSet{noun: "member", runURL: in.RunURL}
+	set = rowSet{noun: unit(r.ChangeSet), runURL: in.RunURL}
 	apply := r.Stage == report.Apply
 	wave := map[string]int{}
 	for i, components := range r.Selection.Waves {
@@ -105,7 +105,7 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 	if waved {
 		title = "Waves and counts, "
 	}
-	set.header = row("wave", "member", "status", "create | update | replace | destroy", last) +
+	set.header = row("wave", set.noun, "status", "create | update | replace | destroy", last) +
 		strings.ReplaceAll(row("---:", "---", "---", "---:|---:|---:|---:", "---"), " ", "")
 	set.onlyCounts = !waved && !remarked
 	repeated, grouped := set, alike.members()
@@ -123,7 +123,7 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 		}
 		table.rows = append(table.rows, row(number, Inline(m.Member), statusOf(r, m), countCells(in, m), said[m.Member]))
 	}
-	return set, []foldedPart{idlePart(without), repeated.folded(title)}
+	return set, []foldedPart{idlePart(without, set.noun), repeated.folded(title)}
 }
 
 // isIdle tells that nothing of a member changes, and nothing is to be said of it.
@@ -143,12 +143,12 @@ func isIdle(r report.Report, m report.Member) bool {
 	return r.ChangeSet == nil || !slices.ContainsFunc(r.ChangeSet.EntriesOf(m.Member), changes.Changing)
 }
 
-func idlePart(idle []report.Member) foldedPart {
+func idlePart(idle []report.Member, noun string) foldedPart {
 	const perBlock = 50
 	blocks := slices.Collect(slices.Chunk(memberNames(idle), perBlock))
 	return foldedPart{
-		summary: plural(len(idle), "member") + " without a change",
-		noun:    "list of members without a change",
+		summary: plural(len(idle), noun) + " without a change",
+		noun:    "list of " + noun + "s without a change",
 		n:       len(blocks),
 		block:   func(i int) string { return nameList(blocks[i], perBlock) + "\n" },
 	}
@@ -159,6 +159,9 @@ func idlePart(idle []report.Member) foldedPart {
 func statusOf(r report.Report, m report.Member) string {
 	if c, ok := coverOf(r, m); ok && c.Status == report.NothingDue && m.Status == report.MemberApplied {
 		return "unchanged"
+	}
+	if wasCancelled(r, m) {
+		return "cancelled"
 	}
 	return statusWord(m.Status)
 }
@@ -175,7 +178,7 @@ func countCells(in Input, m report.Member) string {
 	if m.IsHole() && !m.Provisional {
 		return "? | ? | ? | ?"
 	}
-	if m.PlanDigest == nil {
+	if m.PlanDigest == nil && m.Counts == (report.Counts{}) {
 		return "– | – | – | –"
 	}
 	return fmt.Sprintf("%d | %d | %d | %d", m.Counts.Create, m.Counts.Update, m.Counts.Replace, m.Counts.Delete)
@@ -198,7 +201,7 @@ func statusWord(s report.MemberStatus) string {
 func remarks(in Input, m report.Member) string {
 	r := in.Report
 	_, asked := r.LaterOf(m)
-	parts := []string{decidedRemark(r, m)}
+	parts := []string{decidedRemark(in, m)}
 	if stop := in.Held.Holds.Stopped[m.Member]; r.Stage == report.Apply && (waitsOutside(stop.Cause) || stop.Cause == record.NotApproved) {
 		parts, m.BlockedBy = []string{in.stopWords(stop)}, "" // the details are above the table
 	}
@@ -229,7 +232,8 @@ func remarks(in Input, m report.Member) string {
 
 // decidedRemark says who let a member apply, or why nobody did: its round or wave,
 // else the coverage.
-func decidedRemark(r report.Report, m report.Member) string {
+func decidedRemark(in Input, m report.Member) string {
+	r := in.Report
 	if later, asked := r.LaterOf(m); asked {
 		if later.Status == report.WaveWaiting {
 			return "waits at " + Inline(later.Gate)
@@ -237,7 +241,7 @@ func decidedRemark(r report.Report, m report.Member) string {
 		return strings.TrimSuffix(later.Name+", "+nameList(people(later.ApprovedBy), 3), ", ")
 	}
 	if c, ok := coverOf(r, m); ok {
-		return coverRemark(r, c)
+		return coverRemark(in, c)
 	}
 	return ""
 }
@@ -253,7 +257,8 @@ func coverOf(r report.Report, m report.Member) (report.Cover, bool) {
 	return r.Green.Cover[i], true
 }
 
-func coverRemark(r report.Report, c report.Cover) string {
+func coverRemark(in Input, c report.Cover) string {
+	r := in.Report
 	switch {
 	case c.Status == report.NothingDue:
 		return "nothing to apply"
@@ -268,10 +273,10 @@ func coverRemark(r report.Report, c report.Cover) string {
 	}
 	for _, m := range r.Green.Merges {
 		if m.PR != nil && *m.PR == c.By.PR && len(m.ApprovedBy) > 0 {
-			return prName(c.By.PR) + ", " + nameList(people(m.ApprovedBy), 3)
+			return in.prName(c.By.PR) + ", " + nameList(people(m.ApprovedBy), 3)
 		}
 	}
-	return prName(c.By.PR)
+	return in.prName(c.By.PR)
 }
 
 // inputRemark says where unknown inputs come from.

@@ -2,8 +2,12 @@ package note
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -22,8 +26,49 @@ func sha(s string) string {
 	return Inline(s)
 }
 
-// prName is a pull request without a cross-reference to it.
-func prName(n int) string { return Inline(fmt.Sprintf("#%d", n)) }
+// prName is the reference that the forge turns into a link.
+func (in Input) prName(n int) string {
+	if in.Forge.Kind == engine.GitLab {
+		return fmt.Sprintf("!%d", n)
+	}
+	return fmt.Sprintf("#%d", n)
+}
+
+// unit is the noun for a plan's members. A root that did not plan has chant's own lexicon.
+func unit(doc *changeset.Document) string {
+	if doc != nil && slices.ContainsFunc(doc.Members, func(m changeset.Member) bool {
+		unplanned := m.Lexicon == "chant" && (m.Status == changeset.Failed || len(m.Holes) > 0)
+		return m.Lexicon != "" && m.Lexicon != "terraform" && !unplanned
+	}) {
+		return "member"
+	}
+	return "root"
+}
+
+// cancelledBy starts the message of a cancelled run, and the error of each step that it stopped.
+const cancelledBy = "cancelled by "
+
+// cancellation describes a run that did not fail but was cancelled, or returns "".
+func cancellation(r report.Report) string {
+	if r.Status != report.Failed && r.Status != report.PlanFailed {
+		return ""
+	}
+	if who, found := strings.CutPrefix(r.Message, cancelledBy); found {
+		who, _, _ = strings.Cut(who, "\n")
+		return cancelledBy + strings.TrimSuffix(who, ".")
+	}
+	failed := func(m report.Member) bool {
+		return (m.Status == report.MemberFailed || m.Status == report.MemberPlanFailed) && m.Cause != record.Cancelled
+	}
+	if count(r, report.MemberFailed) > 0 && !slices.ContainsFunc(r.Members, failed) {
+		return "cancelled"
+	}
+	return ""
+}
+
+func wasCancelled(r report.Report, m report.Member) bool {
+	return m.Cause == record.Cancelled || strings.HasPrefix(r.Message, cancelledBy) && strings.Contains(m.Error, cancelledBy)
+}
 
 // nameList shows foreign names, the first few of many.
 func nameList(names []string, shown int) string {

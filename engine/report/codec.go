@@ -13,6 +13,18 @@ import (
 
 // JSON is the report as a file: 2 spaces, final LF, no null lists.
 func (r Report) JSON() ([]byte, error) {
+	details := map[string]Details{}
+	for member, d := range r.Details {
+		if d.Causes = nil; !d.Empty() {
+			details[member] = d
+		}
+	}
+	r.Details = details
+	return r.StoredJSON()
+}
+
+// StoredJSON is JSON with the details that only notes show. Parse reads both.
+func (r Report) StoredJSON() ([]byte, error) {
 	r.Members = notNil(r.Members)
 	r.Selection.Changed = notNil(r.Selection.Changed)
 	r.Selection.Dependents = notNil(r.Selection.Dependents)

@@ -15,6 +15,8 @@ type Details struct {
 	Volatile  []string  `json:"volatile,omitempty"`
 	Unmatched []string  `json:"unmatchedVolatile,omitempty"`
 	Findings  []Finding `json:"findings,omitempty"`
+	// Causes are by address. They are stored for notes, and left out of report files.
+	Causes map[string]Cause `json:"causes,omitempty"`
 }
 
 // OutputChange is a root output that is created, updated or deleted. A sensitive one has no values.
@@ -47,7 +49,7 @@ type FailedCheck struct {
 // DetailsOf reads the details of a plan. Pass the plan as it may be shown, after Volatile and Hide.
 func DetailsOf(plan digest.Value, volatile []string) Details {
 	d := Details{Outputs: outputChanges(plan), FailedChecks: failedChecks(plan), Volatile: volatile, Unmatched: unmatched(plan, volatile)}
-	d.Partial = partialValues(plan, d.Outputs)
+	d.Partial, d.Causes = partialValues(plan, d.Outputs), causes(plan)
 	changes := plan.Get("resource_changes")
 	for i := range changes.Len() {
 		resource := changes.At(i)

@@ -15,6 +15,9 @@ func HideWhere(plan digest.Value, secret func(digest.Value) bool) digest.Value {
 				}
 			}
 		}
+		if id := change.Get("importing").Get("id"); !id.IsNull() && secret(id) {
+			change = replaced(change, sensitiveImport, digest.BoolOf(true))
+		}
 		resources[i] = replaced(changes.At(i), "change", change)
 	}
 	outputs := plan.Get("output_changes")
