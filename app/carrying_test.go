@@ -106,7 +106,7 @@ func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
 	w.approved(pr, "pr-1")
 	merge := w.merge(pr)
 	w.green(merge)
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: 1 member held back, approval at pr-apply-round-2")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: 1 root held back, approval at pr-apply-round-2")
 	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "green-"+merge[:12]+" pr-apply-round-2")))
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.await("one apply before the round and one of it", func() bool { return w.logged(`job done.*kind=apply`) == 2 })

@@ -24,7 +24,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 	// What the first sweep finds was brought by no delivery.
 	w.await("the first sweep", func() bool { return w.logged(`job done.*kind=sweep-repo `) > 0 })
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	line := w.approveLineOf(pr, "pr-1")
 
 	t.Run("a trailing HTML comment changes nothing", func(*testing.T) { // atlantis 6643
@@ -109,12 +109,12 @@ func TestANewHeadTakesNothingFromTheOldOne(t *testing.T) {
 	pr.Edit("Both roots", "", w.Bob) // two updates of one head: one plan (atlantis 3089)
 	pr.Touch("labeled", w.Bob)
 	first := pr.Head()
-	w.awaitStatus(first, "chant/plan", "success", "2 members, 2 to change")
+	w.awaitStatus(first, "chant/plan", "success", "2 roots, 2 resources to change")
 	line := w.approveLineOf(pr, "pr-1")
 
 	app := w.edits([3]string{"app", "listens in", "listens in"}) // as on main: taken back (atlantis 1122)
 	second := must(t)(pr.Push(app, w.Bob)).(string)
-	w.awaitStatus(second, "chant/plan", "success", "2 members, 1 to change")
+	w.awaitStatus(second, "chant/plan", "success", "2 roots, 1 resource to change")
 	w.awaitAnswer(pr, w.said(pr, line), "an earlier plan") // test-infra 24609
 	w.await("a note of the new head alone", func() bool {
 		note, err := w.Repo.CommentWith(pr.Number, "<!-- chant-pr:prod -->")
@@ -139,7 +139,7 @@ func TestAnApprovalStandsOnlyWhileItsApproverMayGiveIt(t *testing.T) {
 	carol := w.Forge.User("carol")
 	w.Repo.SetPermission(carol, "write")
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	line := w.approveLineOf(pr, "pr-1")
 	approved := func(yes bool) func() bool {
 		return func() bool { return strings.Contains(w.notes(), "Approved by") == yes }
@@ -186,7 +186,7 @@ func TestARepositoryThatCannotBeReadHoldsUpNoOther(t *testing.T) {
 	w.await("the other repository's deliveries to wait", func() bool { return strings.Contains(w.page("/deliveries"), "waiting") })
 
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	w.Forge.Faults.Clear()
 	w.await("every delivery to be handled", func() bool {
 		page := w.page("/deliveries")
@@ -226,7 +226,7 @@ func TestARenamedRepositoryKeepsItsRecordsAndApprovals(t *testing.T) { // MeshWe
 	w := newWorld(t)
 	stop := w.serve()
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	w.said(pr, w.approveLineOf(pr, "pr-1"))
 	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
 	w.Repo.Rename("platform")
@@ -260,7 +260,7 @@ func TestAPersonWhoseTokenWeUseIsStillHeard(t *testing.T) {
 		return strings.Join(lines, "\n")
 	}})()
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	w.said(pr, w.approveLineOf(pr, "pr-1"))
 	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
 }
@@ -272,7 +272,7 @@ func TestACommentFromBeforeARevocationByHandDoesNotCount(t *testing.T) {
 	w := newWorld(t)
 	defer w.serve()()
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	op := fmt.Sprintf("pr-%d", pr.Number)
 	line := w.approveLineOf(pr, op)
 

@@ -86,7 +86,7 @@ func storedPairs(set config.CredentialsSet) ([]string, error) {
 func readPairs(path string) ([]string, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("reading credentials: %w", err)
+		return nil, fmt.Errorf("reading the credentials file: %w", err)
 	}
 	return pairs(data, path)
 }

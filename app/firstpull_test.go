@@ -22,7 +22,7 @@ func TestThePullRequestThatDeclaresTwoEnvironmentsKeepsBothNotes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.awaitStatus(pr.Head(), "chant/plan@prod", "success", "1 to change")
+	w.awaitStatus(pr.Head(), "chant/plan@prod", "success", "1 resource to change")
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "no apply before the merge")
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "see the status of each environment")
 	if notes := w.notes(); !strings.Contains(notes, "terraform_data.extra") || !strings.Contains(notes, "chant approve pr-1 pr-apply") {

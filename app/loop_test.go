@@ -231,7 +231,7 @@ func TestAnApprovedMergeAppliesWhenItIsGreen(t *testing.T) {
 	defer stop()
 
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 	line := w.approveLineOf(pr, "pr-1")
 	must(t)(w.Forge.As(w.Alice).Review(pr, "APPROVE", "Looks right.\n\n"+line))
 	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
@@ -247,7 +247,7 @@ func TestAnApprovedMergeAppliesWhenItIsGreen(t *testing.T) {
 	w.holds("app", "service", "serves 10.0.0.0/16")
 
 	second := w.propose("again", "app", "serves", "answers in")
-	w.awaitStatus(second.Head(), "chant/plan", "success", "1 member, 1 to change")
+	w.awaitStatus(second.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 	merge, err = second.Merge("squash", w.Alice)
 	if err != nil {
 		t.Fatal(err)

@@ -40,7 +40,7 @@ func TestAllThatIsMissingIsSaidBeforeTheServerStarts(t *testing.T) {
 		"terraform: " + c.Terraform + " does not exist; install it",
 		"writablePaths[0]: " + c.WritablePaths[0] + " is not a directory; create it",
 		"providerMirror: " + c.ProviderMirror + " is not a directory; create it",
-		"credentials[0].plan: reading credentials: open " + c.Credentials[0].Plan.File,
+		"credentials[0].plan: reading the credentials file: open " + c.Credentials[0].Plan.File,
 		"credentials[0].apply: the command " + c.Credentials[0].Apply.Command[0] + " cannot be found",
 	} {
 		if !strings.Contains(err.Error(), want) {

@@ -10,7 +10,7 @@ func TestAMergeQueueIsAnsweredAtOnce(t *testing.T) {
 	stop := w.serve()
 	defer stop()
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 	head, err := w.Repo.QueueGroup(w.Bob, pr)
 	if err != nil {
 		t.Fatal(err)

@@ -110,7 +110,7 @@ func TestTheRootDeclaredAsAMemberIsRecordedOnce(t *testing.T) {
 		w.awaitRecord(must(t)(w.Repo.Commit("main", map[string]string{"x.txt": fmt.Sprint(i)}, w.Alice)).(string))
 	}
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 	if n := w.logged(`kind=record`); n > 6 {
 		t.Errorf("%d record jobs for 3 commits", n)
 	}
@@ -130,11 +130,11 @@ func TestAWorkspaceOfMembersHasNoRootProject(t *testing.T) {
 	defer w.serve()()
 
 	pr := w.proposeIn("x", "estate/roots/app/main.tf", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan/estate", "success", "1 member, 1 to change")
+	w.awaitStatus(pr.Head(), "chant/plan/estate", "success", "1 root, 1 resource to change")
 	w.awaitStatus(pr.Head(), "chant/plan/other", "success", "nothing to plan")
 
 	conflict := w.proposeIn("y", "estate/roots/app/main.tf", "listens in", "answers in")
-	w.awaitStatus(conflict.Head(), "chant/plan/estate", "success", "1 member")
+	w.awaitStatus(conflict.Head(), "chant/plan/estate", "success", "1 root")
 	merge := must(t)(pr.Merge("merge", w.Alice)).(string)
 	w.awaitStatus(pr.Head(), "chant/apply/estate", "pending", "green")
 	w.green(merge)
@@ -199,7 +199,7 @@ func TestWhatTheForgeDoesNotTakeIsAWarning(t *testing.T) {
 		w.Forge.Faults.Fail(forgetest.Match{Method: "POST", Path: "/comments"}, 403, 0)
 		defer w.serve()()
 		pr := w.propose("wider", "app", "listens in", "serves")
-		w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
+		w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 		w.awaitStatus(pr.Head(), "chant/apply", "success", "before the merge")
 		w.await("the warning", func() bool { return w.logged(`rejected a write.*note of #1`) > 0 })
 		must(t)(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))
@@ -301,7 +301,7 @@ func TestAPlanIsShownAfterTheClonesAreLost(t *testing.T) {
 	w.edit("chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "requireReview": true`)
 	stop := w.serve()
 	pr := w.propose("wider", "app", "listens in", "serves")
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 	must(t)(w.Forge.As(w.Alice).Comment(pr, "no command"))
 	stop()
 	clones, err := filepath.Glob(filepath.Join(w.Dir, "*", "clones"))

@@ -14,7 +14,7 @@ func TestServeResumesOnlyOnRequest(t *testing.T) {
 	w := newHosted(t, "gitlab", "", nil)
 	first, second := w.propose("a.txt", "a2"), w.propose("b.txt", "b2")
 	w.poll(Done, "--apply-on-merge")
-	w.shows(first, "once the merge is green it applies")
+	w.shows(first, "This applies after the merge")
 	for _, p := range []*forgetest.Pull{first, second} {
 		w.say("alice", p, w.approveLine(p))
 		w.merge(p)

@@ -140,7 +140,7 @@ func (c *Config) addStored(values map[string]string) error {
 func (c *Config) addStoredCredentials(text, host string) (unused []string, err error) {
 	var entries []Credentials
 	if err := json.Unmarshal([]byte(text), &entries); err != nil { //nolint:musttag // the keys are the field names
-		return nil, fmt.Errorf("stored setting credentials: %w", err)
+		return nil, fmt.Errorf("the stored credentials are invalid: %w", err)
 	}
 	v, inFile := &validator{}, c.Credentials
 	for _, e := range entries {

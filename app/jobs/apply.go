@@ -175,6 +175,10 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		if err := applying.EndHold(ctx, site, a.Member, a.Env); err != nil {
 			return nil, nil, err
 		}
+		locate := in.Found
+		in.Found = func(commit string) error {
+			return errors.Join(locate(commit), w.Reconciler.ShowRetry(ctx, site.Repo, kept, true))
+		}
 	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))
@@ -185,6 +189,9 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Run(ctx, w.Reconciler.Stage, in) })
 	if err != nil && !j.Kept() {
 		dropRun(in.Dir) // else it is carried on, with the plans in there
+		if a.asked() {
+			err = errors.Join(err, w.Reconciler.ShowRetry(ctx, site.Repo, kept, false))
+		}
 	}
 	return done, j, err
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/greentag"
 	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -197,6 +198,9 @@ func (j *Jobs) brokenAt(ctx context.Context, site *repository.Client, job *river
 	return j.broken(job, err, func(reference string) error {
 		if sha == "" {
 			return nil
+		}
+		if errors.Is(err, planning.ErrApplyCredentials) {
+			return j.Reconciler.CredentialsFailed(ctx, site, sha, branch, reference)
 		}
 		return j.Reconciler.StageFailed(ctx, site, sha, branch, stage, reference)
 	})

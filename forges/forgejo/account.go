@@ -30,7 +30,7 @@ func (c *Conn) CreateAccount(ctx context.Context, login string) (string, error) 
 		})
 	})
 	if err != nil {
-		return "", fmt.Errorf("the account %s now exists, but you must set its password and generate its token: %w", login, err)
+		return "", fmt.Errorf("the account %s now exists, but you must set its password and generate its token yourself: %w", login, err)
 	}
 	return token.Token, nil
 }

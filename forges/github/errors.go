@@ -43,7 +43,7 @@ func refusal(r request, refused *gogithub.ErrorResponse) error {
 		}
 		return &forges.Forbidden{Call: r.what, Permission: needs}
 	case http.StatusUnauthorized:
-		return fmt.Errorf("%s: GitHub refused the credentials: %s", r.what, refused.Message)
+		return fmt.Errorf("%s: GitHub refused the credentials, saying: %s", r.what, refused.Message)
 	case http.StatusUnprocessableEntity, http.StatusConflict, http.StatusBadRequest,
 		http.StatusMethodNotAllowed, http.StatusRequestEntityTooLarge:
 		return &forges.Rejected{Call: r.what, Message: reason(refused)}

@@ -39,7 +39,7 @@ func (c *Conn) MissingAccess(ctx context.Context, repo engine.Repo) (missing []f
 		if push, listed := found.GetPermissions()["push"]; listed && !push {
 			missing = []forges.Access{{Name: "write access", UsedFor: "statuses and pushes"}}
 		}
-		return missing, fmt.Errorf("listing the permissions of a token: %w", forges.ErrNotSupported)
+		return missing, fmt.Errorf("listing a token's permissions: %w", forges.ErrNotSupported)
 	}
 	g, err := c.granted(ctx)
 	if err != nil {
@@ -114,7 +114,7 @@ func webhook(config *gogithub.HookConfig, active bool, events []string) forges.W
 // EnsureWebhook implements forges.WebhookWriter for an app, which has one webhook for all its repositories.
 func (c *Conn) EnsureWebhook(ctx context.Context, _ engine.Repo, url, secret string) (forges.Webhook, error) {
 	if c.all.app == nil {
-		return forges.Webhook{}, fmt.Errorf("creating a webhook with a token: %w", forges.ErrNotSupported)
+		return forges.Webhook{}, fmt.Errorf("using a token to create a webhook: %w", forges.ErrNotSupported)
 	}
 	g, err := c.granted(ctx)
 	if err != nil {

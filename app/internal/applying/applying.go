@@ -58,6 +58,8 @@ type ApplyInput struct {
 	Found func(commit string) error
 
 	repair *record.Repair
+	// retryFailed receives what withdraws the announcement of a retry.
+	retryFailed *func()
 }
 
 // Apply is the state of one apply. It is stored as JSON, to resume after a crash.
@@ -151,6 +153,8 @@ type Journal interface {
 // The result is in the apply's report. After an error, the caller should retry.
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
+	retryFailed := func() {}
+	in.retryFailed = &retryFailed
 	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		mark, err := prepareJob(ctx, st, in)
 		if err != nil {
@@ -168,6 +172,9 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 		}
 		return execute(ctx, in, a, session, held)
 	})
+	if a == nil { // no report will replace the announcement
+		retryFailed()
+	}
 	return a, err
 }
 
@@ -208,9 +215,10 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := storeBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
-	if a.Unfinished, err = unfinishedAttempt(ctx, in, t); err != nil {
+	if a.Unfinished, err = unfinishedAttempt(ctx, in, t, a); err != nil {
 		return nil, nil, err
 	}
+	in.announceRetry(ctx, st, t)
 	session, err := planTarget(ctx, st, in, t, a)
 	if err == nil && a.Report.Status == report.PlanFailed {
 		err = listMerges(ctx, st, in, t, a)

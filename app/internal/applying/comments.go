@@ -21,6 +21,19 @@ type CommentReader interface {
 	ReadGreen(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error
 }
 
+// RetryAnnouncer is a CommentReader whose job writes notes.
+type RetryAnnouncer interface {
+	// AnnounceRetry shows that a failed apply runs again, and returns how to withdraw that.
+	AnnounceRetry(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) (withdraw func())
+}
+
+func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) {
+	again := t.holds.Commit == t.Commit && t.correction == nil && in.Wave <= 1
+	if job, ok := in.Comments.(RetryAnnouncer); ok && again && !in.ReadComments && in.Site.Forge != nil && in.retryFailed != nil {
+		*in.retryFailed = job.AnnounceRetry(ctx, st, in, t)
+	}
+}
+
 func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
 	if in.Comments == nil || in.Site.Forge == nil {
 		return nil

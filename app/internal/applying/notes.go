@@ -1,13 +1,21 @@
 package applying
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // Asked returns the plans at the gates of rounds and waves. The report has only the main plan.
@@ -74,4 +82,36 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 		ask.Excluded = slices.Compact(ask.Excluded)
 	}
 	return ask
+}
+
+// PartOf returns who approved the members that a merge concerns, in an apply that succeeded. idle reports
+// that no attempt has changed any of them.
+func PartOf(a *Apply, m record.Merge) (approvers []string, idle bool) {
+	idle = a.Unfinished == nil && len(a.Before.Plans) == 0 && !slices.ContainsFunc(a.Members, func(name string) bool { return a.hasApplied(name, m.Commit) })
+	for _, member := range a.Passes().Members() {
+		name := member.Member
+		if planned := a.Set.Members[name]; a.carries(name, m) || planned != nil && planned.RemovedAt != "" {
+			idle = idle && member.Status == run.NoChanges && a.startedAt(name) == ""
+			approvers = lists.Union(approvers, a.approversOf(&a.Pass, name))
+		}
+	}
+	return lists.Among(a.Report.Approval.ApprovedBy, approvers), idle
+}
+
+// MissingNow returns the owners and waivers that the waiting gate lacks. A revocation starts no run, so the stored ones may be outdated.
+func MissingNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]gate.Need, error) {
+	at, p, waits := a.Waiting()
+	if !waits {
+		return nil, nil
+	}
+	lines, err := gating.GateLines(snap, a.Prefix, a.opOf(at))
+	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
+		return p.Missing, err
+	}
+	q, err := questionAt(ctx, st, site, a, at, p.Set.Document)
+	if err != nil {
+		return nil, err
+	}
+	v, err := gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Plan: gatePlan(p.Set)})
+	return v.Missing, err
 }

@@ -16,9 +16,11 @@ type AppliedPlan struct {
 	Entries []changeset.Entry `json:"entries,omitempty"`
 	Details report.Details    `json:"details"`
 	Cover   *report.Cover     `json:"cover,omitempty"`
+	// Tried replaces Entries for a member that did not finish. Its next plan shows which of them are left.
+	Tried []changeset.Entry `json:"tried,omitempty"`
 }
 
-// appliedPlans lists what this run applied, each member from the pass that applied it.
+// appliedPlans lists what this run applied or tried to, each member from the pass that started it.
 func (a *Apply) appliedPlans() []AppliedPlan {
 	var out []AppliedPlan
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
@@ -27,10 +29,17 @@ func (a *Apply) appliedPlans() []AppliedPlan {
 		}
 		details := p.Set.Details()
 		for _, name := range p.State.Order {
-			if p.State.Members[name].Status != run.Applied {
+			m := p.State.Members[name]
+			if m.Status != run.Applied && (m.Started == 0 || m.Status == run.NoChanges) {
 				continue
 			}
 			entries := slices.DeleteFunc(p.Set.Document.EntriesOf(name), func(e changeset.Entry) bool { return !changes.Changing(e) })
+			if m.Status != run.Applied {
+				if len(entries) > 0 {
+					out = append(out, AppliedPlan{Member: name, Tried: entries})
+				}
+				continue
+			}
 			out = append(out, AppliedPlan{Member: name, Entries: entries, Details: details[name], Cover: memberCover(a.Report.Green, name)})
 		}
 	}
@@ -59,7 +68,7 @@ func (a *Apply) Total() report.Report {
 	if !started || r.ChangeSet == nil || len(a.Before.Plans)+len(a.Later) == 0 {
 		return r
 	}
-	own, doc := a.appliedPlans(), *r.ChangeSet
+	own, doc := slices.DeleteFunc(a.appliedPlans(), func(p AppliedPlan) bool { return p.Tried != nil }), *r.ChangeSet
 	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool {
 		return slices.ContainsFunc(own, func(p AppliedPlan) bool { return p.Member == e.Member })
 	})
@@ -70,10 +79,29 @@ func (a *Apply) Total() report.Report {
 		green.Cover = slices.Clone(green.Cover)
 		r.Green = &green
 	}
-	for _, p := range slices.Concat(a.Before.Plans, own) {
+	plans := slices.Concat(a.Before.Plans, own)
+	for i, p := range plans {
+		if p.Tried != nil {
+			p.Entries, p.Details = p.completed(plans[i+1:], a.Report.ChangeSet), r.Details[p.Member]
+		}
 		p.addTo(&r)
 	}
 	return r
+}
+
+// completed returns the tried changes that the member's next plan no longer has.
+func (p AppliedPlan) completed(later []AppliedPlan, now *changeset.Document) []changeset.Entry {
+	next := now.EntriesOf(p.Member)
+	if i := slices.IndexFunc(later, func(l AppliedPlan) bool { return l.Member == p.Member }); i >= 0 {
+		next = slices.Concat(later[i].Entries, later[i].Tried)
+	} else if m, found := now.Member(p.Member); !found || m.Status == changeset.Failed || len(m.Holes) > 0 {
+		return nil
+	}
+	left := map[string]bool{}
+	for _, e := range next {
+		left[changes.Name(e)] = changes.Changing(e)
+	}
+	return slices.DeleteFunc(slices.Clone(p.Tried), func(e changeset.Entry) bool { return left[changes.Name(e)] })
 }
 
 func (p AppliedPlan) addTo(r *report.Report) {
@@ -82,7 +110,11 @@ func (p AppliedPlan) addTo(r *report.Report) {
 	if c := memberCover(r.Green, p.Member); c != nil && p.Cover != nil && c.Status == report.NothingDue {
 		*c = *p.Cover
 	}
-	if i := slices.IndexFunc(r.Members, func(m report.Member) bool { return m.Member == p.Member }); i >= 0 {
+	same := func(m report.Member) bool { return m.Member == p.Member }
+	if len(p.Entries) > 0 && !slices.ContainsFunc(r.Members, same) { // by root, it is not planned again
+		r.Members = append(r.Members, report.Member{Member: p.Member, Status: report.MemberApplied})
+	}
+	if i := slices.IndexFunc(r.Members, same); i >= 0 {
 		t := changes.Count(&changeset.Document{Entries: r.ChangeSet.EntriesOf(p.Member)})
 		r.Members[i].Counts = report.Counts{Create: t.Create, Update: t.Update, Replace: t.Replace, Delete: t.Delete}
 	}

@@ -2,6 +2,7 @@ package applying
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -14,8 +15,12 @@ import (
 )
 
 // unfinishedAttempt returns the last attempt if its outcome has not been recorded since, or nil.
-func unfinishedAttempt(ctx context.Context, in ApplyInput, t Target) (*record.Attempt, error) {
+// It also gives the apply what earlier attempts changed.
+func unfinishedAttempt(ctx context.Context, in ApplyInput, t Target, a *Apply) (*record.Attempt, error) {
 	snap, err := in.Site.Snapshot(ctx)
+	if err == nil {
+		err = a.readAttempted(snap)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -95,9 +100,9 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 			files, err = a.holdsFiles(snap, stops, cancelled, ex.Now())
 		}
 		if err == nil && !complete {
-			var states []ledger.File
-			states, err = a.statesFiles(snap, false)
-			files = append(files, states...)
+			states, statesErr := a.statesFiles(snap, false)
+			attempted, attemptedErr := a.attemptedFiles()
+			files, err = slices.Concat(files, states, attempted), errors.Join(statesErr, attemptedErr)
 		}
 		if err == nil && a.byRoot() {
 			var part []ledger.File

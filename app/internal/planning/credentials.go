@@ -2,6 +2,7 @@ package planning
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -13,6 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 )
+
+// ErrApplyCredentials marks an error that the operator has to fix before an apply can continue.
+var ErrApplyCredentials = errors.New("cannot load the apply credentials")
 
 // approval is what the tokens of an apply say about its plan.
 type approval struct {
@@ -78,7 +82,7 @@ func (s *Session) login(ctx context.Context, step string, targets []engine.Targe
 	pairs, release, err := host.Open(ctx, a)
 	switch {
 	case err != nil && s.purpose == stage.ForApply: // not the step's failure: it starts when the run is tried again
-		return done, fmt.Errorf("apply credentials of %s: %w", step, err)
+		return done, fmt.Errorf("%w of %s: %w", ErrApplyCredentials, step, err)
 	case err != nil:
 		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s; its operator finds the cause with chant doctor or in the log (%s), and `chant plan` then tries again",
 			step, strings.TrimPrefix(s.Words(ctx, err), "internal error, ")))

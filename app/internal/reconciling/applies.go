@@ -72,7 +72,11 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 			if due && current && run.stopped() {
 				s.state, s.description = note.Pending, startingDescription(commit)
 			}
-			err = r.setStatus(ctx, client, run.Apply.Report.Head, at, s, r.pageURL("runs", run.ID))
+			retrying, readErr := r.retrying(ctx, client.Repo, run)
+			if retrying {
+				s.state, s.description = note.Pending, retryDescription(run.Apply.Report.Head)
+			}
+			err = errors.Join(readErr, r.setStatus(ctx, client, run.Apply.Report.Head, at, s, r.pageURL("runs", run.ID)))
 		}
 		if err != nil {
 			return err

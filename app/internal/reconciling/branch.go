@@ -129,6 +129,12 @@ func (r *Reconciler) StageFailed(ctx context.Context, client *repository.Client,
 	return r.setBranchStatuses(ctx, client, sha, branch, s)
 }
 
+// CredentialsFailed shows on a commit that its apply cannot log in.
+func (r *Reconciler) CredentialsFailed(ctx context.Context, client *repository.Client, sha, branch, reference string) error {
+	description := "the server could not load the apply credentials; its operator finds the cause in the log (" + reference + "); retrying"
+	return r.setBranchStatuses(ctx, client, sha, branch, status{project.StageApply, note.Failure, description})
+}
+
 // Unplanned shows on a merge why it failed to plan, and until when it is tried again.
 func (r *Reconciler) Unplanned(ctx context.Context, client *repository.Client, branch string, u *recording.Unplanned, until time.Time) error {
 	if err := r.endTrouble(ctx, client, branch, u.Commit); err != nil {
@@ -186,7 +192,7 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 		if err != nil {
 			return err
 		}
-		return r.setStatus(ctx, client, sha, at, queued, "")
+		return r.setStatuses(ctx, client, sha, []place{at}, queued)
 	}
 	// The forge does not say which branch the queue merges into.
 	b, _, err := client.BoundNow(ctx, client.DefaultBranch)

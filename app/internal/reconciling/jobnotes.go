@@ -9,7 +9,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/gating"
-	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -17,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
@@ -60,35 +60,73 @@ func (r *Reconciler) Publish(ctx context.Context, client *repository.Client, pul
 
 // PublishApplied is Publish for the pull requests that an unfinished apply has applied in full.
 func (r *Reconciler) PublishApplied(ctx context.Context, client *repository.Client, pulls []int, at repository.StatusPlace, commit string) {
-	v := progressView(at, project.StageApply, note.Success, "applied with "+project.Short(commit))
+	v := appliedView(at, commit)
 	r.publish(ctx, client, pulls, JobResult{v.note, v}, nil)
 }
 
 func (r *Reconciler) publish(ctx context.Context, client *repository.Client, pulls []int, result JobResult, heads []string) {
 	in := result.Note
 	var errs []error
+	result.view.note = in
 	for _, number := range pulls {
-		var change engine.Change
 		if in.Report.Stage == report.Apply {
-			var err error
-			if change, err = client.Forge.Change(ctx, client.Repo, number); err != nil {
-				errs = append(errs, fmt.Errorf("pull request #%d cannot be read: %w", number, err))
-				continue
-			}
-			heads = lists.Union(heads, []string{change.Head})
+			errs = append(errs, r.publishMerged(ctx, client, number, result.view, heads))
+		} else {
+			errs = append(errs, r.publishNote(ctx, client, number, in))
 		}
-		errs = append(errs, r.Poster.Note(ctx, client, number, in.Marker, in), r.retireOthers(ctx, client, number, in.Marker, "A job with another account has written a new note."))
-		errs = append(errs, r.callPeople(ctx, client, change, result.view))
 	}
 	for _, sha := range heads {
 		errs = append(errs, r.setStatus(ctx, client, sha, result.view.at, result.view.statuses[0], in.RunURL))
 	}
 	if in.Report.Stage == report.Apply {
 		errs = append(errs, r.restateOpen(ctx, client))
+	} else if len(pulls) > 0 {
+		errs = append(errs, r.combineAfter(ctx, client, engine.Change{Number: pulls[0], Head: in.Report.Head, BaseBranch: r.Job.Branch}, result.view.at))
 	}
 	for _, err := range slices.DeleteFunc(errs, func(err error) bool { return err == nil }) {
 		r.Job.logf("warning: %v", err)
 	}
+}
+
+// publishMerged shows an apply on one pull request. heads get the status of the whole apply instead.
+func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Client, number int, v view, heads []string) error {
+	change, err := client.Forge.Change(ctx, client.Repo, number)
+	if err != nil {
+		return fmt.Errorf("pull request #%d cannot be read: %w", number, err)
+	}
+	m, err := mergeRecord(ctx, client, change, v)
+	v = v.forMerge(ctx, client.Clone, m)
+	err = errors.Join(err, r.publishNote(ctx, client, number, v.note), r.callPeople(ctx, client, change, v))
+	if slices.Contains(heads, change.Head) {
+		return err
+	}
+	return errors.Join(err, r.showStatuses(ctx, client, change, v))
+}
+
+func mergeRecord(ctx context.Context, client *repository.Client, change engine.Change, v view) (*record.Merge, error) {
+	if a := v.ended; a != nil {
+		if i := slices.IndexFunc(a.Merges, func(m record.Merge) bool { return m.PR != nil && *m.PR == change.Number }); i >= 0 {
+			return &a.Merges[i], nil
+		}
+	}
+	commit, commitErr := recording.MergeCommit(ctx, client, change)
+	snap, err := client.Snapshot(ctx)
+	if err := errors.Join(commitErr, err); err != nil {
+		return nil, err
+	}
+	return repository.ReadMerge(snap, project.LedgerPrefix(v.at.Member), v.at.Env.Name, commit)
+}
+
+func (r *Reconciler) publishNote(ctx context.Context, client *repository.Client, number int, in note.Input) error {
+	if untouched(in) {
+		absent, absentErr := posting.NoteAbsent(ctx, r.Poster, client, number, in.Marker)
+		comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+		byOther := slices.ContainsFunc(comments, func(c forges.Comment) bool { return strings.HasPrefix(c.Body, in.Marker) })
+		if errors.Join(absentErr, err) == nil && absent && !byOther {
+			return nil
+		}
+	}
+	return errors.Join(r.Poster.Note(ctx, client, number, in.Marker, in), r.retireOthers(ctx, client, number, in.Marker, "A job with another account has written a new note."))
 }
 
 // retireOthers retires the notes of other accounts. No comment can approve while a place has two.
@@ -198,7 +236,7 @@ func (r *Reconciler) restateApproval(ctx context.Context, client *repository.Cli
 			s.State = forges.StatusPending
 		}
 	}
-	return body, client.Forge.SetStatus(ctx, client.Repo, change.Head, s)
+	return body, errors.Join(client.Forge.SetStatus(ctx, client.Repo, change.Head, s), r.combineAfter(ctx, client, change, at))
 }
 
 // updateJobNote is restate for a server, whose environment may have just moved to CI.

@@ -120,6 +120,10 @@ func (m *merge) view(ctx context.Context) (view, error) {
 		return view{}, err
 	}
 	v, err := m.render(ctx)
+	if err == nil && v.applied != "" {
+		m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, m.change.MergeCommit)
+		v = v.forMerge(ctx, m.client.Clone, m.record)
+	}
 	if err == nil && v.runID == 0 && !m.facts.ByJob {
 		v, err = m.addPlan(ctx, v)
 	}
@@ -218,16 +222,14 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 			description = "a CI job records the merge; this environment does not apply on merge"
 		}
 	case reconcile.Applied:
-		description = "applied with " + project.Short(m.applied.Commit)
+		return appliedView(m.at, m.applied.Commit), nil
 	case reconcile.PlanFailed:
 		state, description, done = note.Failure, planFailedDescription(*m.record), !m.facts.ApplyOnMerge
 	case reconcile.Starting:
-		v = progressView(m.at, project.StageApply, note.Pending, startingDescription(m.starting))
-		v.note.LogURL = m.logURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, m.starting))
-		return v, nil
+		return m.planningView(m.starting, startingDescription(m.starting)), nil
 	case reconcile.InRun:
 		if !m.facts.ByJob {
-			return m.runView(m.client.Repo, m.at, m.policy, m.run), nil
+			return m.storedRunView(ctx)
 		}
 		v = progressView(m.at, project.StageApply, m.job.State, m.job.Description)
 		v.note.RunURL = m.job.URL
@@ -238,6 +240,25 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 	}
 	v = progressView(m.at, project.StageApply, state, description)
 	v.done = done
+	return v, err
+}
+
+func (m *merge) planningView(commit, description string) view {
+	v := progressView(m.at, project.StageApply, note.Pending, description)
+	v.note.LogURL = m.logURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, commit))
+	return v
+}
+
+// storedRunView is runView with what has happened since the run stopped.
+func (m *merge) storedRunView(ctx context.Context) (view, error) {
+	retrying, err := m.retrying(ctx, m.client.Repo, m.run)
+	if commit := m.run.Apply.Report.Head; retrying {
+		return m.planningView(commit, retryDescription(commit)), err
+	}
+	v := m.runView(m.client.Repo, m.at, m.policy, m.run)
+	if err == nil && m.run.stopped() {
+		v.note.Ask.Missing, err = applying.MissingNow(ctx, m.Stage, m.client, m.snap, m.run.Apply)
+	}
 	return v, err
 }
 

@@ -87,7 +87,7 @@ func (r *Reconciler) JobMayPlan(ctx context.Context, client *repository.Client, 
 	}
 	held, err := r.heldStatus(ctx, client, change, tip, why)
 	r.Job.logf("#%d %s", change.Number, held.description)
-	return false, errors.Join(err, r.setStatus(ctx, client, change.Head, at, held, ""))
+	return false, errors.Join(err, r.setStatus(ctx, client, change.Head, at, held, ""), r.combineAfter(ctx, client, change, at))
 }
 
 // awaitPlan queues the plan of a head that has none, if it may run. The plan starts before the statuses are set.

@@ -224,7 +224,9 @@ func restViews(places []place, plans []Plan, shown map[string]bool) (views []vie
 		case shown[at.Context(project.StagePlan)]:
 		// The pull request that adds the declaration is planned under the names of its environments.
 		case !at.WithEnv && slices.ContainsFunc(plans, func(p Plan) bool { return shown[project.Context(project.StagePlan, at.Member, p.Env, true)] }):
-			views = append(views, progressView(at, project.StagePlan, note.Success, "see the status of each environment").withApply(beforeMerge))
+			v := progressView(at, project.StagePlan, "", "see the status of each environment")
+			v.statuses = nil // it is the combined one
+			views = append(views, v.withApply(beforeMerge))
 		default:
 			views = append(views, progressView(at, project.StagePlan, note.Success, description).withApply(nothingToApply))
 		}

@@ -51,7 +51,10 @@ func (run Run) failed() bool {
 	return run.Status == RunEnded && !run.Apply.Fresh && (s == report.Failed || s == report.PlanFailed)
 }
 
-const retryHint = "comment `chant apply` to try again"
+const (
+	retryHint  = "comment `chant apply` to try again"
+	notRetried = "It is not retried automatically: "
+)
 
 // Message returns the report's message, and how to retry a failed run.
 func (run Run) Message() string { return run.withRetry(run.Apply.Report.Message, retryHint) }
@@ -60,7 +63,7 @@ func (run Run) withRetry(message, retry string) string {
 	if !run.failed() {
 		return message
 	}
-	return strings.TrimSpace(message + "\n\nIt is not retried automatically: " + retry + ".")
+	return strings.TrimSpace(message + "\n\n" + notRetried + retry + ".")
 }
 
 // Verdict is the run's state in one line. It omits the hint to retry, which a later run makes wrong.
@@ -73,11 +76,14 @@ func (run Run) status(retry string) status {
 	switch {
 	case run.Status == RunRunning && a.Report.Status == report.Planned:
 		state, description = note.Pending, "applying "+project.Short(a.Report.Head)
+		if len(a.Stops) > 0 && len(a.Covering) == 0 {
+			description = "checking " + project.Short(a.Report.Head) + "; no root can apply yet"
+		}
 	case len(a.Open) > 0:
 		state, description = note.Failure, "not applied: an earlier group apply was interrupted, or a state was not pushed; see the note"
 	case run.failed():
 		if hint = retry; a.Cancelled != "" {
-			description = "failed: " + a.Cancelled
+			description = a.Cancelled
 		}
 	case state == note.Pending && len(a.Policy.Refuse) > 0:
 		hint = closedHint
@@ -110,6 +116,9 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 		v.note.Progress = v.statuses[0].description
 	} else {
 		v.ended = a
+	}
+	if v.done {
+		v.applied = a.Report.Head
 	}
 	return v
 }

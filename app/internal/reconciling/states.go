@@ -123,7 +123,8 @@ func withFormer(views []view, before []PullState, change engine.Change) []view {
 		v := progressView(old.place(), project.StagePlan, state, note.Description("not planned for pull requests into "+change.BaseBranch))
 		v.former, v.done = true, true
 		reused := slices.ContainsFunc(views, func(other view) bool {
-			return other.at.Context(project.StagePlan) == v.at.Context(project.StagePlan)
+			name := v.at.Context(project.StagePlan)
+			return other.at.Context(project.StagePlan) == name || combinedPlace(other.at).Context(project.StagePlan) == name
 		})
 		if reused || old.Former || old.Head != change.Head {
 			v.statuses = nil

@@ -31,6 +31,7 @@ type view struct {
 	plan     Plan // zero without one
 	runID    int64
 	ended    *applying.Apply // the apply that it shows, once that has ended
+	applied  string          // the commit, if it shows a successful apply
 	done     bool            // nothing more will happen here
 	former   bool            // the pull request no longer concerns this place
 	unlinked bool            // its merge is recorded as a direct push
@@ -66,6 +67,13 @@ func (v view) withPlan(plan Plan, in note.Input) view {
 func (v view) withApply(description string) view {
 	v.statuses = append(v.statuses, status{project.StageApply, note.Success, description})
 	return v
+}
+
+// untouched reports that a note would say no more than the status. It is then only written to correct an earlier one.
+func untouched(in note.Input) bool {
+	r := in.Report
+	remarks := len(r.Warnings) + len(r.Selection.Unclaimed) + len(r.Selection.Indeterminate) + len(in.TrustChanged) + len(in.Blocked)
+	return r.Status == report.Nothing && len(r.Members) == 0 && r.Message == "" && remarks == 0
 }
 
 func (v view) isAt(env, member string) bool { return v.at.Env.Name == env && v.at.Member == member }
@@ -111,6 +119,9 @@ func (r *Reconciler) show(ctx context.Context, client *repository.Client, change
 			published = append(published, v)
 		}
 	}
+	if change.State == engine.Open {
+		errs = append(errs, r.showCombined(ctx, client, change.Head, views, incomplete == nil))
+	}
 	return errors.Join(append(errs, r.saveStates(ctx, client.Repo, change, published, before))...)
 }
 
@@ -131,6 +142,16 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 	if v.plan.ID == 0 && v.runID == 0 {
 		written, err := posting.NoteWritten(ctx, r.Poster, client.Repo, change.Number, v.note.Marker)
 		if err != nil || !written || v.done && (!found || last.Done) {
+			return errors.Join(err, r.showStatuses(ctx, client, change, v))
+		}
+	}
+	if untouched(v.note) {
+		written, err := posting.NoteWritten(ctx, r.Poster, client.Repo, change.Number, v.note.Marker)
+		absent := !written
+		if err == nil && absent && last.PlanID != v.plan.ID && !client.Bare[v.note.Marker] { // the database may be newer than the note
+			absent, err = posting.NoteAbsent(ctx, r.Poster, client, change.Number, v.note.Marker)
+		}
+		if err != nil || absent {
 			return errors.Join(err, r.showStatuses(ctx, client, change, v))
 		}
 	}
@@ -179,6 +200,9 @@ func (r *Reconciler) showStatuses(ctx context.Context, client *repository.Client
 func (r *Reconciler) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s status) (err error) {
 	for _, at := range places {
 		err = errors.Join(err, r.setStatus(ctx, client, sha, at, s, ""))
+		if s.stage == project.StagePlan && at.WithEnv {
+			err = errors.Join(err, r.setStatus(ctx, client, sha, combinedPlace(at), s, ""))
+		}
 	}
 	return err
 }

@@ -78,7 +78,7 @@ func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, s
 	value := t.value
 	if push && t.pushValue != nil {
 		if t.use == useNever {
-			return nil, nil, errors.New("the checkout would not push with the app's token: use the forge's web address as its remote, and check out with persist-credentials: false")
+			return nil, nil, errors.New("the checkout would not push with the app's token; use the forge's web address as its remote, and check out with persist-credentials: false")
 		}
 		if value, err = t.pushValue(ctx); err != nil {
 			return nil, nil, err

@@ -81,6 +81,9 @@ func (w *workdir) readMessages(stdout []byte) (log, errs string) {
 			w.warnings = append(w.warnings, one)
 		default:
 			all.WriteString(d.String())
+			if name := d.Range.Filename; name != "" && !filepath.IsAbs(name) && name[0] != '<' { // as in "<value for var.x>"
+				d.Range.Filename = filepath.Join(w.rel, name)
+			}
 			failed.WriteString(d.String())
 		}
 	}

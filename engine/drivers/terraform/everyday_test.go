@@ -93,7 +93,7 @@ output "o" { value = tonumber(nonsensitive("${var.a.k} ${var.b}")) }
 	if err == nil {
 		t.Fatal("it planned")
 	}
-	wantAll(t, err.Error(), "Error: Invalid function argument", "on main.tf line 7")
+	wantAll(t, err.Error(), "Error: Invalid function argument", "on roots/net/main.tf line 7")
 	wantMasked(t, err.Error()+s.lines.text())
 }
 

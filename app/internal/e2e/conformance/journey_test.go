@@ -12,7 +12,7 @@ func journeys() []conform {
 	return slices.Concat([]conform{
 		{name: "a comment approves, a merge commit lands, and terraform applies it once it is green", policy: policy{real: true}, run: func(w *world) {
 			seed := w.propose("seed")
-			w.status(seed.Head(), "chant/plan", "success", "1 member")
+			w.status(seed.Head(), "chant/plan", "success", "1 root")
 			w.approved(seed)
 			w.green(w.merges(seed, "merge"))
 			w.applied(seed, "seed")

@@ -122,7 +122,7 @@ func checkOrigins() []conform {
 			pr := w.propose("second")
 			w.approved(pr)
 			must(pr.Merge("squash", w.alice))(w.t)
-			w.status(pr.Head(), "chant/apply", "success", "applied: 1 member")
+			w.status(pr.Head(), "chant/apply", "success", "applied: 1 root")
 			w.holds("second")
 		}},
 	}

@@ -104,7 +104,7 @@ func reviewInThreeEnvs(w *world) {
 	must(w.repo.Commit("main", map[string]string{file: three}, w.alice))(w.t)
 	pr := w.propose("second")
 	for _, env := range []string{"dev", "test", "prod"} {
-		w.status(pr.Head(), "chant/plan@"+env, "success", "1 to change")
+		w.status(pr.Head(), "chant/plan@"+env, "success", "1 resource to change")
 	}
 	w.clicks(w.alice, pr)
 	w.reviewReply(pr, 1, "for `prod`", w.line(pr, opOf(pr)))

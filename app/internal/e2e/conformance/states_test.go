@@ -91,7 +91,7 @@ func walkStates(w *world) {
 	w.green(sha)
 	v.allSay(apply, "pending", "applying "+sha[:12])
 	resume()
-	v.agree(apply, "success", "applied: 1 member, 1 changed", "applied")
+	v.agree(apply, "success", "applied: 1 root, 1 resource changed", "applied")
 
 	next := w.propose("fourth")
 	v = w.viewsOf(next)

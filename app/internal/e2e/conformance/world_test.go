@@ -141,7 +141,7 @@ func (w *world) propose(value string) *forgetest.Pull {
 // planned waits for the plan of a pull request's head.
 func (w *world) planned(pr *forgetest.Pull) {
 	w.t.Helper()
-	w.status(pr.Head(), "chant/plan", "success", "1 member, 1 to change")
+	w.status(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 }
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)

@@ -79,7 +79,7 @@ func TestTheLoopOnARealGitea(t *testing.T) {
 // approvedMerge: the plan of the pull request is approved by who did not write it.
 func (w journey) approvedMerge() {
 	p := w.propose("wider", "Serve", w.edits(appTF, "listens in", "serves"))
-	w.status(p.head, "chant/plan", "success", "1 member, 1 to change")
+	w.status(p.head, "chant/plan", "success", "1 root, 1 resource to change")
 	w.noted(p, "waits for 1 approval")
 	w.as("alice", "POST", fmt.Sprintf("pulls/%d/reviews", p.number), object{"event": "APPROVED", "body": "Looks right."}, nil)
 	w.approved(p)
@@ -107,7 +107,7 @@ func (w journey) waits(p pull, before, after string) {
 
 func (w journey) unapprovedMerge() {
 	p := w.propose("again", "Answer", w.edits(appTF, "serves", "answers in"))
-	w.status(p.head, "chant/plan", "success", "1 member, 1 to change")
+	w.status(p.head, "chant/plan", "success", "1 root, 1 resource to change")
 	w.waits(p, "serves", "answers in")
 }
 

@@ -29,7 +29,7 @@ func TestANoteOnItsPageShowsItsDiffAndNoMarkupOfOthers(t *testing.T) {
 	w := newJourney(t)
 	files := w.edits(appTF, `output "address"`, fmt.Sprintf("resource \"terraform_data\" \"hostile\" {\n  for_each = toset([%q])\n  input    = each.key\n}\n\noutput \"address\"", hostile))
 	p := w.propose("hostile", hostile, files)
-	w.status(p.head, "chant/plan", "success", "1 member, 1 to change")
+	w.status(p.head, "chant/plan", "success", "1 root, 1 resource to change")
 	w.noted(p, "terraform_data.hostile")
 	w.as(giteatest.Admin, "PATCH", "", object{"private": false}, nil)
 	url := fmt.Sprintf("%s/%s/pulls/%d", w.api.URL, w.repo, p.number)

@@ -70,7 +70,7 @@ func TestPollingAppliesTwoMergesTogether(t *testing.T) {
 	}
 	w.as("ci", "POST", "statuses/"+merged, object{"context": "lint", "state": "success"}, nil)
 	poll()
-	w.status(merged, "chant/apply", "success", "2 members, 2 changed")
+	w.status(merged, "chant/apply", "success", "2 roots, 2 resources changed")
 	giteatest.Eventually(t, "the apply record", func() bool {
 		record, _ := w.read("chant/lifecycle", "_green-applies/prod.json")
 		return strings.Contains(record, merged) && strings.Contains(record, `"via": "merges"`)

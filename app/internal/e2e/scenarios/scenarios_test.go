@@ -40,7 +40,7 @@ var (
 	beforeMerge = map[string]string{"server": "success", "poller": "", "job": ""}
 	// Only the server has the plan after its job has ended.
 	explain  = map[string]result{"server": counted("wave 1"), "poller": counted("waits for approval"), "job": counted("waits for approval")}
-	approved = map[string]string{"server": "planned: 1 member, 1 to change", "poller": "is approved", "job": "is approved"}
+	approved = map[string]string{"server": "planned: 1 root, 1 resource to change", "poller": "is approved", "job": "is approved"}
 	// Without a database, a reply is the record that a request was handled.
 	applyAgain = map[string]result{"server": counted(""), "poller": counted("will run again"), "job": counted("will run again")}
 )
@@ -109,7 +109,7 @@ var scenarios = []struct {
 		pullLine := w.line(second, "prod", "pr-2")
 		w.merge(first, second)
 		line := w.line(second, "prod", "green-")
-		w.status(second, "chant/apply", "pending", "1 of 2 members not covered")
+		w.status(second, "chant/apply", "pending", "1 of 2 roots not covered")
 		w.noted(second, "prod", "Needs 1 from anyone")
 		w.holds("a", "first")
 
@@ -138,7 +138,7 @@ var scenarios = []struct {
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		repair := w.failApplies("a")
 		w.merge(p)
-		w.status(p, "chant/apply", "failure", "1 of 1 member failed")
+		w.status(p, "chant/apply", "failure", "1 of 1 root failed")
 		w.noted(p, "prod", "It is not retried automatically")
 		repair()
 		w.say(p, remark{"reader", "chant apply", refused("write permission")})
@@ -164,6 +164,43 @@ var scenarios = []struct {
 		w.say(p, remark{"alice", "chant approve " + planFlag.FindString(line), refused("more than one gate")}, remark{"alice", line, counted("")})
 		w.noted(p, "dev", ": approved by `alice`")
 		w.noted(p, "prod", ": waits for 1 approval")
+
+		forgetest.Must(p.Push(map[string]string{"roots/a/main.tf": "terraform {\n  backend \"local\" {}\n}\n"}, w.forge.User("bob")))
+		w.react(pushed, p)
+		w.status(p, "chant/plan", "failure", "in dev, failed: 1 of 1 root did not plan")
+		forgetest.Must(p.Push(root("a", "first"), w.forge.User("bob")))
+		w.react(pushed, p)
+		w.noted(p, "prod", ": nothing to plan")
+	}},
+	{"a revert before the apply", []string{`"prod"`}, func(w *world) {
+		p, hotfix := w.propose("a", "second"), w.propose("b", "second")
+		w.line(p, "prod", "pr-1")
+		w.say(hotfix, remark{"alice", w.line(hotfix, "prod", "pr-2"), counted("")})
+		docs := w.open(w.forge.User("bob"), "docs", map[string]string{"README.md": "text"})
+		w.merge(p)
+		w.line(p, "prod", "green-")
+		w.merge(docs, hotfix)
+		w.line(hotfix, "prod", "green-")
+		revert := w.propose("a", "first")
+		w.noted(revert, "prod", "no approval needed")
+		w.merge(revert)
+		w.noted(hotfix, "prod", ": applied, approved by `alice`")
+		w.noted(p, "prod", ": superseded: reverted")
+		w.status(p, "chant/apply", "success", "superseded")
+		w.noted(revert, "prod", ": nothing to apply\n")
+		w.holds("a", "first")
+	}},
+	{"a retry after a root failed part-way", []string{`"prod"`}, func(w *world) {
+		p := w.proposeBoth()
+		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
+		w.failApplies("a")
+		repair := w.failApplies("b")
+		w.merge(p)
+		w.status(p, "chant/apply", "failure", "2 of 2 roots failed")
+		w.check(os.WriteFile(w.state("a"), []byte(`"second"`), 0o600)) // it failed after its change
+		repair()
+		w.retry(p, "b")
+		w.status(p, "chant/apply", "success", "applied: 2 roots, 2 resources changed")
 	}},
 }
 
@@ -176,6 +213,7 @@ func TestScenarios(t *testing.T) {
 				w := newWorld(t, host, s.envs)
 				w.react = start(w)
 				s.play(w)
+				w.checkProperties()
 			})
 		}
 	}

@@ -149,3 +149,30 @@ func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
 		})
 	}
 }
+
+func TestARevokedOwnerIsMissingAgain(t *testing.T) {
+	t.Parallel()
+	for host, start := range hosts {
+		t.Run(host, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, host, []string{`"prod"`}, func(_ *world, files map[string]string) {
+				files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}], "envs"`, 1)
+				files["CODEOWNERS"] = "/roots/a/ @alice\n/roots/b/ @robot-admin\n"
+			})
+			w.react = start(w)
+			p := w.proposeBoth()
+			approveAndRevoke := func(op string) {
+				const missing = "**Missing** for `a`"
+				w.say(p, remark{"alice", w.line(p, "prod", op), counted("")})
+				w.await("only the other owner to be missing", func() bool { return !strings.Contains(w.noted(p, "prod", "**Missing** for `b`"), missing) })
+				w.say(p, remark{"alice", "chant revoke", counted("")})
+				w.noted(p, "prod", missing)
+			}
+			approveAndRevoke("pr-1")
+			if host == "server" { // only it still has the plan of a waiting apply
+				w.merge(p)
+				approveAndRevoke("green-")
+			}
+		})
+	}
+}

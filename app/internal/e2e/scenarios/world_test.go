@@ -28,6 +28,8 @@ type world struct {
 	dir, terraform, token string
 	// settings are further ones for the server, in YAML's flow style.
 	settings string
+	// pulls are those that the scenario opened, with their first files.
+	pulls map[*forgetest.Pull]map[string]string
 	// react does what the host does after an event.
 	react func(event, *forgetest.Pull)
 }
@@ -45,6 +47,7 @@ func newWorld(t *testing.T, host string, envs []string, edits ...func(*world, ma
 	f := forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: t.TempDir()}))
 	t.Cleanup(func() { _ = f.Close() })
 	w := &world{t: t, host: host, forge: f, repo: forgetest.Must(f.CreateRepo("acme", "infra")), dir: t.TempDir(), token: f.Token(f.User("robot"))}
+	w.pulls = map[*forgetest.Pull]map[string]string{}
 	w.terraform = stagetest.StandIn(t, t.TempDir(), "false")
 	for user, role := range map[string]string{"alice": "write", "bob": "write", "robot": "admin", "robot-admin": "admin", "reader": "read"} {
 		w.repo.SetPermission(f.User(user), role)
@@ -105,6 +108,7 @@ func (w *world) open(author *forgetest.User, branch string, files map[string]str
 	w.repo.SetPermission(author, "write")
 	forgetest.Must(w.repo.Commit(branch, files, author))
 	p := forgetest.Must(w.repo.OpenPullRequest(author, branch, "main", "Change"))
+	w.pulls[p] = files
 	w.react(pushed, p)
 	return p
 }

@@ -143,7 +143,7 @@ func (w *world) crashes(faults []fault) *forgetest.Pull {
 	var pr *forgetest.Pull
 	at(planning, func() { pr = w.propose("two", tf("app", plain("two"))) })
 	line := w.line(pr, opOf(pr))
-	w.awaitStatus(pr.Head(), "chant/plan", "success", "planned: 1 member")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "planned: 1 root")
 	at(approving, func() { must(w.Forge.As(w.Alice).Comment(pr, line))(w.t) })
 	w.awaitNote(pr, "Approved by")
 	var merge string

@@ -167,7 +167,7 @@ func TestTwoReplicasLoseNothingWhenOneIsKilledAndTheirDatabaseStops(t *testing.T
 	}
 	r.green(newest)
 	for _, pr := range pulls {
-		r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 4 members")
+		r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 4 roots")
 		r.awaitNote(pr, "applied")
 	}
 	r.appliedOnce(pulls, names, newest)

@@ -32,8 +32,8 @@ func TestAChainOfReadsTakesOneRoundALink(t *testing.T) {
 	w.holds("edge", "")
 	w.awaitNote(pr, "`edge` reads `app.value`: planned with a value not known yet, now `\"on from two\"`")
 	w.approveRound(pr, merge, "pr-apply-round-3")
-	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 3 members, 3 changed")
-	w.awaitNote(pr, "| `net` | applied | 1 | 0 | 0 | 0 | `#1`")
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 3 roots, 3 resources changed")
+	w.awaitNote(pr, "| `net` | applied | 1 | 0 | 0 | 0 | #1")
 	w.holds("edge", "reads on from two")
 	if n := w.tool.runs("apply"); n != 3 {
 		t.Errorf("terraform applied %d times, want once each", n)

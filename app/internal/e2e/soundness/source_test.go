@@ -93,7 +93,7 @@ func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 	if n := w.tool.runs("apply"); n != 0 {
 		t.Errorf("terraform applied %d times", n)
 	}
-	if !strings.Contains(rows["kept"], "`#1`") {
+	if !strings.Contains(rows["kept"], "#1") {
 		t.Errorf("the root that nobody changed is not covered by its approval: %q", rows["kept"])
 	}
 	if files, _ := os.ReadDir(w.State); len(files) != 0 {

@@ -139,7 +139,7 @@ func TestACommitThatGoesGreenDuringAnApplyFollowsIt(t *testing.T) {
 	w.await("the green tag", func() bool { return w.tagged("ci/green/" + newer) })
 	w.holds("two", "")
 	running.release()
-	w.awaitStatus(second.Head(), "chant/apply", "success", "applied: 1 member")
+	w.awaitStatus(second.Head(), "chant/apply", "success", "applied: 1 root")
 	w.holds("one", "b")
 	w.holds("two", "b")
 	if n := w.tool.runs("apply"); n != 2 {

@@ -40,7 +40,7 @@ func (w *world) round(how, value, standing string) {
 	merge := w.merged(pr, "merge")
 	w.green(merge)
 	line := w.line(pr, "green-"+merge[:12])
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: 1 member held back, approval at pr-apply-round-2")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: 1 root held back, approval at pr-apply-round-2")
 	if got, _ := w.Applied("net", "service"); got != value {
 		w.t.Fatalf("net holds %q, want %q\n%s", got, value, w.shown())
 	}

@@ -107,7 +107,7 @@ func (c Client) send(ctx context.Context, r Request) (Response, error) {
 	defer cancel()
 	token, err := c.Token(ctx)
 	if err != nil {
-		return Response{}, fmt.Errorf("getting a token: %w", err)
+		return Response{}, fmt.Errorf("the token request failed: %w", err)
 	}
 	req, err := http.NewRequestWithContext(ctx, r.Method, r.URL, strings.NewReader(r.Body.String()))
 	if err != nil {

@@ -1,0 +1,100 @@
+package scenarios_test
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// checkProperties checks what holds for every pull request at the end of every scenario.
+func (w *world) checkProperties() {
+	w.t.Helper()
+	for name, holds := range map[string]func(*forgetest.Pull) bool{
+		"to read applied only if its change was":            w.appliedIsTrue,
+		"to count every resource that it changed":           w.countsAreComplete,
+		"to have the worst plan status as the combined one": w.combinedIsWorst,
+		"to have no note if it never touched a root":        w.untouchedIsSilent,
+		"to show no retry, because none is running":         func(p *forgetest.Pull) bool { return !strings.Contains(w.headings(p), "retry is running") },
+	} {
+		for p := range w.pulls {
+			w.await(fmt.Sprintf("#%d %s", p.Number, name), func() bool { return holds(p) })
+		}
+	}
+}
+
+// headings returns the headings of a pull request's notes.
+func (w *world) headings(p *forgetest.Pull) string {
+	var all []string
+	for _, c := range w.repo.Comments(p.Number) {
+		if slices.ContainsFunc(w.envs, func(env string) bool { return strings.HasPrefix(c.Body, project.NoteMarker(env, "")) }) {
+			_, rest, _ := strings.Cut(c.Body, "\n### ")
+			heading, _, _ := strings.Cut(rest, "\n")
+			all = append(all, heading)
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+// reached counts the roots in which the stand-in was asked to apply the value that a pull request proposed.
+func (w *world) reached(p *forgetest.Pull) (roots int) {
+	for _, name := range []string{"a", "b"} {
+		applied, _ := os.ReadFile(w.state(name) + ".applies")
+		if slices.ContainsFunc(strings.Fields(string(applied)), func(value string) bool { return strings.Contains(w.pulls[p]["roots/"+name+"/main.tf"], value) }) {
+			roots++
+		}
+	}
+	return roots
+}
+
+func (w *world) appliedIsTrue(p *forgetest.Pull) bool {
+	return w.reached(p) > 0 || !strings.Contains(w.headings(p), ": applied") && !strings.HasPrefix(w.repo.Status(p.Head(), "chant/apply").Description, "applied")
+}
+
+func (w *world) countsAreComplete(p *forgetest.Pull) bool {
+	counts, applied := strings.CutPrefix(w.repo.Status(p.Head(), "chant/apply").Description, "applied: ")
+	_, counts, _ = strings.Cut(counts, ", ")
+	var changed int
+	_, err := fmt.Sscanf(counts, "%d resource", &changed)
+	return !applied || err == nil && changed >= w.reached(p)
+}
+
+func (w *world) combinedIsWorst(p *forgetest.Pull) bool {
+	if len(w.envs) == 1 {
+		return true
+	}
+	order, worst := []string{"success", "pending", "failure"}, 0
+	for _, env := range w.envs {
+		worst = max(worst, slices.Index(order, cmp.Or(w.repo.Status(p.Head(), "chant/plan@"+env).State, "pending")))
+	}
+	return w.repo.Status(p.Head(), "chant/plan").State == order[worst]
+}
+
+func (w *world) untouchedIsSilent(p *forgetest.Pull) bool {
+	return w.pulls[p]["roots/a/main.tf"]+w.pulls[p]["roots/b/main.tf"] != "" || w.headings(p) == ""
+}
+
+// retry asks for an apply, and checks that it is shown as running while a root plans.
+func (w *world) retry(p *forgetest.Pull, name string) {
+	w.t.Helper()
+	const running = "a retry is running"
+	pause, shown := w.state(name)+".plan", make(chan bool, 1)
+	w.check(os.WriteFile(pause, nil, 0o600))
+	go func() { // the other hosts block until the plan ends
+		seen := false
+		for deadline := time.Now().Add(3 * time.Minute); !seen && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+			s := w.repo.Status(p.Head(), "chant/apply")
+			seen = s.State == "pending" && strings.Contains(s.Description, running) && strings.Contains(w.headings(p), running)
+		}
+		shown <- os.Remove(pause) == nil && seen
+	}()
+	w.say(p, remark{"alice", "chant apply", applyAgain[w.host]})
+	if !<-shown {
+		w.t.Fatal("the note and status did not show the retry")
+	}
+}

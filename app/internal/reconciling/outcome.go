@@ -1,0 +1,88 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+func appliedView(at place, commit string) view {
+	v := finalView(at, "applied with "+project.Short(commit))
+	v.applied = commit
+	return v
+}
+
+func finalView(at place, description string) view {
+	v := progressView(at, project.StageApply, note.Success, description)
+	v.done = true
+	return v
+}
+
+// forMerge narrows the view of an apply, which may include many merges, to what is true of one. m may be nil.
+func (v view) forMerge(ctx context.Context, clone *git.Clone, m *record.Merge) view {
+	switch {
+	case m == nil:
+	case m.Status == string(report.Nothing):
+		v = finalView(v.at, nothingToApply)
+		v.note.Report.Status = report.Nothing
+	case v.applied == "":
+	case superseded(ctx, clone, *m, v.applied):
+		return finalView(v.at, "superseded: reverted or overwritten, so the apply of "+project.Short(v.applied)+" had none of it")
+	case v.ended != nil && v.ended.Report.Status == report.Applied && len(v.ended.Report.Green.Merges) > 1:
+		approvers, idle := applying.PartOf(v.ended, *m)
+		if idle {
+			return finalView(v.at, nothingToApply)
+		}
+		v.note.Report.Approval.ApprovedBy = approvers
+	}
+	return v
+}
+
+// maxCompared bounds the files that superseded reads.
+const maxCompared = 200
+
+// superseded reports whether a later commit has nothing of a merge. It is false if their files cannot be compared.
+func superseded(ctx context.Context, clone *git.Clone, m record.Merge, commit string) bool {
+	if m.Commit == commit {
+		return false
+	}
+	files, filesErr := clone.ChangedFiles(ctx, m.Base, m.Commit)
+	since, err := clone.ChangedFiles(ctx, m.Commit, commit)
+	if errors.Join(filesErr, err) != nil || len(files) == 0 || len(files) > maxCompared || len(lists.Without(files, since)) > 0 {
+		return false
+	}
+	read := func(commit, name string) string {
+		data, _, readErr := clone.ReadFile(ctx, commit, name)
+		err = errors.Join(err, readErr)
+		return string(data)
+	}
+	// Code may have moved to a new file, or within its directory.
+	existed, err := clone.ObjectIDs(ctx, m.Commit, since...)
+	targets := slices.DeleteFunc(lists.Without(since, files), func(name string) bool {
+		return existed[name] != "" && !slices.ContainsFunc(files, func(own string) bool { return path.Dir(own) == path.Dir(name) })
+	})
+	if len(targets) > maxCompared {
+		return false
+	}
+	var after, later strings.Builder
+	for _, name := range targets {
+		after.WriteString(read(m.Commit, name) + "\n")
+		later.WriteString(read(commit, name) + "\n")
+	}
+	remains := slices.ContainsFunc(files, func(name string) bool {
+		e := reconcile.Edit{Before: read(m.Base, name), After: read(m.Commit, name), Later: read(commit, name)}
+		return e.Remains() || e.MovedTo(reconcile.Edit{After: after.String(), Later: later.String()})
+	})
+	return !remains && err == nil
+}
