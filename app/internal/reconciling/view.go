@@ -72,7 +72,7 @@ func (v view) withApply(description string) view {
 // untouched reports that a note would say no more than the status. It is then only written to correct an earlier one.
 func untouched(in note.Input) bool {
 	r := in.Report
-	remarks := len(r.Warnings) + len(r.Selection.Unclaimed) + len(r.Selection.Indeterminate) + len(in.TrustChanged) + len(in.Blocked)
+	remarks := len(r.Warnings) + len(r.Selection.Unclaimed) + len(r.Selection.Indeterminate) + len(in.TrustChanged)
 	return r.Status == report.Nothing && len(r.Members) == 0 && r.Message == "" && remarks == 0
 }
 

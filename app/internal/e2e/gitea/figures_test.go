@@ -43,7 +43,7 @@ func TestANoteFollowsItsDelivery(t *testing.T) {
 				p := w.propose(value, "To "+value, files)
 				var took time.Duration
 				giteatest.Eventually(t, "the note", func() (done bool) { took, done = w.took("pull_request"); return done })
-				w.status(p.head, "chant/plan", "success", fmt.Sprintf("%d to change", roots))
+				w.status(p.head, "chant/plan", "success", fmt.Sprintf(", %d resource", roots))
 				if took <= 0 {
 					continue // the push that recorded the base came late, and the pull request was found with it
 				}
