@@ -19,8 +19,8 @@ func TestAnApplyCountsEveryKnownPass(t *testing.T) {
 		return r
 	}
 	for want, total := range map[string]report.Report{
-		"2 changed, 0 destroyed or replaced\n":                             applied("net", "app"),
-		"1 changed, 0 destroyed or replaced (not counting earlier runs)\n": applied("app"),
+		"2 resources changed, 0 destroyed or replaced\n":                            applied("net", "app"),
+		"1 resource changed, 0 destroyed or replaced (not counting earlier runs)\n": applied("app"),
 	} {
 		var text strings.Builder
 		out := outcome{report: applied("app")}

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -159,15 +158,13 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 		return w.resume(ctx, in, kept)
 	}
-	logAt := func(commit string) error {
+	in.Found = func(commit string) error {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
 		return nil
 	}
-	in.Found = logAt
 	if err := w.repair(ctx, in); err != nil {
 		return nil, nil, err
 	}
-	in.Found = func(commit string) error { return cmp.Or(logAt(commit), w.Reconciler.Recorded(ctx, in, commit)) }
 	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
 		return nil, nil, err
 	}
@@ -178,10 +175,13 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		if err := applying.EndHold(ctx, site, a.Member, a.Env); err != nil {
 			return nil, nil, err
 		}
-		locate := in.Found
-		in.Found = func(commit string) error {
-			return errors.Join(locate(commit), w.Reconciler.ShowRetry(ctx, site.Repo, kept, true))
+	}
+	in.Found = func(commit string) error {
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		if err := w.Reconciler.Recorded(ctx, in, commit); err != nil || !a.asked() {
+			return err
 		}
+		return w.Reconciler.ShowRetry(ctx, site.Repo, kept, true)
 	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))

@@ -37,6 +37,7 @@ const (
 // RootChanges is one plan of one root.
 type RootChanges struct {
 	Root      string           `json:"root"`
+	Op        string           `json:"op"` // whose approval covered it
 	Outcome   Outcome          `json:"outcome"`
 	Resources []ResourceChange `json:"resources,omitempty"`
 }
@@ -44,6 +45,7 @@ type RootChanges struct {
 // ResourceChange is a change to one resource.
 type ResourceChange struct {
 	Address    string   `json:"address"`
+	Deposed    string   `json:"deposed,omitempty"`
 	Action     string   `json:"action"`         // that of a change set, import or move
 	From       string   `json:"from,omitempty"` // the address before a move
 	Attributes []string `json:"attributes,omitempty"`

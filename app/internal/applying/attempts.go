@@ -1,63 +1,73 @@
 package applying
 
 import (
-	"encoding/json"
+	"cmp"
 	"path"
 	"slices"
+	"strings"
 
-	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// attemptedChanges is Before.Plans on the ledger, for hosts that store no runs. It has no values.
-type attemptedChanges struct {
-	Commit string        `json:"commit"`
-	Plans  []AppliedPlan `json:"plans"`
-}
-
-func (a *Apply) attemptedPath() string {
-	return a.Prefix + "_attempted-changes/" + path.Base(record.GreenApplyPath("", a.Policy.Env.Name))
-}
-
-// readAttempted ignores an invalid file, because counts must not block an apply.
+// readAttempted reads Before.Plans from the ledger, for hosts that store no runs. It ignores an
+// invalid record, because counts must not block an apply.
 func (a *Apply) readAttempted(snap *ledger.Snapshot) error {
 	if a.Correction != nil || len(a.Before.Plans) > 0 {
 		return nil
 	}
-	data, found, err := snap.Read(a.attemptedPath())
-	var stored attemptedChanges
-	if found && json.Unmarshal(data, &stored) == nil && stored.Commit == a.Report.Head {
-		a.Before.Plans = stored.Plans
+	dir := path.Dir(record.ChangesPath(a.Prefix, a.Policy.Env.Name, a.Report.Head, ""))
+	names, err := snap.List(dir)
+	var runs []record.Changes
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, a.Report.Head) }) {
+		data, _, err := snap.Read(path.Join(dir, name))
+		if err != nil {
+			return err
+		}
+		if run, err := record.ParseChanges(data); err == nil && run.Cause == "" {
+			runs = append(runs, run)
+		}
+	}
+	slices.SortFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
+	for _, run := range runs {
+		for _, root := range run.Roots {
+			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
+				a.Before.Plans = append(a.Before.Plans, p)
+			}
+		}
 	}
 	return err
 }
 
-func (a *Apply) attemptedFiles() ([]ledger.File, error) {
-	own := a.appliedPlans()
-	if a.Correction != nil || a.Release != nil || len(own) == 0 {
-		return nil, nil
-	}
-	stored := attemptedChanges{Commit: a.Report.Head}
-	for _, p := range slices.Concat(a.Before.Plans, own) {
-		bare := AppliedPlan{Member: p.Member, Entries: withoutValues(p.Entries), Tried: withoutValues(p.Tried)}
-		if p.Cover != nil && p.Cover.Status == report.Covered {
-			bare.Cover = &report.Cover{Member: p.Member, Status: report.Covered, By: p.Cover.By}
+func appliedPlanOf(root record.RootChanges) AppliedPlan {
+	p := AppliedPlan{Member: root.Root}
+	for _, r := range root.Resources {
+		e := changeset.Entry{Member: root.Root, Address: r.Address, Deposed: r.Deposed, Action: changeset.Action(r.Action)}
+		if r.Action == importAction {
+			e.Action, e.Importing = changeset.NoOp, true
 		}
-		stored.Plans = append(stored.Plans, bare)
+		if e.Action != changes.Move {
+			p.Entries = append(p.Entries, e)
+		}
 	}
-	data, err := json.Marshal(stored)
-	return []ledger.File{{Path: a.attemptedPath(), Content: append(data, '\n')}}, err
+	if root.Outcome != record.OutcomeApplied {
+		return AppliedPlan{Member: root.Root, Tried: p.Entries}
+	}
+	p.Cover = &report.Cover{Member: root.Root, Status: report.Covered, By: &report.CoverBy{Op: root.Op}}
+	if number, _, ofPull := project.PullOf(root.Op); ofPull {
+		p.Cover.By = &report.CoverBy{PR: number}
+	}
+	return p
 }
 
-// withoutValues also omits an entry whose address seems to have a secret.
-func withoutValues(entries []changeset.Entry) (bare []changeset.Entry) {
-	for _, e := range entries {
-		if redact.Text(e.Address) == e.Address {
-			bare = append(bare, changeset.Entry{Member: e.Member, Lexicon: e.Lexicon, Planner: e.Planner, Type: e.Type, Address: e.Address, Deposed: e.Deposed, Action: e.Action, Importing: e.Importing})
-		}
+// coveringOp returns the op whose approval covers a member.
+func (a *Apply) coveringOp(member string) string {
+	if c := memberCover(a.Report.Green, member); c != nil && c.By != nil {
+		return cmp.Or(c.By.Op, project.OpPull(c.By.PR, a.Member))
 	}
-	return bare
+	return a.Op
 }

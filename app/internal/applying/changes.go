@@ -21,7 +21,7 @@ func (a *Apply) changesFiles(snap *ledger.Snapshot, ended bool) ([]ledger.File, 
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], ended); outcome != "" {
-				c.Roots = append(c.Roots, record.RootChanges{Root: name, Outcome: outcome, Resources: a.resourceChanges(p, name, origins)})
+				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, origins)})
 			}
 		}
 	}
@@ -93,17 +93,16 @@ func (a *Apply) approversOfResource(p *Pass, member, address string, origins Ori
 	return a.approvers() // a round that the apply's approvals cover, or a release
 }
 
+const importAction = "import"
+
 // ChangesOf returns what an entry does to its resource: an import, another action, both or nothing.
 func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
-	c := record.ResourceChange{Address: redact.Text(e.Address), Action: "import"}
+	c := record.ResourceChange{Address: redact.Text(e.Address), Deposed: e.Deposed, Action: importAction}
 	if e.Importing {
 		all = append(all, c)
 	}
 	if c.Action = string(e.Action); e.Action == changeset.NoOp || e.Action == changeset.Read {
 		return all
-	}
-	if e.Deposed != "" {
-		c.Action += " deposed"
 	}
 	for i := 0; i < len(e.Attributes) && (e.Action == changeset.Update || e.Action == changeset.Replace); i++ {
 		c.Attributes = append(c.Attributes, redact.Text(e.Attributes[i].Path))

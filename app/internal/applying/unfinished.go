@@ -101,9 +101,9 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 			files, err = a.holdsFiles(snap, stops, cancelled, ex.Now())
 		}
 		if err == nil && !complete {
-			states, statesErr := a.statesFiles(snap, false)
-			attempted, attemptedErr := a.attemptedFiles()
-			files, err = slices.Concat(files, states, attempted), errors.Join(statesErr, attemptedErr)
+			var states []ledger.File
+			states, err = a.statesFiles(snap, false)
+			files = append(files, states...)
 		}
 		if err == nil && a.byRoot() {
 			var part []ledger.File

@@ -37,7 +37,7 @@ type Change struct {
 	Timestamp string         `json:"timestamp"`
 	Outcome   record.Outcome `json:"outcome"`
 	Cause     string         `json:"cause,omitempty"`
-	// Remark puts From, Cause and Outcome into words.
+	// Remark puts From, Deposed, Cause and Outcome into words.
 	Remark string `json:"-"`
 }
 
@@ -131,6 +131,9 @@ func (c Change) remark() string {
 	var parts []string
 	if c.From != "" {
 		parts = append(parts, "moved from "+c.From)
+	}
+	if c.Deposed != "" {
+		parts = append(parts, "the deposed object "+c.Deposed)
 	}
 	if c.Cause != "" {
 		parts = append(parts, c.Cause)
