@@ -54,7 +54,7 @@ func attributeLines(a changeset.Attribute, partial terraform.PartialValue) []Lin
 	case redact.SecretName(a.Path):
 		return []Line{{Hidden, a.Path + ": " + redact.Mark + suffix}}
 	}
-	omitted := 0
+	var omitted int
 	if a.Unknown {
 		a.Before, partial.After, omitted = changedKeys(a.Before, partial.After, partial.Unknown)
 	} else {
