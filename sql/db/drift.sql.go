@@ -9,6 +9,39 @@ import (
 	"context"
 )
 
+const allDriftChecks = `-- name: AllDriftChecks :many
+SELECT repo_key, env, member, checked_at, result FROM drift_checks ORDER BY repo_key, env, member
+`
+
+func (q *Queries) AllDriftChecks(ctx context.Context, db DBTX) ([]DriftCheck, error) {
+	rows, err := db.QueryContext(ctx, allDriftChecks)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []DriftCheck
+	for rows.Next() {
+		var i DriftCheck
+		if err := rows.Scan(
+			&i.RepoKey,
+			&i.Env,
+			&i.Member,
+			&i.CheckedAt,
+			&i.Result,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const deleteDriftCheck = `-- name: DeleteDriftCheck :exec
 DELETE FROM drift_checks WHERE repo_key = $1 AND env = $2 AND member = $3
 `

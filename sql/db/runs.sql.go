@@ -133,6 +133,46 @@ func (q *Queries) LastAppliedRuns(ctx context.Context, db DBTX) ([]LastAppliedRu
 	return items, nil
 }
 
+const lastRunsWithPulls = `-- name: LastRunsWithPulls :many
+SELECT r.repo_key, r.env, r.member, r.summary FROM runs r
+WHERE r.id IN (SELECT max(n.id) FROM runs n WHERE n.summary LIKE '%"pulls":"#%' GROUP BY n.repo_key, n.env, n.member)
+`
+
+type LastRunsWithPullsRow struct {
+	RepoKey string
+	Env     string
+	Member  string
+	Summary string
+}
+
+func (q *Queries) LastRunsWithPulls(ctx context.Context, db DBTX) ([]LastRunsWithPullsRow, error) {
+	rows, err := db.QueryContext(ctx, lastRunsWithPulls)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []LastRunsWithPullsRow
+	for rows.Next() {
+		var i LastRunsWithPullsRow
+		if err := rows.Scan(
+			&i.RepoKey,
+			&i.Env,
+			&i.Member,
+			&i.Summary,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const listRuns = `-- name: ListRuns :many
 SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.status, r.created_at, r.updated_at, r.summary, p.owner, p.name
 FROM runs r LEFT JOIN repos p ON p.key = r.repo_key

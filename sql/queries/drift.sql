@@ -7,3 +7,6 @@ SELECT * FROM drift_checks WHERE repo_key = $1 ORDER BY env, member;
 
 -- name: DeleteDriftCheck :exec
 DELETE FROM drift_checks WHERE repo_key = $1 AND env = $2 AND member = $3;
+
+-- name: AllDriftChecks :many
+SELECT * FROM drift_checks ORDER BY repo_key, env, member;

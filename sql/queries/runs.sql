@@ -56,3 +56,7 @@ WHERE r.id IN (
 
 -- name: RunRepoKey :one
 SELECT repo_key FROM runs WHERE id = $1;
+
+-- name: LastRunsWithPulls :many
+SELECT r.repo_key, r.env, r.member, r.summary FROM runs r
+WHERE r.id IN (SELECT max(n.id) FROM runs n WHERE n.summary LIKE '%"pulls":"#%' GROUP BY n.repo_key, n.env, n.member);

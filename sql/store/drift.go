@@ -35,7 +35,15 @@ func (DriftChecks) Put(ctx context.Context, on Conn, c DriftCheck) error {
 
 // List returns a repository's checks, ordered by environment and member.
 func (s DriftChecks) List(ctx context.Context, repoKey string) ([]DriftCheck, error) {
-	rows, err := new(db.Queries).DriftChecks(ctx, s.db.Read, repoKey)
+	return driftChecks(new(db.Queries).DriftChecks(ctx, s.db.Read, repoKey))
+}
+
+// All is List for every repository.
+func (s DriftChecks) All(ctx context.Context) ([]DriftCheck, error) {
+	return driftChecks(new(db.Queries).AllDriftChecks(ctx, s.db.Read))
+}
+
+func driftChecks(rows []db.DriftCheck, err error) ([]DriftCheck, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading drift checks: %w", err)
 	}

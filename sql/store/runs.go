@@ -148,6 +148,19 @@ func (s Runs) LastApplied(ctx context.Context) (map[RunTarget]Run, error) {
 	return out, nil
 }
 
+// LastWithPulls returns, for every target, the newest summary that names a pull request.
+func (s Runs) LastWithPulls(ctx context.Context) (map[RunTarget]string, error) {
+	rows, err := new(db.Queries).LastRunsWithPulls(ctx, s.db.Read)
+	if err != nil {
+		return nil, fmt.Errorf("listing the last runs of pull requests: %w", err)
+	}
+	out := make(map[RunTarget]string, len(rows))
+	for _, row := range rows {
+		out[RunTarget{RepoKey: row.RepoKey, Env: row.Env, Member: row.Member}] = row.Summary
+	}
+	return out, nil
+}
+
 func listed(rows []db.ListRunsRow, err error) ([]ListedRun, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing runs: %w", err)
