@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/httpd"
+	"github.com/chant-bot/chant/app/internal/inventory"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/signin"
 	"github.com/chant-bot/chant/app/web"
@@ -26,6 +27,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		PagesToken: s.config.Pages.Token.Value(), Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
+		Roots: &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.Open},
 	}
 	s.wireSignIn(server, where)
 	served := &http.Server{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -22,6 +23,10 @@ type Drift struct {
 	Commit string `json:"commit"`
 	// Roots are the roots and other steps that have drifted.
 	Roots []string `json:"roots"`
+	// InSync are those that were checked and have not. Earlier versions did not store them.
+	InSync []string `json:"inSync,omitempty"`
+	// Due reports that a later apply has superseded the correction of Roots.
+	Due bool `json:"due,omitempty"`
 	// Components are those of Roots.
 	Components []string `json:"components"`
 	// Error says why the check is incomplete. Roots may be set too.
@@ -38,9 +43,8 @@ func (f *Facts) Drift(ctx context.Context, repoKey string) ([]Drift, error) {
 	}
 	checks := make([]Drift, len(rows))
 	for i, row := range rows {
-		checks[i] = Drift{Env: row.Env, Member: row.Member, CheckedAt: row.CheckedAt}
-		if err := json.Unmarshal([]byte(row.Result), &checks[i]); err != nil {
-			return nil, fmt.Errorf("drift check of %s: %w", row.Env, err)
+		if checks[i], err = driftOf(row); err != nil {
+			return nil, err
 		}
 		if len(checks[i].Roots) == 0 {
 			continue
@@ -50,6 +54,37 @@ func (f *Facts) Drift(ctx context.Context, repoKey string) ([]Drift, error) {
 		}
 	}
 	return checks, nil
+}
+
+// AllDrift is Drift by repository, in one query. newest is the result of NewestRuns.
+func (f *Facts) AllDrift(ctx context.Context, newest []ListedRun) (map[string][]Drift, error) {
+	open := map[store.RunTarget]int64{}
+	for _, run := range newest {
+		if s := report.Status(run.RunSummary.Status); run.Correction && s != report.Applied && s != report.Nothing {
+			open[run.RunTarget] = run.ID
+		}
+	}
+	rows, err := store.NewDriftChecks(f.DB).All(ctx)
+	checks := map[string][]Drift{}
+	for _, row := range rows {
+		d, err := driftOf(row)
+		if err != nil {
+			return nil, err
+		}
+		if len(d.Roots) > 0 {
+			d.RunID = open[row.RunTarget]
+		}
+		checks[row.RepoKey] = append(checks[row.RepoKey], d)
+	}
+	return checks, err
+}
+
+func driftOf(row store.DriftCheck) (Drift, error) {
+	d := Drift{Env: row.Env, Member: row.Member, CheckedAt: row.CheckedAt}
+	if err := json.Unmarshal([]byte(row.Result), &d); err != nil {
+		return d, fmt.Errorf("drift check of %s: %w", row.Env, err)
+	}
+	return d, nil
 }
 
 func (f *Facts) openCorrection(ctx context.Context, t store.RunTarget) (int64, error) {

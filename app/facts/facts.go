@@ -125,9 +125,17 @@ func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, 
 }
 
 func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]reconciling.Plan, error) {
+	rows, err := f.Plans.GetAll(ctx, ids)
+	if err != nil {
+		return nil, err
+	}
 	var out []reconciling.Plan
 	for _, id := range ids {
-		_, kept, err := f.Plan(ctx, id)
+		row, found := rows[id]
+		if !found {
+			return nil, fmt.Errorf("reading plan %d: %w", id, store.ErrNotFound)
+		}
+		kept, err := keptPlan(row)
 		if err != nil {
 			return nil, err
 		}

@@ -69,6 +69,17 @@ func (f *Facts) Run(ctx context.Context, id int64) (reconciling.Run, error) {
 	return keptRun(row)
 }
 
+// EachRun calls use with each of some runs, in one query.
+func (f *Facts) EachRun(ctx context.Context, ids []int64, use func(reconciling.Run)) error {
+	return f.Runs.EachState(ctx, ids, func(row store.Run) error {
+		run, err := keptRun(row)
+		if err == nil {
+			use(run)
+		}
+		return err
+	})
+}
+
 func keptRun(row store.Run) (reconciling.Run, error) {
 	k := reconciling.Run{ID: row.ID, Saves: row.Saves, Status: reconciling.RunStatus(row.Status), Apply: &applying.Apply{}}
 	if err := json.Unmarshal(row.State, k.Apply); err != nil {

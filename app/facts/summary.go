@@ -1,11 +1,16 @@
 package facts
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -21,6 +26,19 @@ type RunSummary struct {
 	Verdict string `json:"verdict"`
 	// Waits tells that it ended at gates that somebody may open.
 	Waits bool `json:"waits"`
+	// Pulls are its pull requests, as in "#13 #12". A string keeps the struct comparable.
+	Pulls      string `json:"pulls"`
+	Correction bool   `json:"correction,omitempty"`
+}
+
+// Numbers returns the numbers in Pulls.
+func (s RunSummary) Numbers() (numbers []int) {
+	for word := range strings.FieldsSeq(s.Pulls) {
+		if n, err := strconv.Atoi(word[1:]); err == nil {
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers
 }
 
 const running = "running"
@@ -28,7 +46,10 @@ const running = "running"
 // Summary is that of a kept apply.
 func Summary(k reconciling.Run) RunSummary {
 	rep := k.Apply.Report
-	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict()}
+	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
+	for _, n := range slices.Concat(applying.Pulls(k.Apply)) {
+		s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
+	}
 	switch {
 	case k.Status == reconciling.RunRunning:
 		s.Status = running
@@ -66,27 +87,16 @@ func (f *Facts) summed(ctx context.Context, rows []store.ListedRun, err error) (
 		return nil, err
 	}
 	out := make([]ListedRun, len(rows))
+	outdated := map[int64]*RunSummary{} // saved last by an earlier version
 	for i, row := range rows {
 		out[i].ListedRun = row
-		if out[i].RunSummary, err = f.summaryOf(ctx, row.Run); err != nil {
-			return nil, err
+		s := &out[i].RunSummary
+		if err := json.Unmarshal([]byte(cmp.Or(row.Summary, "{}")), s); err != nil {
+			return nil, fmt.Errorf("summary of run %d: %w", row.ID, err)
+		}
+		if !strings.Contains(row.Summary, `"pulls":`) || (s.Status == running) != (row.Status == string(reconciling.RunRunning)) {
+			outdated[row.ID] = s
 		}
 	}
-	return out, nil
-}
-
-func (f *Facts) summaryOf(ctx context.Context, row store.Run) (s RunSummary, err error) {
-	if row.Summary != "" {
-		if err := json.Unmarshal([]byte(row.Summary), &s); err != nil {
-			return s, fmt.Errorf("summary of run %d: %w", row.ID, err)
-		}
-		if (s.Status == running) == (row.Status == string(reconciling.RunRunning)) {
-			return s, nil
-		}
-	}
-	k, err := f.Run(ctx, row.ID) // a server of an earlier version saved it last
-	if err != nil {
-		return s, err
-	}
-	return Summary(k), nil
+	return out, f.EachRun(ctx, slices.Collect(maps.Keys(outdated)), func(run reconciling.Run) { *outdated[run.ID] = Summary(run) })
 }

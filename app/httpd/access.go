@@ -219,21 +219,21 @@ func repoNamed(repos []store.Repo, name string) string {
 	return repos[0].Key()
 }
 
-// maxScanned limits the rows that one request reads to fill a filtered list.
+// maxScanned limits the rows that one request reads to fill a list, unless the viewer searches it.
 const maxScanned = 5000
 
-// readable pages through a list, newest first, and returns up to limit rows that the viewer may read.
-// older is the ID to continue from, or 0 at the end.
-func readable[T any](r *http.Request, limit int, list func(before int64, limit int) ([]T, error), identify func(T) (id int64, repoKey string)) (rows []T, older int64, err error) {
+// readable pages through a list, newest first, and returns up to limit rows that the viewer may read
+// and that match. older is the ID to continue from, or 0 at the end.
+func readable[T any](r *http.Request, limit int, list func(before int64, limit int) ([]T, error), identify func(T) (id int64, repoKey string, matches bool)) (rows []T, older int64, err error) {
 	older = before(r)
-	for scanned, size := 0, limit; scanned < maxScanned; scanned, size = scanned+size, 200 {
+	for scanned, size := 0, limit; scanned < maxScanned || query(r) != ""; scanned, size = scanned+size, 1000 {
 		page, err := list(older, size)
 		if err != nil {
 			return nil, 0, err
 		}
 		for _, row := range page {
-			var key string
-			if older, key = identify(row); viewerOf(r).reads(key) {
+			id, key, matches := identify(row)
+			if older = id; matches && viewerOf(r).reads(key) {
 				rows = append(rows, row)
 			}
 			if len(rows) == limit {

@@ -72,11 +72,12 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	s := newSite(t, engine.GitHub)
 	repo := s.seed(1, "hidden", report.Failed)
 	s.seed(2, "other", report.Failed)
+	s.declare(nil, "net")
 	s.permissions["alice hidden"], s.permissions["bob other"] = forges.Read, forges.Admin
 	reader, stranger, anonymous, operator := s.signedIn("alice"), s.signedIn("bob"), s.visitor(), s.visitor()
 	operator.token = operatorToken
 	fill := strings.NewReplacer("{id}", "1", "{pass}", "0", "{key:[0-9a-f]+}", steplog.OfPlan(repo, 1, strings.Repeat("a", 40)).Key,
-		"{action:(?:cancel|retry)}", "retry", "*", "chant.css")
+		"{action:(?:cancel|retry)}", "retry", "{action:(?:cancel|retry|approve)}", "approve", "{action:approve}", "approve", "*", "chant.css")
 	withoutData := map[string]bool{
 		"/healthz": true, "/readyz": true, "/metrics": true, "/assets/*": true, "/auth/sign-in": true, "/auth/callback": true,
 	}
@@ -84,6 +85,9 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	walked := 0
 	must(t, chi.Walk(router, func(method, route string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
 		path := fill.Replace(route)
+		if route == "/root" {
+			path += "?name=net&" + placeQuery(repo.Key(), "prod", "")
+		}
 		if walked++; method != http.MethodGet {
 			s.checkPostIsRefused(method, route, path, repo, stranger, operator)
 			return nil
@@ -114,6 +118,7 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 		}
 	}
 	stranger.get("/runs/1").want(t, http.StatusForbidden, "does not have read access")
+	stranger.get("/roots?"+placeQuery(repo.Key(), "prod", "")).want(t, http.StatusOK, "No roots to show")
 	stranger.get("/logs/abc").want(t, http.StatusOK, "no step has started")
 }
 

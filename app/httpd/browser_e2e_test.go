@@ -97,6 +97,24 @@ func TestABrowserLooksAgainAtARunThatWaitsForAPerson(t *testing.T) {
 	}
 }
 
+// The other pages are in the test against Gitea.
+func TestPagesOfBlockedRootsFitTheScreen(t *testing.T) {
+	t.Parallel()
+	s := newBlockedSite(t)
+	s.server.SignIn, s.server.PagesToken = nil, nil
+	b := browsertest.Start(t)
+	for name, path := range map[string]string{"graph-blocked": "/graph", "run-failed": "/runs/2", "run-plan": "/runs/2/plans/0", "report": "/reports/1", "delivery": "/deliveries/1"} {
+		b.Open(s.url + path)
+		b.WaitText("acme/infra")
+		b.Look(name)
+	}
+	b.Follow(`nav a[href="/roots"]`)
+	b.Look("roots-blocked")
+	b.Follow(`a[href$="name=net"]`)
+	b.WaitText("the quota is exceeded")
+	b.Look("root-failed")
+}
+
 func await(t *testing.T, what string, happened <-chan bool) {
 	t.Helper()
 	select {

@@ -13,8 +13,9 @@ import (
 
 // The last path element of a button's address.
 const (
-	actionCancel = "cancel"
-	actionRetry  = "retry"
+	actionCancel  = "cancel"
+	actionRetry   = "retry"
+	actionApprove = "approve"
 )
 
 // button returns a button that posts to path/action, or none if the viewer may not write.
@@ -58,6 +59,13 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 		return
 	}
 	p.Login, p.Cancel = user.Login, action == actionCancel
+	if action == actionApprove {
+		var valid bool
+		if p.Approve, valid = postedLine(r); !valid {
+			s.message(w, r, http.StatusBadRequest, "Nothing was done", "The form does not name a plan. Reload the page and try again.")
+			return
+		}
+	}
 	refused, err := s.Press(r.Context(), repo.Key(), p)
 	switch {
 	case err != nil:
@@ -74,6 +82,8 @@ func requested(r *http.Request) string {
 	switch r.URL.Query().Get("requested") {
 	case actionCancel:
 		return "Cancellation requested. A step that is running stops as soon as it safely can."
+	case actionApprove:
+		return "Your approval was recorded."
 	case actionRetry:
 		return "Retry requested. Nothing is applied without its approvals."
 	}
@@ -82,6 +92,7 @@ func requested(r *http.Request) string {
 
 // addRunButton offers to cancel or retry the newest run of an environment.
 func addRunButton(r *http.Request, page *web.Run, repoKey string, run reconciling.Run) {
+	confirmApproval(r, &page.Frame, len(page.Asks) > 0)
 	switch {
 	case page.LaterURL != "":
 	case run.Status == reconciling.RunRunning:

@@ -18,6 +18,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/inventory"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/signin"
 	"github.com/chant-bot/chant/app/web"
@@ -54,6 +55,8 @@ type Server struct {
 	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions and Press must be set too.
 	SignIn      *signin.Service
 	Permissions *signin.Permissions
+	// Roots reads the roots of a repository. If it is nil, none are listed.
+	Roots *inventory.Reader
 	// Press runs a button, and returns the reason if it is refused.
 	Press func(ctx context.Context, repoKey string, p reconciling.Press) (refused string, err error)
 }
@@ -90,6 +93,9 @@ func (s *Server) pageRoutes(r chi.Router) {
 	get := func(pattern string, check rule, h http.HandlerFunc) { r.Get(pattern, s.allow(check, h)) }
 	run, report := s.readerOf(s.repoOfRun), s.readerOf(s.repoOfReport)
 	get("/", s.filtered, s.page(s.home))
+	get("/roots", s.filtered, s.page(s.roots))
+	get("/graph", s.filtered, s.page(s.roots))
+	get("/root", s.readerOf(repoOfQuery), s.page(s.root))
 	get("/runs", s.filtered, s.page(s.runs))
 	get("/runs/{id}", run, s.page(s.run))
 	get("/runs/{id}/events", run, s.follow(run, s.ofRun))
@@ -112,7 +118,8 @@ func (s *Server) pageRoutes(r chi.Router) {
 	// Browsers reuse a password for the directory that asked for it, so this is at the top level.
 	r.Get("/operator", s.signInOperator)
 	r.Post("/auth/sign-out", s.allow(anyViewer, s.signOut))
-	r.Post("/runs/{id}/{action:(?:cancel|retry)}", s.allow(run, s.pressOnRun))
+	r.Post("/plans/{id}/{action:approve}", s.allow(s.readerOf(s.repoOfPlan), s.pressOnPlan))
+	r.Post("/runs/{id}/{action:(?:cancel|retry|approve)}", s.allow(run, s.pressOnRun))
 	r.Post("/pulls/{id}/{action:(?:cancel|retry)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
 }
 
@@ -142,6 +149,7 @@ func pageHeaders(next http.Handler) http.Handler {
 		h := w.Header()
 		h.Set("Content-Security-Policy", web.ContentSecurityPolicy)
 		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("X-Frame-Options", "DENY")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-store")
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
@@ -217,7 +225,7 @@ func (s *Server) frame(r *http.Request, title, section string) web.Frame {
 	v := viewerOf(r)
 	// Anyone with an account can sign in, so only readers of a repository learn that there is no sandbox.
 	trusted := v.operator || slices.ContainsFunc(slices.Collect(maps.Keys(v.permissions)), v.reads)
-	frame := web.Frame{Title: title, Section: section, NotIsolated: s.NotIsolated && trusted}
+	frame := web.Frame{Title: title, Section: section, Search: query(r), NotIsolated: s.NotIsolated && trusted}
 	if v.user != nil {
 		frame.User, frame.SignOut = v.user.Login, web.Button{Label: "Sign out", URL: "/auth/sign-out", CSRF: v.user.CSRF}
 	}

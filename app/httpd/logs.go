@@ -28,6 +28,7 @@ func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Fra
 	for i, l := range slices.Backward(logs) {
 		steps[i] = web.StepOutput{
 			Title: l.Title, URL: fmt.Sprintf("%s/%d", subject.Path(), l.ID), Started: l.Started, Done: l.Done, Text: l.Tail,
+			Folded: l.Done,
 		}
 		if size += len(l.Tail); size > maxPageOutput {
 			steps[i].Text, steps[i].Partial = "", true
@@ -43,7 +44,37 @@ func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Fra
 			frame.Title = l.Subject
 		}
 	}
-	return steps, err
+	if err != nil || query(r) == "" {
+		return steps, err
+	}
+	return s.searchOutput(r, logs, steps)
+}
+
+// searchOutput reduces the steps of logs to their lines with the text that the viewer searches for.
+func (s *Server) searchOutput(r *http.Request, logs []store.StepLog, steps []web.StepOutput) (found []web.StepOutput, err error) {
+	text, size := strings.ToLower(query(r)), 0
+	err = store.NewStepLogs(s.Facts.DB).EachHead(r.Context(), logs, func(l store.StepLog, head string) {
+		step := steps[0]
+		steps, step.Partial, step.Folded = steps[1:], false, false
+		if l.Omitted > 0 {
+			head += "\n"
+		}
+		var lines strings.Builder
+		for line := range strings.Lines(head + l.Tail) {
+			if !strings.Contains(strings.ToLower(line), text) {
+				continue
+			}
+			if size += len(line); size > maxPageOutput {
+				step.Partial = true
+				break
+			}
+			lines.WriteString(line)
+		}
+		if step.Text = lines.String(); step.Text != "" || step.Partial {
+			found = append(found, step)
+		}
+	})
+	return found, err
 }
 
 func (s *Server) logs(r *http.Request) (web.Page, error) {

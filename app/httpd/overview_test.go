@@ -31,3 +31,13 @@ func TestOverviewShowsDriftAndOpenPullRequests(t *testing.T) {
 	must(t, s.server.Facts.SavePost(t.Context(), repo, "state:1", posting.Post{Hash: `[{"env":"prod","title":"Title","closed":true}]`}))
 	operator.get("/").want(t, http.StatusOK, "No open pull requests")
 }
+
+func TestOverviewBeforeTheFirstRepositoryIsRead(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, engine.GitHub)
+	s.signedIn("alice").get("/").want(t, http.StatusOK, "still reading its repositories")
+	s.server.Listed = func() []Listed { // it resolves during the request
+		return []Listed{{Name: "acme/infra", Key: s.seed(1, "infra", report.Failed).Key(), Asked: true}}
+	}
+	s.operator().get("/").want(t, http.StatusOK, "<td>acme/infra</td>")
+}

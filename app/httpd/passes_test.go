@@ -73,7 +73,7 @@ func TestTheRunPageShowsThePlanThatARoundAsksFor(t *testing.T) {
 	if !strings.Contains(html, ` data-every="15" defer>`) || strings.Contains(html, "data-events") {
 		t.Error("the page of a run that waits does not look now and then how it goes on")
 	}
-	if line := strings.Index(html, "chant approve "); strings.Count(html, "chant approve ") != 1 || line > strings.Index(html, "<h2>Members") {
+	if line := strings.Index(html, "chant approve "); strings.Count(html, "chant approve ") != 1 || line > strings.Index(html, "<h2>Roots") {
 		t.Error("the line to copy is not there once, before the rest of the page")
 	}
 	if n := strings.Count(html, "net.address"); n != 1 {

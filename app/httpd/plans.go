@@ -4,27 +4,32 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) plan(r *http.Request) (web.Page, error) {
+func (s *Server) askedPlan(r *http.Request) (row store.Plan, plan reconciling.Plan, repo store.Repo, err error) {
 	id, err := pathID(r)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		row, plan, err = s.Facts.Plan(r.Context(), id)
 	}
-	row, kept, err := s.Facts.Plan(r.Context(), id)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		repo, err = s.Repos.Get(r.Context(), row.RepoKey)
 	}
-	repo, err := s.Repos.Get(r.Context(), row.RepoKey)
+	return row, plan, repo, err
+}
+
+func (s *Server) plan(r *http.Request) (web.Page, error) {
+	row, kept, repo, err := s.askedPlan(r)
 	if err != nil {
 		return nil, err
 	}
@@ -39,9 +44,14 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 		return s.logPage(r, subject, page.Frame)
 	}
 	page.LogURL = subject.Path()
-	page.Query, page.Warnings = r.URL.Query().Get("q"), kept.Report.Warnings
+	page.Query, page.Expanded, page.Warnings = query(r), r.URL.Query().Has("expand"), kept.Report.Warnings
 	page.Fill(kept.Document, kept.Report.Details)
 	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))
+	// A filtered page does not display all that the button would approve.
+	if len(page.Asks) > 0 && page.Query == "" && page.Asks[0].Digest == page.Digest {
+		offerApproval(r, &page.Asks[0], row.RepoKey, planURL(row.ID))
+	}
+	confirmApproval(r, &page.Frame, len(page.Asks) > 0)
 	return page, err
 }
 
@@ -71,8 +81,21 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	case p.Wave > 0:
 		page.Title += fmt.Sprintf(", wave %d", p.Wave)
 	}
-	page.Query, page.Warnings = r.URL.Query().Get("q"), p.Set.Warnings
+	page.Query, page.Expanded, page.Warnings = query(r), r.URL.Query().Has("expand"), p.Set.Warnings
 	page.Fill(p.Set.Document, p.Set.Details())
+	newest, err := s.Facts.Runs.Newest(r.Context(), row.RunTarget)
+	if err != nil || newest.ID != row.ID || kept.Status == reconciling.RunRunning || page.Query != "" {
+		return page, err
+	}
+	shown := shownRun{row: row, repo: repo, a: kept.Apply, rep: kept.Apply.Report}
+	if shown.pulls, err = s.runPulls(r, row, kept, repo); err != nil {
+		return nil, err
+	}
+	page.Asks = slices.DeleteFunc(shown.waits(), func(g web.Gate) bool { return g.PlanURL != shown.plan(n) })
+	for i := range page.Asks {
+		page.Digest, page.Asks[i].PlanURL = page.Asks[i].Digest, ""
+		offerApproval(r, &page.Asks[i], row.RepoKey, runURL(row.ID))
+	}
 	return page, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/web"
@@ -21,17 +22,20 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 		return nil, nil, err
 	}
 	numbers := map[string][]int{}
+	var keys []facts.PullKey
 	for _, subject := range subjects {
 		if n, err := strconv.Atoi(subject.Name); err == nil && subject.Kind == store.SubjectPull && subject.Open {
 			numbers[subject.RepoKey] = append(numbers[subject.RepoKey], n)
+			keys = append(keys, facts.PullKey{RepoKey: subject.RepoKey, Number: n})
 		}
+	}
+	stored, err := s.Facts.PullStates(r.Context(), keys)
+	if err != nil {
+		return nil, nil, err
 	}
 	for _, repo := range repos {
 		for _, number := range slices.Backward(slices.Sorted(slices.Values(numbers[repo.Key()]))) {
-			states, err := reconciling.PullStates(r.Context(), s.Facts, repo.Repo, number)
-			if err != nil {
-				return nil, nil, err
-			}
+			states := stored[facts.PullKey{RepoKey: repo.Key(), Number: number}]
 			states = slices.DeleteFunc(states, func(state reconciling.PullState) bool { return state.Closed || state.Former })
 			if len(states) > 0 {
 				pull := pullOf(r, repo, number, states)
@@ -71,7 +75,7 @@ func pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) [
 		if state.Gate.Approve != "" {
 			g := pullGate(state.Gate)
 			g.Repo, g.RepoURL, g.Env, g.PlanURL = repo.FullName(), repo.HTMLURL, state.Env, pull.Plans[i].URL
-			g.Pull = web.Link{Text: "#" + strconv.Itoa(pull.Number) + " " + pull.Title, URL: pull.URL}
+			g.Pulls = []*web.PullLink{{Number: pull.Number, URL: pull.URL, Title: pull.Title, Author: pull.Author}}
 			gates = append(gates, g)
 		}
 	}

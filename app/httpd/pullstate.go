@@ -20,7 +20,7 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 		return err
 	}
 	page.State = web.PullState{Verdict: state.Verdict, Status: state.Status, Replaced: state.PlanID != plan.ID}
-	if page.PRTitle = state.Title; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
+	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
 		page.Asks = []web.Gate{pullGate(state.Gate)}
 	}
 	if state.PlanID != 0 {

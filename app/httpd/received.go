@@ -19,7 +19,7 @@ func (s *Server) deliveries(r *http.Request) (web.Page, error) {
 		func(before int64, n int) ([]store.Delivery, error) {
 			return s.Deliveries.List(r.Context(), "", before, n)
 		},
-		func(d store.Delivery) (int64, string) { return d.ID, d.Repo.Key() })
+		func(d store.Delivery) (int64, string, bool) { return d.ID, d.Repo.Key(), true })
 	if err != nil {
 		return nil, err
 	}
@@ -27,9 +27,7 @@ func (s *Server) deliveries(r *http.Request) (web.Page, error) {
 	for _, d := range rows {
 		page.Deliveries = append(page.Deliveries, deliveryOf(d))
 	}
-	if older > 0 {
-		page.Older = fmt.Sprintf("/deliveries?before=%d", older)
-	}
+	page.Older = olderURL(r, older)
 	return page, nil
 }
 
@@ -107,11 +105,24 @@ func bodyText(body []byte) (text string, leftOut int) {
 }
 
 func (s *Server) audit(r *http.Request) (web.Page, error) {
+	repos, err := s.reposByKey(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	name := func(key string) string {
+		if repo, found := repos[key]; found {
+			return repo.FullName()
+		}
+		return key
+	}
+	words := filterOf(r)
 	rows, older, err := readable(r, pageSize,
 		func(before int64, n int) ([]store.AuditEntry, error) {
 			return s.Facts.Trail.List(r.Context(), "", before, n)
 		},
-		func(e store.AuditEntry) (int64, string) { return e.ID, e.RepoKey })
+		func(e store.AuditEntry) (int64, string, bool) {
+			return e.ID, e.RepoKey, words.matches(nil, e.Actor, e.Action, e.Result, e.Rule, name(e.RepoKey), e.Digest, e.Detail, e.Delivery)
+		})
 	if err != nil {
 		return nil, err
 	}
@@ -119,11 +130,9 @@ func (s *Server) audit(r *http.Request) (web.Page, error) {
 	for _, row := range rows {
 		page.Entries = append(page.Entries, web.AuditEntry{
 			At: row.At, Actor: row.Actor, Action: row.Action, Result: row.Result, Rule: row.Rule,
-			Repo: s.repoName(r, row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
+			Repo: name(row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
 		})
 	}
-	if older > 0 {
-		page.Older = fmt.Sprintf("/audit?before=%d", older)
-	}
+	page.Older = olderURL(r, older)
 	return page, nil
 }

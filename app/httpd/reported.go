@@ -54,7 +54,9 @@ func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 	const shown = 20
 	v, limit := viewerOf(r), shown
-	if !v.operator {
+	if query(r) != "" {
+		limit *= 50
+	} else if !v.operator {
 		limit *= 10
 	}
 	rows, err := s.Reports.List(r.Context(), limit)
@@ -67,15 +69,21 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 	}
 	rows = slices.DeleteFunc(rows, func(row store.Report) bool { return !v.reads(repoNamed(repos, row.Repo)) })
 	var lines []web.RunLine
-	for _, row := range rows[:min(len(rows), shown)] {
+	for _, row := range rows {
+		if len(lines) == shown {
+			break
+		}
 		var b reports.Body
 		if err := json.Unmarshal(row.Body, &b); err != nil {
 			return nil, fmt.Errorf("report %d: %w", row.ID, err)
 		}
-		lines = append(lines, web.RunLine{
+		line := web.RunLine{
 			URL: fmt.Sprintf("/reports/%d", row.ID), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
 			Status: b.Status(), What: b.Run.Commit[:min(12, len(b.Run.Commit))], Verdict: b.Run.Op, At: row.Received,
-		})
+		}
+		if filterOf(r).matchesRun(line) {
+			lines = append(lines, line)
+		}
 	}
 	return lines, nil
 }

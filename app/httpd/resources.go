@@ -71,27 +71,23 @@ func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, pa
 	if err != nil {
 		return applyLog{}, err
 	}
-	l, found := applyLog{operations: map[operation]progressOf{}, complete: len(steps) < maxSteps}, false
+	l := applyLog{operations: map[operation]progressOf{}, complete: len(steps) < maxSteps}
+	var own []store.StepLog
+	prefixes := map[int64]string{}
 	for _, step := range steps {
 		name, applies := appliedBy(row, step.Title, step.Started)
 		if !applies {
 			continue
 		}
-		var prefix, head string
-		m := passes.Member(name)
-		if m != nil {
-			prefix = name + ": "
-		}
-		if step.HeadSize > 0 && (m == nil || m.Status != run.Applied) {
-			if step, head, err = stored.Get(ctx, key, step.ID); err != nil {
-				return applyLog{}, err
+		if m := passes.Member(name); m != nil {
+			if prefixes[step.ID] = name + ": "; m.Status == run.Applied {
+				step.HeadSize = 0 // its status says what the head would
 			}
 		}
-		l.read(prefix, head+step.Tail)
-		found, l.complete = true, l.complete && step.Done && step.Omitted == 0
+		own, l.complete = append(own, step), l.complete && step.Done && step.Omitted == 0
 	}
-	l.complete = l.complete && found
-	return l, nil
+	l.complete = l.complete && len(own) > 0
+	return l, stored.EachHead(ctx, own, func(step store.StepLog, head string) { l.read(prefixes[step.ID], head+step.Tail) })
 }
 
 // status combines the log with the member's status, which is the authority once it has applied.

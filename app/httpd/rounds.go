@@ -13,11 +13,12 @@ import (
 
 // shownRun is one run as pages show its gates. url is its page, "" on that page.
 type shownRun struct {
-	row  store.Run
-	repo store.Repo
-	a    *applying.Apply
-	rep  report.Report
-	url  string
+	row   store.Run
+	repo  store.Repo
+	a     *applying.Apply
+	rep   report.Report
+	url   string
+	pulls []*web.PullLink
 }
 
 // gate is the apply's own, as it waits.
@@ -26,6 +27,7 @@ func (s shownRun) gate() web.Gate {
 	g := web.Gate{
 		Repo: s.repo.FullName(), RepoURL: s.repo.HTMLURL, Env: s.row.Env, Op: s.rep.Op, Name: s.rep.Gate, Digest: s.rep.Digest.String(),
 		Status: "waiting", Missing: max(1, s.a.Policy.Env.MinApprovals), Since: s.row.Updated, Weight: &weight, RunURL: s.url, PlanURL: s.plan(0),
+		Pulls: s.pulls,
 	}
 	if s.rep.Green != nil {
 		g.Approve = s.rep.Green.Approve
@@ -43,6 +45,18 @@ func (s shownRun) plan(pass int) string {
 		return ""
 	}
 	return fmt.Sprintf("/runs/%d/plans/%d", s.row.ID, pass)
+}
+
+// changesAt returns the plan that a gate links to, or nil.
+func (s shownRun) changesAt(g web.Gate) *web.Plan {
+	for i, p := range append([]*applying.Pass{&s.a.Pass}, s.a.Further()...) {
+		if g.PlanURL == s.plan(i) && p.Set != nil && p.Set.Document != nil {
+			plan := &web.Plan{Warnings: p.Set.Warnings}
+			plan.Fill(p.Set.Document, p.Set.Details())
+			return plan
+		}
+	}
+	return nil
 }
 
 // later is the gate of a round or a wave, with the plan that it binds.

@@ -25,6 +25,8 @@ import (
 const pageSize = 50
 
 func (s *Server) home(r *http.Request) (web.Page, error) {
+	// Read before the stored repositories, or one that resolves in between would be in neither list.
+	listed := s.Listed()
 	repos, err := s.readableRepos(r)
 	if err != nil {
 		return nil, err
@@ -41,10 +43,15 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	drift, err := s.Facts.AllDrift(r.Context(), newest)
+	if err != nil {
+		return nil, err
+	}
 	page := web.Home{Frame: s.frame(r, "Overview", "home"), Runs: lines}
 	page.Notice = cmp.Or(requested(r), page.Notice)
 	var problems map[string]string
-	page.Repos, problems = s.problems(viewerOf(r))
+	page.Repos, problems = problemsOf(listed, viewerOf(r))
+	page.Reading = slices.ContainsFunc(listed, func(l Listed) bool { return l.Key == "" && !l.Asked })
 	for _, repo := range repos {
 		row := web.Repo{Name: repo.FullName(), URL: repo.HTMLURL, Problem: problems[repo.Key()]}
 		for _, run := range newest {
@@ -52,8 +59,9 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget]))
 			}
 		}
-		if row.Envs, err = s.addDrift(r.Context(), repo.Key(), row.Envs); err != nil {
-			return nil, err
+		row.Envs = addDrift(row.Envs, drift[repo.Key()])
+		for i, env := range row.Envs {
+			row.Envs[i].RootsURL = "/roots?" + placeQuery(repo.Key(), env.Name, env.Member)
 		}
 		slices.SortFunc(row.Envs, func(a, b web.Env) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Member, b.Member)) })
 		page.Repos = append(page.Repos, row)
@@ -70,11 +78,11 @@ func (s *Server) readableRepos(r *http.Request) ([]store.Repo, error) {
 	return slices.DeleteFunc(repos, func(repo store.Repo) bool { return !viewerOf(r).reads(repo.Key()) }), err
 }
 
-// problems returns the configured repositories that the forge never resolved, and the problems of
+// problemsOf returns the configured repositories that the forge never resolved, and the problems of
 // the others by key. Only operators see the former, and the forge's own error.
-func (s *Server) problems(v *viewer) (unresolved []web.Repo, byKey map[string]string) {
+func problemsOf(listed []Listed, v *viewer) (unresolved []web.Repo, byKey map[string]string) {
 	byKey = map[string]string{}
-	for _, l := range s.Listed() {
+	for _, l := range listed {
 		switch {
 		case v.operator && l.Key == "":
 			unresolved = append(unresolved, web.Repo{Name: l.Name, Problem: l.problem()})
@@ -126,23 +134,24 @@ func envOf(n facts.ListedRun, applied store.Run) web.Env {
 
 // waiting are the gates that the newest runs wait at. Those runs alone are read whole.
 func (s *Server) waiting(r *http.Request, runs []facts.ListedRun) ([]web.Gate, error) {
-	var out []web.Gate
-	for _, n := range runs {
-		if !n.Waits {
-			continue
-		}
-		kept, err := s.Facts.Run(r.Context(), n.ID)
-		if err != nil {
-			return nil, err
-		}
-		repo, err := s.Repos.Get(r.Context(), n.RepoKey)
-		if err != nil {
-			return nil, err
-		}
-		shown := shownRun{row: n.Run, repo: repo, a: kept.Apply, rep: kept.Apply.Report, url: runURL(n.ID)}
-		out = append(out, shown.waits()...)
+	runs = slices.DeleteFunc(slices.Clone(runs), func(n facts.ListedRun) bool { return !n.Waits })
+	repos, err := s.reposByKey(r.Context())
+	if err != nil {
+		return nil, err
 	}
-	return out, nil
+	pulls, err := s.gatePulls(r.Context(), repos, runs...)
+	if err != nil {
+		return nil, err
+	}
+	ids, gates := make([]int64, len(runs)), make([][]web.Gate, len(runs))
+	for i, n := range runs {
+		ids[i] = n.ID
+	}
+	err = s.Facts.EachRun(r.Context(), ids, func(run reconciling.Run) {
+		i := slices.Index(ids, run.ID)
+		gates[i] = shownRun{row: runs[i].Run, repo: repos[runs[i].RepoKey], a: run.Apply, rep: run.Apply.Report, url: runURL(run.ID), pulls: pulls[run.ID]}.waits()
+	})
+	return slices.Concat(gates...), err
 }
 
 func (s *Server) gates(r *http.Request) (web.Page, error) {
@@ -159,6 +168,9 @@ func (s *Server) gates(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	page.Gates, err = s.waiting(r, newest)
+	words := filterOf(r)
+	other := func(g web.Gate) bool { return !words.matches(g.Pulls, g.Repo, g.Env, g.Op, g.Name, g.Digest) }
+	page.Gates, page.PullGates = slices.DeleteFunc(page.Gates, other), slices.DeleteFunc(page.PullGates, other)
 	return page, err
 }
 
@@ -168,46 +180,11 @@ func (s *Server) runs(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	page := web.Runs{Frame: s.frame(r, "Runs", "runs"), Runs: lines}
-	if older > 0 {
-		page.Older = fmt.Sprintf("/runs?before=%d", older)
-	}
+	page.Older = olderURL(r, older)
 	if before(r) == 0 {
 		page.Reported, err = s.reportedLines(r)
 	}
 	return page, err
-}
-
-// runLines lists applies, newest first; older is where the next page starts.
-func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, older int64, err error) {
-	rows, older, err := readable(r, limit,
-		func(before int64, n int) ([]facts.ListedRun, error) { return s.Facts.ListRuns(r.Context(), before, n) },
-		func(run facts.ListedRun) (int64, string) { return run.ID, run.RepoKey })
-	if err != nil {
-		return nil, 0, err
-	}
-	newest, err := s.newestRuns(r)
-	if err != nil {
-		return nil, 0, err
-	}
-	for _, row := range rows {
-		later := func(n facts.ListedRun) bool { return n.RunTarget == row.RunTarget && n.ID > row.ID }
-		if row.RunSummary.Status == "waiting" && slices.ContainsFunc(newest, later) {
-			row.RunSummary.Status = "superseded"
-		}
-		lines = append(lines, web.RunLine{
-			URL: runURL(row.ID), Repo: cmp.Or(row.RepoName, row.RepoKey), Env: row.Env, Member: row.Member,
-			Stage: "apply", Status: row.RunSummary.Status, What: row.Commit[:min(12, len(row.Commit))], Verdict: row.Verdict, At: row.Created,
-		})
-	}
-	return lines, older, nil
-}
-
-func (s *Server) repoName(r *http.Request, key string) string {
-	repo, err := s.Repos.Get(r.Context(), key)
-	if err != nil {
-		return key
-	}
-	return repo.FullName()
 }
 
 // pullURL is empty for a repository whose page is not known.
@@ -255,6 +232,10 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		Approvals: web.ApprovalsOf(rep, func(pr int) string { return pullURL(repo, pr) }),
 	}
 	shown := shownRun{row: row, repo: repo, a: a, rep: rep}
+	if shown.pulls, err = s.runPulls(r, row, kept, repo); err != nil {
+		return nil, err
+	}
+	page.OtherSteps = web.HasOtherSteps(rep.ChangeSet)
 	if a.Set != nil {
 		page.Waves, page.PlanURL = web.WavesOf(rep, a.Set.DependsOn), shown.plan(0)
 	}
@@ -270,6 +251,11 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	addRunButton(r, &page, row.RepoKey, kept)
 	if a.Correction != nil {
 		page.Title = "Drift correction of " + repo.FullName()
+		if len(page.Asks) == 0 {
+			page.Drifted = shown.changesAt(shown.gate())
+		}
+	} else {
+		page.Pulls = shown.pulls
 	}
 	if err := s.addProgress(r, &page, shown); err != nil {
 		return nil, err
@@ -281,16 +267,12 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	return page, err
 }
 
-// addProgress adds the status of each resource and the output. Only this run's apply steps are unfolded.
+// addProgress adds the status of each resource and the output.
 func (s *Server) addProgress(r *http.Request, page *web.Run, shown shownRun) (err error) {
 	row := shown.row
 	subject := steplog.OfApply(shown.repo.Repo, row.Env, row.Member, row.Commit)
 	if page.Output, err = s.output(r, subject, &page.Frame); err != nil {
 		return err
-	}
-	for i, step := range page.Output {
-		_, applies := appliedBy(row, step.Title, step.Started)
-		page.Output[i].Folded = !applies
 	}
 	log, err := s.readApplyLog(r.Context(), subject.Key, row, shown.a.Passes())
 	if err != nil {
@@ -362,6 +344,12 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error 
 	}
 	if page.Asks = shown.waits(); len(page.Asks) > 0 {
 		page.Refresh, page.Every = lookAgain, lookAgain
+	}
+	for i := range page.Asks {
+		g := &page.Asks[i]
+		if g.Plan = shown.changesAt(*g); g.Plan != nil {
+			offerApproval(r, g, shown.row.RepoKey, runURL(shown.row.ID))
+		}
 	}
 	// The verdict and the gate say the rest, with the line to copy.
 	if waits && rep.Refusal == report.NotApproved {

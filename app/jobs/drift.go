@@ -40,7 +40,7 @@ func (driftArgs) Kind() string { return "drift" }
 func (driftArgs) InsertOpts() river.InsertOpts { return once(queueDrift) }
 
 func (j *Jobs) driftIsOld(d facts.Drift) bool {
-	return j.Stage.Now().Sub(d.CheckedAt) >= j.config.DriftInterval
+	return d.Due || j.Stage.Now().Sub(d.CheckedAt) >= j.config.DriftInterval
 }
 
 // visitDrift queues a check if one is due, or if changed refs may have added an environment.
@@ -173,6 +173,9 @@ func summarize(d *facts.Drift, result drift.Result) {
 	for _, m := range result.With(drift.Drifted) {
 		d.Roots = append(d.Roots, m.Member)
 	}
+	for _, m := range result.With(drift.InSync) {
+		d.InSync = append(d.InSync, m.Member)
+	}
 	var problems []string
 	for _, m := range result.Unchecked() {
 		problems = append(problems, m.Member+": "+m.Reason)
@@ -228,15 +231,23 @@ func (w *applyWorker) driftOf(ctx context.Context, a ApplyArgs) (facts.Drift, bo
 }
 
 // clearDrift returns a write that removes the roots of a successful apply from the stored check.
+// If a merge leaves some, they are checked again, which opens a correction at the new commit.
 func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applying.Apply) (func(*sql.Tx) error, error) {
 	d, found, err := w.driftOf(ctx, a)
 	return func(tx *sql.Tx) error {
 		if s := done.Report.Status; !found || s != report.Applied && s != report.Nothing {
 			return nil
 		}
-		d.Roots = slices.DeleteFunc(d.Roots, func(root string) bool {
-			return slices.ContainsFunc(done.Report.Members, func(m report.Member) bool { return m.Member == root })
-		})
+		for _, m := range done.Report.Members {
+			if i := slices.Index(d.Roots, m.Member); i >= 0 {
+				d.Roots, d.InSync = slices.Delete(d.Roots, i, i+1), append(d.InSync, m.Member)
+			}
+		}
+		if d.Due = len(d.Roots) > 0 && done.Correction == nil; d.Due {
+			if _, err := w.client.InsertTx(ctx, tx, driftArgs{RepoKey: a.RepoKey}, nil); err != nil {
+				return err
+			}
+		}
 		return w.Facts.SaveDrift(ctx, tx, a.RepoKey, d)
 	}, err
 }

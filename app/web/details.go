@@ -12,7 +12,7 @@ import (
 // Fill shows a document and its details on the page, filtered by the page's query.
 // Warnings are never filtered.
 func (p *Plan) Fill(doc *changeset.Document, details map[string]report.Details) {
-	p.Weight = WeightOf(doc)
+	p.Weight, p.OtherSteps = WeightOf(doc), HasOtherSteps(doc)
 	p.Warnings = slices.Concat(p.Warnings, report.Problems(details))
 	all := *doc
 	all.Entries = slices.Clip(all.Entries)
@@ -48,4 +48,9 @@ func detailEntries(member string, d report.Details) []changeset.Entry {
 		out = append(out, changeset.Entry{Member: member, Address: "output." + o.Name, Action: o.Action, Attributes: []changeset.Attribute{o.Attribute()}})
 	}
 	return out
+}
+
+// HasOtherSteps reports whether a plan has members that are not roots. doc may be nil.
+func HasOtherSteps(doc *changeset.Document) bool {
+	return doc != nil && slices.ContainsFunc(doc.Members, func(m changeset.Member) bool { return m.Lexicon != "terraform" })
 }

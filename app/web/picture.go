@@ -31,6 +31,7 @@ type picture struct {
 	Frames        []frame
 	Boxes         []placed
 	Lines         []string // path data
+	Blocking      []string // the lines that lead from an unfinished member to a blocked one
 }
 
 type head struct {
@@ -52,6 +53,7 @@ type placed struct {
 	Says, Short         string // the status with its reason, whole and cut to fit
 	NameX, NameY, StatY int
 	W, H                int
+	URL                 string
 }
 
 // draw lays waves out from left to right, with a frame around each group. Of a wave
@@ -94,6 +96,9 @@ func (p *picture) column(x int, members []Box, at map[string]placed) {
 		for _, need := range m.Needs {
 			if from, ok := at[need]; ok && from.X < b.X {
 				p.Lines = append(p.Lines, curve(from, b))
+				if t := tone(from.Status); m.Status == "blocked" && (t == "bad" || t == "wait") {
+					p.Blocking = append(p.Blocking, curve(from, b))
+				}
 			}
 		}
 		y += boxHeight + rowGap
@@ -132,9 +137,9 @@ func told(waves []Wave) string {
 }
 
 func place(x, y int, m Box) placed {
-	full, says := note.Plain(m.Name), note.Plain(by(m.Status, m.BlockedBy))
+	full, says := note.Plain(m.Name), note.Plain(cmp.Or(m.Reason, by(m.Status, m.BlockedBy)))
 	return placed{
-		X: x, Y: y, W: boxWidth, H: boxHeight, NameX: x + 14, NameY: y + 16, StatY: y + 31,
+		X: x, Y: y, W: boxWidth, H: boxHeight, NameX: x + 14, NameY: y + 16, StatY: y + 31, URL: m.URL,
 		Full: full, Name: fitted(full, nameRunes), Status: m.Status, Says: says, Short: fitted(says, statusRunes),
 	}
 }

@@ -22,8 +22,8 @@ func TestPlanPageStartsWithDestroysAndGroups(t *testing.T) {
 	top, _, _ := strings.Cut(render(t, page), `<section class="member"`)
 	groups := summary.Of(doc).Groups
 	for _, want := range []string{
-		"destroy</strong> <code>t.old</code>", groups[0].ID + "</code> in 7 members", "t.&lt;b&gt;",
-		groups[1].ID + "</code> in 1 member: <code>" + groups[0].ID + "</code> plus", `<a href="?q=m3">`,
+		"destroy</strong> <code>t.old</code>", groups[0].ID + "</code> in 7 steps", "t.&lt;b&gt;",
+		groups[1].ID + "</code> in 1 step: <code>" + groups[0].ID + "</code> plus", `<a href="?q=m3">`,
 	} {
 		if !strings.Contains(top, want) {
 			t.Errorf("the top of the page lacks %s:\n%s", want, top)

@@ -20,7 +20,8 @@ type Frame struct {
 	NotIsolated bool   // plans run without a sandbox
 	User        string // login of the signed-in user
 	SignOut     Button
-	SignedOut   bool // hides the navigation
+	SignedOut   bool   // hides the navigation
+	Search      string // the text in the page's filter
 }
 
 // Message is a page of a few words: an error, or nothing found.
@@ -37,6 +38,8 @@ type Home struct {
 	Pulls []Pull
 	Gates []Gate
 	Runs  []RunLine
+	// Reading reports that the server has not read all of its repositories yet.
+	Reading bool
 }
 
 // Repo is one repository and how its environments stand.
@@ -56,6 +59,7 @@ type Env struct {
 	RunURL       string
 	Member       string
 	AppliedURL   string
+	RootsURL     string
 	Drift        *Drift // nil if not checked
 }
 
@@ -75,6 +79,7 @@ type RunLine struct {
 	What                   string // "#12" or a short commit
 	Verdict                string
 	At                     time.Time
+	Merge                  *Merge // nil for an external run
 }
 
 // Run is one plan or apply, from its start on.
@@ -107,6 +112,22 @@ type Run struct {
 	LogLeftOut     int // lines before the first shown
 	Resources      Resources
 	Button         Button
+	Pulls          []*PullLink
+	Drifted        *Plan // of a drift correction that no longer waits
+	OtherSteps     bool  // some members are not roots
+}
+
+// Noun is what the page calls a member.
+func (r Run) Noun() string { return noun(r.OtherSteps) }
+
+// Noun is what the page calls a member.
+func (p Plan) Noun() string { return noun(p.OtherSteps) }
+
+func noun(otherSteps bool) string {
+	if otherSteps {
+		return "step"
+	}
+	return "root"
 }
 
 // AsksLater tells that the run waits with another plan than its first.
@@ -131,6 +152,8 @@ type Box struct {
 	BlockedBy    string // why it did not run; "" for nothing
 	Needs        []string
 	Group        string // applied as one with the others of it; "" for by itself
+	URL          string
+	Reason       string // shown instead of the status
 }
 
 // WaveRow is how one gated wave was decided and how its members ended.
@@ -179,8 +202,12 @@ type Gate struct {
 	Shut               string  // why that line opens nothing; "" where it does
 	SignFlags          string  // ends that line if approvals must be signed
 	RunURL             string
-	PlanURL            string // "" where the page is about that plan
-	Pull               Link   // the open pull request that waits at it
+	PlanURL            string      // "" where the page is about that plan
+	Pull               Link        // the open pull request that waits at it
+	Pulls              []*PullLink // where a comment can approve it
+	Plan               *Plan       // nil where the page shows or links to it
+	Sources            string
+	Button             Button // approves Op, Name, Digest and Sources
 }
 
 // Drift reports whether the gate belongs to a drift correction.
@@ -237,7 +264,9 @@ type Plan struct {
 	Earlier            []EarlierPlan
 	Shared             []SharedChange // empty for a small or filtered plan
 	Named              []Named        // destroys, shown above Shared
-	PRTitle            string
+	PRTitle, PRAuthor  string
+	Expanded           bool   // the viewer asked to unfold every change
+	OtherSteps         bool   // some members are not roots
 	Asks               []Gate // what the pull request waits at with this plan
 }
 
@@ -258,7 +287,7 @@ func (p Plan) Shown() int {
 }
 
 // Open reports whether the attributes stand open: a plan that is read in one go.
-func (p Plan) Open() bool { return p.Shown() <= 60 }
+func (p Plan) Open() bool { return p.Expanded || p.Shown() <= 5 }
 
 // PlanMember is one member's changes.
 type PlanMember struct {

@@ -109,9 +109,9 @@ func (p *Pages) funcs() template.FuncMap {
 // tone is the class of a status word: what colour it has, never what it says.
 func tone(status string) string {
 	switch status {
-	case "applied", "covered", "approved", "nothing", "no-changes", "handled", "counted":
+	case "applied", "covered", "approved", "nothing", "no-changes", "handled", "counted", "up-to-date", "in-sync":
 		return "good"
-	case "waiting", "held", "pending", "blocked", "uncovered", "changed", "queued":
+	case "waiting", "held", "pending", "blocked", "uncovered", "changed", "queued", "frozen", "drifted":
 		return "wait"
 	case "failed", "plan-failed", "refused", "unknown", "revoked", "partial", "rejected":
 		return "bad"

@@ -70,13 +70,7 @@ func auditedRepository(ctx context.Context, b *bench, n int) (string, error) {
 	for i := range n {
 		stream.WriteString(importCommit("main", ledger.File{Path: "main.tf", Content: []byte("# " + strconv.Itoa(i))}))
 	}
-	run := func(script, stdin string) (string, error) {
-		cmd := osexec.CommandContext(ctx, "sh", "-c", script)
-		cmd.Dir, cmd.Stdin = dir, strings.NewReader(stdin)
-		out, err := cmd.Output()
-		return string(out), err
-	}
-	list, err := run("git init -q -b main && git fast-import --quiet && git rev-list --reverse main", history+stream.String())
+	list, err := shellIn(ctx, dir, "git init -q -b main && git fast-import --quiet && git rev-list --reverse main", history+stream.String())
 	if err != nil {
 		return "", err
 	}
@@ -88,8 +82,15 @@ func auditedRepository(ctx context.Context, b *bench, n int) (string, error) {
 		}
 		files = append(files, more...)
 	}
-	_, err = run("git fast-import --quiet", importCommit(ledger.Branch, files...))
+	_, err = shellIn(ctx, dir, "git fast-import --quiet", importCommit(ledger.Branch, files...))
 	return dir, err
+}
+
+func shellIn(ctx context.Context, dir, script, stdin string) (string, error) {
+	cmd := osexec.CommandContext(ctx, "sh", "-c", script)
+	cmd.Dir, cmd.Stdin = dir, strings.NewReader(stdin)
+	out, err := cmd.Output()
+	return string(out), err
 }
 
 func importCommit(branch string, files ...ledger.File) string {

@@ -35,6 +35,7 @@ func bars() []bar {
 		{"scale", "planning 1 changed root among 10 and 1,000", scale},
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
+		{"roots", "the list of 100 and 1,000 roots, with ten runs for each", rootList},
 		{"notes", "delivery to note without a provider", notes},
 		{"policies", "what a conftest policy adds to a note", policies},
 		{"apply", "merge to applied", applies},

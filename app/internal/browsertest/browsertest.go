@@ -161,6 +161,10 @@ func (b *Browser) Look(name string) {
 			b.t.Errorf("%s is %d pixels wide on a %s of %d", name, width, size.name, size.width)
 		}
 	}
+	const cutOff = `[...document.querySelectorAll("table")].some(t => t.offsetWidth > t.parentElement.clientWidth)`
+	if Run(b, "measuring", chromedp.Evaluate[bool](cutOff)) {
+		b.t.Errorf("a table of %s is cut off on a desktop", name)
+	}
 }
 
 // Screenshot writes the whole page to NAME.png.

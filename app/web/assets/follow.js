@@ -10,7 +10,10 @@
     shown = now.innerHTML;
     const scrolled = [...before.querySelectorAll(".wide")].map((e) => e.scrollLeft);
     const open = [...before.querySelectorAll("details")].map((e) => e.open);
+    const filter = before.querySelector(".filter"), focused = document.activeElement;
     before.replaceWith(document.adoptNode(now));
+    if (filter) now.querySelector(".filter")?.replaceWith(filter); // keeps what the user is typing
+    if (filter?.contains(focused)) focused.focus({ preventScroll: true });
     now.querySelectorAll(".wide").forEach((e, i) => { e.scrollLeft = scrolled[i] || 0; });
     now.querySelectorAll("details").forEach((e, i) => { e.open = open[i] ?? e.open; });
   };

@@ -70,6 +70,9 @@ func TestPagesInABrowser(t *testing.T) {
 	u.Look("audit")
 	u.Open(u.pages + "/deliveries")
 	u.Look("deliveries")
+	u.approvePlanByButton()
+	sha = u.correctDriftByButton()
+	u.seesWhoApproved()
 
 	u.Follow(".account button")
 	u.shows("Sign in with")
@@ -78,12 +81,68 @@ func TestPagesInABrowser(t *testing.T) {
 	u.Follow("a.primary")
 	u.WaitText("does not have read access")
 	u.Look("no-access")
-	w.settings["drift"] = object{"interval": "1h"}
 	u.joinTeam("readers", object{"repo.code": "read", "repo.pulls": "read"})
 	u.shows("Apply of acme/infra") // the session has survived a restart
 	giteatest.Eventually(t, "the drift check", func() bool { u.Open(u.pages); return strings.Contains(u.Text(), "in sync") })
 	u.shows(sha[:12], "No open pull requests")
 	u.Look("overview-applied")
+}
+
+func (u pagesUser) approvePlanByButton() {
+	p := u.propose("answers", "Answer requests", u.edits(appTF, "serves", "answers in"))
+	u.status(p.head, "chant/plan", "success", "")
+	giteatest.Eventually(u.t, "the gate", func() bool { u.Open(u.pages + "/gates?q=%232"); return strings.Contains(u.Text(), "review the plan") })
+	u.Follow(`.gate a[href^="/plans/"]`)
+	u.Follow(".approve button")
+	u.shows("Your approval was recorded")
+	u.green(u.merges(p, "squash"))
+	u.status(p.head, "chant/apply", "success", "applied")
+	u.holds("answers in")
+}
+
+// correctDriftByButton returns the commit of an unrelated merge, which the correction must outlast.
+func (u pagesUser) correctDriftByButton() string {
+	file := u.example.StateFile("app")
+	if err := os.WriteFile(file, []byte(strings.ReplaceAll(string(must(os.ReadFile(file))(u.t)), "answers in", "sleeps in")), 0o600); err != nil {
+		u.t.Fatal(err)
+	}
+	u.settings["drift"] = object{"interval": "1h"}
+	u.stop()
+	u.serve(never)
+	awaitGate := func(text string) {
+		giteatest.Eventually(u.t, text, func() bool { u.Open(u.pages); return strings.Contains(u.Text(), text) })
+	}
+	awaitGate("This plan corrects drift. To approve exactly this plan, comment on #2")
+	p := u.propose("notes", "Add notes", map[string]string{"NOTES.md": "notes"})
+	u.status(p.head, "chant/plan", "success", "")
+	sha := u.merges(p, "squash")
+	u.green(sha)
+	awaitGate("chant approve green-" + sha[:12] + " pr-apply-drift-1")
+	u.Look("overview-drift")
+	u.openLatestRun()
+	u.shows("Drift correction", "terraform_data.service", "sleeps in")
+	u.Look("run-drift")
+	u.Follow(".approve button")
+	u.shows("Your approval was recorded")
+	u.status(sha, "chant/apply", "success", "drift correction")
+	u.holds("answers in")
+	return sha
+}
+
+func (u pagesUser) seesWhoApproved() {
+	u.Follow(`nav a[href="/roots"]`)
+	u.shows("up to date", "#2 Answer requests by bob", "in sync")
+	u.Look("roots")
+	u.Follow(`a[href$="name=app"]`)
+	u.Look("root")
+	u.Follow(`a[href$="q=terraform_data.worker"]`)
+	u.shows("#1 Add a <b>database</b> and its worker", ":alice")
+	if strings.Contains(u.Text(), "terraform_data.service") {
+		u.t.Errorf("the history of one resource has another:\n%s", u.Text())
+	}
+	u.Follow(`nav a[href="/runs"]`)
+	u.shows("#2 Answer requests by bob")
+	u.Look("runs")
 }
 
 // joinTeam adds alice to a team with a permission per unit, and opens a run.

@@ -1,0 +1,74 @@
+package httpd
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// pullLinks collects the pull requests of a page, so that one query finds all titles and authors.
+type pullLinks map[facts.PullKey]*web.PullLink
+
+func (l pullLinks) to(repo store.Repo, numbers ...int) (links []*web.PullLink) {
+	for _, n := range numbers {
+		key := facts.PullKey{RepoKey: repo.Key(), Number: n}
+		if l[key] == nil {
+			l[key] = &web.PullLink{Number: n, URL: pullURL(repo, n)}
+		}
+		links = append(links, l[key])
+	}
+	return links
+}
+
+// fill completes the links that to has returned.
+func (l pullLinks) fill(ctx context.Context, f *facts.Facts) error {
+	all, err := f.PullStates(ctx, slices.Collect(maps.Keys(l)))
+	for key, states := range all {
+		if len(states) > 0 {
+			l[key].Title, l[key].Author = states[0].Title, states[0].Author
+		}
+	}
+	return err
+}
+
+func (s *Server) reposByKey(ctx context.Context) (map[string]store.Repo, error) {
+	repos, err := s.Repos.List(ctx)
+	byKey := make(map[string]store.Repo, len(repos))
+	for _, repo := range repos {
+		byKey[repo.Key()] = repo
+	}
+	return byKey, err
+}
+
+// gatePulls returns the pull requests on which each run can be approved. For a drift correction,
+// that is the last one merged.
+func (s *Server) gatePulls(ctx context.Context, repos map[string]store.Repo, runs ...facts.ListedRun) (_ map[int64][]*web.PullLink, err error) {
+	var last map[store.RunTarget]int
+	if slices.ContainsFunc(runs, func(run facts.ListedRun) bool { return run.Correction }) {
+		if last, err = s.Facts.LastPulls(ctx); err != nil {
+			return nil, err
+		}
+	}
+	links, byRun := pullLinks{}, map[int64][]*web.PullLink{}
+	for _, run := range runs {
+		numbers := run.Numbers()
+		if n := last[run.RunTarget]; run.Correction && n != 0 {
+			numbers = []int{n}
+		}
+		byRun[run.ID] = links.to(repos[run.RepoKey], numbers...)
+	}
+	return byRun, links.fill(ctx, s.Facts)
+}
+
+// runPulls is gatePulls for one run.
+func (s *Server) runPulls(r *http.Request, row store.Run, run reconciling.Run, repo store.Repo) ([]*web.PullLink, error) {
+	listed := facts.ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: facts.Summary(run)}
+	pulls, err := s.gatePulls(r.Context(), map[string]store.Repo{row.RepoKey: repo}, listed)
+	return pulls[row.ID], err
+}

@@ -1,0 +1,69 @@
+package httpd
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/auditing"
+	"github.com/chant-bot/chant/app/internal/inventory"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// maxHistory is how many changes a root's page lists at once.
+const maxHistory = 200
+
+func (s *Server) root(r *http.Request) (web.Page, error) {
+	q := r.URL.Query()
+	if !q.Has("repo") || !q.Has("env") {
+		return nil, store.ErrNotFound
+	}
+	repos, err := s.readRoots(r)
+	if err != nil {
+		return nil, err
+	}
+	for _, repo := range repos {
+		for _, env := range repo.Envs {
+			if i := slices.IndexFunc(env.Roots, func(root inventory.Root) bool { return root.Name == q.Get("name") }); i >= 0 {
+				return s.rootPage(r, repo, env, i)
+			}
+		}
+		if len(repo.Problems) > 0 {
+			return web.Message{Frame: s.frame(r, "Cannot read this root", "roots"), Text: strings.Join(repo.Problems, "\n")}, nil
+		}
+	}
+	return nil, store.ErrNotFound
+}
+
+func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, index int) (web.Page, error) {
+	ctx, links, name := r.Context(), pullLinks{}, env.Roots[index].Name
+	group := repo.view(env, links)
+	page := web.Root{Frame: s.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
+	if page.Row.RunURL != "" {
+		run, err := s.Facts.Run(ctx, repo.runs[env.Place].ID)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range run.Apply.Report.Members {
+			if m.Member == name {
+				page.Error = m.Error
+			}
+		}
+	}
+	history, err := auditing.Changes(ctx, repo.Site, env.Declaration, auditing.Filter{Env: env.Env, Member: env.Member, Root: name, Address: query(r)})
+	if err != nil {
+		history.Warnings = append(history.Warnings, "Cannot read the history: "+s.Roots.Stage.Words(ctx, err))
+	}
+	page.Problems = slices.Concat(repo.Problems, history.Warnings)
+	page.Total = len(history.Changes)
+	for _, c := range history.Changes[:min(page.Total, maxHistory)] {
+		at, _ := time.Parse(time.RFC3339Nano, c.Timestamp) // checked when the record was parsed
+		page.History = append(page.History, web.AppliedChange{
+			At: at, Address: c.Address, Action: string(c.Action), Attributes: c.Attributes, Approvers: c.Approvers, Remark: c.Remark,
+			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)},
+		})
+	}
+	return page, links.fill(ctx, s.Facts)
+}

@@ -1,0 +1,174 @@
+package httpd
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/inventory"
+	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// repoRoots is a repository's roots, with what the database adds to them.
+type repoRoots struct {
+	inventory.Repo
+
+	stored store.Repo
+	runs   map[inventory.Place]facts.ListedRun
+	drift  []facts.Drift
+}
+
+func placeQuery(repoKey, env, member string) string {
+	q := url.Values{"repo": {repoKey}, "env": {env}}
+	if member != "" {
+		q.Set("member", member)
+	}
+	return q.Encode()
+}
+
+func repoOfQuery(r *http.Request) (string, error) { return r.URL.Query().Get("repo"), nil }
+
+// readRoots reads the viewer's repositories, or the one repository and place that the address names.
+func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
+	ctx, q := r.Context(), r.URL.Query()
+	repos, reposErr := s.readableRepos(r)
+	newest, runsErr := s.newestRuns(r)
+	drift, driftErr := s.Facts.AllDrift(ctx, newest)
+	subjects, err := s.Facts.Subjects.ToSettle(ctx)
+	if err := errors.Join(reposErr, runsErr, driftErr, err); err != nil || s.Roots == nil {
+		return nil, err
+	}
+	branches := map[string][]string{}
+	for _, subject := range subjects {
+		if subject.Kind == store.SubjectBranch {
+			branches[subject.RepoKey] = append(branches[subject.RepoKey], subject.Name)
+		}
+	}
+	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return q.Has("repo") && q.Get("repo") != repo.Key() })
+	all := make([]repoRoots, len(repos))
+	var reading errgroup.Group
+	reading.SetLimit(4)
+	for i, repo := range repos {
+		reading.Go(func() error {
+			all[i] = s.rootsOf(ctx, repo, branches[repo.Key()], newest)
+			all[i].drift = drift[repo.Key()]
+			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool {
+				return q.Has("env") && (e.Env != q.Get("env") || e.Member != q.Get("member"))
+			})
+			return ctx.Err()
+		})
+	}
+	return all, reading.Wait()
+}
+
+// rootsOf reports an error as a problem, so that the other repositories are still listed.
+func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string, newest []facts.ListedRun) repoRoots {
+	key, runs := repo.Key(), map[inventory.Place]inventory.Run{}
+	out := repoRoots{stored: repo, runs: map[inventory.Place]facts.ListedRun{}}
+	for _, run := range newest {
+		if at := (inventory.Place{Env: run.Env, Member: run.Member}); run.RepoKey == key {
+			out.runs[at], runs[at] = run, inventory.Run{Commit: run.Commit, Status: run.RunSummary.Status, Verdict: run.Verdict}
+		}
+	}
+	read, err := parallel.Catch(func() (inventory.Repo, error) { return s.Roots.Read(ctx, key, branches, runs) })
+	if out.Repo = read; err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
+		s.Log.Error("reading roots", "repository", repo.FullName(), "error", err)
+		out.Problems = append(out.Problems, "Cannot read the repository. The server log has the reason.")
+	}
+	return out
+}
+
+// maxPending is how many unapplied merges a root lists.
+const maxPending = 3
+
+func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
+	at := placeQuery(repo.stored.Key(), env.Env, env.Member)
+	g := web.RootGroup{
+		Repo: repo.stored.FullName(), Env: env.Env, Member: env.Member, InCI: env.Settings.InCI(),
+		ListURL: "/roots?" + at, GraphURL: "/graph?" + at,
+	}
+	if run, found := repo.runs[env.Place]; found && !g.InCI {
+		g.RunURL = runURL(run.ID)
+	}
+	var drift map[string]string
+	for _, d := range repo.drift {
+		if d.Env == env.Env && d.Member == env.Member {
+			g.Drift, drift = driftOf(d), driftByRoot(d)
+		}
+	}
+	merge := func(m inventory.Merge) web.Merge {
+		shown := web.Merge{Commit: m.Commit, Unsure: m.Unsure}
+		if m.Pull != 0 {
+			shown.Pulls = links.to(repo.stored, m.Pull)
+		}
+		return shown
+	}
+	for _, root := range env.Roots {
+		row := web.RootRow{
+			Name: root.Name, Dir: root.Dir, URL: "/root?" + at + "&name=" + url.QueryEscape(root.Name), Needs: root.Needs, Depth: root.Depth,
+			Status: string(root.State), Reason: root.Reason, Applied: merge(root.Applied), Drift: drift[root.Name],
+			MorePending: max(0, len(root.Pending)-maxPending),
+		}
+		for _, m := range root.Pending[row.MorePending:] {
+			row.Pending = append(row.Pending, merge(m))
+		}
+		if slices.Contains([]inventory.State{inventory.Failed, inventory.Waiting, inventory.Applying}, root.State) {
+			row.RunURL = g.RunURL
+		}
+		if row.Drift == "drifted" {
+			row.CorrectionURL = g.Drift.RunURL
+		}
+		g.Roots = append(g.Roots, row)
+	}
+	return g
+}
+
+func (s *Server) roots(r *http.Request) (web.Page, error) {
+	repos, err := s.readRoots(r)
+	if err != nil {
+		return nil, err
+	}
+	page, links := web.Roots{Frame: s.frame(r, "Roots", "roots"), Scope: scopeOf(r)}, pullLinks{}
+	if page.Graph = r.URL.Path == "/graph"; page.Graph {
+		page.Title, page.Section = "Dependencies", "graph"
+	}
+	for _, repo := range repos {
+		for _, problem := range repo.Problems {
+			page.Problems = append(page.Problems, repo.stored.FullName()+": "+problem)
+		}
+		for _, env := range repo.Envs {
+			page.Groups = append(page.Groups, repo.view(env, links))
+		}
+	}
+	err = links.fill(r.Context(), s.Facts)
+	words := filterOf(r)
+	for i, g := range page.Groups {
+		page.Groups[i].Roots = slices.DeleteFunc(g.Roots, func(row web.RootRow) bool {
+			pulls := slices.Clip(row.Applied.Pulls)
+			for _, m := range row.Pending {
+				pulls = append(pulls, m.Pulls...)
+			}
+			return !words.matches(pulls, g.Repo, g.Env, g.Member, row.Name, row.Dir, row.Status, row.Reason, row.Drift)
+		})
+	}
+	page.Groups = slices.DeleteFunc(page.Groups, func(g web.RootGroup) bool { return len(g.Roots) == 0 })
+	return page, err
+}
+
+// scopeOf returns the parameters that a filter form must repeat.
+func scopeOf(r *http.Request) map[string]string {
+	scope := map[string]string{}
+	for _, name := range []string{"repo", "env", "member", "name"} {
+		if value := r.URL.Query().Get(name); value != "" {
+			scope[name] = value
+		}
+	}
+	return scope
+}

@@ -1,0 +1,59 @@
+package httpd
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// runLines lists the applies that match the filter, newest first. older is where the next page starts.
+func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, older int64, err error) {
+	repos, reposErr := s.reposByKey(r.Context())
+	runs, err := s.newestRuns(r)
+	if err := errors.Join(reposErr, err); err != nil {
+		return nil, 0, err
+	}
+	newest := map[store.RunTarget]int64{}
+	for _, run := range runs {
+		newest[run.RunTarget] = run.ID
+	}
+	type row struct {
+		id      int64
+		repoKey string
+		line    web.RunLine
+	}
+	words := filterOf(r)
+	rows, older, err := readable(r, limit, func(before int64, n int) ([]row, error) {
+		runs, err := s.Facts.ListRuns(r.Context(), before, n)
+		rows, links := make([]row, len(runs)), pullLinks{}
+		for i, run := range runs {
+			rows[i] = row{run.ID, run.RepoKey, lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))}
+		}
+		return rows, errors.Join(err, links.fill(r.Context(), s.Facts))
+	}, func(row row) (int64, string, bool) { return row.id, row.repoKey, words.matchesRun(row.line) })
+	for _, row := range rows {
+		lines = append(lines, row.line)
+	}
+	return lines, older, err
+}
+
+func lineOf(run facts.ListedRun, newest int64, pulls []*web.PullLink) web.RunLine {
+	line := web.RunLine{
+		URL: runURL(run.ID), Repo: cmp.Or(run.RepoName, run.RepoKey), Env: run.Env, Member: run.Member, Stage: "apply", Status: run.RunSummary.Status,
+		What: project.Short(run.Commit), Verdict: run.Verdict, At: run.Created, Merge: &web.Merge{Commit: run.Commit, Pulls: pulls},
+	}
+	if line.Status == "waiting" && newest > run.ID {
+		line.Status = "superseded"
+	}
+	return line
+}
+
+func (f filter) matchesRun(l web.RunLine) bool {
+	merge := cmp.Or(l.Merge, &web.Merge{Commit: l.What})
+	return f.matches(merge.Pulls, merge.Commit, l.Repo, l.Env, l.Member, l.Status, l.Verdict)
+}
