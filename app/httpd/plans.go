@@ -93,8 +93,9 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	}
 	page.Asks = slices.DeleteFunc(shown.waits(), func(g web.Gate) bool { return g.PlanURL != shown.plan(n) })
 	for i := range page.Asks {
-		page.Digest, page.Asks[i].PlanURL = page.Asks[i].Digest, ""
-		offerApproval(r, &page.Asks[i], row.RepoKey, runURL(row.ID))
+		g := &page.Asks[i]
+		page.Digest, g.PlanURL, g.Named = g.Digest, "", web.NamedIn(p.Set.Document, p.Set.RunsCode())
+		offerApproval(r, g, row.RepoKey, runURL(row.ID))
 	}
 	return page, nil
 }

@@ -85,9 +85,6 @@ func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string
 	return out
 }
 
-// maxPending is how many unapplied merges a root lists.
-const maxPending = 3
-
 func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 	at := placeQuery(repo.stored.Key(), env.Env, env.Member)
 	g := web.RootGroup{
@@ -114,9 +111,8 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		row := web.RootRow{
 			Name: root.Name, Dir: root.Dir, URL: "/root?" + at + "&name=" + url.QueryEscape(root.Name), Needs: root.Needs, Depth: root.Depth,
 			Status: string(root.State), Reason: root.Reason, Applied: merge(root.Applied), Drift: drift[root.Name],
-			MorePending: max(0, len(root.Pending)-maxPending),
 		}
-		for _, m := range root.Pending[row.MorePending:] {
+		for _, m := range root.Pending {
 			row.Pending = append(row.Pending, merge(m))
 		}
 		if slices.Contains([]inventory.State{inventory.Failed, inventory.Waiting, inventory.Applying}, root.State) {

@@ -106,7 +106,7 @@ func TestTwoClicksFindWhatBlocksAndWhy(t *testing.T) {
 	v := newBlockedSite(t).operator()
 	list := v.get(v.get("/").find(`href="([^"]+)"><strong>prod`))
 	for _, row := range []string{
-		`<tbody>\n.*>net<.*failed to apply.*#2 Change number 2.*author-2-x.*none recorded.*not checked`,
+		`<tbody>\n.*>net<.*failed to apply.*#2 Change number 2.*author-2-x.*none recorded.*not known`,
 		`>app<.*waits for net`, `>dns<.*up to date.*#1 Title.*carol.*drifted`, `>cdn<.*#5.*in sync`,
 	} {
 		if list.find("("+row+")") == "" {

@@ -48,7 +48,6 @@ type RootRow struct {
 	Status, Reason, RunURL string
 	Applied                Merge
 	Pending                []Merge
-	MorePending            int
 	Drift, CorrectionURL   string
 }
 

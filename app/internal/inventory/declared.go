@@ -48,7 +48,7 @@ func rootsOf(p project.Project, components map[string]*project.Component) (roots
 			return own
 		}
 		visited[name] = nil // ends a cycle
-		root := Root{Component: name}
+		var root Root
 		for _, dependency := range c.Dependencies() {
 			for _, upstream := range visit(dependency) {
 				root.Needs, root.Depth = append(root.Needs, upstream.Name), max(root.Depth, upstream.Depth+1)

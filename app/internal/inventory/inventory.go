@@ -31,7 +31,7 @@ type Merge struct {
 
 // Root is a root, or another kind of step, in one environment.
 type Root struct {
-	Name, Component, Dir string
+	Name, Dir string
 	// Needs are its direct upstream roots, and Depth is the length of the longest chain of them.
 	Needs []string
 	Depth int

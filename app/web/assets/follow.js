@@ -4,18 +4,24 @@
   const script = document.currentScript;
   let busy = false, due = false, timer = 0, every = Number(script.dataset.every || 0);
   let shown = document.querySelector("main")?.innerHTML;
+  // Sections come and go, so the user's choice to fold one is stored by name.
+  const chosen = new Map();
+  const nameOf = (details) => details.firstElementChild.querySelector("a")?.href ?? details.closest("[id]")?.id + details.firstElementChild.textContent;
+  document.addEventListener("click", (event) => {
+    const details = event.target.closest("summary")?.parentElement;
+    if (details) chosen.set(nameOf(details), !details.open);
+  });
   const show = (now) => {
     const before = document.querySelector("main");
     if (now.innerHTML === shown) return; // keeps the user's selection
     shown = now.innerHTML;
     const scrolled = [...before.querySelectorAll(".wide")].map((e) => e.scrollLeft);
-    const open = [...before.querySelectorAll("details")].map((e) => e.open);
     const filter = before.querySelector(".filter"), focused = document.activeElement;
     before.replaceWith(document.adoptNode(now));
     if (filter) now.querySelector(".filter")?.replaceWith(filter); // keeps what the user is typing
     if (filter?.contains(focused)) focused.focus({ preventScroll: true });
     now.querySelectorAll(".wide").forEach((e, i) => { e.scrollLeft = scrolled[i] || 0; });
-    now.querySelectorAll("details").forEach((e, i) => { e.open = open[i] ?? e.open; });
+    now.querySelectorAll("details").forEach((e) => { e.open = chosen.get(nameOf(e)) ?? e.open; });
   };
   const refresh = async () => {
     if (busy) { due = true; return; }

@@ -202,6 +202,7 @@ func (u pagesUser) seesPullRequest(p pull) {
 	u.Look("overview")
 	u.Follow(`a[href="/plans/1"]`)
 	u.shows(u.line(p, p.op()))
+	u.shows("runs code terraform_data.migration")
 	u.Look("plan")
 	u.Follow(`a[href^="/logs/"]`)
 	u.shows("app: plan")
