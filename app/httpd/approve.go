@@ -20,6 +20,20 @@ func offerApproval(r *http.Request, g *web.Gate, repoKey, path string) {
 	g.Sources, g.Button = lines[0].Sources, button(r, repoKey, path, actionApprove, "Approve this plan")
 }
 
+// addPlans puts into each waiting gate of a run its plan, and below that its button.
+func (s shownRun) addPlans(r *http.Request, page *web.Run) {
+	for i := range page.Asks {
+		g := &page.Asks[i]
+		if g.Plan = s.changesAt(*g); g.Plan == nil {
+			continue
+		}
+		if g.PlanURL == s.plan(0) {
+			g.Named, page.Named = page.Named, nil
+		}
+		offerApproval(r, g, s.row.RepoKey, runURL(s.row.ID))
+	}
+}
+
 // postedLine reads what the page displayed. Looking it up again could approve a plan that nobody saw.
 func postedLine(r *http.Request) (_ report.Line, valid bool) {
 	plan, err := digest.Parse(r.PostFormValue("plan"))

@@ -61,7 +61,7 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	for _, c := range history.Changes[:min(page.Total, maxHistory)] {
 		at, _ := time.Parse(time.RFC3339Nano, c.Timestamp) // checked when the record was parsed
 		page.History = append(page.History, web.AppliedChange{
-			At: at, Address: c.Address, Action: string(c.Action), Attributes: c.Attributes, Approvers: c.Approvers, Remark: c.Remark,
+			At: at, Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: c.Approvers, Remark: c.Remark,
 			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)},
 		})
 	}

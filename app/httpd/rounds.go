@@ -2,11 +2,9 @@ package httpd
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/web"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -64,14 +62,9 @@ func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
 	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL = name, digest, approve, nil, ""
 	for i, p := range s.a.Further() {
-		if p.Asked != nil && p.Asked.Gate == name && p.Set != nil {
-			g.PlanURL = s.plan(i + 1)
+		if p.Asked != nil && p.Asked.Gate == name && p.Asked.Digest.String() == digest && p.Set != nil {
+			g.PlanURL, g.Weight, g.Named = s.plan(i+1), new(web.WeightOf(p.Set.Document)), web.NamedIn(p.Set.Document, p.Set.RunsCode())
 		}
-	}
-	asked := s.a.Asked()
-	if i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == name }); i >= 0 {
-		weight := web.WeightOf(asked[i].Document)
-		g.Weight, g.Named = &weight, web.NamedIn(asked[i].Document, asked[i].RunsCode)
 	}
 	return g
 }

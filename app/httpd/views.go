@@ -345,17 +345,12 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error 
 	if page.Asks = shown.waits(); len(page.Asks) > 0 {
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}
-	for i := range page.Asks {
-		g := &page.Asks[i]
-		if g.Plan = shown.changesAt(*g); g.Plan != nil {
-			offerApproval(r, g, shown.row.RepoKey, runURL(shown.row.ID))
-		}
-	}
+	shown.addPlans(r, page)
 	// The verdict and the gate say the rest, with the line to copy.
 	if waits && rep.Refusal == report.NotApproved {
 		page.Message = ""
-	} else if i := strings.Index(page.Message, "The plans differ"); waits && rep.Refusal == report.PlanChanged && i >= 0 {
-		page.Message = page.Message[i:]
+	} else if _, how, found := strings.Cut(page.Message, "then run the apply again."); waits && rep.Refusal == report.PlanChanged && found {
+		page.Message = strings.TrimSpace(how)
 	}
 	return nil
 }

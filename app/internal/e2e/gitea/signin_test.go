@@ -115,7 +115,7 @@ func (u pagesUser) correctDriftByButton() string {
 	awaitGate("This plan corrects drift. To approve exactly this plan, comment on #2")
 	p := u.propose("notes", "Add notes", map[string]string{"NOTES.md": "notes"})
 	u.status(p.head, "chant/plan", "success", "")
-	sha := u.merges(p, "squash")
+	sha := u.merge(p, "squash")
 	u.green(sha)
 	awaitGate("chant approve green-" + sha[:12] + " pr-apply-drift-1")
 	u.Look("overview-drift")
