@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -159,15 +158,13 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 		return w.resume(ctx, in, kept)
 	}
-	logAt := func(commit string) error {
+	in.Found = func(commit string) error {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
 		return nil
 	}
-	in.Found = logAt
 	if err := w.repair(ctx, in); err != nil {
 		return nil, nil, err
 	}
-	in.Found = func(commit string) error { return cmp.Or(logAt(commit), w.Reconciler.Recorded(ctx, in, commit)) }
 	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
 		return nil, nil, err
 	}
@@ -179,6 +176,13 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 			return nil, nil, err
 		}
 	}
+	in.Found = func(commit string) error {
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		if err := w.Reconciler.Recorded(ctx, in, commit); err != nil || !a.asked() {
+			return err
+		}
+		return w.Reconciler.ShowRetry(ctx, site.Repo, kept, true)
+	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))
 	in.Journal, in.Dir = j, filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
@@ -188,6 +192,9 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Run(ctx, w.Reconciler.Stage, in) })
 	if err != nil && !j.Kept() {
 		dropRun(in.Dir) // else it is carried on, with the plans in there
+		if a.asked() {
+			err = errors.Join(err, w.Reconciler.ShowRetry(ctx, site.Repo, kept, false))
+		}
 	}
 	return done, j, err
 }

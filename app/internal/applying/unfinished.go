@@ -15,8 +15,12 @@ import (
 )
 
 // unfinishedAttempt returns the last attempt if its outcome has not been recorded since, or nil.
-func unfinishedAttempt(ctx context.Context, in ApplyInput, t Target) (*record.Attempt, error) {
+// It also gives the apply what earlier attempts changed.
+func unfinishedAttempt(ctx context.Context, in ApplyInput, t Target, a *Apply) (*record.Attempt, error) {
 	snap, err := in.Site.Snapshot(ctx)
+	if err == nil {
+		err = a.readAttempted(snap)
+	}
 	if err != nil {
 		return nil, err
 	}

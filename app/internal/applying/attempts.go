@@ -1,0 +1,73 @@
+package applying
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// readAttempted reads Before.Plans from the ledger, for hosts that store no runs. It ignores an
+// invalid record, because counts must not block an apply.
+func (a *Apply) readAttempted(snap *ledger.Snapshot) error {
+	if a.Correction != nil || len(a.Before.Plans) > 0 {
+		return nil
+	}
+	dir := path.Dir(record.ChangesPath(a.Prefix, a.Policy.Env.Name, a.Report.Head, ""))
+	names, err := snap.List(dir)
+	var runs []record.Changes
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, a.Report.Head) }) {
+		data, _, err := snap.Read(path.Join(dir, name))
+		if err != nil {
+			return err
+		}
+		if run, err := record.ParseChanges(data); err == nil && run.Cause == "" {
+			runs = append(runs, run)
+		}
+	}
+	slices.SortFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
+	for _, run := range runs {
+		for _, root := range run.Roots {
+			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
+				a.Before.Plans = append(a.Before.Plans, p)
+			}
+		}
+	}
+	return err
+}
+
+func appliedPlanOf(root record.RootChanges) AppliedPlan {
+	p := AppliedPlan{Member: root.Root}
+	for _, r := range root.Resources {
+		e := changeset.Entry{Member: root.Root, Address: r.Address, Deposed: r.Deposed, Action: changeset.Action(r.Action)}
+		if r.Action == importAction {
+			e.Action, e.Importing = changeset.NoOp, true
+		}
+		if e.Action != changes.Move {
+			p.Entries = append(p.Entries, e)
+		}
+	}
+	if root.Outcome != record.OutcomeApplied {
+		return AppliedPlan{Member: root.Root, Tried: p.Entries}
+	}
+	p.Cover = &report.Cover{Member: root.Root, Status: report.Covered, By: &report.CoverBy{Op: root.Op}}
+	if number, _, ofPull := project.PullOf(root.Op); ofPull {
+		p.Cover.By = &report.CoverBy{PR: number}
+	}
+	return p
+}
+
+// coveringOp returns the op whose approval covers a member.
+func (a *Apply) coveringOp(member string) string {
+	if c := memberCover(a.Report.Green, member); c != nil && c.By != nil {
+		return cmp.Or(c.By.Op, project.OpPull(c.By.PR, a.Member))
+	}
+	return a.Op
+}
