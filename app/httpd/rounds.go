@@ -2,22 +2,21 @@ package httpd
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/web"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 // shownRun is one run as pages show its gates. url is its page, "" on that page.
 type shownRun struct {
-	row  store.Run
-	repo store.Repo
-	a    *applying.Apply
-	rep  report.Report
-	url  string
+	row   store.Run
+	repo  store.Repo
+	a     *applying.Apply
+	rep   report.Report
+	url   string
+	pulls []*web.PullLink
 }
 
 // gate is the apply's own, as it waits.
@@ -26,6 +25,7 @@ func (s shownRun) gate() web.Gate {
 	g := web.Gate{
 		Repo: s.repo.FullName(), RepoURL: s.repo.HTMLURL, Env: s.row.Env, Op: s.rep.Op, Name: s.rep.Gate, Digest: s.rep.Digest.String(),
 		Status: "waiting", Missing: max(1, s.a.Policy.Env.MinApprovals), Since: s.row.Updated, Weight: &weight, RunURL: s.url, PlanURL: s.plan(0),
+		Pulls: s.pulls,
 	}
 	if s.rep.Green != nil {
 		g.Approve = s.rep.Green.Approve
@@ -45,19 +45,26 @@ func (s shownRun) plan(pass int) string {
 	return fmt.Sprintf("/runs/%d/plans/%d", s.row.ID, pass)
 }
 
+// changesAt returns the plan that a gate links to, or nil.
+func (s shownRun) changesAt(g web.Gate) *web.Plan {
+	for i, p := range append([]*applying.Pass{&s.a.Pass}, s.a.Further()...) {
+		if g.PlanURL == s.plan(i) && p.Set != nil && p.Set.Document != nil {
+			plan := &web.Plan{Warnings: p.Set.Warnings}
+			plan.Fill(p.Set.Document, p.Set.Details())
+			return plan
+		}
+	}
+	return nil
+}
+
 // later is the gate of a round or a wave, with the plan that it binds.
 func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
 	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL = name, digest, approve, nil, ""
 	for i, p := range s.a.Further() {
-		if p.Asked != nil && p.Asked.Gate == name && p.Set != nil {
-			g.PlanURL = s.plan(i + 1)
+		if p.Asked != nil && p.Asked.Gate == name && p.Asked.Digest.String() == digest && p.Set != nil {
+			g.PlanURL, g.Weight, g.Named = s.plan(i+1), new(web.WeightOf(p.Set.Document)), web.NamedIn(p.Set.Document, p.Set.RunsCode())
 		}
-	}
-	asked := s.a.Asked()
-	if i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == name }); i >= 0 {
-		weight := web.WeightOf(asked[i].Document)
-		g.Weight, g.Named = &weight, web.NamedIn(asked[i].Document, asked[i].RunsCode)
 	}
 	return g
 }
