@@ -77,7 +77,7 @@ func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, hea
 func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p planning.PullPlan, trust planning.Trust) error {
 	plan := store.Plan{PlanKey: key, Tree: p.Tree, Digest: p.Report.Digest, At: f.Now()}
 	var err error
-	if plan.Report, err = p.Report.JSON(); err != nil {
+	if plan.Report, err = p.Report.StoredJSON(); err != nil {
 		return fmt.Errorf("storing the report: %w", err)
 	}
 	x := extras{TrustChanged: trust.Changed}
