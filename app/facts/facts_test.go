@@ -10,10 +10,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/sqltest"
@@ -196,5 +198,18 @@ func TestAPlanIsReadBackAsItWasShown(t *testing.T) {
 	}
 	if p, found, err := f.PullPlan(t.Context(), repo, 7, "h9", "prod", ""); err != nil || found {
 		t.Errorf("a head that was not planned: %+v, %v, %v", p, found, err)
+	}
+}
+
+func TestAStoredPlanHasItsCauses(t *testing.T) {
+	t.Parallel()
+	f, r := facts.New(sqltest.Open(t), clock), reportOf(t, report.Plan, report.Nothing)
+	r.Details = map[string]report.Details{"net": {Details: terraform.Details{Causes: map[string]terraform.Cause{"a.b": {ImportID: "i-1"}}}}}
+	if err := f.SavePlans(t.Context(), repo, 1, r.Head, "main", r.Base, []planning.PullPlan{{Report: r}}, planning.Trust{}, func(*sql.Tx) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	plans, err := f.Planned(t.Context(), repo, 1, r.Head, "main")
+	if err != nil || len(plans) != 1 || plans[0].Report.Details["net"].Causes["a.b"].ImportID != "i-1" {
+		t.Errorf("got %+v, %v", plans, err)
 	}
 }

@@ -94,7 +94,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	page.Asks = slices.DeleteFunc(shown.waits(), func(g web.Gate) bool { return g.PlanURL != shown.plan(n) })
 	for i := range page.Asks {
 		g := &page.Asks[i]
-		page.Digest, g.PlanURL, g.Named = g.Digest, "", web.NamedIn(p.Set.Document, p.Set.RunsCode())
+		page.Digest, g.PlanURL, g.Named = g.Digest, "", namedIn(p)
 		offerApproval(r, g, row.RepoKey, runURL(row.ID))
 	}
 	return page, nil

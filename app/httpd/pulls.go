@@ -83,5 +83,5 @@ func pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) [
 }
 
 func pullGate(g reconciling.PullGate) web.Gate {
-	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags}
+	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags, Notices: g.Notices}
 }

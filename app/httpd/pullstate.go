@@ -22,7 +22,8 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 	page.State = web.PullState{Verdict: state.Verdict, Status: state.Status, Replaced: state.PlanID != plan.ID}
 	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
 		page.Asks = []web.Gate{pullGate(state.Gate)}
-		page.Asks[0].Named = web.NamedIn(plan.Document, plan.Report.RunsCode)
+		plan.Report.ChangeSet = plan.Document
+		page.Asks[0].Named = web.NamedOf(plan.Report)
 	}
 	if state.PlanID != 0 {
 		page.State.PlanURL = planURL(state.PlanID)

@@ -57,13 +57,17 @@ func (s shownRun) changesAt(g web.Gate) *web.Plan {
 	return nil
 }
 
+func namedIn(p *applying.Pass) []web.Named {
+	return web.NamedOf(report.Report{ChangeSet: p.Set.Document, RunsCode: p.Set.RunsCode(), Details: p.Set.Details()})
+}
+
 // later is the gate of a round or a wave, with the plan that it binds.
 func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
 	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL = name, digest, approve, nil, ""
 	for i, p := range s.a.Further() {
 		if p.Asked != nil && p.Asked.Gate == name && p.Asked.Digest.String() == digest && p.Set != nil {
-			g.PlanURL, g.Weight, g.Named = s.plan(i+1), new(web.WeightOf(p.Set.Document)), web.NamedIn(p.Set.Document, p.Set.RunsCode())
+			g.PlanURL, g.Weight, g.Named = s.plan(i+1), new(web.WeightOf(p.Set.Document)), namedIn(p)
 		}
 	}
 	return g

@@ -3,11 +3,11 @@ package web
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -122,46 +122,16 @@ func ApprovalsOf(r report.Report, prURL func(pr int) string) []Approval {
 
 // NamedOf lists what a report's plan destroys, replaces or forgets, and what runs
 // code.
-func NamedOf(r report.Report) []Named { return NamedIn(r.ChangeSet, r.RunsCode) }
+func NamedOf(r report.Report) (all []Named) {
+	for _, h := range note.Highlights(r) {
+		all = append(all, Named(h))
+	}
+	return all
+}
 
 // NamedIn is NamedOf of one document; runs is by member.
 func NamedIn(doc *changeset.Document, runs map[string]report.RunsCode) []Named {
-	var out []Named
-	if doc != nil {
-		for _, e := range doc.Entries {
-			switch e.Action {
-			case changeset.Delete:
-				out = append(out, Named{What: "destroy", Name: changes.Name(e), Member: e.Member})
-			case changeset.Replace:
-				out = append(out, Named{What: "replace", Name: changes.Name(e), Member: e.Member, Extra: forced(e)})
-			case changeset.Forget:
-				out = append(out, Named{What: "forget", Name: changes.Name(e), Member: e.Member})
-			}
-		}
-	}
-	for _, member := range slices.Sorted(maps.Keys(runs)) {
-		c := runs[member]
-		for _, p := range c.Provisioners {
-			out = append(out, Named{What: "runs code", Name: p.Address, Member: member, Extra: "provisioner " + p.Type})
-		}
-		for _, address := range c.External {
-			out = append(out, Named{What: "runs code", Name: address, Member: member, Extra: "external data source"})
-		}
-		if c.ProviderConfigChanged {
-			out = append(out, Named{What: "changed", Name: "provider configuration", Member: member})
-		}
-		if c.BackendChanged {
-			out = append(out, Named{What: "changed", Name: "backend", Member: member})
-		}
-	}
-	return out
-}
-
-func forced(e changeset.Entry) string {
-	if paths := changes.Forcing(e); len(paths) > 0 {
-		return strings.Join(paths, ", ") + " forces it"
-	}
-	return ""
+	return NamedOf(report.Report{ChangeSet: doc, RunsCode: runs})
 }
 
 // maxChanges keeps a page of a very large plan readable; the filter finds the

@@ -207,6 +207,7 @@ type Gate struct {
 	Pulls              []*PullLink // where a comment can approve it
 	Plan               *Plan       // nil where the page shows or links to it
 	Sources            string
+	Notices            string // what the note says above the plan
 	Button             Button // approves Op, Name, Digest and Sources
 }
 

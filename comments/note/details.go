@@ -47,7 +47,6 @@ func otherNames(r report.Report) nameSet {
 	removed := namedKind{verb: "remove output", noun: "outputs to remove"}
 	updated := namedKind{verb: "change output", noun: "outputs to change"}
 	moves := namedKind{verb: "move", noun: "to move"}
-	imports := namedKind{verb: "import", noun: "to import"}
 	for _, m := range detailedMembers(r) {
 		for _, o := range r.Details[m].Outputs {
 			if o.Action == changeset.Delete {
@@ -60,6 +59,11 @@ func otherNames(r report.Report) nameSet {
 			moves.items = append(moves.items, named{member: Inline(m), name: Inline(move.From) + " to " + Inline(move.To)})
 		}
 	}
+	return nonEmpty(removed, updated, moves, importNames(r))
+}
+
+func importNames(r report.Report) namedKind {
+	imports := namedKind{verb: "import", noun: "to import"}
 	if r.ChangeSet != nil {
 		for _, e := range r.ChangeSet.Entries {
 			if e.Importing {
@@ -67,7 +71,7 @@ func otherNames(r report.Report) nameSet {
 			}
 		}
 	}
-	return nonEmpty(removed, updated, moves, imports)
+	return imports
 }
 
 // importedFrom gives the ID of an import, unless it shares text with a value that is hidden by its name.

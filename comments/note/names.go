@@ -12,10 +12,13 @@ import (
 )
 
 // named is one thing an approver must have seen by name, every part inert.
-type named struct{ member, name, extra string }
+type named struct {
+	member, name, extra    string
+	plainMember, plainName string // for pages
+}
 
 func newNamed(member, name, extra string) named {
-	return named{member: Inline(member), name: Inline(name), extra: extra}
+	return named{member: Inline(member), name: Inline(name), extra: extra, plainMember: member, plainName: name}
 }
 
 // namedKind is all of one kind; noun counts them when they do not fit.
@@ -35,7 +38,9 @@ var replaceReasons = map[string]string{
 	"replace_by_request":      " (requested)",
 }
 
-func namesOf(r report.Report) nameSet {
+func namesOf(r report.Report) nameSet { return slices.Concat(lossNames(r), codeNames(r), riskNames(r)) }
+
+func lossNames(r report.Report) nameSet {
 	destroy := namedKind{verb: "destroy", noun: "to destroy"}
 	replace := namedKind{verb: "replace", noun: "to replace"}
 	forget := namedKind{verb: "forget", noun: "to forget"}
@@ -55,7 +60,7 @@ func namesOf(r report.Report) nameSet {
 			}
 		}
 	}
-	return slices.Concat(nameSet{destroy, replace, forget}, codeNames(r), riskNames(r))
+	return nameSet{destroy, replace, forget}
 }
 
 func codeNames(r report.Report) nameSet {

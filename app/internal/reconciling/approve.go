@@ -117,13 +117,14 @@ func (q *request) act(op, gateName, env string) gate.Act {
 	return gate.Act{Op: op, Gate: gateName, Env: env, By: q.principal(), URL: q.comment.URL, Origin: "forge", At: repository.CommentTime(q.comment)}
 }
 
-// acceptedReply is empty unless the comment cannot have a reaction, or the approval covers less than it seems to.
+// acceptedReply is empty unless the comment cannot have a reaction, no note shows its gate, or the
+// approval covers less than it seems to.
 func acceptedReply(kind engine.CommentKind, g openGate) string {
 	if what := gating.Withheld(g.document); what != "" {
 		return note.Withheld(g.line.Op, g.line.Gate, what)
 	}
 	holes, members := planning.HolesOf(g.document)
-	if kind != engine.Review && (len(holes) == 0 || len(holes) < members) {
+	if kind != engine.Review && project.DriftOf(g.line.Gate) == 0 && (len(holes) == 0 || len(holes) < members) {
 		return ""
 	}
 	return note.Approved(g.line.Op, g.line.Gate, g.line.Digest, holes, members)

@@ -41,6 +41,7 @@ type PullGate struct {
 	Digest    string `json:"digest"`
 	Approve   string `json:"approve"`
 	SignFlags string `json:"signFlags,omitempty"` // follow Approve if approvals must be signed
+	Notices   string `json:"notices,omitempty"`
 }
 
 func askedGate(in note.Input) PullGate {
@@ -48,7 +49,7 @@ func askedGate(in note.Input) PullGate {
 	if !asked || line.Digest.IsZero() {
 		return PullGate{}
 	}
-	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: line.Comment()}
+	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: line.Comment(), Notices: note.Notices(in)}
 	if in.Ask.SignFlags != "" {
 		g.SignFlags = " --env " + in.Report.Env + in.Ask.SignFlags
 		if in.BaseTip != "" {

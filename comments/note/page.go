@@ -1,0 +1,27 @@
+package note
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Highlight is something that an approver must see by name, as plain text.
+type Highlight struct{ What, Name, Member, Extra string }
+
+// Highlights lists what a plan destroys, replaces, imports and runs, as its note does.
+func Highlights(r report.Report) (all []Highlight) {
+	for _, kind := range slices.Concat(lossNames(r), codeNames(r), nameSet{importNames(r)}) {
+		for _, n := range kind.items {
+			extra := strings.TrimSuffix(strings.TrimPrefix(unmarked(n.extra), " ("), ")")
+			all = append(all, Highlight{What: kind.verb, Name: n.plainName, Member: n.plainMember, Extra: extra})
+		}
+	}
+	return all
+}
+
+// Notices returns what a note says above its plan, as plain text.
+func Notices(in Input) string { return unmarked(strings.Join(notices(in.local()), " ")) }
+
+var unmarked = strings.NewReplacer("`", "", "**", "").Replace
