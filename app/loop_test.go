@@ -34,6 +34,8 @@ type world struct {
 	t    *testing.T
 	ctx  context.Context
 	addr string // of the server
+
+	server *app.Server
 }
 
 func newWorld(t *testing.T) *world {
@@ -91,6 +93,7 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+	w.server = server
 	ctx, cancel := context.WithCancel(w.ctx)
 	ready, done := make(chan string, 1), make(chan error, 1)
 	go func() { done <- server.Run(ctx, func(addr string) { ready <- addr }) }()
