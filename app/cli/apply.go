@@ -126,7 +126,7 @@ func (h *Host) applyMerges(ctx context.Context, c *checkout, st *stage.Stage, in
 		return err
 	}
 	f.end(a.Report)
-	return h.finishApply(ctx, c, o, where, a, err, notIsolated)
+	return h.finishApply(ctx, c, st, o, where, a, err, notIsolated)
 }
 
 // commitBefore resolves --base, "" for none: a push that made the branch says 40
@@ -228,7 +228,7 @@ func interrupted(r *report.Report, p run.Passes, failure error) {
 	r.Status, r.Message = report.Failed, failure.Error()
 }
 
-func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, where target, a *applying.Apply, failure error, notIsolated bool) error {
+func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o ApplyOptions, where target, a *applying.Apply, failure error, notIsolated bool) error {
 	if a.PastLastWave() { // what the others came to is said already
 		h.sayf("%s", a.Report.Message)
 		return failure
@@ -240,6 +240,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, o ApplyOptions, whe
 		h.warnf("%s", w)
 	}
 	r := h.poster(where, o.served, notIsolated)
+	r.Stage = st // telling a reverted merge may need a checkout
 	result := r.ApplyResult(c.job.repo, where.place(a.Policy.Env), a)
 	result.Note.At, result.Note.RunURL, result.Note.Warnings = h.Now(), c.job.url, h.variableWarnings(o.Run.PassEnv)
 	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: result.Note}

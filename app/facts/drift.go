@@ -25,6 +25,8 @@ type Drift struct {
 	Roots []string `json:"roots"`
 	// InSync are those that were checked and have not. Earlier versions did not store them.
 	InSync []string `json:"inSync,omitempty"`
+	// CorrectedAt is when an apply last moved a root from Roots to InSync.
+	CorrectedAt time.Time `json:"correctedAt,omitzero"`
 	// Due reports that a later apply has superseded the correction of Roots.
 	Due bool `json:"due,omitempty"`
 	// Components are those of Roots.

@@ -83,7 +83,7 @@ func requested(r *http.Request) string {
 	case actionCancel:
 		return "Cancellation requested. A step that is running stops as soon as it safely can."
 	case actionApprove:
-		return "Your approval was recorded."
+		return "Your approval was recorded. If the gate still waits, the pull request's note says for whom."
 	case actionRetry:
 		return "Retry requested. Nothing is applied without its approvals."
 	}

@@ -21,7 +21,7 @@ func addDrift(envs []web.Env, checks []facts.Drift) []web.Env {
 }
 
 func driftOf(d facts.Drift) *web.Drift {
-	shown := &web.Drift{Commit: d.Commit, CheckedAt: d.CheckedAt, Roots: d.Roots, Error: d.Error}
+	shown := &web.Drift{Commit: d.Commit, CheckedAt: d.CheckedAt, CorrectedAt: d.CorrectedAt, Roots: d.Roots, Error: d.Error}
 	if d.RunID != 0 {
 		shown.RunURL = runURL(d.RunID)
 	}

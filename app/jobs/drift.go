@@ -240,7 +240,7 @@ func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applyin
 		}
 		for _, m := range done.Report.Members {
 			if i := slices.Index(d.Roots, m.Member); i >= 0 {
-				d.Roots, d.InSync = slices.Delete(d.Roots, i, i+1), append(d.InSync, m.Member)
+				d.Roots, d.InSync, d.CorrectedAt = slices.Delete(d.Roots, i, i+1), append(d.InSync, m.Member), w.Stage.Now()
 			}
 		}
 		if d.Due = len(d.Roots) > 0 && done.Correction == nil; d.Due {

@@ -44,11 +44,12 @@ type Resource struct{ Member, Address, Action, Status, Took string }
 
 // Drift is the latest drift check of an environment.
 type Drift struct {
-	Commit    string
-	CheckedAt time.Time
-	Roots     []string // that have drifted
-	Error     string   // why the check is incomplete
-	RunURL    string   // of the open correction
+	Commit      string
+	CheckedAt   time.Time
+	CorrectedAt time.Time
+	Roots       []string // that have drifted
+	Error       string   // why the check is incomplete
+	RunURL      string   // of the open correction
 }
 
 // HasDrift reports whether any environment has been checked for drift.

@@ -75,6 +75,9 @@ func (g RootGroup) Columns() []Wave {
 			columns = append(columns, Wave{Number: len(columns) + 1})
 		}
 		box := Box{Name: r.Name, Status: r.Status, Needs: r.Needs, URL: r.URL, Reason: cmp.Or(r.Reason, spoken(r.Status))}
+		if r.Drift == "drifted" {
+			box.Reason += ", drifted"
+		}
 		columns[r.Depth].Members = append(columns[r.Depth].Members, box)
 	}
 	return slices.DeleteFunc(columns, func(w Wave) bool { return len(w.Members) == 0 })

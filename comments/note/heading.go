@@ -32,7 +32,7 @@ func head(in Input) string {
 	b.WriteString(afterBlock(in) + errorBlocks(r))
 	b.WriteString("\n" + stopsBlock(in))
 	if a, ok := waitingAt(r); ok {
-		b.WriteString(a.block(in) + rootsBlock(in) + "**The apply as first planned**: " + countsLine(r) + "\n\n")
+		b.WriteString(a.block(in) + rootsBlock(in) + "**This run as first planned**: " + countsLine(r) + "\n\n")
 	}
 	return b.String()
 }
@@ -179,7 +179,7 @@ func wanted(in Input) string {
 	}
 	n := max(1, missing(in))
 	if in.Report.Status == report.Waiting { // a later gate, whose approvals start from none
-		n = max(1, in.Ask.MinApprovals)
+		n = max(1, in.Ask.MinApprovals-len(in.Report.Approval.Partial))
 	}
 	s := "waits for " + plural(n, "approval")
 	if len(in.Ask.Approvers) > 0 {
@@ -442,7 +442,9 @@ func coverage(r report.Report) string {
 		}
 	}
 	s := fmt.Sprintf("%d of %s with changes covered by %s", merges, plural(due, unit(r.ChangeSet)), source)
-	if gate > 0 {
+	if due == 0 {
+		s = "No change needs an approval"
+	} else if gate > 0 {
 		s = fmt.Sprintf("%d of %s with changes approved at %s", gate, plural(due, unit(r.ChangeSet)), Inline(r.Op))
 	}
 	for _, name := range later.words {

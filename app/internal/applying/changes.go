@@ -58,7 +58,7 @@ func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
 }
 
 func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
-	origins = slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !a.carries(member, o.Merge) })
+	origins = slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !a.affects(member, o.Merge) })
 	add := func(c record.ResourceChange, address string) {
 		c.Pulls, c.Approvers = origins.Pulls(member, address), a.approversOfResource(p, member, address, origins)
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {

@@ -90,7 +90,7 @@ func PartOf(a *Apply, m record.Merge) (approvers []string, idle bool) {
 	idle = a.Unfinished == nil && len(a.Before.Plans) == 0 && !slices.ContainsFunc(a.Members, func(name string) bool { return a.hasApplied(name, m.Commit) })
 	for _, member := range a.Passes().Members() {
 		name := member.Member
-		if planned := a.Set.Members[name]; a.carries(name, m) || planned != nil && planned.RemovedAt != "" {
+		if planned := a.Set.Members[name]; a.affects(name, m) || planned != nil && planned.RemovedAt != "" {
 			idle = idle && member.Status == run.NoChanges && a.startedAt(name) == ""
 			approvers = lists.Union(approvers, a.approversOf(&a.Pass, name))
 		}
@@ -98,20 +98,28 @@ func PartOf(a *Apply, m record.Merge) (approvers []string, idle bool) {
 	return lists.Among(a.Report.Approval.ApprovedBy, approvers), idle
 }
 
-// MissingNow returns the owners and waivers that the waiting gate lacks. A revocation starts no run, so the stored ones may be outdated.
-func MissingNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]gate.Need, error) {
+// VerdictNow decides the first waiting gate again, for display. An approval or a revocation that leaves it closed starts no run.
+func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (gate.Verdict, error) {
 	at, p, waits := a.Waiting()
 	if !waits {
-		return nil, nil
+		return gate.Verdict{}, nil
 	}
 	lines, err := gating.GateLines(snap, a.Prefix, a.opOf(at))
 	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
-		return p.Missing, err
+		return gate.Verdict{Missing: p.Missing}, err
 	}
 	q, err := questionAt(ctx, st, site, a, at, p.Set.Document)
 	if err != nil {
-		return nil, err
+		return gate.Verdict{}, err
 	}
-	v, err := gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Plan: gatePlan(p.Set)})
-	return v.Missing, err
+	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Plan: gatePlan(p.Set)})
+}
+
+// affects is carries without the merges to upstream members that no run has changed, as after a revert.
+func (a *Apply) affects(member string, m record.Merge) bool {
+	changed := func(name string) bool {
+		planned := a.Set.Members[name]
+		return name == member || planned != nil && !planned.Planned.NoChanges || a.hasApplied(name, m.Commit) || a.startedAt(name) != ""
+	}
+	return a.carries(member, m) && (len(m.Changed) == 0 || slices.ContainsFunc(m.Changed, changed))
 }

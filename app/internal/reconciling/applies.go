@@ -7,6 +7,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -76,13 +78,31 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 			if retrying {
 				s.state, s.description = note.Pending, retryDescription(run.Apply.Report.Head)
 			}
-			err = errors.Join(readErr, r.setStatus(ctx, client, run.Apply.Report.Head, at, s, r.pageURL("runs", run.ID)))
+			err = errors.Join(readErr, r.setStatus(ctx, client, run.Apply.Report.Head, at, s, r.pageURL("runs", run.ID)), r.endOvertaken(ctx, client, at, run, s))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// endOvertaken tracks the commits whose status s is pending, and ends it once a later commit has applied.
+func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, s status) error {
+	target, head := "pending:"+at.Env.Name+":"+at.Member, run.Apply.Report.Head
+	before, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, target)
+	pending := lists.Without(before, []string{head})
+	if s.state == note.Pending {
+		pending = append(pending, head)
+	}
+	for ; err == nil && s.state == note.Success && len(pending) > 0; pending = pending[1:] {
+		ended := status{project.StageApply, note.Success, "superseded by the apply of " + project.Short(head)}
+		err = r.setStatus(ctx, client, pending[0], at, ended, r.pageURL("runs", run.ID))
+	}
+	if err != nil || slices.Equal(before, pending) {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, target, pending)
 }
 
 // queueRepair queues an apply job, because each of those first runs the repairs that are due.

@@ -3,6 +3,7 @@ package reconciling
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -37,7 +38,7 @@ func (r *Reconciler) Press(ctx context.Context, client *repository.Client, p Pre
 	if a.rule == ruleOutdated || a.rule == ruleNothingToCancel || a.rule == string(note.NoPermission) && a.refused == nil {
 		refused, a.refused = a.reply, &note.Refused{}
 	} else if a.refused != nil {
-		refused = strings.ReplaceAll(note.Refusal(*a.refused), "```", "`")
+		refused = link.ReplaceAllString(strings.ReplaceAll(note.Refusal(*a.refused), "```", "`"), "$1 ($2)")
 	}
 	action := "button retry"
 	if p.approves() {
@@ -47,6 +48,8 @@ func (r *Reconciler) Press(ctx context.Context, client *repository.Client, p Pre
 	}
 	return strings.TrimSpace(refused), q.audit(ctx, action, a)
 }
+
+var link = regexp.MustCompile(`\[([^\]]*)\]\((\S*)\)`)
 
 func (p Press) approves() bool { return p.Approve != report.Line{} }
 
@@ -78,6 +81,7 @@ func (q *request) pressApprove(ctx context.Context, p Press) (answer, error) {
 	q.comment.URL, q.comment.CreatedAt = q.Pages+p.URL+"#approval-"+q.NewID(), q.Now()
 	if p.Number == 0 {
 		q.branch = p.Run.Apply.Branch
+		defer q.ApplyStarted(ctx, q.client.Repo, p.Run.Apply) // its notes count the approvals
 	}
 	return q.as(ctx, reconcile.Anyone, q.approve)
 }

@@ -95,7 +95,7 @@ func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Clien
 		return fmt.Errorf("pull request #%d cannot be read: %w", number, err)
 	}
 	m, err := mergeRecord(ctx, client, change, v)
-	v = v.forMerge(ctx, client.Clone, m)
+	v = r.forMerge(ctx, client, v, m)
 	err = errors.Join(err, r.publishNote(ctx, client, number, v.note), r.callPeople(ctx, client, change, v))
 	if slices.Contains(heads, change.Head) {
 		return err

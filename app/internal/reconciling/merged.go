@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
@@ -122,7 +123,7 @@ func (m *merge) view(ctx context.Context) (view, error) {
 	v, err := m.render(ctx)
 	if err == nil && v.applied != "" {
 		m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, m.change.MergeCommit)
-		v = v.forMerge(ctx, m.client.Clone, m.record)
+		v = m.forMerge(ctx, m.client, v, m.record)
 	}
 	if err == nil && v.runID == 0 && !m.facts.ByJob {
 		v, err = m.addPlan(ctx, v)
@@ -257,7 +258,11 @@ func (m *merge) storedRunView(ctx context.Context) (view, error) {
 	}
 	v := m.runView(m.client.Repo, m.at, m.policy, m.run)
 	if err == nil && m.run.stopped() {
-		v.note.Ask.Missing, err = applying.MissingNow(ctx, m.Stage, m.client, m.snap, m.run.Apply)
+		var now gate.Verdict
+		now, err = applying.VerdictNow(ctx, m.Stage, m.client, m.snap, m.run.Apply)
+		if v.note.Ask.Missing = now.Missing; now.Code == gate.CodeTooFew {
+			v.note.Report.Approval.Partial = gate.Names(now.Partial)
+		}
 	}
 	return v, err
 }

@@ -8,7 +8,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -30,14 +33,14 @@ func finalView(at place, description string) view {
 }
 
 // forMerge narrows the view of an apply, which may include many merges, to what is true of one. m may be nil.
-func (v view) forMerge(ctx context.Context, clone *git.Clone, m *record.Merge) view {
+func (r *Reconciler) forMerge(ctx context.Context, client *repository.Client, v view, m *record.Merge) view {
 	switch {
 	case m == nil:
 	case m.Status == string(report.Nothing):
 		v = finalView(v.at, nothingToApply)
 		v.note.Report.Status = report.Nothing
 	case v.applied == "":
-	case superseded(ctx, clone, *m, v.applied):
+	case r.superseded(ctx, client, v.at, *m, v.applied):
 		return finalView(v.at, "superseded: reverted or overwritten, so the apply of "+project.Short(v.applied)+" had none of it")
 	case v.ended != nil && v.ended.Report.Status == report.Applied && len(v.ended.Report.Green.Merges) > 1:
 		approvers, idle := applying.PartOf(v.ended, *m)
@@ -52,23 +55,51 @@ func (v view) forMerge(ctx context.Context, clone *git.Clone, m *record.Merge) v
 // maxCompared bounds the files that superseded reads.
 const maxCompared = 200
 
-// superseded reports whether a later commit has nothing of a merge. It is false if their files cannot be compared.
-func superseded(ctx context.Context, clone *git.Clone, m record.Merge, commit string) bool {
+// superseded reports whether a later commit has nothing of a merge in one place. It is false if their
+// files cannot be compared.
+func (r *Reconciler) superseded(ctx context.Context, client *repository.Client, at place, m record.Merge, commit string) bool {
 	if m.Commit == commit {
 		return false
 	}
-	files, filesErr := clone.ChangedFiles(ctx, m.Base, m.Commit)
-	since, err := clone.ChangedFiles(ctx, m.Commit, commit)
-	if errors.Join(filesErr, err) != nil || len(files) == 0 || len(files) > maxCompared || len(lists.Without(files, since)) > 0 {
+	files, filesErr := client.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	since, err := client.Clone.ChangedFiles(ctx, m.Commit, commit)
+	if errors.Join(filesErr, err) != nil || len(lists.Among(files, since)) == 0 {
 		return false
 	}
+	if len(files) > 1 && len(m.Changed) > 0 { // some may be documentation, or of another environment
+		files, err = r.changedInputs(ctx, client, at, m)
+	}
+	return err == nil && undone(ctx, client.Clone, m, commit, files, since)
+}
+
+// changedInputs returns the files of a merge that a place's members read.
+func (r *Reconciler) changedInputs(ctx context.Context, client *repository.Client, at place, m record.Merge) (files []string, _ error) {
+	members := gating.Shown{Sources: map[string]string{}}
+	for _, name := range m.Changed {
+		members.Sources[name] = "unknown"
+	}
+	revisions := planning.NewRevisions(r.Stage, client, at.Env, at.Member, members)
+	merged, err := revisions.At(ctx, m.Commit)
+	for i := 0; i < len(m.Changed) && err == nil; i++ {
+		var own []string
+		own, err = revisions.Changed(ctx, merged, m.Changed[i], m.Base, m.Commit)
+		files = lists.Union(files, own)
+	}
+	return files, err
+}
+
+// undone reports whether a commit has none of a merge's edits to files. since are the files that differ between the two.
+func undone(ctx context.Context, clone *git.Clone, m record.Merge, commit string, files, since []string) bool {
+	if len(files) == 0 || len(files) > maxCompared || len(lists.Without(files, since)) > 0 {
+		return false
+	}
+	existed, err := clone.ObjectIDs(ctx, m.Commit, since...)
 	read := func(commit, name string) string {
 		data, _, readErr := clone.ReadFile(ctx, commit, name)
 		err = errors.Join(err, readErr)
 		return string(data)
 	}
 	// Code may have moved to a new file, or within its directory.
-	existed, err := clone.ObjectIDs(ctx, m.Commit, since...)
 	targets := slices.DeleteFunc(lists.Without(since, files), func(name string) bool {
 		return existed[name] != "" && !slices.ContainsFunc(files, func(own string) bool { return path.Dir(own) == path.Dir(name) })
 	})

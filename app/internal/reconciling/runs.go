@@ -1,9 +1,11 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/applying"
@@ -111,6 +113,7 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 		RunURL: r.pageURL("runs", run.ID), LogURL: r.logURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: then,
 	}}
+	v.note.Report.Green = withoutUntouched(v.note.Report.Green, a.Merges)
 	v.note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
 	if v.note.Report.Message = run.withRetry(a.NoteMessage(), retry); run.Status == RunRunning {
 		v.note.Progress = v.statuses[0].description
@@ -121,6 +124,18 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 		v.applied = a.Report.Head
 	}
 	return v
+}
+
+// withoutUntouched leaves out the merges that had nothing to approve here, unless they are all. g may be nil.
+func withoutUntouched(g *report.Green, merges []record.Merge) *report.Green {
+	rest := *cmp.Or(g, &report.Green{})
+	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool {
+		return slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Commit == row.Commit && m.Status == string(report.Nothing) })
+	})
+	if len(rest.Merges) == 0 {
+		return g
+	}
+	return &rest
 }
 
 // ApplyStarted shows a running apply on its commit and pull requests. A failure is only

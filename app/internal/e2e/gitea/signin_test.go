@@ -134,6 +134,7 @@ func (u pagesUser) seesWhoApproved() {
 	u.shows("up to date", "#2 Answer requests by bob", "in sync")
 	u.Look("roots")
 	u.Follow(`a[href$="name=app"]`)
+	u.shows("last correction")
 	u.Look("root")
 	u.Follow(`a[href$="q=terraform_data.worker"]`)
 	u.shows("#1 Add a <b>database</b> and its worker", ":alice")

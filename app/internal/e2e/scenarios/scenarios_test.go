@@ -39,8 +39,11 @@ var (
 	// A plan job may run again after the merge, so it leaves the apply's status alone.
 	beforeMerge = map[string]string{"server": "success", "poller": "", "job": ""}
 	// Only the server has the plan after its job has ended.
-	explain  = map[string]result{"server": counted("wave 1"), "poller": counted("waits for approval"), "job": counted("waits for approval")}
-	approved = map[string]string{"server": "planned: 1 root, 1 resource to change", "poller": "is approved", "job": "is approved"}
+	explain    = map[string]result{"server": counted("wave 1"), "poller": counted("waits for approval"), "job": counted("waits for approval")}
+	approved   = map[string]string{"server": "planned: 1 root, 1 resource to change", "poller": "is approved", "job": "is approved"}
+	firstOfTwo = map[string]string{"server": "So far: `alice`", "poller": "waits for", "job": "waits for"}
+	// Only the server remembers the statuses of earlier commits.
+	overtakenState = map[string]string{"server": "success", "poller": "pending", "job": "pending"}
 	// Without a database, a reply is the record that a request was handled.
 	applyAgain = map[string]result{"server": counted(""), "poller": counted("will run again"), "job": counted("will run again")}
 )
@@ -127,6 +130,7 @@ var scenarios = []struct {
 		w.merge(p)
 		line := w.line(p, "prod", "green-")
 		w.say(p, remark{"alice", line, counted("")})
+		w.noted(p, "prod", firstOfTwo[w.host])
 		w.say(p, remark{"alice", "chant revoke pr-1 pr-apply", counted("")})
 		w.revoked(strings.Fields(line)[2])
 		w.say(p, remark{"robot-admin", line, counted("")})
@@ -173,12 +177,16 @@ var scenarios = []struct {
 		w.noted(p, "prod", ": nothing to plan")
 	}},
 	{"a revert before the apply", []string{`"prod"`}, func(w *world) {
-		p, hotfix := w.propose("a", "second"), w.propose("b", "second")
+		files := root("a", "second")
+		files["dev/notes.md"] = "not reverted"
+		p, hotfix := w.open(w.forge.User("bob"), "both", files), w.propose("b", "second")
 		w.line(p, "prod", "pr-1")
 		w.say(hotfix, remark{"alice", w.line(hotfix, "prod", "pr-2"), counted("")})
 		docs := w.open(w.forge.User("bob"), "docs", map[string]string{"README.md": "text"})
 		w.merge(p)
 		w.line(p, "prod", "green-")
+		overtaken := forgetest.Must(w.repo.Head("main"))
+		w.await("its commit to wait", func() bool { return w.repo.Status(overtaken, "chant/apply").State == "pending" })
 		w.merge(docs, hotfix)
 		w.line(hotfix, "prod", "green-")
 		revert := w.propose("a", "first")
@@ -188,6 +196,8 @@ var scenarios = []struct {
 		w.noted(p, "prod", ": superseded: reverted")
 		w.status(p, "chant/apply", "success", "superseded")
 		w.noted(revert, "prod", ": nothing to apply\n")
+		w.noted(hotfix, "prod", "#2 (approved by `alice`), #1 (") // without #3
+		w.await("the status of the overtaken commit", func() bool { return w.repo.Status(overtaken, "chant/apply").State == overtakenState[w.host] })
 		w.holds("a", "first")
 	}},
 	{"a retry after a root failed part-way", []string{`"prod"`}, func(w *world) {
