@@ -15,7 +15,7 @@ func TestRemoveExpired(t *testing.T) {
 	t.Setenv("TMPDIR", dir)
 	for _, tt := range []struct {
 		file  string
-		hours time.Duration
+		hours int
 		stays bool
 	}{
 		{exec.TokenDirPrefix + "1/aws", 25, false},
@@ -23,7 +23,7 @@ func TestRemoveExpired(t *testing.T) {
 		{exec.TokenDirPrefix + "3/" + googleConfig, 25, true}, // it is not renewed
 		{"other/aws", 25, true},
 	} {
-		file, at := filepath.Join(dir, tt.file), time.Now().Add(-tt.hours*time.Hour)
+		file, at := filepath.Join(dir, tt.file), time.Now().Add(-time.Duration(tt.hours)*time.Hour)
 		if err := errors.Join(os.Mkdir(filepath.Dir(file), 0o700), os.WriteFile(file, nil, 0o600), os.Chtimes(file, at, at)); err != nil {
 			t.Fatal(err)
 		}
