@@ -71,3 +71,11 @@ func (a *Apply) coveringOp(member string) string {
 	}
 	return a.Op
 }
+
+// Uncounted reports whether an attempt at an earlier commit changed members that this apply finished.
+// Total leaves it out, because a later plan cannot tell an applied change from a reverted one.
+func Uncounted(a *Apply) bool {
+	earlier := func(commit string) bool { return commit != "" && commit != a.Report.Head }
+	return a.Report.Status == report.Applied && a.Correction == nil &&
+		(slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(a.startedAt(name)) }))
+}

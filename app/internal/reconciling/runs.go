@@ -120,6 +120,9 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 	} else {
 		v.ended = a
 	}
+	if applying.Uncounted(a) {
+		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an unfinished apply of an earlier commit; `chant why` lists its changes.")
+	}
 	if v.done {
 		v.applied = a.Report.Head
 	}

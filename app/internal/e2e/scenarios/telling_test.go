@@ -176,3 +176,18 @@ func TestARevokedOwnerIsMissingAgain(t *testing.T) {
 		})
 	}
 }
+
+func TestALaterFixSaysWhatItDoesNotCount(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "job", []string{`"prod", "applyBy": "root"`})
+	w.react = jobs(w)
+	repair := w.failApplies("a")
+	first := w.propose("a", "second")
+	w.say(first, remark{"alice", w.line(first, "prod", "pr-1"), counted("")})
+	w.merge(first)
+	repair()
+	fix := w.propose("a", "third")
+	w.say(fix, remark{"alice", w.line(fix, "prod", "pr-2"), counted("")})
+	w.merge(fix)
+	w.noted(fix, "prod", "These counts leave out an unfinished apply")
+}
