@@ -109,9 +109,24 @@ func (w *world) says(user string, p pull, body string) {
 			if r.Content == "+1" && r.User.Login == "chant" {
 				return true
 			}
+			if r.Content == "confused" {
+				w.failWithReply(p, made)
+			}
 		}
 		return false
 	})
+}
+
+// failWithReply quotes the refusal of a command once it is posted, which says more than a timeout would.
+func (w *world) failWithReply(p pull, command comment) {
+	w.t.Helper()
+	var all []comment
+	w.as("alice", "GET", fmt.Sprintf("issues/%d/comments", p.number), nil, &all)
+	for _, c := range all {
+		if strings.Contains(c.Body, fmt.Sprintf("answer:issue_comment-%d-", command.ID)) {
+			w.t.Fatalf("refused with %q: %s", c.Body, command.Body)
+		}
+	}
 }
 
 // approved has alice approve the plan of a pull request, and waits for the note to
