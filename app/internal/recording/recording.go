@@ -151,7 +151,7 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	r.policy.Env.DeclaredAt = r.base() // a commit is not checked by its own rules
 	err = r.readPeople(ctx)
 	if err == nil {
-		r.drafts, err = r.plan(ctx, b)
+		r.drafts, err = r.plan(ctx, b, span{r.base(), r.commit.SHA})
 	}
 	for i := 0; i < len(r.drafts) && err == nil; i++ {
 		if in.Comments != nil && r.merged {
@@ -163,6 +163,9 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		if err == nil {
 			r.drafts[i].reproduced, err = r.reproduce(ctx, r.drafts[i])
 		}
+	}
+	if err == nil && r.merged {
+		err = r.addRepeated(ctx, b)
 	}
 	return r, err
 }
@@ -209,7 +212,7 @@ type draftRecord struct {
 
 // plan plans the commit in its own projects and in those of the branch's tip. An invalid commit is
 // recorded as failed, so it covers nothing and blocks no later record.
-func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord, error) {
+func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) ([]draftRecord, error) {
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
 	checkout, release, err := repository.Borrow(ctx, r.in.Site, r.commit.SHA, filepath.Join(dir, "tree"))
@@ -224,7 +227,7 @@ func (r *recording) plan(ctx context.Context, b repository.Bound) ([]draftRecord
 			if r.in.OnlyMember && proj.Member != r.in.Member {
 				continue
 			}
-			d, err := r.planProject(ctx, checkout, proj, dir)
+			d, err := r.planProject(ctx, checkout, proj, changes, dir)
 			if err != nil {
 				return nil, err
 			}
@@ -256,7 +259,7 @@ func notPlannedDraft(member, why string) draftRecord {
 
 // planProject takes the pull request's own plan where the tree planned is the
 // tree merged, and plans the merge commit otherwise.
-func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, dir string) (draftRecord, error) {
+func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, changes span, dir string) (draftRecord, error) {
 	if r.merged {
 		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
 		if err != nil {
@@ -273,7 +276,7 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 	started := r.Now()
 	set, err := planning.PlanMembers(ctx, r.Stage, planning.PlanInput{
 		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
-		Base: r.base(), Head: r.commit.SHA, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
+		Base: changes.from, Head: changes.to, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
 	})
 	if problem := failure.ForUser(err); problem != nil {
 		return notPlannedDraft(proj.Member, problem.Error()), nil
