@@ -156,6 +156,18 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.ends(1, "11112")
 			e.ends(0, "11122")
 		},
+		"a late approval of an applied root does not use up the retry": func(e *estate) {
+			e.mergeApproved(1, rootB, "1", "2")
+			e.mergeUnapproved(2, rootC, "1", "2")
+			e.failRoot("b")
+			first := e.ends(1, "11111")
+			e.planner.before = nil
+			e.check(e.approveRoot("alice", "", first))
+			e.ends(1, "11112")
+			e.check(e.approveRoot("carol", "", first))
+			e.due(false)
+			e.ends(0, "11122")
+		},
 		"its error outlives other merges": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.failRoot("b")

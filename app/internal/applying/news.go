@@ -12,7 +12,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -46,6 +48,7 @@ func News(snap *ledger.Snapshot, t Target, now time.Time) (Changes, error) {
 
 func (a *Apply) news(snap *ledger.Snapshot, t Target, now time.Time) (c Changes, err error) {
 	env := t.Policy.Env.Name
+	atGates := map[string]gate.Record{}
 	for _, m := range a.Merges {
 		if m.Approved != nil && !m.Provisional {
 			c.approvals = append(c.approvals, shortHash(m.Commit))
@@ -61,7 +64,8 @@ func (a *Apply) news(snap *ledger.Snapshot, t Target, now time.Time) (c Changes,
 		}
 		for n, l := range lines {
 			if l.IsResolution() && cmp.Or(l.Environment, env) == env && project.DriftOf(l.Gate) == 0 {
-				c.approvals, c.newest = append(c.approvals, shortHash(fmt.Sprint(l.Op, n, i == 0))), max(c.newest, l.Timestamp)
+				id := shortHash(fmt.Sprint(l.Op, n, i == 0))
+				c.approvals, c.newest, atGates[id] = append(c.approvals, id), max(c.newest, l.Timestamp), l
 			}
 		}
 	}
@@ -69,7 +73,10 @@ func (a *Apply) news(snap *ledger.Snapshot, t Target, now time.Time) (c Changes,
 	if c.unread, c.known = c.approvals, holds.Commit == t.Commit; err != nil || !c.known {
 		return c, err
 	}
-	c.unread = lists.Without(c.approvals, holds.Seen)
+	c.unread = slices.DeleteFunc(lists.Without(c.approvals, holds.Seen), func(id string) bool {
+		approval, found := atGates[id]
+		return found && t.Policy.Env.ByRoot && onlyApplied(gating.ApprovedDocument(snap, t.Prefix, approval), holds)
+	})
 	for _, name := range slices.Sorted(maps.Keys(holds.Stopped)) {
 		then := holds.Stopped[name]
 		ended := then.Cause == record.Frozen && holds.Freeze(name) == nil
@@ -84,6 +91,11 @@ func (a *Apply) news(snap *ledger.Snapshot, t Target, now time.Time) (c Changes,
 		}
 	}
 	return c, nil
+}
+
+// onlyApplied reports whether a plan, which may be nil, has no stopped member. Its approval lets nothing continue.
+func onlyApplied(doc *changeset.Document, holds record.Holds) bool {
+	return doc != nil && !slices.ContainsFunc(doc.Members, func(m changeset.Member) bool { return holds.Stopped[m.Member].Cause != "" })
 }
 
 // Resumable reports whether a freeze or a wait that stopped a target's last apply has ended. By root,

@@ -14,6 +14,7 @@ type rootHistory struct {
 	edits        map[string][]int // when the inputs of a root changed on main
 	failed       map[string]int   // when its apply failed
 	positions    map[string]int   // as in the last outcome
+	tip          int              // the same
 	current      map[string]int   // when it was last recorded at the newest commit
 	revokedAt    int
 	gateApproved bool // since the last apply job
@@ -61,8 +62,16 @@ func (j *judge) separately(o outcome) *fault {
 			j.current[root] = j.now
 		}
 	}
-	j.positions = o.positions
+	j.positions, j.tip = o.positions, o.tip
 	return nil
+}
+
+// isAwaited reports whether a plan at an apply's gate has a root that the last job left behind.
+func (j *judge) isAwaited(s showing) bool {
+	return s.pull == nil && slices.ContainsFunc(roots, func(root string) bool {
+		_, shown := s.plans[root]
+		return shown && (j.tip == 0 || j.positions[root] < j.tip)
+	})
 }
 
 // hasFailed reports whether a root failed, and has had no new inputs and no approval since.

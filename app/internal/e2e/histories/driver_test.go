@@ -250,7 +250,7 @@ var waiveWords = regexp.MustCompile(`waive [0-9a-f]{16}`)
 // approveAll is approve with the step's owner and waiver. The policy has only one finding.
 func (w *world) approveAll(o *offer, s step) bool {
 	if words := strings.Fields(waiveWords.FindString(w.log.String())); s.waiver != "" && len(words) > 0 && w.typed(s.waiver, append(words, o.args[1:]...)...) {
-		w.judge.waivers, w.judge.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver}), w.judge.gateApproved || o.pull == nil
+		w.judge.waivers, w.judge.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver}), w.judge.gateApproved || w.judge.isAwaited(o.showing)
 	}
 	return w.approve(o, s.who) && (!s.withOwner || w.approve(o, owner))
 }

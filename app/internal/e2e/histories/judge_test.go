@@ -116,7 +116,7 @@ func (j *judge) land(p *proposal, roots []string) {
 }
 
 func (j *judge) approve(s showing, by string) {
-	j.gateApproved = j.gateApproved || s.pull == nil && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
+	j.gateApproved = j.gateApproved || j.isAwaited(s) && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
 		return a.gate == s.gate && a.by == by && !a.revoked && reflect.DeepEqual(a.plans, s.plans)
 	})
 	j.approvals = append(j.approvals, &approval{showing: s, by: by, given: j.tick()})
