@@ -208,8 +208,8 @@ func (r *remoteRefs) snapshot(refspecs []string) (before []listing, moves int) {
 func (r *remoteRefs) remember(refspecs []string, now []listing, moves int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.moves != moves {
-		return
+	if r.moves != moves { // the fetch may have undone a push's update of a tracking ref
+		now = nil
 	}
 	for i, spec := range refspecs {
 		for other := range r.before {

@@ -184,6 +184,25 @@ func TestARefThatWentBackAfterAPushOfOursIsFetched(t *testing.T) {
 	}
 }
 
+func TestARefThatASlowFetchMovedBackIsFetchedAgain(t *testing.T) {
+	t.Parallel()
+	c, _, fetch := served(t)
+	fetch()
+	old, specs := origin(t, c), []string{mainSpec}
+	slow, _ := c.ask(t.Context(), specs)
+	ours := gittest.Write(t, c.Dir(), gittest.Commit{Branch: "ours", From: old, Files: files("b", "1")})
+	if err := c.PushRef(t.Context(), ours, "refs/heads/main", old); err != nil {
+		t.Fatal(err)
+	}
+	fetch()
+	gittest.Run(t, c.Dir(), "update-ref", "refs/remotes/origin/main", old)
+	c.listed.remember(specs, slow.now, slow.moves)
+	fetch()
+	if got := origin(t, c); got != ours {
+		t.Errorf("at %s, want %s", got, ours)
+	}
+}
+
 func TestARefOtherRefspecsBroughtIsFetchedAgain(t *testing.T) {
 	t.Parallel()
 	c, remote, fetch := served(t)

@@ -317,3 +317,13 @@ func (c crowd) run(t *testing.T) {
 	}
 	gittest.Run(t, remote, "merge-base", "--is-ancestor", root, localRef)
 }
+
+func TestAFetchThatEndsAfterAPushIsNotARewind(t *testing.T) {
+	t.Parallel()
+	l := checkout(t, gittest.Bare(t))
+	listed, pushed := add(t, l, "1").Tip, add(t, l, "2").Tip
+	gittest.Run(t, l.clone.Dir(), "update-ref", l.remoteRef(), listed)
+	if snap, err := l.Fetched(t.Context()); err != nil || snap.Tip() != pushed {
+		t.Errorf("got %+v, %v, want the tip %s", snap, err, pushed)
+	}
+}

@@ -27,6 +27,18 @@ func (l *Ledger) sync(ctx context.Context) (state, error) {
 
 // moveOn takes what was fetched for the ledger, where it can be trusted.
 func (l *Ledger) moveOn(ctx context.Context) (state, error) {
+	s, err := l.followLocked(ctx)
+	if !errors.Is(err, ErrRewound) || l.clone.Remote() == "" {
+		return s, err
+	}
+	// A fetch that overlaps a push from this clone can move the tracking ref back.
+	if err := l.fetch(ctx); err != nil {
+		return state{}, err
+	}
+	return l.followLocked(ctx)
+}
+
+func (l *Ledger) followLocked(ctx context.Context) (state, error) {
 	l.refs.Lock()
 	defer l.refs.Unlock()
 	for attempt := 0; ; attempt++ {
