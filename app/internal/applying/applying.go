@@ -58,8 +58,6 @@ type ApplyInput struct {
 	Found func(commit string) error
 
 	repair *record.Repair
-	// retryFailed receives what withdraws the announcement of a retry.
-	retryFailed *func()
 }
 
 // Apply is the state of one apply. It is stored as JSON, to resume after a crash.
@@ -153,8 +151,6 @@ type Journal interface {
 // The result is in the apply's report. After an error, the caller should retry.
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
-	retryFailed := func() {}
-	in.retryFailed = &retryFailed
 	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		mark, err := prepareJob(ctx, st, in)
 		if err != nil {
@@ -172,9 +168,6 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 		}
 		return execute(ctx, in, a, session, held)
 	})
-	if a == nil { // no report will replace the announcement
-		retryFailed()
-	}
 	return a, err
 }
 
@@ -218,7 +211,15 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if a.Unfinished, err = unfinishedAttempt(ctx, in, t, a); err != nil {
 		return nil, nil, err
 	}
-	in.announceRetry(ctx, st, t)
+	withdraw := in.announceRetry(ctx, st, t)
+	a, session, err := planAndDecide(ctx, st, in, t, a)
+	if a == nil { // no report will replace the announcement
+		withdraw()
+	}
+	return a, session, err
+}
+
+func planAndDecide(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) (*Apply, *planning.Session, error) {
 	session, err := planTarget(ctx, st, in, t, a)
 	if err == nil && a.Report.Status == report.PlanFailed {
 		err = listMerges(ctx, st, in, t, a)

@@ -27,11 +27,12 @@ type RetryAnnouncer interface {
 	AnnounceRetry(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) (withdraw func())
 }
 
-func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) {
+func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) (withdraw func()) {
 	again := t.holds.Commit == t.Commit && t.correction == nil && in.Wave <= 1
-	if job, ok := in.Comments.(RetryAnnouncer); ok && again && !in.ReadComments && in.Site.Forge != nil && in.retryFailed != nil {
-		*in.retryFailed = job.AnnounceRetry(ctx, st, in, t)
+	if job, ok := in.Comments.(RetryAnnouncer); ok && again && !in.ReadComments && in.Site.Forge != nil {
+		return job.AnnounceRetry(ctx, st, in, t)
 	}
+	return func() {}
 }
 
 func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
