@@ -23,6 +23,7 @@ func TestSuites(t *testing.T) {
 		"replaced/a_test.go": file("gc", "TestShared", "check(t)"),
 		"replaced/b_test.go": file("!e2e", "check", `go panic("crashed"); select {}`),
 		"replaced/c_test.go": file("e2e", "check", ""),
+		"failing/a_test.go":  file("gc", "TestFailing", `t.Error("wrong\nand a long log")`),
 		"broken/a_test.go":   file("gc", "TestBroken", "typo()"),
 	})
 	if err != nil {
@@ -34,6 +35,7 @@ func TestSuites(t *testing.T) {
 	}{
 		{"test", "./mixed", "SKIPPED: x is missing: install x\n    mixed TestFast\n0 passed, 0 failed, 1 skipped\n", true, false},
 		{"test", "./replaced", "panic: crashed", false, false},
+		{"test", "./failing", "FAILED failing TestFailing\n    a_test.go:5: wrong\nFAILED failing\n", false, false},
 		{"test", "./broken", "undefined: typo", false, false},
 		{"e2e", "./...", "3 passed, 0 failed, 0 skipped\n", true, true},
 		{"e2e", "./broken", "no tests", false, false},

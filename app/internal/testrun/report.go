@@ -55,7 +55,7 @@ func (r *report) add(e event) {
 	id := testID{e.Package, e.Test}
 	switch {
 	case e.Action == "fail":
-		r.failures = append(r.failures, id.String())
+		r.failures = append(r.failures, id.String()+lastMessages(strings.Join(r.running[id], "")))
 		// A crash or timeout fails the package and leaves its tests unfinished.
 		for other, output := range r.running {
 			if other == id || e.Test == "" && other.pkg == e.Package {
@@ -80,6 +80,17 @@ func (r *report) add(e event) {
 }
 
 var logLine = regexp.MustCompile(`(?m)^\s+(\S+\.go):\d+: (.+)$`)
+
+// lastMessages quotes the start of a failed test's last messages, which a long log would hide.
+func lastMessages(output string) string {
+	const shown = 3
+	var quoted strings.Builder
+	all := logLine.FindAllString(output, -1)
+	for _, message := range all[max(0, len(all)-shown):] {
+		fmt.Fprintf(&quoted, "\n    %.400s", strings.TrimSpace(message))
+	}
+	return quoted.String()
+}
 
 // skipReason returns the last message, apart from the transcript that testscript logs on exit.
 func skipReason(output string) string {
