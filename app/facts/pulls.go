@@ -21,7 +21,7 @@ type PullKey struct {
 func (f *Facts) PullStates(ctx context.Context, pulls []PullKey) (map[PullKey][]reconciling.PullState, error) {
 	keys := map[store.PostKey]PullKey{}
 	for _, p := range pulls {
-		keys[store.PostKey{RepoKey: p.RepoKey, Target: fmt.Sprintf("state:%d", p.Number)}] = p
+		keys[store.PostKey{RepoKey: p.RepoKey, Target: reconciling.StatesTarget(p.Number)}] = p
 	}
 	stored, err := f.Said.Hashes(ctx, slices.Collect(maps.Keys(keys)))
 	all := make(map[PullKey][]reconciling.PullState, len(stored))

@@ -63,11 +63,12 @@ func (p PullState) place() place {
 	return place{Env: project.Env{Name: p.Env, Execution: p.Execution}, Member: p.Member, WithEnv: p.WithEnv}
 }
 
-func statesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
+// StatesTarget is the key that a pull request's states are stored under.
+func StatesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
 
 // PullStates reads the last published states of a pull request.
 func PullStates(ctx context.Context, posts posting.Posts, repo engine.Repo, number int) ([]PullState, error) {
-	return posting.Load[[]PullState](ctx, posts, repo, statesTarget(number))
+	return posting.Load[[]PullState](ctx, posts, repo, StatesTarget(number))
 }
 
 // StateAt finds the state of one environment and project.
@@ -106,7 +107,7 @@ func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change en
 	if slices.Equal(states, before) {
 		return nil
 	}
-	return posting.Save(ctx, r.Poster.Posts, repo, statesTarget(change.Number), states)
+	return posting.Save(ctx, r.Poster.Posts, repo, StatesTarget(change.Number), states)
 }
 
 // withFormer adds a view for each place that the pull request no longer concerns, such as
