@@ -31,7 +31,7 @@ func TestNotesReadAsRecorded(t *testing.T) {
 				{Digest: digestOf(t, "77"), Head: strings.Repeat("8c", 20)}}
 		},
 		"plan-failed": func(in *Input) {
-			in.Report.Status, in.Again = report.PlanFailed, "Push what mends it, or comment `chant plan` to plan again."
+			in.Report.Status, in.Again = report.PlanFailed, "Push a fix, or comment `chant plan` to plan again."
 			in.Report.Members[2] = report.Member{Member: "data", Component: "data", Status: report.MemberPlanFailed,
 				Error: "\x1b[31mError: Invalid reference\x1b[0m\n\n  on main.tf line 3:\n   3:   name = var.nmae\n\n/etc/passwd: no such file\npassword = \"hunter2\""}
 		},
@@ -39,7 +39,7 @@ func TestNotesReadAsRecorded(t *testing.T) {
 			in.Report.Status, in.Report.Members, in.Report.ChangeSet, in.Report.RunsCode = report.PlanFailed, nil, nil, nil
 			in.Report.Digest, in.Report.Selection.Waves = digestOf(t, "00"), nil
 			in.Report.Message = "the head does not merge into main: conflict in infra/net/main.tf"
-			in.Again, in.Report.Groups = "Push what mends it, or comment `chant plan "+strings.Repeat("9d", 20)+"` to plan again.", nil
+			in.Again, in.Report.Groups = "Push a fix, or comment `chant plan "+strings.Repeat("9d", 20)+"` to plan again.", nil
 		},
 		"plan-only-a-hole": func(in *Input) {
 			doc := *in.Report.ChangeSet
