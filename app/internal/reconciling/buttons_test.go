@@ -26,8 +26,10 @@ type pressed struct {
 }
 
 func (*pressed) Permission(_ context.Context, _ engine.Repo, login string) (forges.Permission, error) {
-	return map[string]forges.Permission{"writer": forges.Write, "reader": forges.Read}[login], nil
+	return map[string]forges.Permission{"writer": forges.Write, "chant": forges.Admin, "reader": forges.Read}[login], nil
 }
+
+func (*pressed) Self(context.Context) (engine.Actor, error) { return engine.Actor{Login: "Chant"}, nil }
 
 func (p *pressed) NewestRun(context.Context, engine.Repo, string, string) (Run, bool, error) {
 	return p.newest, true, nil
@@ -66,6 +68,7 @@ func TestPress(t *testing.T) {
 		{Press{Login: "writer", Run: failed}, failed, "", "apply [main prod net], github:writer button retry counted"},
 		{Press{Login: "writer", Run: running, Cancel: true}, running, "", "cancel [main prod net] by github:writer, github:writer button cancel counted"},
 		{Press{Login: "writer", Number: 7, Cancel: true}, running, "", "cancel #7 by github:writer, github:writer button cancel counted"},
+		{Press{Login: "chant", Number: 7, Approve: report.Line{Op: "pr-7"}}, failed, "own account", "github:chant button approve refused"},
 		{Press{Login: "reader", Run: failed}, failed, "write permission", "github:reader button retry refused"},
 		{Press{Login: "reader", Number: 7, Cancel: true}, running, "write permission", "github:reader button cancel refused"},
 		{Press{Login: "writer", Run: failed, Cancel: true}, running, "later run", "github:writer button cancel refused"},

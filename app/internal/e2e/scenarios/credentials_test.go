@@ -20,8 +20,8 @@ func withRoles(t *testing.T) *world {
 	w.settings = fmt.Sprintf(`credentials: [
 		{repository: acme/infra, env: prod, plan: {awsRole: "%[1]sread"}, apply: {awsRole: "%[1]swrite"}},
 		{repository: acme/infra, env: prod, name: data, roots: ["b*"], owners: ["%[2]s:@acme/Data"], plan: {awsRole: "%[1]sread-data"},
-			apply: {awsRole: "%[1]swrite-data", command: [sh, -c, "echo TOLD=$CHANT_PHASE-$CHANT_ROOT"]}}]`,
-		"arn:aws:iam::123456789012:role/", strings.Replace(w.forge.URL(), "http://", "github@", 1))
+			apply: {awsRole: "%[1]swrite-data", command: [sh, -c, "test ! -e %[3]s && echo TOLD=$CHANT_PHASE-$CHANT_ROOT"]}}]`,
+		"arn:aws:iam::123456789012:role/", strings.Replace(w.forge.URL(), "http://", "github@", 1), w.state("b")+".no-login")
 	w.repo.SetPermission(w.forge.User("dba"), "write")
 	w.forge.Team("acme", "data").Add(w.forge.User("dba"))
 	w.react = server(w)
@@ -52,6 +52,23 @@ func TestEachRootGetsItsOwnToken(t *testing.T) {
 	w.say(b, remark{"dba", w.line(b, "prod", "green-"), counted("")})
 	w.status(b, "chant/apply", "success", "applied")
 	w.loggedIn("b", "apply", `role/write-data apply-b .*"approvers":\["[^"]*:dba"\].*:entry:data:root:b"`)
+}
+
+func TestAnApplyWaitsForItsCredentials(t *testing.T) {
+	t.Parallel()
+	w := withRoles(t)
+	p := w.propose("b", "second")
+	w.say(p, remark{"dba", w.line(p, "prod", "pr-1"), counted("")})
+	w.check(os.WriteFile(w.state("b")+".no-login", nil, 0o600))
+	w.merge(p)
+	w.await("the cause in the commit's status", func() bool {
+		s := w.repo.Status(forgetest.Must(w.repo.Head("main")), "chant/apply")
+		return s.State == "failure" && strings.Contains(s.Description, "could not load the apply credentials")
+	})
+	w.holds("b", "first")
+	w.check(os.Remove(w.state("b") + ".no-login"))
+	w.status(p, "chant/apply", "success", "applied")
+	w.holds("b", "second")
 }
 
 func TestAMovedRootNeedsAGrant(t *testing.T) {
