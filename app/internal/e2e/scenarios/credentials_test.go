@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -62,8 +63,9 @@ func TestAnApplyWaitsForItsCredentials(t *testing.T) {
 	w.check(os.WriteFile(w.state("b")+".no-login", nil, 0o600))
 	w.merge(p)
 	w.await("the cause in the commit's status", func() bool {
-		s := w.repo.Status(forgetest.Must(w.repo.Head("main")), "chant/apply")
-		return s.State == "failure" && strings.Contains(s.Description, "could not load the apply credentials")
+		return slices.ContainsFunc(w.repo.AllStatuses(forgetest.Must(w.repo.Head("main"))), func(s forgetest.Status) bool {
+			return s.State == "failure" && strings.Contains(s.Description, "could not load the apply credentials")
+		})
 	})
 	w.holds("b", "first")
 	w.check(os.Remove(w.state("b") + ".no-login"))
@@ -92,4 +94,17 @@ func TestAMovedRootNeedsAGrant(t *testing.T) {
 	w.holds("b", "second")
 	back := w.open(w.forge.User("bob"), "back", map[string]string{"chant.config.json": declared})
 	w.noted(back, "prod", "\nchant grant prod data ")
+}
+
+func TestANewCommandNeedsAGrant(t *testing.T) {
+	t.Parallel()
+	w := withRoles(t)
+	files := w.checkScript("v1")
+	files["backup.component.json"] = `{"name": "backup", "dependsOn": [], "deploy": [{"phase": "Run", "steps": ` + checkSteps + `}]}`
+	declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"components": ["a", "b"]`, `"components": ["a", "b*"]`, 1)
+	first := w.open(w.forge.User("bob"), "declare", map[string]string{"chant.workspace.json": declared})
+	w.merge(first)
+	w.status(first, "chant/apply", "success", "nothing to apply")
+	w.noted(w.open(w.forge.User("bob"), "command", files), "prod", "\nchant grant prod data ")
+	w.ran("")
 }
