@@ -1,9 +1,11 @@
 package httpd
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
@@ -30,8 +32,11 @@ func (l pullLinks) to(repo store.Repo, numbers ...int) (links []*web.PullLink) {
 func (l pullLinks) fill(ctx context.Context, f *facts.Facts) error {
 	all, err := f.PullStates(ctx, slices.Collect(maps.Keys(l)))
 	for key, states := range all {
-		if len(states) > 0 {
-			l[key].Title, l[key].Author = states[0].Title, states[0].Author
+		link := l[key]
+		for _, s := range states {
+			if link.Title, link.Author = cmp.Or(link.Title, s.Title), cmp.Or(link.Author, s.Author); reconciling.IsSuperseded(s) {
+				link.Superseded = append(link.Superseded, path.Join(s.Member, s.Env))
+			}
 		}
 	}
 	return err

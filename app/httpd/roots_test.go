@@ -101,6 +101,16 @@ func newBlockedSite(t *testing.T) *site {
 	return s
 }
 
+func TestRunsMarkARevertedPullRequest(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, engine.GitHub)
+	repo := s.seed(1, "infra", report.Failed)
+	s.waitingRun(repo, "prod", 2, nil)
+	const states = `[{"env":"dev","status":"applied"},{"env":"prod","status":"superseded: reverted or overwritten, so the apply of abc had none of it"}]`
+	must(t, s.server.Facts.SavePost(t.Context(), repo, "state:2", posting.Post{Hash: states}))
+	s.operator().get("/runs").want(t, http.StatusOK, "(superseded in prod)")
+}
+
 func TestTwoClicksFindWhatBlocksAndWhy(t *testing.T) {
 	t.Parallel()
 	v := newBlockedSite(t).operator()

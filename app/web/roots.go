@@ -10,6 +10,8 @@ import (
 type PullLink struct {
 	Number             int
 	URL, Title, Author string
+	// Superseded names the environments in which later merges undid it before its apply finished.
+	Superseded []string
 }
 
 // Merge is a commit and its pull requests.

@@ -41,7 +41,7 @@ func (r *Reconciler) forMerge(ctx context.Context, client *repository.Client, v 
 		v.note.Report.Status = report.Nothing
 	case v.applied == "":
 	case r.superseded(ctx, client, v.at, *m, v.applied):
-		return finalView(v.at, "superseded: reverted or overwritten, so the apply of "+project.Short(v.applied)+" had none of it")
+		return finalView(v.at, supersededVerdict+", so the apply of "+project.Short(v.applied)+" had none of it")
 	case v.ended != nil && v.ended.Report.Status == report.Applied && len(v.ended.Report.Green.Merges) > 1:
 		approvers, idle := applying.PartOf(v.ended, *m)
 		if idle {
@@ -51,6 +51,11 @@ func (r *Reconciler) forMerge(ctx context.Context, client *repository.Client, v 
 	}
 	return v
 }
+
+const supersededVerdict = "superseded: reverted or overwritten"
+
+// IsSuperseded reports whether later merges undid a pull request before it applied.
+func IsSuperseded(s PullState) bool { return strings.HasPrefix(s.Status, supersededVerdict) }
 
 // maxCompared bounds the files that superseded reads.
 const maxCompared = 200
