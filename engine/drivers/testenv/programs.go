@@ -18,6 +18,10 @@ func Dir() string {
 	if dir := os.Getenv("TEST_TOOLS"); dir != "" {
 		return dir
 	}
+	return filepath.Join(moduleDir(), ".cache", "tools")
+}
+
+func moduleDir() string {
 	dir, _ := os.Getwd() // without one, nothing is found there
 	for dir != filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
@@ -25,7 +29,7 @@ func Dir() string {
 		}
 		dir = filepath.Dir(dir)
 	}
-	return filepath.Join(dir, ".cache", "tools")
+	return dir
 }
 
 // Missing skips a test that this machine cannot run, or fails it with CI=true.

@@ -1,0 +1,37 @@
+package testenv
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+// FindChant returns the program, built from this checkout. All test packages share one file,
+// which go build links again only after a change.
+func FindChant() (string, error) { return buildChant() }
+
+// Chant is FindChant for a test.
+func Chant(t testing.TB) string {
+	t.Helper()
+	program, err := FindChant()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return program
+}
+
+var buildChant = sync.OnceValues(func() (string, error) {
+	if program := os.Getenv("TEST_CHANT"); program != "" {
+		return program, nil
+	}
+	program := filepath.Join(moduleDir(), "bin", "chant")
+	build := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", program, "github.com/chant-bot/chant/cmd/chant") //nolint:forbidigo // shared by all tests
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building chant: %w\n%s", err, out)
+	}
+	return program, nil
+})
