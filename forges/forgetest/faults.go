@@ -215,10 +215,16 @@ func (x *Faults) delivery(s *sending) (drop bool, copies int, release []*sending
 
 // take finds the fault for a request and uses it up.
 func (x *Faults) take(r *http.Request) *requestFault {
+	// Match.When may lock the forge, which locks the faults when it sends an event.
+	x.mu.Lock()
+	fitting := slices.Clone(x.requests)
+	x.mu.Unlock()
+	fitting = slices.DeleteFunc(fitting, func(f *requestFault) bool { return !f.fits(r) })
+
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for i, f := range x.requests {
-		if !f.fits(r) {
+		if !slices.Contains(fitting, f) {
 			continue
 		}
 		if f.left > 0 {
