@@ -21,6 +21,7 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/issuing"
+	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/reconciling"
@@ -81,7 +82,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	st := &stage.Stage{
 		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, s.db}, Dir: filepath.Join(c.StateDir, "runs"),
-		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault,
+		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault, Kinds: builtin.Kinds(),
 	}
 	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}
 	notIsolated := s.wall == exec.WallNone

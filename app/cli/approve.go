@@ -14,7 +14,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/signing"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -202,7 +201,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if in.Document, in.Shown, err = h.shown(o.From); err != nil {
 		h.warnf("cannot store the plan with the approval: %v", err)
 	}
-	done, err := approving.Approve(ctx, &stage.Stage{Now: h.Now}, in)
+	done, err := approving.Approve(ctx, h.newStage(), in)
 	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal} // a refused approve is 1
 	}

@@ -11,11 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/chant-bot/chant/app/internal/polling"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -105,8 +102,10 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, e
 		return nil, err
 	}
 	dir := filepath.Join(h.path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
+	st := h.newStage()
+	st.DefaultEnv, st.Dir = where.env, filepath.Join(c.state, "runs")
 	p := &polling.Poller{
-		Stage:  &stage.Stage{Version: h.Version, DefaultEnv: where.env, Now: h.Now, Kinds: h.kinds, Dir: filepath.Join(c.state, "runs"), NewID: uuid.NewString},
+		Stage:  st,
 		Job:    h.reconcilerJob(where, o.Gate, o.RequireReview),
 		Client: c.site, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
 	}

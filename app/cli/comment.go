@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -70,7 +69,9 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 }
 
 func (h *Host) reconciler(job reconciling.Job) *reconciling.Reconciler {
-	return reconciling.ForJob(&stage.Stage{Version: h.Version, DefaultEnv: job.Env, Now: h.Now}, job)
+	st := h.newStage()
+	st.DefaultEnv = job.Env
+	return reconciling.ForJob(st, job)
 }
 
 func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) reconciling.Job {

@@ -36,7 +36,7 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 	if err != nil {
 		return err
 	}
-	env, err := h.findEnv(ctx, c, &stage.Stage{Now: h.Now}, o.Env)
+	env, err := h.findEnv(ctx, c, h.newStage(), o.Env)
 	var lines []string
 	if err == nil {
 		act := record.FreezeAct{Members: o.Roots, Ends: ends, By: by, Reason: o.Reason, At: h.Now()}

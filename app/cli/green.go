@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/greentag"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
@@ -56,7 +55,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 			return err
 		}
 	}
-	st := &stage.Stage{Version: h.Version, Now: h.Now}
+	st := h.newStage()
 	made, err := greentag.Tick(ctx, st, greentag.TickInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
 	result := tickResult{Branch: g.Branch, DryRun: o.DryRun, Tags: []tickTag{}}
 	for _, t := range made {

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/recording"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/release"
 )
@@ -39,7 +38,7 @@ func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := recording.AddRelease(ctx, &stage.Stage{Now: h.Now}, c.site, t.member, &r); err != nil {
+	if err := recording.AddRelease(ctx, h.newStage(), c.site, t.member, &r); err != nil {
 		return err
 	}
 	if o.JSON {

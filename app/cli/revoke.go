@@ -6,7 +6,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/approving"
 	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -43,7 +42,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 		return refusedIsFailed(err)
 	}
 	for _, act.Op = range ops {
-		written, err := approving.Revoke(ctx, &stage.Stage{Now: h.Now}, c.site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(member)})
+		written, err := approving.Revoke(ctx, h.newStage(), c.site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(member)})
 		if err != nil {
 			return err
 		}

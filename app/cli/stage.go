@@ -17,6 +17,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/driverpool"
+	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -116,11 +117,15 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	if o.TerraformDownload {
 		d.downloads = filepath.Join(c.state, "terraform")
 	}
-	return &stage.Stage{
-		Drivers: d, Kinds: h.kinds, Credentials: credentials, Dir: filepath.Join(c.state, "runs"),
-		Version: h.Version, DefaultEnv: defaultEnv, Now: h.Now, NewID: uuid.NewString, Fault: h.fault,
-		ShowGroup: func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) },
-	}, d, nil
+	st := h.newStage()
+	st.Drivers, st.Credentials, st.Dir, st.DefaultEnv, st.Fault = d, credentials, filepath.Join(c.state, "runs"), defaultEnv, h.fault
+	st.ShowGroup = func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) }
+	return st, d, nil
+}
+
+// newStage returns a stage that can read and write the ledger, but has no drivers.
+func (h *Host) newStage() *stage.Stage {
+	return &stage.Stage{Kinds: append(builtin.Kinds(), h.kinds...), Version: h.Version, Now: h.Now, NewID: uuid.NewString}
 }
 
 // wall finds the wall. Without a word from the person a CI job runs on where no

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/statelock"
 )
 
@@ -29,7 +28,7 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 		return err
 	}
 	var done statelock.UnlockedGroup
-	st := &stage.Stage{Now: h.Now}
+	st := h.newStage()
 	err = h.whenFree(ctx, func() (err error) {
 		done, err = statelock.Unlock(ctx, st, c.site, o.Mark, by, o.URL)
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -111,7 +112,7 @@ func (j *Jobs) Open(c Config) error {
 	j.swept, j.config, j.stopLogs = newSweepMemory(), c, func() {}
 	if j.Reconciler == nil {
 		j.Reconciler = cmp.Or(j.Commander, &settle.Commander{Settler: j.Settler}).Reconciler()
-		j.Reconciler.Stage = (*stage.Stage)(j.Stage)
+		j.Reconciler.Stage = builtin.With((*stage.Stage)(j.Stage))
 	}
 	j.Stage = (*usecase.Stage)(j.Reconciler.Stage)
 	workers := river.NewWorkers()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -111,7 +112,7 @@ func (s *Settler) Reconciler() *reconciling.Reconciler {
 		return &reconciling.Reconciler{}
 	}
 	return &reconciling.Reconciler{
-		Stage: (*stage.Stage)(s.Stage), Store: s.Facts, Queue: s.Next, Poster: s.Poster,
+		Stage: builtin.With((*stage.Stage)(s.Stage)), Store: s.Facts, Queue: s.Next, Poster: s.Poster,
 		Audit: s.Reviews, Pages: s.Pages, NotIsolated: s.NotIsolated, Cache: &s.cache,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/deploying"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/recording"
@@ -29,7 +30,7 @@ import (
 // Stage holds what all stages share. See [stage.Stage] for its fields.
 type Stage stage.Stage
 
-func (st *Stage) inner() *stage.Stage { return (*stage.Stage)(st) }
+func (st *Stage) inner() *stage.Stage { return builtin.With((*stage.Stage)(st)) }
 
 func withComments(in ApplyInput) ApplyInput {
 	if in.ReadComments {

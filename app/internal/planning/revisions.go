@@ -49,7 +49,7 @@ type Revisions struct {
 
 // NewRevisions returns the revisions of the plan that shown describes.
 func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown gating.Shown) *Revisions {
-	in := PlanInput{Site: site, Env: env, kinds: st.Registry(), Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+	in := PlanInput{Site: site, Env: env, kinds: st.Kinds, Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
 	return &Revisions{in: in, shown: shown, byTree: map[string]Revision{}}
 }
 

@@ -42,7 +42,7 @@ type Instance struct {
 // environment.
 func NewSession(ctx context.Context, st *stage.Stage, in PlanInput, instance *Instance) (*Session, error) {
 	declared, resolved := in.Project, in.scope != nil
-	in.kinds, in.instance = st.Registry(), instance
+	in.kinds, in.instance = st.Kinds, instance
 	if instance != nil {
 		in.Project.Roots, in.Envs = inWorkspace(declared.Roots, in.Env.Name), nil
 	}

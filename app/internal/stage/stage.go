@@ -9,7 +9,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/builtin"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -47,7 +46,7 @@ type Drivers interface {
 type Stage struct {
 	Drivers     Drivers
 	Credentials Credentials
-	// Kinds are step kinds besides the built-in ones.
+	// Kinds are the step kinds. The host sets them, so that no stage links a cloud SDK.
 	Kinds kinds.Registry
 	// Dir is the private directory of worktrees and runs.
 	Dir     string
@@ -78,9 +77,6 @@ func (st *Stage) TerraformDriver(ctx context.Context, repo engine.Repo, env stri
 	}
 	return driver, nil
 }
-
-// Registry returns every step kind.
-func (st *Stage) Registry() kinds.Registry { return append(builtin.Kinds(), st.Kinds...) }
 
 // Runtime returns what drivers run in. It is empty if Drivers provides only Terraform.
 func (st *Stage) Runtime(purpose CredentialKind) kinds.Runtime {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
@@ -21,6 +22,9 @@ import (
 
 // NoCredentials gives every environment an empty set.
 type NoCredentials struct{}
+
+// Kinds are the step kinds that need no cloud SDK.
+func Kinds() kinds.Registry { return kinds.Registry{kinds.Terraform(), kinds.Command()} }
 
 // Must ends the test on an error.
 func Must(t *testing.T, err error) {

@@ -8,27 +8,29 @@ import (
 	"github.com/chant-bot/chant/app/internal/kinds/cfn"
 	"github.com/chant-bot/chant/app/internal/kinds/gcp"
 	"github.com/chant-bot/chant/app/internal/kinds/kubectl"
-	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/app/internal/stage"
 )
 
 // Kinds returns every step kind that ships.
 func Kinds() kinds.Registry {
 	return kinds.Registry{
-		terraform(),
+		kinds.Terraform(),
 		cfn.Kind(),
 		kubectl.Kind(),
 		arm.Kind(),
 		gcp.Kind(),
 		artifact.Zip(),
 		artifact.Publish(),
-		{Name: project.CommandKind, Instances: true}, // package command runs it, without a driver
+		kinds.Command(),
 	}
 }
 
-// terraform has no Inputs: its steps name declared roots, which package tfscan reads.
-func terraform() kinds.Kind {
-	return kinds.Kind{
-		Name: project.TerraformApply, Planner: "terraform", Lexicon: "terraform", Instances: true,
-		Open: func(r kinds.Runtime) (kinds.Driver, error) { return r.Terraform, nil },
+// With returns a copy of a library user's stage that has the kinds that ship, since users cannot name them.
+func With(st *stage.Stage) *stage.Stage {
+	if st == nil || st.Kinds != nil {
+		return st
 	}
+	complete := *st
+	complete.Kinds = Kinds()
+	return &complete
 }
