@@ -35,21 +35,24 @@ func TestCancelledApplyKeepsItsStateAndResumesOnCommand(t *testing.T) {
 	pr := w.proposeTargets(cloud, "slow", "last")
 	w.approved(pr, "pr-1")
 	log := regexp.MustCompile(`/logs/\w+`).FindString(w.notes())
+	w.watch.Busy = true // the text plan is written after the plan's job has ended
 	w.await("the text plan", func() bool { return strings.Contains(w.page(log), "# probe_target.slow will be created") })
+	w.watch.Busy = false
 	w.green(w.merge(pr))
+	w.watch.Busy = true
 	reached(w.ctx, t, here)
 	w.awaitLinked(pr.Head(), "chant/apply", "probe_target.slow: Creating...")
 
 	w.awaitAnswer(pr, w.said(pr, "chant cancel"), "apply to prod")
 	w.awaitLinked(pr.Head(), "chant/apply", "Stopping operation")
 	must(t)(on.WriteString("on\n"))
+	w.watch.Busy = false
 	w.awaitStatus(pr.Head(), "chant/apply", "failure", "cancelled by "+w.principal()+"; comment `chant apply`")
 	if n := w.logged(`level=INFO msg=apply `); n != 1 || w.logged(`level=INFO msg=approval `) != 1 || w.logged(`level=INFO msg=record `) == 0 {
 		t.Errorf("the log has %d applies, or lacks the approval or record", n)
 	}
 	stop()
 	stop = w.serveTuned(tune)
-	w.awaitJobs("sweep-repo", "", 1)
 	w.idle()
 	if !made(cloud, "slow") || made(cloud, "last") || !strings.Contains(w.notes(), "cancelled by") {
 		t.Fatalf("slow: %v, last: %v\n%s", made(cloud, "slow"), made(cloud, "last"), w.notes())
@@ -75,7 +78,10 @@ func TestPlanIsCancelledByOperatorPushAndClose(t *testing.T) {
 	w, cloud, tune := newCloudWorld(t)
 	defer w.serveTuned(tune)()
 	pr := w.proposeSlowPlan(cloud)
-	running := func() { w.awaitLinked(pr.Head(), "chant/plan", "data.probe_command.slow: Re") }
+	running := func() {
+		w.watch.Busy = true
+		w.awaitLinked(pr.Head(), "chant/plan", "data.probe_command.slow: Re")
+	}
 	superseded := func(n int) {
 		w.await("a superseded plan", func() bool { return w.logged(`level=INFO msg=plan .*status=superseded`) == n })
 	}
@@ -86,13 +92,14 @@ func TestPlanIsCancelledByOperatorPushAndClose(t *testing.T) {
 
 	c := must(t)(config.Load(config.Source{Path: must(t)(w.Config(anyPort)).(string)})).(*config.Config)
 	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], reconciling.CancelFilter{Number: pr.Number}, "operator:root"))
+	w.watch.Busy = false
 	w.awaitStatus(pr.Head(), "chant/plan", "failure", "cancelled by operator:root; push, or comment `chant plan`")
-	w.idle()
 	w.awaitAnswer(pr, w.said(pr, "chant cancel"), "Nothing to cancel")
 
 	must(t)(w.Repo.Commit("slow", map[string]string{"roots/app/more.tf": "# again\n"}, w.Bob))
 	running()
 	must(t)(nil, pr.Close(w.Bob))
+	w.watch.Busy = false
 	superseded(2)
 	must(t)(nil, os.WriteFile(filepath.Join(cloud, "fast"), nil, 0o600))
 	must(t)(nil, pr.Reopen(w.Bob))
@@ -121,8 +128,9 @@ func TestApplyCancelledWhilePlanningIsNotRetried(t *testing.T) {
 	w.awaitRecord(merge)
 	must(t)(nil, os.Remove(fast))
 	w.green(merge)
+	w.watch.Busy = true
 	w.await("the apply job", func() bool { return strings.Contains(w.metrics(), `chant_jobs{kind="apply"`) })
 	w.said(pr, "chant cancel")
+	w.watch.Busy = false
 	w.awaitStatus(merge, "chant/apply", "failure", "cancelled by")
-	w.idle()
 }

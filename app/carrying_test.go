@@ -64,6 +64,7 @@ func TestACommitRevokedWhileTheServerWasDownStartsNoStep(t *testing.T) {
 	merge := w.merge(pr)
 	w.Forge.Faults.Fail(w.onceDecided(), 502, 0)
 	w.green(merge)
+	w.watch.Busy = true
 	w.await("a try that failed", func() bool { return w.logged(`job failed.*kind=apply`) > 0 })
 	stop()
 	w.Forge.Faults.Clear()
@@ -71,7 +72,7 @@ func TestACommitRevokedWhileTheServerWasDownStartsNoStep(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.serve()()
-	w.awaitJobs("apply", "", 1)
+	w.watch.Busy = false
 	w.awaitStatus(pr.Head(), "chant/apply", "failure", "was revoked")
 	w.holds("app", "service", "listens in 10.0.0.0/16")
 }
@@ -109,7 +110,7 @@ func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: 1 root held back, approval at pr-apply-round-2")
 	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "green-"+merge[:12]+" pr-apply-round-2")))
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-	w.await("one apply before the round and one of it", func() bool { return w.logged(`job done.*kind=apply`) == 2 })
+	w.await("one apply before the round and one of it", func() bool { return w.completed("apply") == 2 })
 }
 
 func TestWhatAKilledServerLeftIsRemovedAtTheStart(t *testing.T) {

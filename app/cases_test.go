@@ -22,7 +22,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 	w := newWorld(t)
 	stop := w.serve()
 	// What the first sweep finds was brought by no delivery.
-	w.await("the first sweep", func() bool { return w.logged(`job done.*kind=sweep-repo `) > 0 })
+	w.idle()
 	pr := w.propose("wider", "app", "listens in", "serves")
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	line := w.approveLineOf(pr, "pr-1")
@@ -52,7 +52,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 	t.Run("an inline answer that was lost is not given twice", func(t *testing.T) {
 		w.Forge.Faults.LoseAnswer(forgetest.Match{Method: "POST", Path: "/replies"}, 1)
 		c := must(t)(w.Forge.As(w.Alice).ReviewComment(pr, "roots/app/main.tf", 1, "chant approve")).(forgetest.Comment)
-		w.awaitJobs("command", fmt.Sprintf(`\"ID\":%d`, c.ID), 1)
+		w.idle()
 		if got := answers(w.Repo.ReviewComments(pr.Number), c.ID); len(got) != 1 || !strings.Contains(got[0], "full digest") {
 			t.Errorf("answers: %q", got)
 		}
@@ -60,7 +60,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 	t.Run("an answer on a commit that was lost is not given twice", func(t *testing.T) {
 		w.Forge.Faults.LoseAnswer(forgetest.Match{Method: "POST", Path: "/commits/" + pr.Head() + "/comments"}, 1)
 		c := must(t)(w.Forge.As(w.Alice).CommitComment(w.Repo, pr.Head(), "chant help")).(forgetest.Comment)
-		w.awaitJobs("command", fmt.Sprintf(`\"ID\":%d`, c.ID), 1)
+		w.idle()
 		if got := answers(w.Repo.CommitComments(pr.Head()), c.ID); len(got) != 1 {
 			t.Errorf("answers: %q", got)
 		}
@@ -76,10 +76,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 				}
 			}
 		}
-		if err := w.Forge.Quiesce(w.ctx); err != nil {
-			t.Fatal(err)
-		}
-		w.awaitAnswer(pr, w.said(pr, "chant explain"), "changed")
+		w.idle()
 		if got := w.approvals("pr-1"); got != 1 {
 			t.Errorf("%d approvals on the ledger", got)
 		}
@@ -159,6 +156,7 @@ func TestAnApprovalStandsOnlyWhileItsApproverMayGiveIt(t *testing.T) {
 	if err := w.Repo.DeleteBranch("chant/lifecycle", w.Alice); err != nil {
 		t.Fatal(err)
 	}
+	w.watch.Busy = true
 	c := w.said(pr, "chant revoke")
 	w.awaitAnswer(pr, c, "cannot be trusted")
 	w.await("the refusal", func() bool { return w.reacted(pr, c.ID, "confused") })
@@ -183,11 +181,13 @@ func TestARepositoryThatCannotBeReadHoldsUpNoOther(t *testing.T) {
 	other.SetPermission(w.Bob, "write")
 	sha := must(t)(other.Commit("x", map[string]string{"a": "2"}, w.Bob)).(string)
 	must(t)(other.SetCheck(sha, "lint", "completed", "success"))
+	w.watch.Busy = true
 	w.await("the other repository's deliveries to wait", func() bool { return strings.Contains(w.page("/deliveries"), "waiting") })
 
 	pr := w.propose("wider", "app", "listens in", "serves")
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	w.Forge.Faults.Clear()
+	w.watch.Busy = false
 	w.await("every delivery to be handled", func() bool {
 		page := w.page("/deliveries")
 		return !strings.Contains(page, "waiting") && !strings.Contains(page, "queued")
@@ -200,6 +200,7 @@ func TestTheSweepFindsWhatNoEventSaid(t *testing.T) {
 	w.declare(`"x-bot": {`, `"x-bot": { "tick": false,`)
 	w.Forge.Faults.DropDeliveries("", 0)
 	defer w.serveTuned(tuning{sweep: time.Second})()
+	w.watch.Busy = true // this test is about the timer
 	// Four tags in one push, of which no forge sends an event (clerk 438).
 	var commits []string
 	for i := range 4 {
@@ -237,6 +238,7 @@ func TestARenamedRepositoryKeepsItsRecordsAndApprovals(t *testing.T) { // MeshWe
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
 	stop()
 	// The next process cannot ask who the listed name leads to.
+	w.watch.Busy = true
 	w.Forge.Faults.Fail(forgetest.Match{Path: "/repos/acme/infra"}, http.StatusBadGateway, 0)
 	defer w.serve()()
 	w.green(merge)

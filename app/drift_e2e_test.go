@@ -3,6 +3,7 @@
 package app_test
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/forges/forgetest"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // editState changes a root as if someone had bypassed chant.
@@ -47,9 +50,20 @@ func (w *world) body(path string) string {
 	return string(text)
 }
 
+// checkDrift makes the last check an old one, and sweeps.
+func (w *world) checkDrift() {
+	w.t.Helper()
+	w.idle()
+	db := forgetest.Must(store.Open(w.ctx, w.watch.Database))
+	_, err := db.Write.ExecContext(w.ctx, "UPDATE drift_checks SET checked_at = 1")
+	must(w.t)(nil, errors.Join(err, db.Close()))
+	w.sweep()
+}
+
 func (w *world) awaitDriftedRoots(count string) {
 	w.t.Helper()
 	metric := regexp.MustCompile(`(?m)^chant_drift_roots\{env="prod",member="",repository="\S+/acme/infra"\} ` + count + `$`)
+	w.checkDrift()
 	w.await(count+" drifted roots", func() bool { return metric.MatchString(w.body("/metrics")) })
 }
 
@@ -70,7 +84,7 @@ func (w *world) awaitCorrection(commit, gate string) (line string) {
 func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	defer w.serveTuned(tuning{sweep: time.Second, config: func(c *config.Config) { c.Drift.Interval = config.Duration(3 * time.Second) }})()
+	defer w.serveTuned(tuning{config: func(c *config.Config) { c.Drift.Interval = config.Duration(time.Hour) }})()
 	pr := w.propose("wider", "app", "listens in", "serves")
 	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "pr-1")))
 	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
@@ -95,10 +109,13 @@ func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
 
 	// Drift that goes away closes its gate.
 	w.editState("app", "serves", "listens in")
+	w.awaitDriftedRoots("1")
 	w.awaitCorrection(merge, "pr-apply-drift-2")
 	w.editState("app", "listens in", "serves")
+	w.awaitDriftedRoots("0")
 	w.awaitStatus(merge, "chant/apply", "success", "drift correction: nothing to apply")
 	w.editState("app", "serves", "listens in")
+	w.awaitDriftedRoots("1")
 	w.awaitCorrection(merge, "pr-apply-drift-3")
 	w.holds("app", "service", "listens in 10.0.0.0/16")
 

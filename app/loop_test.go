@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/demo"
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -36,6 +37,7 @@ type world struct {
 	addr string // of the server
 
 	server *app.Server
+	watch  servertest.Server
 }
 
 func newWorld(t *testing.T) *world {
@@ -50,7 +52,8 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.Close() })
-	return &world{World: w, t: t, ctx: ctx}
+	watch := servertest.Server{Database: filepath.Join(w.Dir, "server", "chant.db"), Deliver: w.Forge.Quiesce}
+	return &world{World: w, t: t, ctx: ctx, watch: watch}
 }
 
 // serve starts the server and returns what stops it.
@@ -131,12 +134,28 @@ func tail(s string, n int) string { return s[max(0, len(s)-n):] }
 // anyPort has a server listen wherever it can, and say where.
 const anyPort = "127.0.0.1:0"
 
-// await waits until the forge shows it.
+// await checks a result once the server is idle.
 func (w *world) await(what string, done func() bool) {
 	w.t.Helper()
-	if err := demo.Await(w.ctx, what, func() (bool, error) { return done(), nil }); err != nil {
-		w.t.Fatalf("%v\nstatuses: %+v\nnotes: %s", err, w.statuses(), w.notes())
+	if err := w.watch.Expect(w.ctx, done); err != nil {
+		w.t.Fatalf("expected %s: %v\nstatuses: %+v\nnotes: %s", what, err, w.statuses(), w.notes())
 	}
+}
+
+func (w *world) idle() {
+	w.t.Helper()
+	must(w.t)(nil, w.watch.Idle(w.ctx))
+}
+
+func (w *world) sweep() {
+	w.t.Helper()
+	must(w.t)(nil, w.watch.Sweep(w.ctx))
+}
+
+// completed counts the jobs of a kind that have succeeded.
+func (w *world) completed(kind string) int {
+	w.t.Helper()
+	return forgetest.Must(w.watch.Completed(w.ctx, kind))
 }
 
 func (w *world) statuses() string {

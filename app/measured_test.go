@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -51,10 +52,19 @@ func TestNoSeriesGrowsWithWhatIsServed(t *testing.T) {
 	const applied = `chant_apply_duration_seconds_count{status="applied"} 1` + "\n"
 	w.failOnce("apply", "audit", "NEW.action = 'apply' AND NEW.result = 'applied'")
 	w.busy()
+	if !strings.Contains(w.serverLog(), "the disk is full") {
+		t.Error("the end of the apply was stored at once")
+	}
+	w.await("one apply in the metrics", func() bool { return strings.Contains(w.metrics(), applied) })
+
+	// The queue has a series only while it has a job.
+	w.Forge.Faults.Fail(forgetest.Match{Path: "/pulls"}, http.StatusBadGateway, 0)
+	w.watch.Busy = true
+	w.propose("again", "app", "serves", "answers in")
 	var text string
-	w.await("the apply in the metrics", func() bool {
+	w.await("a job in the metrics", func() bool {
 		text = w.metrics()
-		return strings.Contains(text, applied)
+		return strings.Contains(text, "chant_jobs{")
 	})
 	found := map[string]bool{}
 	for _, s := range sample.FindAllStringSubmatch(text, -1) {
@@ -96,11 +106,6 @@ func TestNoSeriesGrowsWithWhatIsServed(t *testing.T) {
 	if strings.Contains(text, "chant_ledger_appends_total 0") || !strings.Contains(text, `chant_forge_requests_total{answer="2xx"`) {
 		t.Errorf("writes to the ledger or requests to the forge are not counted:\n%s", text)
 	}
-	w.idle() // its end is stored by now
-	if !strings.Contains(w.serverLog(), "the disk is full") {
-		t.Error("the end of the apply was stored at once")
-	}
-	w.await("one apply in the metrics", func() bool { return strings.Contains(w.metrics(), applied) })
 }
 
 // failOnce has the database refuse a row of a table until a job of a kind is tried for
@@ -160,7 +165,6 @@ func TestLinesOfTheLogNameWhatTheyConcern(t *testing.T) {
 	w := newWorld(t)
 	stop := w.serve()
 	w.busy()
-	w.idle()
 	stop()
 	log, err := os.ReadFile(filepath.Join(w.Dir, "server.log"))
 	if err != nil {

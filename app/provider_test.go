@@ -71,6 +71,7 @@ func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
 	w.approved(pr, "pr-1")
 	w.green(w.merge(pr))
 	reached(w.ctx, t, here)
+	w.watch.Busy = true
 	stopped := make(chan struct{})
 	go func() { defer close(stopped); stop() }()
 	w.await("the server to listen no more", func() bool {
@@ -88,6 +89,7 @@ func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
 		t.Error("the apply was broken off")
 	}
 	defer w.serveTuned(tune)()
+	w.watch.Busy = false
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 }
 

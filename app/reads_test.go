@@ -113,19 +113,9 @@ func (w *world) edits(changes ...[3]string) map[string]string {
 	return files
 }
 
-// awaitJobs waits until so many jobs of a kind ended well.
-func (w *world) awaitJobs(kind, args string, n int) {
-	w.t.Helper()
-	w.await(fmt.Sprintf("%d %s jobs of %s", n, kind, args), func() bool { return w.jobs(kind, args) >= n })
-}
-
-func (w *world) jobs(kind, args string) int {
-	return w.lines(`msg="job done"`, "kind="+kind+" ", args)
-}
-
 // plans counts how often a head was planned. A job that found a plan made none.
 func (w *world) plans(head string) int {
-	return w.lines(`msg="job done"`, " kind=plan ", " plans=", head)
+	return w.lines(" msg=plan ", " commit="+head, " digest=")
 }
 
 // lines counts the lines of the server's log with all of these in it.

@@ -22,7 +22,6 @@ func TestADeliveryWorkedOffAgainDoesNothingTwice(t *testing.T) {
 	w := newWorld(t)
 	defer w.serve()()
 	w.busy()
-	w.idle()
 	c, err := config.Load(config.Source{Path: filepath.Join(w.Dir, "chant.yaml")})
 	if err != nil {
 		t.Fatal(err)
@@ -106,16 +105,4 @@ func (w *world) ledgerTip() string {
 func (w *world) port() string {
 	_, port, _ := strings.Cut(strings.TrimPrefix(w.Forge.URL(), "http://"), ":")
 	return port
-}
-
-// idle waits until every delivery is answered and no job is left.
-func (w *world) idle() {
-	w.t.Helper()
-	w.await("nothing to be left to do", func() bool {
-		if err := w.Forge.Quiesce(w.ctx); err != nil {
-			w.t.Fatal(err)
-		}
-		text := w.metrics()
-		return strings.Contains(text, "chant_deliveries_pending 0\n") && !strings.Contains(text, "chant_jobs{")
-	})
 }

@@ -68,8 +68,9 @@ func TestOnlyTheDefaultBranchIsRecordedWhereNothingBindsTheEnv(t *testing.T) {
 	w := newWorld(t)
 	must(t)(w.Repo.Commit("main", map[string]string{"chant.workspace.json": `{"name":"two-roots","schema":1,"minReader":"0.108.0"}`}, w.Alice))
 	defer w.serve()()
+	w.idle()
 	pushed := must(t)(w.Repo.Commit("dependabot/x", map[string]string{"roots/app/x.tf": "# x\n"}, w.Bob)).(string)
-	w.await("the branch to settle", func() bool { return w.logged(`job done.*kind=settle.*dependabot/x`) > 0 })
+	w.idle()
 	tip := must(t)(w.Repo.Commit("main", map[string]string{"x.txt": "1"}, w.Alice)).(string)
 	w.awaitRecord(tip)
 	if all := strings.Join(w.records(), " "); strings.Contains(all, pushed) {
@@ -170,7 +171,7 @@ func TestAPlanThatComesToNothingIsMadeOnce(t *testing.T) {
 	must(t)(w.Repo.Commit("add", map[string]string{"chant.workspace.json": strings.ReplaceAll(text, `"branch": "main"`, `"branch": "production"`)}, w.Bob))
 	pr := must(t)(w.Repo.OpenPullRequest(w.Bob, "add", "main", "Add chant")).(*forgetest.Pull)
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "uses the branch main")
-	if n := w.logged(`job done.*kind=plan`); n != 1 {
+	if n := w.completed("plan"); n != 1 {
 		t.Errorf("%d plans of one head", n)
 	}
 }
@@ -180,12 +181,12 @@ func TestADeletedBranchIsNoFailure(t *testing.T) {
 	w := newWorld(t)
 	defer w.serve()()
 	must(t)(w.Repo.Commit("feature", map[string]string{"x.txt": "1"}, w.Bob))
-	w.await("the branch to settle", func() bool { return w.logged(`job done.*kind=settle.*feature`) > 0 })
-	before := w.logged(`job (done|failed).*kind=settle.*feature`)
+	w.idle()
+	before := w.completed("settle")
 	if err := w.Repo.DeleteBranch("feature", w.Bob); err != nil {
 		t.Fatal(err)
 	}
-	w.await("the branch to settle again", func() bool { return w.logged(`job (done|failed).*kind=settle.*feature`) > before })
+	w.await("the branch to settle again", func() bool { return w.completed("settle") > before })
 	if n := w.logged(`job failed.*feature`); n != 0 {
 		t.Errorf("%d jobs failed", n)
 	}
@@ -202,9 +203,9 @@ func TestWhatTheForgeDoesNotTakeIsAWarning(t *testing.T) {
 		w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
 		w.awaitStatus(pr.Head(), "chant/apply", "success", "before the merge")
 		w.await("the warning", func() bool { return w.logged(`rejected a write.*note of #1`) > 0 })
+		done := w.completed("settle")
 		must(t)(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))
-		done := w.logged(`job done.*kind=settle.*pull`)
-		w.await("another settle", func() bool { return w.logged(`job done.*kind=settle.*pull`) > done })
+		w.await("another settle", func() bool { return w.completed("settle") > done })
 		if n := w.logged(`rejected a write.*note of #1`); n != 1 {
 			t.Errorf("said %d times", n)
 		}
@@ -274,6 +275,7 @@ func TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted(t *testing.T) {
 	}
 	stop()
 	stop = w.serve() // a sweep looks at everything
+	w.watch.Busy = true
 	for _, sha := range []string{merged.Head(), open.Head(), merge} {
 		for _, env := range []string{"prod", "staging"} {
 			w.awaitStatus(sha, "chant/apply@"+env, "failure", "chant ledger accept")
@@ -290,6 +292,7 @@ func TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted(t *testing.T) {
 	}
 	must(t)(app.AcceptLedger(w.ctx, c, "acme/infra"))
 	defer w.serve()()
+	w.watch.Busy = false
 	w.awaitStatus(open.Head(), "chant/apply@prod", "success", "before the merge")
 	w.awaitStatus(open.Head(), "chant/apply@staging", "success", "before the merge")
 	w.awaitStatus(merge, "chant/apply@staging", "success", "")
@@ -330,6 +333,7 @@ func TestAPlanThatFailsForAMomentIsNotRecordedAsFailed(t *testing.T) {
 	}
 	w.edit("roots/app/main.tf", "listens in", "serves")
 	tip := must(t)(w.Repo.Head("main")).(string)
+	w.watch.Busy = true
 	w.await("a failed try", func() bool { return w.logged(`a merge failed to plan and is tried again`) > 0 })
 	if err := os.Remove(state); err != nil {
 		t.Fatal(err)
@@ -337,6 +341,7 @@ func TestAPlanThatFailsForAMomentIsNotRecordedAsFailed(t *testing.T) {
 	if err := os.Rename(state+".away", state); err != nil {
 		t.Fatal(err)
 	}
+	w.watch.Busy = false
 	w.await("the final record", func() bool {
 		rec, _ := w.Repo.ReadFile("chant/lifecycle", "_merges/prod/"+tip[:2]+"/"+tip+".json")
 		return strings.Contains(rec, `"status": "planned"`) && !strings.Contains(rec, "provisional")
@@ -351,6 +356,7 @@ func TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord(t *testing.T) {
 	text := w.main("roots/app/main.tf")
 	w.edit("roots/app/main.tf", "listens in", "${nothing.here}")
 	broken := must(t)(w.Repo.Head("main")).(string)
+	w.watch.Busy = true
 	w.awaitStatus(broken, "chant/apply", "failure", "retrying until")
 	w.awaitRecord(must(t)(w.Repo.Commit("main", map[string]string{"x.txt": "2"}, w.Alice)).(string))
 	mended := must(t)(w.Repo.Commit("main", map[string]string{"roots/app/main.tf": text}, w.Alice)).(string)

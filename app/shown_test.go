@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
@@ -16,7 +15,7 @@ import (
 func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	defer w.serveTuned(tuning{sweep: time.Second})()
+	defer w.serve()()
 	pr := w.propose("wider", "app", "listens in", "serves")
 	w.approved(pr, fmt.Sprintf("pr-%d", pr.Number))
 	before := must(t)(w.Repo.Head("main")).(string)
@@ -31,6 +30,7 @@ func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	must(t)(w.Repo.Commit("chant/lifecycle", map[string]string{
 		record.GreenApplyPath("", "prod"): applied, record.AppliesPath("", "prod", merge): applied,
 	}, w.Alice))
+	w.sweep()
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied with "+merge[:12])
 	if n := w.logged(`kind=apply`); n != 0 {
 		t.Errorf("%d apply jobs ran here", n)
@@ -60,10 +60,14 @@ func TestAMergeIntoABranchThatWasDeletedIsLeftAlone(t *testing.T) {
 
 	stop = w.serve()
 	settles := fmt.Sprintf(`job done.*kind=settle.*pull.{1,20}name.{1,6}%d\\"`, pr.Number)
-	w.await("the settle of the first sweep", func() bool { return w.logged(settles) > 0 })
+	w.idle()
 	stop()
-	defer w.serveTuned(tuning{sweep: time.Second})()
-	w.await("two sweeps", func() bool { return w.logged(`job done.*kind=sweep `) >= 2 })
+	if w.logged(settles) == 0 {
+		t.Fatal("the first sweep did not look at the pull request")
+	}
+	stop = w.serve()
+	w.sweep()
+	stop()
 	if done, failed := w.logged(settles), w.logged(`job failed`); done != 0 || failed != 0 {
 		t.Errorf("settled %d times more, %d jobs failed; want none", done, failed)
 	}
@@ -73,10 +77,12 @@ func TestTheFirstPageSaysWhatTheSweepMayNotRead(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.Forge.Faults.Fail(forgetest.Match{Method: http.MethodGet, Path: "/pulls"}, http.StatusForbidden, 0)
-	defer w.serveTuned(tuning{sweep: time.Second})()
+	defer w.serve()()
+	w.watch.Busy = true
 	w.await("the refusal on the first page", func() bool {
 		return strings.Contains(w.page("/"), "listing the open pull requests of acme/infra: forbidden")
 	})
 	w.Forge.Faults.Clear()
+	w.watch.Busy = false
 	w.await("the first page without it", func() bool { return !strings.Contains(w.page("/"), "problem") })
 }

@@ -68,7 +68,6 @@ func githubAPI() []conform {
 		{name: "a GraphQL rate limit with status 200 delays a command", lacking: only, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
-			w.idle()
 			w.forge.Faults.GraphQLLimit("RATE_LIMIT", "1", 1)
 			w.approved(pr)
 			if log := w.log(); strings.Contains(log, "job failed") || !strings.Contains(log, "rate limited until") {
@@ -80,8 +79,10 @@ func githubAPI() []conform {
 			w.approved(pr)
 			w.repo.ForceAPIVersion("2026-03-10")
 			sha := must(pr.Merge("squash", w.alice))(w.t)
+			w.watch.Busy = true
 			w.eventually("the error", func() bool { return strings.Contains(w.log(), "no merge_commit_sha") })
 			w.repo.ForceAPIVersion("")
+			w.watch.Busy = false
 			w.status(pr.Head(), "chant/apply", "pending", "green")
 			w.green(sha)
 			w.applied(pr, "second")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // conform is one case. It runs on every forge but those that lack what it is
@@ -19,6 +20,8 @@ type conform struct {
 	name    string
 	lacking lacking
 	policy  policy
+	// anyForge marks a rule that is decided above the adapters. Only the soak repeats it on every forge.
+	anyForge bool
 	// alone: it has a forge and a server of its own.
 	alone *setup
 	// elsewhere: its repository is not one that is served.
@@ -39,6 +42,28 @@ func (c conform) slug() string {
 	return "acme/" + strings.Trim(regexp.MustCompile(`[^a-z0-9]+`).ReplaceAllString(strings.ToLower(c.name), "-"), "-")
 }
 
+// casesOn returns the cases to run on the nth forge. The forges take turns with those that need only one.
+func casesOn(n int) (selected []conform) {
+	for i, c := range cases() {
+		lacks := c.lacking[dialects()[n].kind] != ""
+		repeat := c.anyForge && i%len(dialects()) != n
+		if !lacks && (!repeat || testenv.Soak()) {
+			selected = append(selected, c)
+		}
+	}
+	return selected
+}
+
+func TestEveryCaseRunsOnAForge(t *testing.T) {
+	t.Parallel()
+	selected := slices.Concat(casesOn(0), casesOn(1), casesOn(2))
+	for _, c := range cases() {
+		if !slices.ContainsFunc(selected, func(s conform) bool { return s.name == c.name }) {
+			t.Errorf("%q runs on no forge", c.name)
+		}
+	}
+}
+
 // served are the repositories of the cases that share a server.
 func served(all []conform) []string {
 	var names []string
@@ -55,16 +80,13 @@ func TestConformance(t *testing.T) {
 	all := cases()
 	results := &results{of: map[string]map[engine.ForgeKind]string{}}
 	t.Cleanup(func() { results.print(all) })
-	for _, d := range dialects() {
+	for n, d := range dialects() {
 		t.Run(string(d.kind), func(t *testing.T) {
 			t.Parallel()
 			h := newHost(t, d)
-			s := newServer(t, h, setup{repositories: served(all)})
+			s := newServer(t, h, setup{repositories: served(casesOn(n))})
 			t.Run("cases", func(t *testing.T) {
-				for _, c := range all {
-					if c.lacking[d.kind] != "" {
-						continue // the table says why
-					}
+				for _, c := range casesOn(n) {
 					t.Run(c.name, func(t *testing.T) {
 						t.Parallel()
 						defer func() { results.keep(t, c, d.kind) }()

@@ -2,7 +2,6 @@ package conformance_test
 
 import (
 	"slices"
-	"time"
 
 	"github.com/chant-bot/chant/engine"
 )
@@ -24,7 +23,7 @@ func deliveries() []conform {
 				w.t.Errorf("%d plans of one head", n)
 			}
 		}},
-		{name: "deliveries in the wrong order come to the same", run: func(w *world) {
+		{name: "deliveries in the wrong order come to the same", anyForge: true, run: func(w *world) {
 			w.relay.route(w.repo.ID, always(late))
 			pr := w.propose("second")
 			must(pr.Push(to("third"), w.bob))(w.t)
@@ -40,16 +39,21 @@ func deliveries() []conform {
 			w.approved(pr)
 			w.once(pr)
 		}},
-		{name: "what no delivery told is found by the sweep", alone: &setup{sweep: 2 * time.Second}, run: func(w *world) {
+		{name: "what no delivery told is found by the sweep", alone: &setup{}, run: func(w *world) {
 			w.relay.route(w.repo.ID, always(lost))
 			pr := w.propose("second")
-			w.approved(pr)
+			w.sweep()
+			w.says(w.alice, pr, w.line(pr, opOf(pr)))
+			w.sweep()
+			w.noted(pr, "Approved by")
 			sha := must(pr.Merge("merge", w.alice))(w.t)
+			w.sweep()
 			w.status(pr.Head(), "chant/apply", "pending", "green")
 			must(w.repo.SetCheck(sha, "test", "completed", "success"))(w.t)
+			w.sweep()
 			w.applied(pr, "second")
 		}},
-		{name: "deliveries that come after the merge do no harm", run: func(w *world) {
+		{name: "deliveries that come after the merge do no harm", anyForge: true, run: func(w *world) {
 			w.relay.route(w.repo.ID, always(late))
 			pr := w.propose("second")
 			must(pr.Merge("merge", w.alice))(w.t)
@@ -73,7 +77,7 @@ func deliveries() []conform {
 				w.t.Errorf("%d approvals on the ledger", n)
 			}
 		}},
-		{name: "an approval replayed under another id counts once", run: func(w *world) {
+		{name: "an approval replayed under another id counts once", anyForge: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			for _, p := range w.relay.handed(w.repo.ID) {
@@ -86,7 +90,7 @@ func deliveries() []conform {
 				w.t.Errorf("%d approvals on the ledger", n)
 			}
 		}},
-		{name: "two updates of one head make one plan", run: func(w *world) {
+		{name: "two updates of one head make one plan", anyForge: true, run: func(w *world) {
 			pr := w.propose("second")
 			for _, action := range []string{"labeled", "milestoned", "assigned"} {
 				pr.Touch(action, w.bob)

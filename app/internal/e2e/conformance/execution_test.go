@@ -222,7 +222,7 @@ func TestAJobsNoteCountsOnlyForTheHeadOnItsBase(t *testing.T) {
 // The server keeps a second environment throughout, and finds the lost end of a job by its sweep.
 func TestAnEnvironmentMovesToCIWithItsApprovals(t *testing.T) {
 	t.Parallel()
-	p := newPipeline(t, dialects()[2], setup{sweep: time.Second}, nil)
+	p := newPipeline(t, dialects()[2], setup{}, nil)
 	declare := func(execution string) {
 		files := p.workflow()
 		files["chant.workspace.json"] = strings.Replace(p.files(policy{env: object{"execution": execution}})["chant.workspace.json"],
@@ -241,10 +241,12 @@ func TestAnEnvironmentMovesToCIWithItsApprovals(t *testing.T) {
 	p.green(sha)
 	p.forge.Faults.DropDeliveries("action_run_failure", 1)
 	p.started(1, sha).End("failure")
+	p.sweep()
 	p.status(sha, "chant/apply@prod", "failure", "ended without a result")
 	must(0, p.applyJob(sha))(t)
 	p.holds("second")
 	ran := func(pattern string) int { return len(regexp.MustCompile(pattern).FindAllString(p.log(), -1)) }
+	p.sweep()
 	p.eventually("the server's record", func() bool { return ran("msg=record .* env=docs commit="+sha) > 0 })
 	if ran("msg=plan .* env=prod ") != 1 || ran("msg=record .* env=prod commit="+sha) > 0 || p.jobs("apply") > 0 {
 		t.Error("the server ran prod after it had moved")

@@ -3,12 +3,10 @@ package conformance_test
 import (
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/sql/store"
 )
 
 // mostReads is what a settle that changes nothing may ask of a forge.
@@ -55,7 +53,6 @@ func (w *world) settledQuietly() []string {
 		settled := w.jobs("settle")
 		w.refused(w.relay.target, renamed(opened, fmt.Sprintf("once-more-%d", settled)), 202, "queued")
 		w.eventually("the settle", func() bool { return w.jobs("settle") > settled })
-		w.idle()
 	}
 	var reads []string
 	for route, n := range w.forge.Requests() {
@@ -73,22 +70,4 @@ func (w *world) settledQuietly() []string {
 	}
 	w.t.Logf("reads of %s: %s", w.kind, strings.Join(reads, ", "))
 	return reads
-}
-
-// idle waits until everything that was told is done: no delivery is on its way,
-// and no job waits or runs. The sweep of the start comes when the server is the one
-// that keeps the queue, which may be seconds after it serves.
-func (w *world) idle() {
-	w.t.Helper()
-	db := must(store.Open(w.ctx, filepath.Join(w.dir, "server", "chant.db")))(w.t)
-	defer db.Close()
-	const unfinished = `SELECT (SELECT count(*) = 0 FROM river_job WHERE kind = 'sweep-repo' AND state = 'completed')
-		+ (SELECT count(*) FROM river_job WHERE state IN ('available', 'running', 'retryable', 'scheduled', 'pending'))
-		+ (SELECT count(*) FROM deliveries WHERE state IN ('pending', 'waiting'))`
-	w.eventually("the server to have nothing to do", func() bool {
-		w.quiet()
-		left := -1
-		err := db.Read.QueryRowContext(w.ctx, unfinished).Scan(&left)
-		return err == nil && left == 0
-	})
 }

@@ -29,12 +29,14 @@ func rejectedPushes() []conform {
 			sha := w.merges(pr, "merge")
 			workflow("on: [push]")
 			w.green(sha)
+			w.watch.Busy = true
 			w.status(pr.Head(), "chant/apply", "failure", "tag push rejected")
 			w.noted(pr, "without `workflows` permission")
 			w.answered(pr, w.says(w.alice, pr, "chant explain"), "Grant chant write permission for workflows")
 			w.green(older)
 			w.awaitTag("green", older)
 			workflow("on: push")
+			w.watch.Busy = false
 			w.applied(pr, "second")
 		}},
 		{name: "rejected ledger and lease pushes are reported and retried", lacking: allBut(engine.GitLab, "only GitLab has push rules"), run: func(w *world) {
@@ -45,6 +47,7 @@ func rejectedPushes() []conform {
 			line := w.line(pr, opOf(pr))
 			protect("refs/heads/chant/")
 			w.says(w.alice, pr, line)
+			w.watch.Busy = true
 			w.eventually("the reply", func() bool {
 				return slices.ContainsFunc(w.repo.Comments(pr.Number), func(c forgetest.Comment) bool {
 					return strings.Contains(c.Body, "Not recorded yet") && strings.Contains(c.Body, "```\nGitLab: ask @ops\n")
@@ -60,6 +63,7 @@ func rejectedPushes() []conform {
 			w.green(sha)
 			w.status(pr.Head(), "chant/apply", "failure", "lease push rejected: GitLab: ask")
 			protect("")
+			w.watch.Busy = false
 			w.applied(pr, "second")
 		}},
 	}

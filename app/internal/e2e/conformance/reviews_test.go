@@ -62,18 +62,17 @@ func reviewCases() []conform {
 			w.hasApprovals(pr, 0)
 		}},
 		{name: "the approve button is refused after a later revoke or a lost history", lacking: gitLabOnly, policy: on, alone: &setup{}, run: staleReviews},
-		{name: "the approve button counts without its webhook", policy: on, alone: &setup{sweep: 2 * time.Second}, run: func(w *world) {
+		{name: "the approve button counts without its webhook", policy: on, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			w.relay.route(w.repo.ID, always(lost))
-			sweeps := func() int { return strings.Count(w.about(" kind=sweep-repo "), "job done") }
-			before := sweeps()
-			w.eventually("a sweep", func() bool { return sweeps() > before })
+			w.sweep()
 			w.clicks(w.alice, pr)
+			w.sweep()
 			w.noted(pr, "Approved by")
 		}},
 		{name: "the approve button approves only the environments that allow it", lacking: gitLabOnly, policy: policy{env: object{"components": []string{"app"}}}, run: reviewInThreeEnvs},
-		{name: "a plain approving review gets one hint", run: func(w *world) {
+		{name: "a plain approving review gets one hint", anyForge: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			w.clicks(w.alice, pr)
@@ -115,7 +114,6 @@ func reviewInThreeEnvs(w *world) {
 func staleReviews(w *world) {
 	pr := w.propose("second")
 	w.planned(pr)
-	w.idle()
 	w.relay.route(w.repo.ID, always(lost))
 	review := w.clicks(w.alice, pr)
 	w.quiet()

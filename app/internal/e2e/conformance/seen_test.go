@@ -8,12 +8,23 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// eventually waits until the forge shows it.
+// eventually checks a result once the server is idle.
 func (w *world) eventually(what string, done func() bool) {
 	w.t.Helper()
-	if err := await(w.ctx, done); err != nil {
-		w.t.Fatalf("waiting for %s: %v", what, err)
+	if err := w.watch.Expect(w.ctx, done); err != nil {
+		w.t.Fatalf("expected %s: %v", what, err)
 	}
+}
+
+func (w *world) idle() {
+	w.t.Helper()
+	w.succeeds(w.watch.Idle(w.ctx))
+}
+
+// sweep needs a server that no other case uses.
+func (w *world) sweep() {
+	w.t.Helper()
+	w.succeeds(w.watcher(w.host).Sweep(w.ctx))
 }
 
 // shown is what people see, for failures.
@@ -40,7 +51,7 @@ func (w *world) shown() string {
 func (w *world) status(sha, name, state, text string) {
 	w.t.Helper()
 	var s forgetest.Status
-	err := await(w.ctx, func() bool {
+	err := w.watch.Expect(w.ctx, func() bool {
 		s = w.repo.Status(sha, name)
 		return s.State == state && strings.Contains(s.Description, text)
 	})
@@ -108,20 +119,11 @@ func (w *world) allAnswers(pr *forgetest.Pull) string {
 }
 
 // jobs counts the jobs of a kind that ended well for the case's repository.
-func (w *world) jobs(kind string) int { return w.ended(" kind=" + kind + " ") }
+func (w *world) jobs(kind string) int { return must(w.watch.Completed(w.ctx, kind))(w.t) }
 
 // plans counts the plans that were made. A job that found one made none.
-func (w *world) plans() int { return w.ended(" kind=plan ", " plans=") }
-
-// ended counts the lines of jobs that ended with all of these in it.
-func (w *world) ended(parts ...string) int {
-	n := 0
-	for line := range strings.Lines(w.log()) {
-		if strings.Contains(line, `msg="job done"`) && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) }) {
-			n++
-		}
-	}
-	return n
+func (w *world) plans() int {
+	return strings.Count(w.log(), " msg=plan ") - strings.Count(w.log(), "=superseded")
 }
 
 // answered waits for the reply to a comment.

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
@@ -30,9 +30,8 @@ type server struct {
 // setup says what differs from the usual server.
 type setup struct {
 	repositories []string // without their host, on every forge
-	sweep        time.Duration
-	others       []*host // more forges of the same kind
-	terraform    string  // "" for the stand-in
+	others       []*host  // more forges of the same kind
+	terraform    string   // "" for the stand-in
 }
 
 // newServer starts a server and lets the forges deliver to it.
@@ -42,9 +41,6 @@ func newServer(t testing.TB, h *host, s setup) *server {
 	srv := &server{dir: dir, relays: map[*host]*relay{}, log: filepath.Join(dir, "server.log")}
 	path := srv.configure(t, h, s)
 	c := must(config.Load(config.Source{Path: path}))(t)
-	if s.sweep > 0 { // more often than a file may say
-		c.SweepInterval = config.Duration(s.sweep)
-	}
 	file := must(os.Create(srv.log))(t)
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	made := must(app.New(t.Context(), c, "test", log))(t)
@@ -65,10 +61,18 @@ func newServer(t testing.TB, h *host, s setup) *server {
 		t.Fatal(err)
 	}
 	srv.connect(t, h, "/webhooks/"+string(h.kind))
+	// The first sweep must not see half of a case's setup.
+	if err := srv.watcher(h).Idle(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	for _, other := range s.others {
 		srv.connect(t, other, "/webhooks/"+string(other.kind)+"/"+other.instance().Host)
 	}
 	return srv
+}
+
+func (s *server) watcher(h *host) *servertest.Server {
+	return &servertest.Server{Database: filepath.Join(s.dir, "server", "chant.db"), Deliver: h.forge.Quiesce}
 }
 
 // connect puts a relay between a forge and its endpoint.

@@ -20,7 +20,7 @@ var gitLabOnly = lacking{engine.GitHub: forgeIndependent, engine.Forgejo: forgeI
 func states() []conform {
 	return []conform{
 		{name: "note, status, page and explain agree from the plan to the apply", lacking: gitLabOnly, run: walkStates},
-		{name: "a retargeted or closed pull request is not shown as approved", run: func(w *world) {
+		{name: "a retargeted or closed pull request is not shown as approved", anyForge: true, run: func(w *world) {
 			must(w.repo.Commit("release", map[string]string{"x": "1"}, w.alice))(w.t)
 			pr := w.propose("second")
 			w.approved(pr)
@@ -164,7 +164,11 @@ func (w *world) pause(command string) (resume func()) {
 	w.t.Helper()
 	path := w.state + "." + command
 	w.succeeds(os.WriteFile(path, nil, 0o600))
-	resume = func() { _ = os.Remove(path) }
+	w.watch.Busy = true
+	resume = func() {
+		_ = os.Remove(path)
+		w.watch.Busy = false
+	}
 	w.t.Cleanup(resume)
 	return resume
 }

@@ -11,48 +11,51 @@ import (
 // sweeps are the cases about the sweep's use of the API.
 func sweeps() []conform {
 	unmetered := lacking{engine.Forgejo: "Forgejo has no API budget, so every sweep reads everything"}
-	often := &setup{sweep: 500 * time.Millisecond}
 	return []conform{
-		{name: "an idle sweep costs one request and still finds what was lost", lacking: unmetered, alone: often, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
+		{name: "an idle sweep costs one request and still finds what was lost", lacking: unmetered, alone: &setup{}, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
 			w.begins()
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.relay.route(w.repo.ID, always(lost))
 			w.resting()
 			review := must(w.forge.As(w.alice).Review(pr, "APPROVE", ""))(w.t)
-			w.sweepsPass(2)
+			w.sweep()
 			w.says(w.alice, pr, line) // within a minute, so GitLab's update time does not move
+			w.sweep()
 			w.noted(pr, "Approved by")
 			w.resting()
 			if err := w.forge.As(w.alice).Dismiss(review); err != nil {
 				w.t.Fatal(err)
 			}
+			w.sweep()
 			w.unapproved(pr)
 			w.resting()
 			sha := must(w.repo.Commit("main", map[string]string{"README.md": "Pushed.\n"}, w.alice))(w.t)
 			for range 3 {
 				w.forge.Pass(5 * time.Minute)
-				w.sweepsPass(2)
+				w.sweep()
 			}
 			w.green(sha)
+			w.sweep()
 			w.awaitTag("green", sha)
 		}},
-		{name: "a low API budget pauses the sweep and serves commands", lacking: unmetered, alone: often, run: func(w *world) {
+		{name: "a low API budget pauses the sweep and serves commands", lacking: unmetered, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
-			// The first settle of a branch lists the pull requests too.
-			w.eventually("the branch to be settled", func() bool { return w.ended(" kind=settle ", " branch=main ") > 0 })
+			w.sweep() // the first settle of a branch lists the pull requests too
 			w.forge.SetBudget(100)
+			w.sweep() // shows the server its budget
+			w.sweep()
 			w.eventually("the sweep to pause", func() bool { return w.about("sweep paused") != "" })
-			w.sweepsPass(2)
 			w.forge.ResetCounts()
 			w.approved(pr)
-			w.sweepsPass(2)
+			w.sweep()
 			if n := w.listings(); n != 0 {
 				w.t.Errorf("the sweep listed the pull requests %d times", n)
 			}
 			w.forge.Pass(time.Hour)
 			w.handled(pr) // shows the server the new time
+			w.sweep()
 			w.eventually("the sweep to resume", func() bool { return w.listings() > 0 })
 		}},
 	}
@@ -62,22 +65,14 @@ func (w *world) listings() int {
 	return w.forge.Count("GET", "/pulls") + w.forge.Count("GET", "/merge_requests")
 }
 
-// sweepsPass waits for n more sweeps to end.
-func (w *world) sweepsPass(n int) {
-	w.t.Helper()
-	count := func() int { return strings.Count(w.about("kind=sweep-repo"), `msg="job done"`) }
-	want := count() + n
-	w.eventually("the sweeps", func() bool { return count() >= want })
-}
-
 // resting lets time pass until sweeps only list the pull requests.
 func (w *world) resting() {
 	w.t.Helper()
 	for range 12 {
 		w.forge.Pass(3 * time.Minute)
-		w.sweepsPass(2)
+		w.sweep()
 		w.forge.ResetCounts()
-		w.sweepsPass(2)
+		w.sweep()
 		routes := w.forge.Requests()
 		maps.DeleteFunc(routes, func(route string, _ int) bool { return strings.HasPrefix(route, "GIT ") })
 		if len(routes) == 1 && w.listings() > 0 {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -25,6 +26,7 @@ type world struct {
 	t      *testing.T
 	ctx    context.Context
 	relay  *relay
+	watch  *servertest.Server
 	repo   *forgetest.Repo
 	served string // what the repository was called at first
 	state  string // file of the root
@@ -57,6 +59,8 @@ func newWorld(t *testing.T, h *host, s *server, name string, p policy) *world {
 	w.alice, w.bob, w.carol, w.mallory = h.forge.User("alice"), h.forge.User("bob"), h.forge.User("carol"), h.forge.User("mallory")
 	owner, short, _ := strings.Cut(name, "/")
 	w.repo = must(h.forge.CreateRepo(owner, short))(t)
+	w.watch = s.watcher(h)
+	w.watch.Repo = engine.Repo{Instance: h.instance(), ID: w.repo.ID}
 	for u, role := range map[*forgetest.User]string{
 		h.bot: "admin", w.alice: "admin", w.bob: "write", w.carol: "write", w.mallory: "read",
 	} {

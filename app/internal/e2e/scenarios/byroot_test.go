@@ -3,30 +3,26 @@ package scenarios_test
 import "testing"
 
 func TestAHotfixPassesAWaitingRoot(t *testing.T) {
-	t.Parallel()
-	for name, start := range hosts {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, name, []string{`"prod", "applyBy": "root"`})
-			w.react = start(w)
-			waiting, hotfix := w.propose("a", "second"), w.propose("b", "second")
-			w.line(waiting, "prod", "pr-1")
-			w.say(hotfix, remark{"alice", w.line(hotfix, "prod", "pr-2"), counted("")})
-			w.merge(waiting)
-			w.line(waiting, "prod", "green-")
-			w.merge(hotfix)
-			w.status(hotfix, "chant/apply", "success", "applied")
-			w.holds("a", "first")
-			w.holds("b", "second")
+	onHosts(t, "server", func(t *testing.T, host string) {
+		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
+		w.react = hosts[host](w)
+		waiting, hotfix := w.propose("a", "second"), w.propose("b", "second")
+		w.line(waiting, "prod", "pr-1")
+		w.say(hotfix, remark{"alice", w.line(hotfix, "prod", "pr-2"), counted("")})
+		w.merge(waiting)
+		w.line(waiting, "prod", "green-")
+		w.merge(hotfix)
+		w.status(hotfix, "chant/apply", "success", "applied")
+		w.holds("a", "first")
+		w.holds("b", "second")
 
-			w.say(waiting, remark{"alice", "chant freeze prod a --reason audit", counted("")})
-			w.say(waiting, remark{"alice", w.line(waiting, "prod", "green-"), counted("")})
-			w.noted(waiting, "prod", "is frozen by")
-			w.holds("a", "first")
-			w.say(waiting, remark{"alice", "chant unfreeze prod", counted("")})
-			w.status(waiting, "chant/apply", "success", "applied")
-			w.holds("a", "second")
-			w.noted(hotfix, "prod", "applied with") // not the result of the other root
-		})
-	}
+		w.say(waiting, remark{"alice", "chant freeze prod a --reason audit", counted("")})
+		w.say(waiting, remark{"alice", w.line(waiting, "prod", "green-"), counted("")})
+		w.noted(waiting, "prod", "is frozen by")
+		w.holds("a", "first")
+		w.say(waiting, remark{"alice", "chant unfreeze prod", counted("")})
+		w.status(waiting, "chant/apply", "success", "applied")
+		w.holds("a", "second")
+		w.noted(hotfix, "prod", "applied with") // not the result of the other root
+	})
 }

@@ -62,6 +62,7 @@ func TestAnApplyWaitsForItsCredentials(t *testing.T) {
 	w.say(p, remark{"dba", w.line(p, "prod", "pr-1"), counted("")})
 	w.check(os.WriteFile(w.state("b")+".no-login", nil, 0o600))
 	w.merge(p)
+	w.watch.Busy = true
 	w.await("the cause in the commit's status", func() bool {
 		return slices.ContainsFunc(w.repo.AllStatuses(forgetest.Must(w.repo.Head("main"))), func(s forgetest.Status) bool {
 			return s.State == "failure" && strings.Contains(s.Description, "could not load the apply credentials")
@@ -69,6 +70,7 @@ func TestAnApplyWaitsForItsCredentials(t *testing.T) {
 	})
 	w.holds("b", "first")
 	w.check(os.Remove(w.state("b") + ".no-login"))
+	w.watch.Busy = false
 	w.status(p, "chant/apply", "success", "applied")
 	w.holds("b", "second")
 }

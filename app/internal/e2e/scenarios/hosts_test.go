@@ -5,21 +5,43 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"testing"
 
 	"github.com/alecthomas/kong"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 // hosts start a host, and return what it does after an event.
 var hosts = map[string]func(*world) func(event, *forgetest.Pull){"server": server, "job": jobs, "poller": poller}
+
+// onHosts runs a test on the named hosts, and in the soak on all of them. Name one host, and those
+// whose expected results differ from its own.
+func onHosts(t *testing.T, names string, test func(t *testing.T, host string)) {
+	t.Helper()
+	t.Parallel()
+	selected := strings.Fields(names)
+	if testenv.Soak() {
+		selected = slices.Collect(maps.Keys(hosts))
+	}
+	for _, host := range selected {
+		t.Run(host, func(t *testing.T) {
+			t.Parallel()
+			test(t, host)
+		})
+	}
+}
 
 // server is driven by the forge's webhooks.
 func server(w *world) func(event, *forgetest.Pull) {
@@ -40,6 +62,8 @@ func server(w *world) func(event, *forgetest.Pull) {
 		w.t.Fatal(err)
 	}
 	w.t.Cleanup(func() { w.check(<-done) })
+	w.watch = &servertest.Server{Database: filepath.Join(dir, "state", "chant.db"), Deliver: w.forge.Quiesce}
+	w.check(w.watch.Idle(w.t.Context()))
 	return func(event, *forgetest.Pull) {}
 }
 

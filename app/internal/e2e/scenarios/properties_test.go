@@ -2,12 +2,13 @@ package scenarios_test
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -26,6 +27,21 @@ func (w *world) checkProperties() {
 			w.await(fmt.Sprintf("#%d %s", p.Number, name), func() bool { return holds(p) })
 		}
 	}
+}
+
+// watchApplied checks before every request to the forge that no pull request reads applied too early.
+// Correcting a note or status takes a request, so a false one cannot go unseen.
+func (w *world) watchApplied() {
+	w.forge.Faults.Fail(forgetest.Match{When: func() bool {
+		w.opening.Lock()
+		defer w.opening.Unlock()
+		for p := range w.pulls {
+			if !w.appliedIsTrue(p) {
+				w.t.Errorf("#%d reads applied before its change was:\n%s", p.Number, w.headings(p))
+			}
+		}
+		return false
+	}}, 0, 0)
 }
 
 // headings returns the headings of a pull request's notes.
@@ -85,13 +101,13 @@ func (w *world) retry(p *forgetest.Pull, name string) {
 	const running = "a retry is running"
 	pause, shown := w.state(name)+".plan", make(chan bool, 1)
 	w.check(os.WriteFile(pause, nil, 0o600))
-	go func() { // the other hosts block until the plan ends
-		seen := false
-		for deadline := time.Now().Add(3 * time.Minute); !seen && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	go func() { // say blocks until the plan ends
+		busy := servertest.Server{Busy: true}
+		err := busy.Expect(w.t.Context(), func() bool {
 			s := w.repo.Status(p.Head(), "chant/apply")
-			seen = s.State == "pending" && strings.Contains(s.Description, running) && strings.Contains(w.headings(p), running)
-		}
-		shown <- os.Remove(pause) == nil && seen
+			return s.State == "pending" && strings.Contains(s.Description, running) && strings.Contains(w.headings(p), running)
+		})
+		shown <- errors.Join(err, os.Remove(pause)) == nil
 	}()
 	w.say(p, remark{"alice", "chant apply", applyAgain[w.host]})
 	if !<-shown {

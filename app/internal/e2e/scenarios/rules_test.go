@@ -18,10 +18,10 @@ const (
 )
 
 var ruleScenarios = []struct {
-	name, env, rules string
-	play             func(w *world)
+	name, hosts, env, rules string
+	play                    func(w *world)
 }{
-	{"two teams", `"approvers": ["FORGE:alice"]`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}],`, func(w *world) {
+	{"two teams", "server", `"approvers": ["FORGE:alice"]`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}],`, func(w *world) {
 		files := root("a", "second")
 		maps.Copy(files, root("b", "second"))
 		p := w.open(w.forge.User("bob"), "both", files)
@@ -38,7 +38,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "third")
 		w.audited("dba for rule teams of a (if they had its team", "sec for rule teams of b, ")
 	}},
-	{"a denial and its waiver", `"applyBy": "root"`, noPublic, func(w *world) {
+	{"a denial and its waiver", "job", `"applyBy": "root"`, noPublic, func(w *world) {
 		p, other := w.propose("a", "public"), w.propose("b", "public")
 		waiver := w.waiver(p, "pr-1")
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")}, remark{"alice", waiver, refused("only")})
@@ -56,7 +56,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "public")
 		w.audited(`sec waived "a: its command exited with 1"`, `sec waived "b: `)
 	}},
-	{"a waiver outlasts other roots and commits", `"applyBy": "root"`, noPublic, func(w *world) {
+	{"a waiver outlasts other roots and commits", "server", `"applyBy": "root"`, noPublic, func(w *world) {
 		p, other := w.propose("a", "public"), w.propose("b", "public")
 		w.merge(p)
 		w.say(p, remark{"sec", w.waiver(p, "green-"), counted("")})
@@ -68,7 +68,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "first")
 		w.audited(`sec waived "a: `)
 	}},
-	{"a policy holds until its owner approves the change", `"minApprovals": 0`, noPublic, func(w *world) {
+	{"a policy holds until its owner approves the change", "poller", `"minApprovals": 0`, noPublic, func(w *world) {
 		bob := w.forge.User("bob")
 		weaken := w.open(bob, "weaken", map[string]string{"policy/check.sh": "no-such-program"})
 		w.say(weaken, remark{"alice", w.line(weaken, "prod", "pr-1"), counted("")})
@@ -89,7 +89,7 @@ var ruleScenarios = []struct {
 		w.holds("a", "public")
 		w.audited("nobody approved")
 	}},
-	{"a merge approves only what its note showed", `"minApprovals": 0`, "", func(w *world) {
+	{"a merge approves only what its note showed", "server job", `"minApprovals": 0`, "", func(w *world) {
 		p := w.propose("a", "second")
 		w.noted(p, "prod", ": merging approves this plan")
 		w.check(os.WriteFile(w.state("a"), []byte(`"drifted"`), 0o600))
@@ -99,7 +99,7 @@ var ruleScenarios = []struct {
 		w.say(p, remark{"alice", line, counted("")})
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"rules removed by a direct push", `"minApprovals": 2`, noPublic, func(w *world) {
+	{"rules removed by a direct push", "server", `"minApprovals": 2`, noPublic, func(w *world) {
 		first := w.open(w.forge.User("bob"), "first", map[string]string{"README.md": "hello"})
 		w.merge(first)
 		w.status(first, "chant/apply", "success", "nothing to apply")
@@ -125,9 +125,8 @@ var ruleScenarios = []struct {
 func TestRules(t *testing.T) {
 	t.Parallel()
 	for _, s := range ruleScenarios {
-		for host, start := range hosts {
-			t.Run(s.name+"/"+host, func(t *testing.T) {
-				t.Parallel()
+		t.Run(s.name, func(t *testing.T) {
+			onHosts(t, s.hosts, func(t *testing.T, host string) {
 				w := newWorld(t, host, []string{`"prod", ` + s.env}, func(w *world, files map[string]string) {
 					declared := strings.Replace(files["chant.workspace.json"], `"envs"`, s.rules+`"envs"`, 1)
 					files["chant.workspace.json"] = strings.ReplaceAll(declared, "FORGE", strings.Replace(w.forge.URL(), "http://", "github@", 1))
@@ -136,10 +135,10 @@ func TestRules(t *testing.T) {
 				w.repo.SetPermission(w.forge.User("sec"), "write")
 				w.repo.SetPermission(w.forge.User("dba"), "write")
 				w.forge.Team("acme", "data").Add(w.forge.User("dba"))
-				w.react = start(w)
+				w.react = hosts[host](w)
 				s.play(w)
 			})
-		}
+		})
 	}
 }
 

@@ -56,11 +56,11 @@ var (
 )
 
 var scenarios = []struct {
-	name string
-	envs []string // name and further fields of each environment
-	play func(w *world)
+	name, hosts string
+	envs        []string // name and further fields of each environment
+	play        func(w *world)
 }{
-	{"commands on an open pull request", []string{`"prod", "blockMerge": true, "requireReview": true`}, func(w *world) {
+	{"commands on an open pull request", "server job poller", []string{`"prod", "blockMerge": true, "requireReview": true`}, func(w *world) {
 		p := w.propose("a", "second")
 		earlier, oldHead := w.line(p, "prod", "pr-1"), p.Head()
 		forgetest.Must(p.Push(root("a", "third"), w.forge.User("bob")))
@@ -106,7 +106,7 @@ var scenarios = []struct {
 		forgetest.Must(p.Push(root("a", "fourth"), w.forge.User("bob")))
 		w.say(p, remark{"alice", line, lateApproval[w.host]})
 	}},
-	{"an unapproved merge beside an approved one", []string{`"prod"`}, func(w *world) {
+	{"an unapproved merge beside an approved one", "server", []string{`"prod"`}, func(w *world) {
 		first, second := w.propose("a", "second"), w.propose("b", "second")
 		w.say(first, remark{"alice", w.line(first, "prod", "pr-1"), counted("")})
 		pullLine := w.line(second, "prod", "pr-2")
@@ -124,7 +124,7 @@ var scenarios = []struct {
 		w.holds("a", "second")
 		w.holds("b", "second")
 	}},
-	{"a revocation by the pull request's name after the merge", []string{`"prod", "minApprovals": 2`}, func(w *world) {
+	{"a revocation by the pull request's name after the merge", "server job", []string{`"prod", "minApprovals": 2`}, func(w *world) {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-1")
 		w.merge(p)
@@ -137,7 +137,7 @@ var scenarios = []struct {
 		w.say(p, remark{"reader", "chant explain", counted("waits")})
 		w.holds("a", "first")
 	}},
-	{"a failed apply waits for a person", []string{`"prod"`}, func(w *world) {
+	{"a failed apply waits for a person", "server poller", []string{`"prod"`}, func(w *world) {
 		p := w.propose("a", "second")
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		repair := w.failApplies("a")
@@ -154,14 +154,14 @@ var scenarios = []struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "second")
 	}},
-	{"pull requests of bots", []string{`"prod"`}, func(w *world) {
+	{"pull requests of bots", "server job", []string{`"prod"`}, func(w *world) {
 		web := w.open(w.forge.Bot("dependabot[bot]"), "web", map[string]string{"web/package.json": "{}"})
 		w.status(web, "chant/plan", "success", "no component is touched")
 		w.line(w.open(w.forge.Bot("renovate[bot]"), "trusted", root("a", "second")), "prod", "pr-2")
 		held := w.open(w.forge.Bot("dependabot[bot]"), "held", root("b", "second"))
 		w.status(held, "chant/plan", otherBot[w.host], "")
 	}},
-	{"two environments with one digest", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, func(w *world) {
+	{"two environments with one digest", "job", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, func(w *world) {
 		p := w.propose("a", "second")
 		line := w.line(p, "dev", "pr-1")
 		w.line(p, "prod", "pr-1")
@@ -176,7 +176,7 @@ var scenarios = []struct {
 		w.react(pushed, p)
 		w.noted(p, "prod", ": nothing to plan")
 	}},
-	{"a revert before the apply", []string{`"prod"`}, func(w *world) {
+	{"a revert before the apply", "server poller", []string{`"prod"`}, func(w *world) {
 		files := root("a", "second")
 		files["dev/notes.md"] = "not reverted"
 		p, hotfix := w.open(w.forge.User("bob"), "both", files), w.propose("b", "second")
@@ -200,7 +200,7 @@ var scenarios = []struct {
 		w.await("the status of the overtaken commit", func() bool { return w.repo.Status(overtaken, "chant/apply").State == overtakenState[w.host] })
 		w.holds("a", "first")
 	}},
-	{"a retry after a root failed part-way", []string{`"prod"`}, func(w *world) {
+	{"a retry after a root failed part-way", "server", []string{`"prod"`}, func(w *world) {
 		p := w.proposeBoth()
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		w.failApplies("a")
@@ -217,14 +217,14 @@ var scenarios = []struct {
 func TestScenarios(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios {
-		for host, start := range hosts {
-			t.Run(s.name+"/"+host, func(t *testing.T) {
-				t.Parallel()
+		t.Run(s.name, func(t *testing.T) {
+			onHosts(t, s.hosts, func(t *testing.T, host string) {
 				w := newWorld(t, host, s.envs)
-				w.react = start(w)
+				w.watchApplied()
+				w.react = hosts[host](w)
 				s.play(w)
 				w.checkProperties()
 			})
-		}
+		})
 	}
 }

@@ -62,119 +62,104 @@ func receiver(w *world) (received func() []string) {
 }
 
 func TestPeopleAreToldOnce(t *testing.T) {
-	t.Parallel()
 	const waits, failed = "@alice: the apply of `a` for `prod` waits for an approval", "@bob: the apply of `a` for `prod` failed"
-	for host, start := range hosts {
-		t.Run(host, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, host, []string{`"prod"`})
-			alice := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":alice"
-			declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"prod"`, `"prod", "approvers": ["`+alice+`"]`, 1)
-			forgetest.Must(w.repo.Commit("main", map[string]string{"chant.workspace.json": declared}, w.forge.User("alice")))
-			received := receiver(w)
-			w.react = start(w)
+	onHosts(t, "server job", func(t *testing.T, host string) {
+		w := newWorld(t, host, []string{`"prod"`})
+		alice := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":alice"
+		declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"prod"`, `"prod", "approvers": ["`+alice+`"]`, 1)
+		forgetest.Must(w.repo.Commit("main", map[string]string{"chant.workspace.json": declared}, w.forge.User("alice")))
+		received := receiver(w)
+		w.react = hosts[host](w)
 
-			p, other := w.propose("a", "second"), w.propose("b", "second")
-			w.line(p, "prod", "pr-1")
-			w.line(other, "prod", "pr-2")
-			repair := w.failApplies("a")
-			w.merge(p)
-			w.line(p, "prod", "green-")
-			w.told(p, waits)
+		p, other := w.propose("a", "second"), w.propose("b", "second")
+		w.line(p, "prod", "pr-1")
+		w.line(other, "prod", "pr-2")
+		repair := w.failApplies("a")
+		w.merge(p)
+		w.line(p, "prod", "green-")
+		w.told(p, waits)
 
-			readme := w.open(w.forge.User("bob"), "readme", map[string]string{"README.md": "text"})
-			w.merge(readme)
-			line := w.line(p, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:7])
-			w.say(p, remark{"alice", line, counted("")})
-			w.told(p, waits, failed)
-			w.told(readme)
+		readme := w.open(w.forge.User("bob"), "readme", map[string]string{"README.md": "text"})
+		w.merge(readme)
+		line := w.line(p, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:7])
+		w.say(p, remark{"alice", line, counted("")})
+		w.told(p, waits, failed)
+		w.told(readme)
 
-			repair()
-			w.say(p, remark{"alice", "chant apply", applyAgain[host]})
-			w.status(p, "chant/apply", "success", "applied")
-			w.told(p, waits, failed)
-			if want := []string{"applied[a] [1]", "failed[a] [1]", "waiting[a] [1]"}; host == "server" {
-				w.await(fmt.Sprint("the events ", want), func() bool { return slices.Equal(received(), want) })
-			}
-		})
-	}
+		repair()
+		w.say(p, remark{"alice", "chant apply", applyAgain[host]})
+		w.status(p, "chant/apply", "success", "applied")
+		w.told(p, waits, failed)
+		if want := []string{"applied[a] [1]", "failed[a] [1]", "waiting[a] [1]"}; host == "server" {
+			w.watch.Busy = true // Slack never answers
+			w.await(fmt.Sprint("the events ", want), func() bool { return slices.Equal(received(), want) })
+		}
+	})
 }
 
 func TestNotesByRoot(t *testing.T) {
-	t.Parallel()
-	for host, start := range hosts {
-		t.Run(host, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
-			w.react = start(w)
-			forgetest.Must(w.repo.Commit("main", map[string]string{"README.md": "text"}, w.forge.User("alice")))
-			w.await("the first apply", func() bool {
-				return host != "server" || w.repo.Status(forgetest.Must(w.repo.Head("main")), "chant/apply").State == "success"
-			})
-			a, b := w.propose("a", "second"), w.propose("b", "second")
-			w.line(a, "prod", "pr-1")
-			w.line(b, "prod", "pr-2")
-			w.merge(a, b)
-			body := w.noted(a, "prod", "To approve all 2 waiting roots")
-			if strings.Contains(body, "--approver") || strings.Contains(body, "run the apply again") || !strings.Contains(body, "- `b` is not covered: ") {
-				t.Errorf("the note is\n%s", body)
-			}
-			open := w.propose("a", "third")
-			w.noted(open, "prod", "**Blocked:** `a` waits for an approval. Unless")
-
-			_, only, _ := strings.Cut(body, "Only `a`:\n\n```\n")
-			line, _, _ := strings.Cut(only, "\n")
-			repair := w.failApplies("a")
-			w.say(a, remark{"alice", line, counted("")})
-			w.told(a, "@bob: the apply of `a` for `prod` waits", "@bob: the apply of `a` for `prod` failed")
-			w.noted(open, "prod", "**Blocked:** `a` failed to apply. Unless")
-			w.noted(b, "prod", "To approve `b`, comment")
-			w.told(b, "@bob: the apply of `b` for `prod` waits")
-
-			repair()
-			w.say(a, remark{"alice", "chant apply", applyAgain[host]})
-			w.await("the open pull request to be free", func() bool { return !strings.Contains(w.noted(open, "prod", "chant plan"), "**Blocked:**") })
+	onHosts(t, "server", func(t *testing.T, host string) {
+		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
+		w.react = hosts[host](w)
+		forgetest.Must(w.repo.Commit("main", map[string]string{"README.md": "text"}, w.forge.User("alice")))
+		w.await("the first apply", func() bool {
+			return host != "server" || w.repo.Status(forgetest.Must(w.repo.Head("main")), "chant/apply").State == "success"
 		})
-	}
+		a, b := w.propose("a", "second"), w.propose("b", "second")
+		w.line(a, "prod", "pr-1")
+		w.line(b, "prod", "pr-2")
+		w.merge(a, b)
+		body := w.noted(a, "prod", "To approve all 2 waiting roots")
+		if strings.Contains(body, "--approver") || strings.Contains(body, "run the apply again") || !strings.Contains(body, "- `b` is not covered: ") {
+			t.Errorf("the note is\n%s", body)
+		}
+		open := w.propose("a", "third")
+		w.noted(open, "prod", "**Blocked:** `a` waits for an approval. Unless")
+
+		_, only, _ := strings.Cut(body, "Only `a`:\n\n```\n")
+		line, _, _ := strings.Cut(only, "\n")
+		repair := w.failApplies("a")
+		w.say(a, remark{"alice", line, counted("")})
+		w.told(a, "@bob: the apply of `a` for `prod` waits", "@bob: the apply of `a` for `prod` failed")
+		w.noted(open, "prod", "**Blocked:** `a` failed to apply. Unless")
+		w.noted(b, "prod", "To approve `b`, comment")
+		w.told(b, "@bob: the apply of `b` for `prod` waits")
+
+		repair()
+		w.say(a, remark{"alice", "chant apply", applyAgain[host]})
+		w.await("the open pull request to be free", func() bool { return !strings.Contains(w.noted(open, "prod", "chant plan"), "**Blocked:**") })
+	})
 }
 
 func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
-	t.Parallel()
-	for host, start := range hosts {
-		t.Run(host, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, host, []string{`"dev", "gate": "dev-apply"`, `"prod", "after": "dev"`})
-			w.react = start(w)
-			w.noted(w.propose("a", "second"), "prod", "**The same resource changes as in `dev`**")
-		})
-	}
+	onHosts(t, "poller", func(t *testing.T, host string) {
+		w := newWorld(t, host, []string{`"dev", "gate": "dev-apply"`, `"prod", "after": "dev"`})
+		w.react = hosts[host](w)
+		w.noted(w.propose("a", "second"), "prod", "**The same resource changes as in `dev`**")
+	})
 }
 
 func TestARevokedOwnerIsMissingAgain(t *testing.T) {
-	t.Parallel()
-	for host, start := range hosts {
-		t.Run(host, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, host, []string{`"prod"`}, func(_ *world, files map[string]string) {
-				files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}], "envs"`, 1)
-				files["CODEOWNERS"] = "/roots/a/ @alice\n/roots/b/ @robot-admin\n"
-			})
-			w.react = start(w)
-			p := w.proposeBoth()
-			approveAndRevoke := func(op string) {
-				const missing = "**Missing** for `a`"
-				w.say(p, remark{"alice", w.line(p, "prod", op), counted("")})
-				w.await("only the other owner to be missing", func() bool { return !strings.Contains(w.noted(p, "prod", "**Missing** for `b`"), missing) })
-				w.say(p, remark{"alice", "chant revoke", counted("")})
-				w.noted(p, "prod", missing)
-			}
-			approveAndRevoke("pr-1")
-			if host == "server" { // only it still has the plan of a waiting apply
-				w.merge(p)
-				approveAndRevoke("green-")
-			}
+	onHosts(t, "server", func(t *testing.T, host string) {
+		w := newWorld(t, host, []string{`"prod"`}, func(_ *world, files map[string]string) {
+			files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}], "envs"`, 1)
+			files["CODEOWNERS"] = "/roots/a/ @alice\n/roots/b/ @robot-admin\n"
 		})
-	}
+		w.react = hosts[host](w)
+		p := w.proposeBoth()
+		approveAndRevoke := func(op string) {
+			const missing = "**Missing** for `a`"
+			w.say(p, remark{"alice", w.line(p, "prod", op), counted("")})
+			w.await("only the other owner to be missing", func() bool { return !strings.Contains(w.noted(p, "prod", "**Missing** for `b`"), missing) })
+			w.say(p, remark{"alice", "chant revoke", counted("")})
+			w.noted(p, "prod", missing)
+		}
+		approveAndRevoke("pr-1")
+		if host == "server" { // only it still has the plan of a waiting apply
+			w.merge(p)
+			approveAndRevoke("green-")
+		}
+	})
 }
 
 func TestALaterFixSaysWhatItDoesNotCount(t *testing.T) {

@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -30,6 +32,10 @@ type world struct {
 	settings string
 	// pulls are those that the scenario opened, with their first files.
 	pulls map[*forgetest.Pull]map[string]string
+	// opening guards pulls against the forge's request handlers.
+	opening sync.Mutex
+	// watch is nil unless the host is the server.
+	watch *servertest.Server
 	// react does what the host does after an event.
 	react func(event, *forgetest.Pull)
 }
@@ -108,7 +114,9 @@ func (w *world) open(author *forgetest.User, branch string, files map[string]str
 	w.repo.SetPermission(author, "write")
 	forgetest.Must(w.repo.Commit(branch, files, author))
 	p := forgetest.Must(w.repo.OpenPullRequest(author, branch, "main", "Change"))
+	w.opening.Lock()
 	w.pulls[p] = files
+	w.opening.Unlock()
 	w.react(pushed, p)
 	return p
 }
@@ -216,12 +224,16 @@ func (w *world) revoked(op string) {
 	}
 }
 
-// await waits for the server. The other hosts have finished by now.
-func (w *world) await(what string, done func() bool) {
+// await checks a result once the server is idle. The other hosts have finished by now.
+func (w *world) await(what string, holds func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if w.host != "server" || time.Now().After(deadline) {
-			w.t.Fatalf("expected %s", what)
-		}
+	var err error
+	if w.watch != nil {
+		err = w.watch.Expect(w.t.Context(), holds)
+	} else if !holds() {
+		err = servertest.ErrUnmet
+	}
+	if err != nil {
+		w.t.Fatalf("expected %s: %v", what, err)
 	}
 }

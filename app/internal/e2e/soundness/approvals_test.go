@@ -306,7 +306,7 @@ func TestALostOrRestoredDatabaseLosesNoApprovalAndAppliesNothingAgain(t *testing
 		}
 	}
 	w.start()
-	w.settledBranch()
+	w.idle()
 	if n := w.tool.runs("apply"); n != 1 {
 		t.Errorf("terraform applied %d times, want once", n)
 	}

@@ -126,7 +126,7 @@ func TestATagThatAnybodyCanPushOpensNothing(t *testing.T) {
 	w.await("the tag's revocation", func() bool { return w.tagged("ci/revoked/" + merge) })
 	must(w.Repo.SetCheck(merge, "test", "completed", "success"))(t)
 	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
-	w.settledBranch()
+	w.idle()
 	w.holds("app", "")
 
 	next := w.propose("three", tf("app", plain("three")))
@@ -134,7 +134,7 @@ func TestATagThatAnybodyCanPushOpensNothing(t *testing.T) {
 	merge = w.merged(next, "merge")
 	tag("ci/green/"+merge, foreign) // names one commit and peels to another
 	w.green(merge)
-	w.settledBranch()
+	w.idle()
 	if n := w.tool.runs("apply"); n != 0 {
 		t.Errorf("terraform applied %d times", n)
 	}
@@ -143,27 +143,6 @@ func TestATagThatAnybodyCanPushOpensNothing(t *testing.T) {
 	}
 	w.awaitStatus(next.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "three")
-}
-
-// settledBranch waits until the forge has nothing to deliver and the server has nothing to do. Each
-// gives the other work, so the server must be idle between two equal counts of deliveries.
-func (w *world) settledBranch() {
-	w.t.Helper()
-	delivered := func() int {
-		if err := w.Forge.Quiesce(w.ctx); err != nil {
-			w.t.Fatal(err)
-		}
-		return len(w.Forge.Deliveries())
-	}
-	// The first sweep is queued a moment after the server starts.
-	w.await("the first sweep", func() bool { return w.count(`SELECT count(*) FROM river_job WHERE kind = 'sweep'`) > 0 })
-	w.await("the server to have nothing left to do", func() bool {
-		before := delivered()
-		// One query, because a transaction turns a pending delivery into a job.
-		work := w.count(`SELECT (SELECT count(*) FROM deliveries WHERE state = 'pending') +
-			(SELECT count(*) FROM river_job WHERE state IN ('available','pending','retryable','running','scheduled'))`)
-		return work == 0 && delivered() == before
-	})
 }
 
 // A ledger that went back or vanished is not read until an operator accepts it.
@@ -183,11 +162,12 @@ func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 			w.Forge.Advance(2 * time.Second)
 			revoke := must(w.Forge.As(w.Alice).Comment(pr, "chant revoke"))(t)
 			w.awaitReaction(revoke, "+1")
-			w.settledBranch()
+			w.idle()
 
 			rewind(w) // so that the revocation never happened
 			w.Forge.Advance(2 * time.Second)
 			again := must(w.Forge.As(w.Alice).Comment(pr, line))(t)
+			w.watch.Busy = true
 			w.awaitReaction(again, "eyes")
 			merge := must(pr.Merge("merge", w.Alice))(t)
 			w.green(merge)
@@ -206,8 +186,13 @@ func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 			}
 			w.server.stop()
 			w.start() // what waits is tried again at once
-			w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+			w.watch.Busy = false
 			w.awaitReaction(again, "confused")
+			if how == "rewound" { // the accepted ledger has the approval, and not its revocation
+				w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+			} else {
+				w.awaitStatus(pr.Head(), "chant/apply", "pending", "not covered")
+			}
 		})
 	}
 }

@@ -33,11 +33,11 @@ func TestAServerKilledBetweenTwoRootsAppliesEachOnce(t *testing.T) {
 			pr := w.propose("both", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": plain("two")})
 			w.approved(pr)
 			merge := w.merged(pr, "merge")
-			w.settledBranch()
+			w.idle()
 
 			w.struck([]fault{f}, func() { w.green(merge) })
 			line := w.line(unapproved, "green-"+merge[:12])
-			w.settledBranch()
+			w.idle()
 			w.holds("net", "two")
 			w.holds("app", "two")
 			w.holds("db", "")
@@ -58,7 +58,7 @@ func TestAServerKilledBetweenTwoRootsAppliesEachOnce(t *testing.T) {
 
 			must(w.Forge.As(w.Alice).Comment(unapproved, line))(t)
 			w.await("the complete apply", func() bool { return w.applied("prod") == merge })
-			w.settledBranch()
+			w.idle()
 			w.holds("db", "two")
 			if n := w.tool.runs("apply"); n != 3 {
 				t.Errorf("terraform applied %d times, want once for each root", n)

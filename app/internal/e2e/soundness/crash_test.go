@@ -139,7 +139,7 @@ func (w *world) crashes(faults []fault) *forgetest.Pull {
 		w.t.Helper()
 		w.struck(slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.stage != s }), stimulus)
 	}
-	w.settledBranch() // so that the next push is the one that is meant
+	w.idle() // so that the next push is the one that is meant
 	var pr *forgetest.Pull
 	at(planning, func() { pr = w.propose("two", tf("app", plain("two"))) })
 	line := w.line(pr, opOf(pr))
@@ -221,7 +221,7 @@ func (w *world) ended(pr *forgetest.Pull, value string) {
 	if lines := w.gateLines("green-" + merge[:12]); len(lines) > 0 {
 		w.t.Errorf("the green gate was asked: %+v", lines)
 	}
-	w.settledBranch()
+	w.idle()
 	w.saidOnce(pr)
 	w.server.stop()
 	w.settled()

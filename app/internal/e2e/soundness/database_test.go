@@ -2,21 +2,21 @@ package soundness_test
 
 import (
 	"database/sql"
-	"path/filepath"
 
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "modernc.org/sqlite"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // database opens the server's database to look at, beside the server.
 func (w *world) database() *sql.DB {
 	w.t.Helper()
-	if w.source != "" {
-		return must(sql.Open("pgx", w.source))(w.t)
+	if store.IsURL(w.watch.Database) {
+		return must(sql.Open("pgx", w.watch.Database))(w.t)
 	}
-	return must(sql.Open("sqlite", "file:"+filepath.Join(w.Dir, "server", "chant.db")+"?mode=ro"))(w.t)
+	return must(sql.Open("sqlite", "file:"+w.watch.Database+"?mode=ro"))(w.t)
 }
 
 // plans are the documents planned for one head.

@@ -48,7 +48,7 @@ func TestDeliveriesDoubledReorderedAndReplayedChangeNothing(t *testing.T) {
 	w := newWorld(t, oneRoot(), settings{})
 	w.Forge.Faults.DropDeliveries("", 0)
 	w.start()
-	w.settledBranch()
+	w.idle()
 	sent := 0
 	flush := func() {
 		t.Helper()
@@ -79,7 +79,7 @@ func TestDeliveriesDoubledReorderedAndReplayedChangeNothing(t *testing.T) {
 	for _, d := range w.Forge.Deliveries() { // the whole history once more
 		w.post(d.Header, d.Body, http.StatusAccepted)
 	}
-	w.settledBranch()
+	w.idle()
 	w.ended(pr, "two")
 }
 
@@ -116,7 +116,7 @@ func TestADeliveryThatIsNotOursIsAnsweredAndDoesNothing(t *testing.T) {
 	other.SetPermission(w.Bob, "write")
 	w.Forge.Faults.DropDeliveries("", 0)
 	w.start()
-	w.settledBranch()
+	w.idle()
 	pr := w.propose("two", tf("app", plain("two")))
 	must(other.Commit("main", map[string]string{"a": "b"}, w.Bob))(t)
 	ours, foreign := w.dropped("pull_request", w.Repo), w.dropped("push", other)
@@ -145,7 +145,7 @@ func TestADeliveryThatIsNotOursIsAnsweredAndDoesNothing(t *testing.T) {
 
 	w.post(signed("star", "g4", w.Secret, ours.Body), ours.Body, http.StatusAccepted)
 	w.post(foreign.Header, foreign.Body, http.StatusAccepted)
-	w.settledBranch()
+	w.idle()
 	if n := w.count(`SELECT count(*) FROM plans`) + w.count(`SELECT count(*) FROM deliveries WHERE state NOT IN ('ignored')`); n != 0 {
 		t.Errorf("something was done: %d", n)
 	}
@@ -174,7 +174,7 @@ func TestAFaultyForgeDelaysAndDoublesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
 	w.start()
-	w.settledBranch()
+	w.idle()
 	f := w.Forge.Faults
 	f.SecondaryLimit(forgetest.Match{Method: "POST", Path: "/statuses/"}, 403, "1", 1)
 	f.Fail(forgetest.Match{Method: "POST", Path: "/statuses/"}, 502, 1)
@@ -214,7 +214,7 @@ func TestAHeadPushedWhileTheForgeIsSlowIsPlanned(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
 	w.start()
-	w.settledBranch()
+	w.idle()
 	slow := w.proxy.at(before, call("POST", "/issues/1/comments$", "chant-pr:prod"))
 	pr := w.propose("two", tf("app", plain("two")))
 	slow.wait(w.ctx, t)

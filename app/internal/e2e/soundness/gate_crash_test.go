@@ -31,16 +31,13 @@ func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
 		},
 	}
 	for name, faults := range loops {
-		if name != "after" && !heavy {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, oneRoot(), settings{})
 			carol := w.Forge.User("carol")
 			w.Repo.SetPermission(carol, "read")
 			w.start()
-			w.settledBranch()
+			w.idle()
 			pr := w.propose("two", tf("app", plain("two")))
 			w.awaitStatus(pr.Head(), "chant/plan", "success", "planned")
 			merge := w.merged(pr, "merge")
@@ -49,11 +46,11 @@ func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
 			line := w.line(pr, "green-"+merge[:12])
 			w.struck(faults[1], func() { must(w.Forge.As(carol).Comment(pr, line))(t) })
 			w.await("the refusal", func() bool { return w.answers() == 1 })
-			w.settledBranch()
+			w.idle()
 			w.struck(faults[2], func() { must(w.Forge.As(w.Alice).Comment(pr, line))(t) })
 			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 			w.awaitNote(pr, "applied")
-			w.settledBranch()
+			w.idle()
 
 			w.holds("app", "two")
 			if n := w.tool.runs("apply"); n != 1 {

@@ -91,6 +91,7 @@ func TestAGroupWhoseMachineIsGoneIsUnlockedByAnAdministrator(t *testing.T) {
 
 	w.machine("-new", "-gone")
 	w.green(merge)
+	w.watch.Busy = true // no job recovers a group
 	w.await("the void journal to be put aside", func() bool { return len(w.journals()) == 0 })
 	if after := must(os.ReadFile(w.StateFile("net")))(t); string(after) != string(applied) {
 		t.Error("the machine that came back changed the state that somebody answered for")

@@ -21,7 +21,7 @@ func (r *replicas) journalsOf(i int) []string {
 // replica.
 func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 	t.Parallel()
-	r := newReplicas(t, grouped(), settings{sweep: "10s"})
+	r := newReplicas(t, grouped(), settings{})
 	pr := r.changeBoth("two")
 	r.approved(pr)
 	merge := r.merged(pr, "merge")
@@ -52,7 +52,10 @@ func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 	}
 
 	r.run(gone)
+	r.watch.Busy = true // no job recovers a group
 	r.await("the end of the group", func() bool { return len(r.openGroups().Open) == 0 })
+	r.watch.Busy = false
+	r.sweep()
 	r.holds("net", "two")
 	r.holds("app", "reads two")
 	r.awaitStatus(pr.Head(), "chant/apply", "success", "nothing to apply")

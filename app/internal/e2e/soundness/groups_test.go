@@ -98,9 +98,6 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 		{name: "between the states", command: "state-push", place: "end", applies: 1},
 		{name: "between the states and all with the server", command: "state-push", place: "end", all: true, applies: 1},
 	} {
-		if !heavy && tt.all != (tt.place == "start") {
-			continue // most of them
-		}
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, grouped(), settings{})
@@ -282,7 +279,9 @@ func TestAJournalWithoutItsKeyWaits(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.start()
+	w.watch.Busy = true
 	w.awaitLog("reading the journal of a group")
+	w.watch.Busy = false
 	if n := len(w.journals()); n != 1 {
 		t.Fatalf("%d journals are left, want the one there was", n)
 	}
@@ -322,7 +321,9 @@ func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 		}
 	}
 	w.start()
+	w.watch.Busy = true // no job recovers a group
 	w.awaitLog("found an interrupted group apply")
+	w.watch.Busy = false
 	w.green(merge)
 	w.awaitStatus(merge, "chant/apply", "success", "nothing to apply")
 	w.holds("net", "two")

@@ -23,7 +23,7 @@ func TestKillsAtRandomRequestsChangeNothing(t *testing.T) {
 	dice := rand.New(rand.NewPCG(seed, 0))
 	w := newWorld(t, oneRoot(), settings{})
 	w.start()
-	w.settledBranch()
+	w.idle()
 	left := kills
 	var next *point
 	arm := func() {
@@ -67,7 +67,7 @@ func TestKillsAtRandomRequestsChangeNothing(t *testing.T) {
 	w.awaitNote(pr, "applied")
 	w.disturb = nil
 	w.proxy.release()
-	w.settledBranch()
+	w.idle()
 	t.Logf("%d kills", kills-left)
 	w.ended(pr, "two")
 }

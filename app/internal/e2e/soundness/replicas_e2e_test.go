@@ -45,7 +45,7 @@ func newReplicas(t *testing.T, p project, s settings) *replicas {
 	})
 	s.more += "database: " + database.URL + "\n"
 	r := &replicas{world: newWorld(t, p, s), database: database}
-	r.source = database.URL
+	r.watch.Database = database.URL
 	balancer := httptest.NewServer(http.HandlerFunc(r.balance))
 	t.Cleanup(balancer.Close)
 	for i := range r.running {
@@ -131,7 +131,7 @@ func TestTwoReplicasLoseNothingWhenOneIsKilledAndTheirDatabaseStops(t *testing.T
 	for _, name := range names {
 		p.roots = append(p.roots, root{name: name, tf: plain("a")})
 	}
-	r := newReplicas(t, p, settings{sweep: "10s"})
+	r := newReplicas(t, p, settings{})
 	r.begin()
 
 	held := r.tool.at(t, "plan", "start")
@@ -157,6 +157,7 @@ func TestTwoReplicasLoseNothingWhenOneIsKilledAndTheirDatabaseStops(t *testing.T
 	if err := r.database.Run(r.ctx); err != nil {
 		t.Fatal(err)
 	}
+	r.sweep()
 	for _, pr := range pulls {
 		r.awaitNote(pr, "Approved by")
 	}
@@ -185,7 +186,7 @@ func (r *replicas) appliedOnce(pulls []*forgetest.Pull, names []string, newest s
 	if got := r.applied("prod"); got != newest {
 		r.t.Errorf("the ledger says %q was applied, want %q", got, newest)
 	}
-	r.settledBranch()
+	r.idle()
 	for _, pr := range pulls {
 		if n := len(r.approvals(opOf(pr))); n != 1 {
 			r.t.Errorf("%d approvals of #%d on the ledger, want one", n, pr.Number)

@@ -39,9 +39,6 @@ func TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad(t *testing.T) {
 		{name: "it is revoked meanwhile", during: true, third: "two", applies: 3},
 	}
 	for _, tt := range tests {
-		if tt.before && !heavy {
-			continue // the journey resume.txtar of the command line has it too
-		}
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, project{roots: []root{

@@ -15,6 +15,7 @@ import (
 type tool struct {
 	path, dir string
 	terraform string // the real one
+	paused    int    // stops that are not released yet
 }
 
 const toolScript = `#!/bin/sh
@@ -63,6 +64,7 @@ func (s *tool) runs(command string) int {
 // stop is a place in a run of the tool.
 type stop struct {
 	t        testing.TB
+	tool     *tool
 	hit, let *os.File
 }
 
@@ -70,7 +72,8 @@ type stop struct {
 func (s *tool) at(t testing.TB, command, place string) *stop {
 	t.Helper()
 	name := filepath.Join(s.dir, command+"."+place)
-	return &stop{t: t, hit: fifo(t, name), let: fifo(t, name+".on")}
+	s.paused++
+	return &stop{t: t, tool: s, hit: fifo(t, name), let: fifo(t, name+".on")}
 }
 
 // fifo makes a pipe that is open on both ends, so that neither side of it blocks
@@ -100,6 +103,7 @@ func (s *stop) wait(ctx context.Context) {
 
 // release lets the run go on.
 func (s *stop) release() {
+	s.tool.paused--
 	if _, err := s.let.Write([]byte("\n")); err != nil {
 		s.t.Error(err)
 	}

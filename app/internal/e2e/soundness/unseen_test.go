@@ -31,6 +31,7 @@ func TestAnApplyNobodySawEndIsPlannedAnewAndNotRepeated(t *testing.T) {
 	for _, pid := range below {
 		_ = syscall.Kill(pid, syscall.SIGKILL)
 	}
+	running.release()
 	w.start()
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "two")
@@ -89,7 +90,9 @@ func TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd(t *testing.T) {
 	w.green(merge)
 	recorded.wait(w.ctx, t)
 	must(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))(t) // it is settled for that
+	w.watch.Busy = true
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "applying")
+	w.watch.Busy = false
 	released := w.proxy.at(after, removal(leaseRefs))
 	recorded.on <- goOn
 	released.wait(w.ctx, t)

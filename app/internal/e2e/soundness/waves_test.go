@@ -82,9 +82,6 @@ func TestAnApprovalThatFallsBetweenWavesStopsTheNext(t *testing.T) {
 		}},
 	}
 	for _, f := range falls {
-		if f.review && !heavy {
-			continue
-		}
 		t.Run(f.how, func(t *testing.T) {
 			t.Parallel()
 			p := project{roots: []root{{name: "first", tf: plain("one")}, {name: "second", tf: plain("one"), after: []string{"first"}}}}
@@ -186,9 +183,6 @@ func TestAFailedMemberBlocksOnlyWhatDependsOnIt(t *testing.T) {
 	}
 	if status := w.Repo.Status(pr.Head(), "chant/apply").Description; !strings.Contains(status, "1 blocked") {
 		t.Errorf("the status says %q", status)
-	}
-	if !heavy {
-		return
 	}
 	repair := w.propose("repair", tf("bad", plain("three")))
 	w.approved(repair)

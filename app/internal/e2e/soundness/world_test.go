@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/demo"
+	"github.com/chant-bot/chant/app/internal/servertest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -55,7 +56,6 @@ output "value" { value = terraform_data.service.output }
 // settings are what a world's server is configured with beside the usual.
 type settings struct {
 	isolation string
-	sweep     string
 	more      string // lines of YAML
 	env       []string
 }
@@ -73,7 +73,7 @@ type world struct {
 	settings settings
 	config   string
 	listen   string // of the server
-	source   string // URL of the database where replicas share one
+	watch    servertest.Server
 	// disturb is called whenever the test looks at the forge again.
 	disturb func()
 }
@@ -100,6 +100,7 @@ func newWorld(t testing.TB, p project, s settings) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.Forge.Close() })
+	w.watch = servertest.Server{Database: filepath.Join(dir, "server", "chant.db"), Deliver: w.Forge.Quiesce}
 	w.populate(p)
 	w.proxy = newProxy(t, strings.TrimPrefix(w.Forge.URL(), "http://"))
 	w.configure()
@@ -187,9 +188,6 @@ func (w *world) configure() {
 	if w.settings.isolation != "" {
 		text = strings.Replace(text, "isolation: none", "isolation: "+w.settings.isolation, 1)
 	}
-	if w.settings.sweep != "" {
-		text = strings.Replace(text, "sweepInterval: 1h", "sweepInterval: "+w.settings.sweep, 1)
-	}
 	if err := os.WriteFile(w.config, []byte(text+w.settings.more), 0o600); err != nil {
 		w.t.Fatal(err)
 	}
@@ -225,18 +223,33 @@ func must[T any](v T, err error) func(testing.TB) T {
 	}
 }
 
-// await waits until the forge shows it.
 func (w *world) await(what string, done func() bool) {
 	w.t.Helper()
-	look := func() (bool, error) {
+	if err := w.expect(done); err != nil {
+		w.t.Fatalf("expected %s: %v\n%s", what, err, w.shown())
+	}
+}
+
+// expect checks a result once the server is idle. While the test pauses a job or kills servers, it waits for the result instead.
+func (w *world) expect(done func() bool) error {
+	watch := w.watch
+	watch.Busy = watch.Busy || w.tool.paused > 0 || w.disturb != nil
+	return watch.Expect(w.ctx, func() bool {
 		if w.disturb != nil {
 			w.disturb()
 		}
-		return done(), nil
-	}
-	if err := demo.Await(w.ctx, what, look); err != nil {
-		w.t.Fatalf("%v\n%s", err, w.shown())
-	}
+		return done()
+	})
+}
+
+func (w *world) idle() {
+	w.t.Helper()
+	must(0, w.watch.Idle(w.ctx))(w.t)
+}
+
+func (w *world) sweep() {
+	w.t.Helper()
+	must(0, w.watch.Sweep(w.ctx))(w.t)
 }
 
 // shown is what people see, for failures.
@@ -256,10 +269,14 @@ func (w *world) shown() string {
 
 func (w *world) awaitStatus(sha, context, state, text string) {
 	w.t.Helper()
-	w.await(fmt.Sprintf("%s %s %q on %s (now %+v)", context, state, text, sha, w.Repo.Status(sha, context)), func() bool {
-		s := w.Repo.Status(sha, context)
+	var s forgetest.Status
+	err := w.expect(func() bool {
+		s = w.Repo.Status(sha, context)
 		return s.State == state && strings.Contains(s.Description, text)
 	})
+	if err != nil {
+		w.t.Fatalf("%s on %s is %s %q, want %s %q: %v\n%s", context, sha, s.State, s.Description, state, text, err, w.shown())
+	}
 }
 
 // propose opens a pull request of bob's.

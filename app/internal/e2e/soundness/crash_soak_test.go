@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build soak
 
 package soundness_test
 
@@ -15,14 +15,4 @@ func TestEachFaultAlone(t *testing.T) {
 			w.ended(w.crashes([]fault{f}), "two")
 		})
 	}
-}
-
-// Nobody starts the server again and no webhook comes: the clock alone brings the
-// sweep.
-func TestTheSweepComesByItself(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, oneRoot(), settings{sweep: "10s"})
-	w.Forge.Faults.DropDeliveries("", 0)
-	w.start()
-	w.ended(w.crashes(nil), "two")
 }
