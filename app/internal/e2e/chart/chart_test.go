@@ -97,6 +97,16 @@ func TestChart(t *testing.T) {
 			}
 		})
 	}
+	for _, name := range []string{"postgresql", "setup", "sqlite"} {
+		t.Run("known-fields-"+name, func(t *testing.T) {
+			t.Parallel()
+			n := newNamespace(t, cluster, "privileged")
+			rendered := n.helm("template", "chant", charts+"chant", "-f", values+name+".values.yaml")
+			if out, err := n.run([]byte(rendered), "kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-"); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
+	}
 	t.Run("upgrade", func(t *testing.T) {
 		t.Parallel()
 		n := newNamespace(t, cluster, "privileged")
