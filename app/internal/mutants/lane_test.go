@@ -45,13 +45,9 @@ func TestEveryMutantNamesTestsOfItsLane(t *testing.T) {
 				}
 				return
 			}
-			lane := "script"
-			if m.slow {
-				lane = "slow"
-			}
-			file := filepath.Join(root, m.killers, "testdata", lane, strings.TrimSuffix(script, "$")+".txtar")
+			file := filepath.Join(root, m.killers, "testdata", "script", strings.TrimSuffix(script, "$")+".txtar")
 			if _, err := os.Stat(file); err != nil {
-				t.Errorf("the script is not in this mutant's lane: %v", err)
+				t.Errorf("there is no such script: %v", err)
 			}
 		})
 	}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/engine"
 )
@@ -86,9 +85,15 @@ func TestHooksFailWithACauseAndNoSecret(t *testing.T) {
 	if log := s.lines.text(); !strings.Contains(log, "first") || strings.Contains(log, "hunter") {
 		t.Errorf("the log is:\n%s", log)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
-	if _, err := s.hooked(ctx, d, "sleep 600"); !errors.Is(err, context.DeadlineExceeded) {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	s.target.Root.Hooks.BeforeInit = []string{"echo started; sleep 600"}
+	timeOut := func(line string) {
+		if strings.HasSuffix(line, "started") {
+			cancel(context.DeadlineExceeded)
+		}
+	}
+	if _, err := d.openFor(ctx, engine.Planned{Target: s.fresh(d)}, timeOut); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("after the timeout: %v", err)
 	}
 }
