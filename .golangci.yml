@@ -40,7 +40,6 @@ linters:
     - wrapcheck
     # Zero values are the defaults here; naming every field hides those set.
     - exhaustruct
-    - exhaustruct_v5
     # Alike table rows and adapters read better apart than behind a parameter.
     - dupl
     - goconst

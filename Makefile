@@ -6,9 +6,8 @@ SHELL := bash
 .DEFAULT_GOAL := help
 
 GO ?= go
-TOOL = $(GO) tool -modfile=tools.mod
-# sqlc runs for a second, so it is built for compile speed: without cgo, and optimised only
-# where it runs its WebAssembly parser.
+# sqlc has no package. It runs for a second, so it is built for compile speed:
+# without cgo, and optimised only where it runs its WebAssembly parser.
 SQLC = CGO_ENABLED=0 GOGC=400 $(GO) run -modfile=tools.mod -gcflags='all=-N -l -dwarf=false' -gcflags=std= \
 	-gcflags=github.com/tetratelabs/...= github.com/sqlc-dev/sqlc/cmd/sqlc
 
@@ -20,8 +19,9 @@ E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-
 
 PKG ?= ./...
 # Compilers and test processes are short-lived, so garbage collection mostly wastes time.
-SUITE = GOGC=400 $(GO) run ./app/internal/testrun
+SUITE = TEST_CHANT=$(CURDIR)/bin/chant GOGC=400 .cache/testrun
 export RAPID_SEED := $(or $(SEED),1)
+NEW_SEED := $(or $(SEED),$(shell date +%s))
 # Terraform would otherwise ask its vendor for a newer version.
 export CHECKPOINT_DISABLE := 1
 
@@ -33,11 +33,16 @@ GITHUB_API := .tools/github-api/node_modules
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z][a-z0-9-]*:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z][a-z0-9-]*:.*## / { printf "  %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
+# No compiler flags, so that the tests reuse the compiled packages.
 .PHONY: build
 build: ## Build the program into bin/chant
-	$(GO) build -trimpath -ldflags '-s -w' -o bin/chant ./cmd/chant
+	$(GO) build -ldflags '-s -w' -o bin/chant ./cmd/chant
+
+.PHONY: runner
+runner: build
+	$(GO) build -o .cache/testrun ./app/internal/testrun
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
@@ -61,24 +66,30 @@ tools: ## Install every test program that is missing into .cache/tools
 	$(INSTALL) $(E2E_PROGRAMS)
 
 .PHONY: test
-test: ## Run the fast tests (PKG=./sql/... selects packages, RACE=1 adds the race detector)
+test: runner ## Test the rules, the adapters and one journey (PKG=./sql/... selects packages, RACE=1 adds the race detector)
 	$(INSTALL) $(TEST_PROGRAMS)
 	$(SUITE) test $(PKG)
 
 .PHONY: conformance
-conformance: ## Run the forge conformance cases and print their table
+conformance: ## Run every conformance case on every forge, and print their table
 	$(INSTALL) planner
-	cd app/internal/e2e/conformance && $(GO) test -count=1 -timeout 30m
+	cd app/internal/e2e/conformance && TEST_SOAK=1 $(GO) test -count=1 -timeout 30m
 
 .PHONY: e2e
-e2e: $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API)) ## Run the slow tests: crashes, conformance, Gitea, real providers, OpenTofu
+e2e: runner $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API)) ## Run the integration and end-to-end tests, each once
 	$(INSTALL) $(E2E_PROGRAMS)
 	$(SUITE) e2e $(PKG)
 
-.PHONY: soak
-soak: ## Run the mutants, and long random tests with a new seed (SEED=N repeats one)
-	$(INSTALL) $(E2E_PROGRAMS)
-	RAPID_SEED=$(or $(SEED),$(shell date +%s)) RAPID_CHECKS=1000 $(SUITE) soak $(PKG)
+.PHONY: histories soak soak-matrix soak-random soak-mutants
+histories: ## After a change to approvals or the executor: scenarios on every host, and random histories
+soak: ## Run the three parts below (SEED=N repeats a random run)
+soak-matrix: ## Repeat the integration tests on every host, forge and planner
+soak-random: ## Run the random tests for longer, with a new seed
+soak-mutants: ## Check that removing a guard fails a test
+histories: export HISTORIES ?= 60
+histories soak soak-matrix soak-random soak-mutants: runner
+	$(INSTALL) $(if $(filter histories,$@),planner,$(E2E_PROGRAMS))
+	RAPID_SEED=$(NEW_SEED) $(SUITE) $@ $(PKG)
 
 .PHONY: check
 check: format lint race ## Format, lint and race tests
@@ -94,18 +105,19 @@ vet: ## go vet alone; lint includes it
 
 .PHONY: lint
 lint: ## golangci-lint with every linter but those .golangci.yml gives a reason for
-	GOGC=200 $(TOOL) golangci-lint run --allow-parallel-runners ./...
+	$(INSTALL) golangci-lint
+	GOGC=200 $(TEST_TOOLS)/env/golangci-lint/bin/golangci-lint run --allow-parallel-runners ./...
 	$(GO) vet ./sql/db # golangci-lint vets everything but this generated package
 
 .PHONY: race
-race: ## Tests under the race detector, where it is affordable
+race: runner ## Tests under the race detector, where it is affordable
 	$(INSTALL) $(TEST_PROGRAMS)
 	@if [ "$${CI-}" != true ] && ! command -v $$($(GO) env CC) >/dev/null; then \
 		echo "race tests left out: the race detector needs a C compiler ($$($(GO) env CC)), none is on PATH"; \
 	else $(SUITE) race $(PKG); fi
 
 .PHONY: verify
-verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with both releases
+verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with every release
 	$(INSTALL) helm actionlint
 	actionlint .github/workflows/*.yml
 	$(SQLC) diff -f sql/sqlc.yaml

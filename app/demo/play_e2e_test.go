@@ -3,46 +3,17 @@
 package demo_test
 
 import (
-	"bytes"
-	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/app/demo"
-	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// Play fails where terraform's state holds anything but what it tells.
-func TestTheDemosEndWell(t *testing.T) {
-	t.Setenv("TMPDIR", t.TempDir())
-	program := filepath.Join(t.TempDir(), "chant")
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, "github.com/chant-bot/chant/cmd/chant")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	terraform := testenv.Planner(t)
-	for name, composed := range map[string]bool{"loop": false, "composed": true} {
-		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
-			defer cancel()
-			var out bytes.Buffer
-			err := demo.Play(ctx, demo.Options{Program: program, Terraform: terraform, Out: &out, Composed: composed})
-			if err != nil || !strings.Contains(out.String(), ". Done: ") {
-				t.Fatalf("%v\n%s", err, &out)
-			}
-			if composed {
-				isQuoted(t, out.String())
-			}
-		})
-	}
-	if left, _ := filepath.Glob(filepath.Join(os.TempDir(), "chant-demo-*")); len(left) > 0 {
-		t.Errorf("directories of demos that are over: %v", left)
-	}
+func TestTheComposedDemoPrintsWhatTheManualQuotes(t *testing.T) {
+	isQuoted(t, play(t, demo.Options{Composed: true}))
 }
 
 var (

@@ -17,7 +17,7 @@ var setting = regexp.MustCompile(`^(PATH=|HOME=|TMPDIR=|GORACE=|RAPID_|TEST_|CHA
 // cacheFlag returns the flag that decides when go test may reuse a result.
 func cacheFlag(suite string) string {
 	// The slow suites build chant and fetch packages, and go test sees neither.
-	if os.Getenv("CI") == "true" || suite == "e2e" || suite == "soak" {
+	if os.Getenv("CI") == "true" || suite != "test" && suite != "race" {
 		return "-count=1"
 	}
 	// No test has this name. The flag only puts the fingerprint into every cache key.

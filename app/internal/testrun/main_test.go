@@ -1,13 +1,23 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 )
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == measureArg {
+		main()
+	}
+	m.Run()
+}
 
 func TestSuites(t *testing.T) {
 	file := func(tag, name, body string) *fstest.MapFile {
@@ -20,9 +30,9 @@ func TestSuites(t *testing.T) {
 		"mixed/a_test.go":    file("gc", "TestFast", `t.Log("starting"); t.Skip("x is missing: install x")`),
 		"mixed/b_test.go":    file("e2e", "TestSlow", ""),
 		"only/a_test.go":     file("e2e", "TestOnly", ""),
-		"replaced/a_test.go": file("gc", "TestShared", "check(t)"),
-		"replaced/b_test.go": file("!e2e", "check", `go panic("crashed"); select {}`),
-		"replaced/c_test.go": file("e2e", "check", ""),
+		"only/b_test.go":     file("soak", "TestRepeated", `t.Error("only the soak runs it")`),
+		"app/a_test.go":      file("gc", "TestIntegration", ""),
+		"crashing/a_test.go": file("gc", "TestCrash", `go panic("crashed"); select {}`),
 		"failing/a_test.go":  file("gc", "TestFailing", `t.Error("wrong\nand a long log")`),
 		"broken/a_test.go":   file("gc", "TestBroken", "typo()"),
 	})
@@ -34,10 +44,13 @@ func TestSuites(t *testing.T) {
 		ok, okInCI           bool
 	}{
 		{"test", "./mixed", "SKIPPED: x is missing: install x\n    mixed TestFast\n0 passed, 0 failed, 1 skipped\n", true, false},
-		{"test", "./replaced", "panic: crashed", false, false},
+		{"test", "./crashing", "panic: crashed", false, false},
 		{"test", "./failing", "FAILED failing TestFailing\n    a_test.go:5: wrong\nFAILED failing\n", false, false},
 		{"test", "./broken", "undefined: typo", false, false},
 		{"e2e", "./...", "3 passed, 0 failed, 0 skipped\n", true, true},
+		{"test", "./app", "no tests", false, false},
+		{"e2e", "./app", " ./app\n", true, true},
+		{"soak", "./only", "only the soak runs it", false, false},
 		{"e2e", "./broken", "no tests", false, false},
 	} {
 		var out strings.Builder
@@ -56,8 +69,49 @@ func TestRaceRunsEachPackageOnce(t *testing.T) {
 	const engine = "github.com/chant-bot/chant/engine/"
 	runs, err := plan(t.Context(), "test", []string{engine + "gate", engine + "model"})
 	if err != nil || len(runs) != 2 || !slices.Contains(runs[0].flags, "-race") ||
-		!slices.Equal(runs[0].packages, []string{engine + "gate"}) || !slices.Equal(runs[1].packages, []string{engine + "model"}) {
+		!slices.Equal(runs[0].packages.paths(), []string{engine + "gate"}) || !slices.Equal(runs[1].packages.paths(), []string{engine + "model"}) {
 		t.Errorf("got %v, %v", runs, err)
+	}
+}
+
+// A test that is renamed or a package that is added must not drop out of its suite unnoticed.
+func TestTheListsOfTheSuitesAreCurrent(t *testing.T) {
+	t.Parallel()
+	all, err := list(t.Context(), []string{"../../../..."})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests := all.matching(driver)[0].tests
+	for _, name := range tofuDifferences {
+		if !slices.Contains(tests[""], name) && !slices.Contains(tests["e2e"], name) {
+			t.Errorf("the Terraform driver has no test %s", name)
+		}
+	}
+	for _, p := range all.without(matrices).without(regexp.MustCompile(`/(testrun|mutants)$`)) {
+		files, _ := filepath.Glob(filepath.Join(p.dir, "*_test.go"))
+		for _, file := range files {
+			if text, err := os.ReadFile(file); err != nil || strings.Contains(string(text), "testenv.Soak()") {
+				t.Errorf("%s has cases for the soak, so add its package to matrices (%v)", file, err)
+			}
+		}
+	}
+}
+
+func TestCPUTimeIncludesOrphans(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	times := filepath.Join(dir, "times")
+	// The orphan is killed once it has used a second. The test binary, here a shell, waits until it is gone.
+	const orphan = `: >times; (sh -c 'ulimit -t 1; while :; do :; done' & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done`
+	wrapper := exec.CommandContext(t.Context(), os.Args[0], measureArg, "sh", "-c", orphan)
+	wrapper.Dir, wrapper.Env = dir, append(os.Environ(), timesVar+"="+times)
+	if out, err := wrapper.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	recorded, err := os.ReadFile(times)
+	var seconds float64
+	if _, scanErr := fmt.Sscan(string(recorded), &seconds); err != nil || scanErr != nil || seconds < 0.9 {
+		t.Errorf("recorded %q, %v; want a second", recorded, err)
 	}
 }
 

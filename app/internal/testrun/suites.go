@@ -1,139 +1,143 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 )
 
 var (
-	// slow packages run in e2e only.
-	slow = regexp.MustCompile(`/app/internal/e2e/(soundness|conformance)$`)
+	// integration packages start git, Terraform or a server in most tests. They run in e2e.
+	integration = regexp.MustCompile(`/(app|app/cli|app/usecase|app/internal/e2e/\w+|cmd/chant|engine/drivers/terraform)$`)
 	// unraced packages spend their time in other processes or on one goroutine.
-	unraced = regexp.MustCompile(`/(cmd/chant|app/internal/(bench|mutants|e2e/(conformance|soundness))|engine/(model|drivers/terraform))$`)
-	// long packages start first, so that no core is idle while the last one ends.
-	long = regexp.MustCompile(`/(app|app/cli|cmd/chant|engine/drivers/terraform|app/internal/(mutants|e2e/\w+))$`)
-
-	testFunc = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^( ]*)\(`)
+	unraced = regexp.MustCompile(`/(app/demo|app/internal/(bench|mutants)|engine/model)$`)
+	// scenarios run every host in the test's own process, so they find its data races.
+	scenarios = regexp.MustCompile(`/app/internal/e2e/scenarios$`)
+	// hosts are raced with their own tests only in the soak.
+	hosts = regexp.MustCompile(`/(app|app/cli|app/usecase)$`)
+	// matrices repeat their cases on more hosts and forges in the soak.
+	matrices = regexp.MustCompile(`/app/internal/e2e/(conformance|gitea|scenarios|soundness)$`)
+	// approvals are the packages to run after a change to approvals or the executor.
+	approvals = regexp.MustCompile(`/(app/internal/e2e/(histories|scenarios)|engine/(cover|gate|model))$`)
+	mutants   = regexp.MustCompile(`/app/internal/mutants$`)
+	driver    = regexp.MustCompile(`/engine/drivers/terraform$`)
 )
 
-type goPackage struct {
-	ImportPath   string   `json:"ImportPath"`
-	Dir          string   `json:"Dir"`
-	TestGoFiles  []string `json:"TestGoFiles"`
-	XTestGoFiles []string `json:"XTestGoFiles"`
+// tofuDifferences are the driver's tests of what OpenTofu does differently from Terraform.
+var tofuDifferences = []string{
+	"TestPlanApplyAndReadBack",
+	"TestEphemeralVariablesArePassedAgain",
+	"TestStoredVariableBehavesAsItsWarningSays",
+	"TestAStateThatItsBackendDoesNotTakeIsKept",
+	"TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources",
+	"TestAStateThatIsPrintedIsShownToNobody",
+	"TestOnlyALockThatSomebodyHoldsIsSaidToBeHeld",
+	"TestAGroupCarriesAValueWithinOneApply",
+	"TestAGroupWhoseToolIsKilledGivesBackWhatItWroteAndSaysThatItMayBeLess",
+	"TestWhyAMemberIsPlannedOutsideItsGroup",
+	"TestProviderIsFetchedOnceAndCheckedAgainstEveryLockFile",
+	"TestTheProxyReportsACrashAndRepeatsNoApply",
+	"TestNewWorkspacesArePlannedWithoutWriting",
+	"TestTextPlanRendersWithoutItsCheckout",
 }
 
-// testFilesNotIn lists the test files that p has and other lacks.
-func (p goPackage) testFilesNotIn(other goPackage) []string {
-	return slices.DeleteFunc(slices.Concat(p.TestGoFiles, p.XTestGoFiles), func(file string) bool {
-		return slices.Contains(other.TestGoFiles, file) || slices.Contains(other.XTestGoFiles, file)
-	})
-}
-
-// list returns the packages in the order in which to test them.
-func list(ctx context.Context, tag string, patterns []string) ([]goPackage, error) {
-	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-tags=" + tag, "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles"}, patterns...)...) //nolint:gosec // the patterns come from the developer
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
-	var all []goPackage
-	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {
-		var p goPackage
-		err = d.Decode(&p)
-		all = append(all, p)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
-	}
-	first := slices.DeleteFunc(slices.Clone(all), func(p goPackage) bool { return !long.MatchString(p.ImportPath) })
-	return append(first, slices.DeleteFunc(all, func(p goPackage) bool { return long.MatchString(p.ImportPath) })...), nil
-}
-
-func importPaths(packages []goPackage) (paths []string) {
-	for _, p := range packages {
-		paths = append(paths, p.ImportPath)
-	}
-	return paths
+// suites say which runs of go test each make target consists of.
+var suites = map[string]func(packages) []goTest{
+	"test": fast,
+	"race": func(all packages) []goTest {
+		return []goTest{raced(goTest{packages: all.without(integration).without(unraced)})}
+	},
+	"e2e":          endToEnd,
+	"histories":    histories,
+	"soak-matrix":  soakMatrix,
+	"soak-random":  soakRandom,
+	"soak-mutants": soakMutants,
+	"soak":         func(all packages) []goTest { return slices.Concat(soakMatrix(all), soakRandom(all), soakMutants(all)) },
 }
 
 func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error) {
-	plain, err := list(ctx, "", patterns)
-	if err != nil {
-		return nil, err
+	runs, ok := suites[suite]
+	if !ok {
+		return nil, fmt.Errorf("unknown suite %q; the Makefile has the names", suite)
 	}
-	paths := importPaths(plain)
-	switch suite {
-	case "test":
-		paths = slices.DeleteFunc(paths, slow.MatchString)
-		if os.Getenv("RACE") != "1" {
-			return []goTest{{packages: paths}}, nil
-		}
-		raced := race(paths)
-		return []goTest{raced, {packages: slices.DeleteFunc(paths, func(path string) bool { return !unraced.MatchString(path) })}}, nil
-	case "race":
-		return []goTest{race(paths)}, nil
-	case "soak":
-		tagged, err := list(ctx, "soak", patterns)
-		return []goTest{{flags: []string{"-tags=soak", "-timeout=3h"}, packages: importPaths(tagged)}}, err
-	case "e2e":
-		tagged, err := list(ctx, "e2e", patterns)
-		if err != nil {
-			return nil, err
-		}
-		return planE2E(plain, tagged)
-	}
-	return nil, fmt.Errorf("unknown suite %q; use test, race, e2e or soak", suite)
+	all, err := list(ctx, patterns)
+	return runs(all), err
 }
 
-// race runs the packages that are worth it under the race detector.
-func race(paths []string) goTest {
+func fast(all packages) []goTest {
+	all = all.without(integration)
+	return goTest{packages: all}.racing(all.without(unraced))
+}
+
+// endToEnd runs what fast does not: the integration packages, and elsewhere the tests with the e2e tag.
+func endToEnd(all packages) []goTest {
+	var names []string
+	tagged := all.where(func(p goPackage) bool { return len(p.tests["e2e"]) > 0 || integration.MatchString(p.path) })
+	for _, p := range tagged {
+		if names = append(names, p.tests["e2e"]...); integration.MatchString(p.path) {
+			names = append(names, p.tests[""]...)
+		}
+	}
+	run := goTest{flags: []string{"-tags=e2e", only(names)}, packages: tagged}
+	return append(run.racing(tagged.matching(scenarios)), withTofu(all, only(tofuDifferences)))
+}
+
+func histories(all packages) []goTest {
+	return []goTest{soaking(goTest{flags: []string{"-tags=e2e,soak"}, packages: all.matching(approvals)})}
+}
+
+func soakMatrix(all packages) []goTest {
+	return []goTest{
+		soaking(goTest{flags: []string{"-tags=e2e,soak"}, packages: all.matching(matrices)}),
+		raced(goTest{packages: all.matching(hosts)}),
+		withTofu(all),
+	}
+}
+
+func soakRandom(all packages) []goTest {
+	random := all.without(matrices).without(mutants).where(func(p goPackage) bool { return p.random || len(p.tests["soak"]) > 0 })
+	return []goTest{soaking(goTest{env: []string{"RAPID_CHECKS=1000"}, flags: []string{"-tags=soak"}, packages: random})}
+}
+
+func soakMutants(all packages) []goTest {
+	return []goTest{soaking(goTest{flags: []string{"-tags=soak"}, packages: all.matching(mutants)})}
+}
+
+func soaking(g goTest) goTest {
+	g.env, g.flags = append(g.env, "TEST_SOAK=1"), append(g.flags, "-timeout=3h")
+	return g
+}
+
+// withTofu repeats the driver's tests with OpenTofu, unless that is the default planner already.
+func withTofu(all packages, flags ...string) goTest {
+	if _, err := exec.LookPath("terraform"); err != nil {
+		return goTest{}
+	}
+	return goTest{env: []string{"TEST_PLANNER=tofu"}, flags: append(flags, "-tags=e2e"), packages: all.matching(driver)}
+}
+
+func only(tests []string) string { return "-run=^(" + strings.Join(tests, "|") + ")$" }
+
+// racing runs some of the packages under the race detector if RACE=1.
+func (g goTest) racing(some packages) []goTest {
+	if os.Getenv("RACE") != "1" {
+		return []goTest{g}
+	}
+	rest := g
+	rest.packages = g.packages.where(func(p goPackage) bool { return !slices.Contains(some.paths(), p.path) })
+	g.packages = some
+	return []goTest{raced(g), rest}
+}
+
+func raced(g goTest) goTest {
 	// SQLite's translated C keeps its data outside Go's heap, where the detector sees nothing,
 	// and runs four times slower if instrumented. Its Go driver stays instrumented.
 	const off = "-race=false -d=checkptr=0"
-	return goTest{
-		env:      []string{"CGO_ENABLED=1"},
-		flags:    []string{"-race", "-gcflags=modernc.org/sqlite/lib=" + off, "-gcflags=modernc.org/libc/...=" + off},
-		packages: slices.DeleteFunc(slices.Clone(paths), unraced.MatchString),
-	}
-}
-
-// planE2E runs what the test suite does not: the tests in files that the tag adds,
-// and whole packages where the tag replaces a file and so changes other tests.
-func planE2E(plain, tagged []goPackage) ([]goTest, error) {
-	untagged := map[string]goPackage{}
-	for _, p := range plain {
-		untagged[p.ImportPath] = p
-	}
-	var paths, withTofu, names []string
-	_, noTerraform := exec.LookPath("terraform")
-	for _, p := range tagged {
-		if strings.HasSuffix(p.ImportPath, "/engine/drivers/terraform") && noTerraform == nil {
-			withTofu = append(withTofu, p.ImportPath)
-		}
-		tested := untagged[p.ImportPath]
-		if slow.MatchString(p.ImportPath) || len(tested.testFilesNotIn(p)) > 0 {
-			tested = goPackage{}
-		}
-		for _, file := range p.testFilesNotIn(tested) {
-			source, err := os.ReadFile(filepath.Join(p.Dir, file))
-			if err != nil {
-				return nil, err
-			}
-			for _, match := range testFunc.FindAllSubmatch(source, -1) {
-				names = append(names, string(match[1]))
-			}
-			paths = append(paths, p.ImportPath)
-		}
-	}
-	return []goTest{
-		{flags: []string{"-tags=e2e", "-run=^(" + strings.Join(names, "|") + ")$"}, packages: slices.Compact(paths)},
-		{env: []string{"TEST_PLANNER=tofu"}, flags: []string{"-tags=e2e"}, packages: withTofu},
-	}, nil
+	g.env = slices.Concat(g.env, []string{"CGO_ENABLED=1"})
+	g.flags = slices.Concat(g.flags, []string{"-race", "-gcflags=modernc.org/sqlite/lib=" + off, "-gcflags=modernc.org/libc/...=" + off})
+	return g
 }

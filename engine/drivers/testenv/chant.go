@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// FindChant returns the program, built from this checkout. All test packages share one file,
-// which go build links again only after a change.
+// FindChant returns the program that $TEST_CHANT names, which make sets. Otherwise it builds bin/chant.
 func FindChant() (string, error) { return buildChant() }
 
 // Chant is FindChant for a test.
@@ -26,7 +25,8 @@ func Chant(t testing.TB) string {
 
 var buildChant = sync.OnceValues(func() (string, error) {
 	if program := os.Getenv("TEST_CHANT"); program != "" {
-		return program, nil
+		_, err := os.Stat(program) // also makes go test discard a cached result when the program changes
+		return program, err
 	}
 	program := filepath.Join(moduleDir(), "bin", "chant")
 	build := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", program, "github.com/chant-bot/chant/cmd/chant") //nolint:forbidigo // shared by all tests

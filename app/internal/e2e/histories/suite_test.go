@@ -5,8 +5,6 @@ package histories
 import (
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"sync"
 	"testing"
@@ -32,11 +30,7 @@ func newSuite(t *testing.T) *suite {
 		template: t.TempDir(), plans: map[string]plan{}, shrunk: map[rule]bool{},
 	}
 	if s.chant == "" {
-		s.chant = filepath.Join(t.TempDir(), "chant")
-		build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", s.chant, "github.com/chant-bot/chant/cmd/chant")
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("building chant: %v\n%s", err, out)
-		}
+		s.chant = testenv.Chant(t)
 	}
 	m := machine{t, s.template}
 	m.write(".", map[string]string{".terraformrc": "", ".gitconfig": "[user]\nname = ci\nemail = ci@example.test\n[maintenance]\nauto = false\n"})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -36,16 +37,11 @@ func offline(ctx context.Context, args ...string) *exec.Cmd {
 }
 
 func restartOffline(ctx context.Context) error {
-	bin, err := os.MkdirTemp("", "chant-pipelines-")
+	program, err := testenv.FindChant()
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(bin)
-	build := exec.CommandContext(ctx, "go", "build", "-ldflags=-s -w", "-o", bin, "github.com/chant-bot/chant/cmd/chant")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("building chant: %w\n%s", err, out)
-	}
 	tests := offline(ctx, os.Args...)
-	tests.Env, tests.Stdout, tests.Stderr = append(os.Environ(), binVar+"="+bin), os.Stdout, os.Stderr
+	tests.Env, tests.Stdout, tests.Stderr = append(os.Environ(), binVar+"="+filepath.Dir(program)), os.Stdout, os.Stderr
 	return tests.Run()
 }

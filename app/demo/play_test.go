@@ -1,0 +1,34 @@
+package demo_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/demo"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+)
+
+// This is the journey of make test: the real program, git and Terraform. Play checks the states after each apply.
+func TestAPullRequestIsPlannedApprovedAndApplied(t *testing.T) {
+	play(t, demo.Options{})
+}
+
+func play(t *testing.T, o demo.Options) (printed string) {
+	t.Helper()
+	t.Setenv("TMPDIR", t.TempDir())
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+	var out strings.Builder
+	o.Program, o.Terraform, o.Out = testenv.Chant(t), testenv.Planner(t), &out
+	if err := demo.Play(ctx, o); err != nil || !strings.Contains(out.String(), ". Done: ") {
+		t.Fatalf("%v\n%s", err, &out)
+	}
+	if left, _ := filepath.Glob(filepath.Join(os.TempDir(), "chant-demo-*")); len(left) > 0 {
+		t.Errorf("the demo left %v", left)
+	}
+	return out.String()
+}
