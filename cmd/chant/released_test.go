@@ -18,10 +18,14 @@ import (
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
-const (
-	database14 = "testdata/released/chant.db.gz"
-	database17 = "testdata/released/ec6d493/chant.db.gz"
-)
+var releasedDatabases = []struct {
+	release, file string
+	schema        int
+}{
+	{"e5b3fd1", "testdata/released/chant.db.gz", 14},
+	{"ec6d493", "testdata/released/ec6d493/chant.db.gz", 17},
+	{"7da1af66", "testdata/released/7da1af66/chant.db.gz", 17},
+}
 
 func noError(t *testing.T, err error) {
 	t.Helper()
@@ -62,10 +66,10 @@ func column[T any](t *testing.T, db *sql.DB, query string) (values []T) {
 
 func TestReleasedDatabaseOpensWhole(t *testing.T) {
 	t.Parallel()
-	for schema, file := range map[int]string{14: database14, 17: database17} {
-		t.Run(fmt.Sprint("schema ", schema), func(t *testing.T) {
+	for _, db := range releasedDatabases {
+		t.Run(db.release, func(t *testing.T) {
 			t.Parallel()
-			opensWhole(t, file, schema)
+			opensWhole(t, db.file, db.schema)
 		})
 	}
 }
@@ -107,8 +111,18 @@ func opensWhole(t *testing.T, file string, schema int) {
 
 func TestReleasedPlanOfOpenPullRequestIsFound(t *testing.T) {
 	t.Parallel()
-	f := facts.New(sqltest.OpenAt(t, releasedDatabase(t, database17)), time.Now)
-	old, err := sql.Open("sqlite", releasedDatabase(t, database17))
+	for _, db := range releasedDatabases[1:] { // the first has no open pull request
+		t.Run(db.release, func(t *testing.T) {
+			t.Parallel()
+			findsOpenPlan(t, db.file)
+		})
+	}
+}
+
+func findsOpenPlan(t *testing.T, file string) {
+	t.Helper()
+	f := facts.New(sqltest.OpenAt(t, releasedDatabase(t, file)), time.Now)
+	old, err := sql.Open("sqlite", releasedDatabase(t, file))
 	noError(t, err)
 	defer old.Close()
 	var (

@@ -20,35 +20,45 @@ import (
 func TestReleasedSettingsStillLoad(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"github", "gitlab"} {
-		t.Run(kind, func(t *testing.T) {
-			t.Parallel()
-			s := newServer(t, "")
-			// The generator of the fixtures runs this file in the source tree of the release.
-			if dir := os.Getenv("WRITE_SETUP"); dir != "" {
-				s.writeFixture(kind, filepath.Join(dir, kind))
-				return
-			}
-			state := s.source.Set["stateDir"]
-			fixture := os.DirFS("../../../cmd/chant/testdata/released/ec6d493/setup/" + kind)
-			check(t, os.CopyFS(state, fixture))
-			read := func(name string) []byte { return must(os.ReadFile(filepath.Join(state, name))) }
-			database := must(io.ReadAll(must(gzip.NewReader(bytes.NewReader(read("chant.db.gz"))))))
-			check(t, os.WriteFile(filepath.Join(state, "chant.db"), database, 0o600))
-			check(t, os.Chmod(filepath.Join(state, "setup.key"), 0o600))
-
-			c := s.config()
-			if c.NeedsSetup() {
-				t.Fatal("the server asks for a new setup")
-			}
-			var released map[string]string
-			check(t, json.Unmarshal(read("hashes.json"), &released))
-			for name, hash := range hashes(c) {
-				if hash != released[name] {
-					t.Errorf("%s differs from the value that the release loaded", name)
+		// The generator of the fixtures runs this file in the source tree of the release.
+		if dir := os.Getenv("WRITE_SETUP"); dir != "" {
+			newServer(t, "").writeFixture(kind, filepath.Join(dir, kind))
+			continue
+		}
+		for _, release := range []string{"ec6d493", "7da1af66"} {
+			t.Run(release+"/"+kind, func(t *testing.T) {
+				t.Parallel()
+				s := releasedServer(t, release, kind)
+				c := s.config()
+				if c.NeedsSetup() {
+					t.Fatal("the server asks for a new setup")
 				}
-			}
-		})
+				var released map[string]string
+				check(t, json.Unmarshal(s.stateFile("hashes.json"), &released))
+				for name, hash := range hashes(c) {
+					if hash != released[name] {
+						t.Errorf("%s differs from the value that the release loaded", name)
+					}
+				}
+			})
+		}
 	}
+}
+
+// releasedServer returns a server whose state directory is a copy of a fixture.
+func releasedServer(t *testing.T, release, name string) *server {
+	t.Helper()
+	s := newServer(t, "")
+	state := s.source.Set["stateDir"]
+	check(t, os.CopyFS(state, os.DirFS("../../../cmd/chant/testdata/released/"+release+"/setup/"+name)))
+	database := must(io.ReadAll(must(gzip.NewReader(bytes.NewReader(s.stateFile("chant.db.gz"))))))
+	check(t, os.WriteFile(filepath.Join(state, "chant.db"), database, 0o600))
+	check(t, os.Chmod(filepath.Join(state, "setup.key"), 0o600))
+	return s
+}
+
+func (s *server) stateFile(name string) []byte {
+	return must(os.ReadFile(filepath.Join(s.source.Set["stateDir"], name)))
 }
 
 // hashes identifies each setting of a setup, so that the fixtures hold no secret in plain text.
