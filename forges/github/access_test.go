@@ -5,7 +5,9 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -95,11 +97,7 @@ func TestGitAccessIsNarrowedToOneRepositoryAndItsContents(t *testing.T) {
 		t.Fatal(err)
 	}
 	token := strings.TrimPrefix(string(raw), "x-access-token:")
-	lsRemote := func(url string) error {
-		cmd := exec.CommandContext(timeout(t), "git", "-c", "http.extraHeader="+header, "ls-remote", url)
-		cmd.Env = append(cmd.Environ(), "GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_NOSYSTEM=1")
-		return cmd.Run()
-	}
+	lsRemote := func(url string) error { return gitWith(t, header, "ls-remote", url).Run() }
 	if err := lsRemote(w.repo.GitURL()); err != nil {
 		t.Errorf("its own repository: %v", err)
 	}
@@ -119,7 +117,21 @@ func TestWhenContentsAreReadOnlyGitMayStillRead(t *testing.T) {
 	w := newWorld(t, func(o *forgetest.AppOptions) {
 		o.Permissions = map[string]string{"metadata": "read", "contents": "read"}
 	})
-	must(w.forge.GitHeader(t.Context(), w.key))(t)
+	header := must(w.forge.GitHeader(t.Context(), w.key))(t)
+	clone := filepath.Join(t.TempDir(), "clone")
+	if out, err := gitWith(t, header, "clone", w.repo.GitURL(), clone).CombinedOutput(); err != nil {
+		t.Fatalf("git clone: %v\n%s", err, out)
+	}
+	if got := string(must(os.ReadFile(filepath.Join(clone, "a.tf")))(t)); got != "a = 1\n" {
+		t.Errorf("a.tf is %q", got)
+	}
+}
+
+func gitWith(t *testing.T, header string, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := exec.CommandContext(timeout(t), "git", append([]string{"-c", "http.extraHeader=" + header}, args...)...)
+	cmd.Env = append(cmd.Environ(), "GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_NOSYSTEM=1")
+	return cmd
 }
 
 func TestAnExpiredTokenIsReplacedAfterOneRefusal(t *testing.T) {

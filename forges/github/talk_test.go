@@ -3,10 +3,13 @@ package github_test
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
+
+	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/green"
@@ -108,11 +111,20 @@ func TestAReplyToAReplyGoesToItsThread(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.pull(t, "topic")
+	must(w.As(w.bob).ReviewComment(p, "topic.tf", 1, "an earlier thread"))(t)
 	top := must(w.As(w.bob).ReviewComment(p, "topic.tf", 1, "why?"))(t)
 	second := must(w.As(w.alice).ReplyTo(top, "chant explain"))(t)
 	ref := engine.CommentRef{Kind: engine.ReviewComment, ID: second.ID, Number: p.Number}
-	if _, err := w.forge.Reply(t.Context(), w.key, ref, "because"); err != nil {
-		t.Fatal(err)
+	reply := must(w.forge.Reply(t.Context(), w.key, ref, "because"))(t)
+
+	client := gogithub.NewClient(nil).WithAuthToken(w.Token(w.bob))
+	client.BaseURL = must(url.Parse(w.APIURL()))(t)
+	got, _, err := client.PullRequests.GetComment(t.Context(), "acme", "infra", reply.ID)
+	if err != nil {
+		t.Fatalf("the reply is no inline comment: %v", err)
+	}
+	if got.GetInReplyTo() != top.ID || got.GetBody() != "because" {
+		t.Errorf("%q is in thread %d, want %q in %d", got.GetBody(), got.GetInReplyTo(), "because", top.ID)
 	}
 }
 
