@@ -76,10 +76,11 @@ func (b binary) run(ctx context.Context, pattern string, flags ...string) result
 			continue
 		}
 		r.output[e.Test] = append(r.output[e.Test], e.Output...)
-		switch e.Action {
-		case "pass":
+		switch {
+		case e.Action == "pass":
 			r.passed = append(r.passed, e.Test)
-		case "fail":
+		// test2json also blames a crash or a timeout on the test that printed last.
+		case e.Action == "fail" && bytes.Contains(r.output[e.Test], []byte("--- FAIL: "+e.Test+" (")):
 			r.failed = append(r.failed, e.Test)
 		}
 	}
