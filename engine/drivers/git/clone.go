@@ -3,6 +3,7 @@ package git
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,8 @@ type Clone struct {
 	program string                 // git, found once: what a child's PATH finds may be another
 	dir     string                 // where commands run
 	objects string                 // directory of loose objects
+	common  string                 // the git directory that all worktrees share
+	config  []setting              // as it was when the clone was opened
 	remote  string                 // "" without a remote
 	url     atomic.Pointer[string] // of the remote; only known for a clone of ours
 	auth    Auth
@@ -25,10 +28,10 @@ type Clone struct {
 	hash    hashFormat
 
 	cat     *catFile
+	updater *resident
 	trees   *treeCache
 	fetches *fetchQueue
 	listed  *remoteRefs
-	ident   func() (Person, error)
 	account atomic.Pointer[Person] // the result of auth.Account
 
 	submodules sync.Map // a *sync.Mutex for each cache directory
@@ -68,23 +71,17 @@ func Open(ctx context.Context, dir, remoteURL string, auth Auth) (*Clone, error)
 
 // adopt makes a clone of ours what Open promises.
 func (c *Clone) adopt(ctx context.Context, remoteURL string) error {
-	configured, err := c.config(ctx)
-	if err != nil {
-		return fmt.Errorf("opening the clone %s: %w", c.dir, err)
+	if err := c.prepare(ctx); err != nil {
+		return err
 	}
 	for key, value := range map[string]string{"remote.origin.url": remoteURL, "remote.origin.fetch": originRefspec} {
-		if configured[key] != value {
+		if valueOf(c.config, key) != value {
 			if err := c.setConfig(ctx, key, value); err != nil {
 				return err
 			}
 		}
 	}
 	c.url.Store(&remoteURL)
-	if err := c.prepare(ctx); err != nil {
-		return err
-	}
-	by := c.identity(configured)
-	c.ident = func() (Person, error) { return by, nil }
 	return nil
 }
 
@@ -128,35 +125,65 @@ func ExistingWith(ctx context.Context, dir string, access Access) (*Clone, error
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil && access.Trusted {
 		c.env = withSettings(c.env, []setting{{"safe.directory", resolved}})
 	}
-	out, err := c.git(ctx, "remote")
-	if err != nil {
-		return nil, fmt.Errorf("opening the repository in %s: %w", dir, err)
+	if err := c.prepare(ctx); err != nil {
+		return nil, err
 	}
-	c.remote, _, _ = strings.Cut(string(out), "\n")
+	c.remote = firstRemote(c.config)
 	if origin := originOf(access.Server); origin != "" && access.Token != "" && c.remote != "" {
 		c.token = &tokenAuth{checkout: c, origin: origin, value: access.Token, pushValue: access.PushToken}
 	}
-	return c, c.prepare(ctx)
+	return c, nil
 }
 
 // prepare reads what every later call needs to know of the repository.
 func (c *Clone) prepare(ctx context.Context) error {
-	out, err := c.git(ctx, "rev-parse", "--path-format=absolute", "--show-object-format", "--git-path", "objects")
-	if err != nil {
+	if err := c.locate(ctx); err != nil {
 		return fmt.Errorf("opening the repository in %s: %w", c.dir, err)
 	}
-	format, objects, _ := strings.Cut(strings.TrimRight(string(out), "\n"), "\n")
-	if c.hash, err = hashNamed(format); err != nil {
-		return fmt.Errorf("opening the repository in %s: %w", c.dir, err)
-	}
-	c.objects = objects
 	c.cat = newCatFile(c)
+	c.updater = &resident{clone: c, args: []string{"update-ref", "--no-deref", "--stdin", "-z"}}
 	c.trees = newTreeCache(treeCacheSize)
 	c.fetches = newFetchQueue()
 	c.listed = newRemoteRefs()
-	detached := context.WithoutCancel(ctx)
-	c.ident = sync.OnceValues(func() (Person, error) { return c.readIdentity(detached) })
 	return nil
+}
+
+// locate reads the configuration, the directories and the object format.
+func (c *Clone) locate(ctx context.Context) error {
+	config, file, err := c.readConfig(ctx)
+	if err != nil {
+		return err
+	}
+	c.config = config
+	// The name of the file is relative to the top of the checkout, which dir usually is.
+	if (file == "config" || file == ".git/config") && !hasSetting(config, "extensions.objectformat", "") {
+		dir, absErr := filepath.Abs(c.dir)
+		dir, linkErr := filepath.EvalSymlinks(dir)
+		c.common = filepath.Join(dir, filepath.Dir(file))
+		c.objects = filepath.Join(c.common, "objects")
+		if isRepository(c.common) && absErr == nil && linkErr == nil {
+			c.hash, err = hashNamed("sha1")
+			return err
+		}
+	}
+	out, err := c.git(ctx, "rev-parse", "--path-format=absolute", "--show-object-format", "--git-common-dir", "--git-path", "objects")
+	if err != nil {
+		return err
+	}
+	format, dirs, _ := strings.Cut(strings.TrimRight(string(out), "\n"), "\n")
+	c.common, c.objects, _ = strings.Cut(dirs, "\n")
+	c.hash, err = hashNamed(format)
+	return err
+}
+
+// isRepository reports whether dir is a git directory that has no links in place of its parts.
+func isRepository(dir string) bool {
+	for _, name := range []string{".", "HEAD", "objects", "refs"} {
+		if info, err := os.Lstat(filepath.Join(dir, name)); err != nil || info.Mode()&fs.ModeSymlink != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (c *Clone) setConfig(ctx context.Context, key, value string) error {
@@ -177,9 +204,12 @@ func (c *Clone) Owned() bool { return c.owned }
 // Dir is where git runs: the bare clone, or the user's checkout.
 func (c *Clone) Dir() string { return c.dir }
 
-// Close ends the process that reads objects. The clone stays usable: the next
-// read starts another one.
-func (c *Clone) Close() { c.cat.end() }
+// Close ends the processes that read objects and move refs, as idleness does. The
+// clone stays usable.
+func (c *Clone) Close() {
+	c.cat.end()
+	c.updater.end()
+}
 
 // Maintain packs what has piled up, when git thinks it is time. Fetch never
 // does, so that no fetch waits for it; call it now and then.

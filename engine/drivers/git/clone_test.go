@@ -301,3 +301,29 @@ func TestACommitIsNeverHereBeforeItsTree(t *testing.T) {
 		<-done
 	}
 }
+
+func TestEveryLayoutOpensAsGitSeesIt(t *testing.T) {
+	t.Parallel()
+	top := t.TempDir()
+	for _, command := range []string{
+		"init -q plain", "-C plain commit -q --allow-empty -m x", "-C plain remote add z /z", "-C plain remote add a.b /a",
+		"-C plain worktree add -q ../linked", "init -q --bare bare", "init -q --object-format=sha256 long", "init -q --separate-git-dir=store apart", "init -q shared",
+	} {
+		gittest.Run(t, top, strings.Fields(command)...)
+	}
+	gittest.Touch(t, filepath.Join(top, "plain/below/.git/config"))
+	objects := filepath.Join(top, "shared/.git/objects")
+	if os.RemoveAll(objects) != nil || os.Symlink(filepath.Join(top, "bare/objects"), objects) != nil {
+		t.Fatal("the objects were not linked")
+	}
+	for _, name := range []string{"plain", "plain/below", "linked", "bare", "bare/refs", "long", "apart", "shared"} {
+		dir := filepath.Join(top, name)
+		c := must[*Clone](t)(Existing(t.Context(), dir))
+		remote, _, _ := strings.Cut(gittest.Run(t, dir, "remote"), "\n")
+		want := remote + "\n" + gittest.Run(t, dir, "rev-parse", "--path-format=absolute", "--show-object-format", "--git-common-dir", "--git-path", "objects")
+		format := map[int]string{20: "sha1", 32: "sha256"}[c.hash.size]
+		if got := strings.Join([]string{c.Remote(), format, c.gitDir(), c.objects}, "\n"); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}

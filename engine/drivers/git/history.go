@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -93,6 +94,14 @@ type Walk struct {
 
 // FirstParents walks the first-parent line of tip, newest first.
 func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit, error) {
+	tip, stop, err := c.resolveRange(ctx, tip, w.Stop)
+	if err != nil {
+		return nil, err
+	}
+	w.Stop = stop
+	if line, ok := c.walk(ctx, tip, w); ok {
+		return line, nil
+	}
 	args := []string{"--first-parent"}
 	if !w.Since.IsZero() {
 		args = append(args, fmt.Sprintf("--since-as-filter=@%d +0000", w.Since.Unix()))
@@ -106,12 +115,20 @@ func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit,
 // Commits lists every commit that head has and base has not, newest first: the
 // commits of a pull request, for who wrote it.
 func (c *Clone) Commits(ctx context.Context, base, head string) ([]Commit, error) {
+	head, base, err := c.resolveRange(ctx, head, base)
+	if err != nil {
+		return nil, err
+	}
+	line, ok := c.walk(ctx, head, Walk{Stop: base})
+	if ok && !slices.ContainsFunc(line, func(c Commit) bool { return len(c.Parents) > 1 }) {
+		return line, nil
+	}
 	return c.log(ctx, nil, base, head)
 }
 
 // Commit reads one commit.
 func (c *Clone) Commit(ctx context.Context, rev string) (Commit, error) {
-	commits, err := c.log(ctx, []string{"--no-walk"}, "", rev)
+	commits, err := c.FirstParents(ctx, rev, Walk{Max: 1})
 	if err != nil {
 		return Commit{}, err
 	}
@@ -126,25 +143,32 @@ const logFields = 5
 
 const logFormat = "--format=tformat:%H%x00%P%x00%T%x00%ct%x00%B"
 
-// log lists commits reachable from tip and not from stop.
-func (c *Clone) log(ctx context.Context, args []string, stop, tip string) ([]Commit, error) {
-	tip, err := c.Resolve(ctx, tip)
-	if err != nil {
-		return nil, err
+// resolveRange resolves a tip, and a stop unless it is empty.
+func (c *Clone) resolveRange(ctx context.Context, tip, stop string) (string, string, error) {
+	if stop != "" {
+		return c.resolveTwo(ctx, tip, stop)
 	}
+	tip, err := c.Resolve(ctx, tip)
+	return tip, "", err
+}
+
+// log lists commits reachable from tip and not from stop, which are commit IDs.
+func (c *Clone) log(ctx context.Context, args []string, stop, tip string) ([]Commit, error) {
 	args = append([]string{"log", "-z", "--no-show-signature", "--no-mailmap", "--no-color", "--no-notes", logFormat}, args...)
 	args = append(args, tip)
 	if stop != "" {
-		if stop, err = c.Resolve(ctx, stop); err != nil {
-			return nil, err
-		}
 		args = append(args, "^"+stop)
 	}
+	grafted := c.grafted()
 	out, err := c.git(ctx, append(args, "--")...)
 	if err != nil {
 		return nil, fmt.Errorf("reading history of %s: %w", tip, err)
 	}
-	return parseLog(string(out))
+	commits, err := parseLog(string(out))
+	if !grafted {
+		c.cat.remember(commits...)
+	}
+	return commits, err
 }
 
 func parseLog(out string) ([]Commit, error) {

@@ -3,7 +3,6 @@ package git
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 )
 
@@ -31,7 +30,7 @@ func committerVars(environ []string) map[string]string {
 // and _EMAIL, else the repository's configured identity, each half that is
 // missing filled with chant and chant@localhost. Nothing is written to the
 // configuration.
-func (c *Clone) Committer() (Person, error) { return c.ident() }
+func (c *Clone) Committer() (Person, error) { return c.identity(c.config), nil }
 
 // Identity is Committer with the pushing account as the default, which is what push
 // rules expect. An API outage must not stop a ledger write, so it falls back to Committer.
@@ -45,43 +44,21 @@ func (c *Clone) Identity(ctx context.Context) (Person, error) {
 		}
 	}
 	if account := c.account.Load(); account != nil {
-		return c.identity(map[string]string{"user.name": account.Name, "user.email": account.Email}), nil
+		return c.identity([]setting{{"user.name", account.Name}, {"user.email", account.Email}}), nil
 	}
 	return c.Committer()
 }
 
-func (c *Clone) readIdentity(ctx context.Context) (Person, error) {
-	configured, err := c.config(ctx)
-	if err != nil {
-		return Person{}, fmt.Errorf("reading the committer's identity: %w", err)
-	}
-	return c.identity(configured), nil
-}
-
-func (c *Clone) identity(configured map[string]string) Person {
+func (c *Clone) identity(config []setting) Person {
+	configured := func(key string) string { return strings.TrimSpace(valueOf(config, key)) }
 	named := c.process
 	if c.owned { // git's own variables are the user's, not the server's
 		named = map[string]string{nameVar: named[nameVar], emailVar: named[emailVar]}
 	}
 	return Person{
 		Name: cmp.Or(named[nameVar], named["GIT_COMMITTER_NAME"],
-			configured["committer.name"], configured["user.name"], "chant"),
+			configured("committer.name"), configured("user.name"), "chant"),
 		Email: cmp.Or(named[emailVar], named["GIT_COMMITTER_EMAIL"],
-			configured["committer.email"], configured["user.email"], defaultEmail),
+			configured("committer.email"), configured("user.email"), defaultEmail),
 	}
-}
-
-// config reads what we use of the repository's configuration; of several values
-// the last one counts.
-func (c *Clone) config(ctx context.Context) (map[string]string, error) {
-	res, err := c.run(ctx, call{args: []string{"config", "-z", "--get-regexp", `^((user|committer)\.(name|email)|remote\.origin\.(url|fetch))$`}})
-	if err != nil {
-		return nil, err
-	}
-	configured := map[string]string{}
-	for line := range strings.SplitSeq(string(res.Stdout), "\x00") {
-		key, value, _ := strings.Cut(line, "\n")
-		configured[key] = strings.TrimSpace(value)
-	}
-	return configured, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -129,20 +130,14 @@ func (c *Clone) holds(ctx context.Context, spec string, now listing) bool {
 		here, err := c.Ref(ctx, target)
 		return err == nil && here != "" && here == now.object()
 	}
-	out, err := c.git(ctx, "for-each-ref", "--format=%(objectname) %(refname)", target+"*", target+"*/**")
-	if err != nil {
-		return false
-	}
-	var there []string
+	here, err := c.localRefs(ctx, target)
+	there := map[string]string{}
 	for line := range strings.Lines(now.lines) {
 		object, rest, _ := strings.Cut(line, " ")
 		name, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
-		there = append(there, object+" "+target+strings.TrimPrefix(name, source))
+		there[target+strings.TrimPrefix(name, source)] = object
 	}
-	here := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
-	slices.Sort(here)
-	slices.Sort(there)
-	return slices.Equal(here, there)
+	return err == nil && maps.Equal(here, there)
 }
 
 // object is what the only ref of a listing points at, "" where there is none.
@@ -177,8 +172,7 @@ func (c *Clone) point(ctx context.Context, refspecs []string, before, now []list
 		_, target, _ := strings.Cut(spec, ":")
 		fmt.Fprintf(&input, "update %s\x00%s\x00\x00", target, object)
 	}
-	res, err := c.run(ctx, call{args: []string{"update-ref", "--no-deref", "--stdin", "-z"}, stdin: strings.NewReader(input.String())})
-	return err == nil && res.ExitCode == 0
+	return c.transact(ctx, input.String()) == nil
 }
 
 // same tells whether two answers are known and equal.

@@ -17,7 +17,7 @@ func (c *Clone) PushRef(ctx context.Context, sha, ref, expected string) error {
 }
 
 // push is PushRef with a push option, which is dropped if the remote accepts none.
-func (c *Clone) push(ctx context.Context, sha, ref, expected, option string) error {
+func (c *Clone) push(ctx context.Context, sha, ref, expected, option string, settings ...setting) error {
 	if c.remote == "" {
 		return fmt.Errorf("pushing %s: the repository has no remote", ref)
 	}
@@ -28,7 +28,7 @@ func (c *Clone) push(ctx context.Context, sha, ref, expected, option string) err
 		args = append(args, "--push-option="+option)
 	}
 	args = append(args, "--force-with-lease="+ref+":"+expected, "--", c.remote, sha+":"+ref)
-	res, err := c.run(ctx, call{remote: true, args: args})
+	res, err := c.run(ctx, call{remote: true, args: args, settings: settings})
 	if err != nil {
 		return fmt.Errorf("pushing %s: %w", ref, err)
 	}
@@ -46,7 +46,7 @@ func (c *Clone) push(ctx context.Context, sha, ref, expected, option string) err
 		return &Rejected{Ref: ref, Reason: "no permission to push (HTTP 403)", Remote: remoteLines(stderr)}
 	}
 	if option != "" && strings.Contains(stderr, "does not support push options") {
-		return c.push(ctx, sha, ref, expected, "")
+		return c.push(ctx, sha, ref, expected, "", settings...)
 	}
 	if sha == "" && strings.Contains(stderr, "remote ref does not exist") {
 		return nil

@@ -1,6 +1,7 @@
 package git
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,10 +52,7 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 		return nil
 	}
 	defer c.listed.forget()
-	res, err := c.run(ctx, call{args: []string{"update-ref", "--no-deref", "--stdin", "-z"}, stdin: strings.NewReader(input.String())})
-	if err == nil {
-		err = failure("git update-ref", res)
-	}
+	err := c.transact(ctx, input.String())
 	if err == nil {
 		return nil
 	}
@@ -68,6 +66,35 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 		}
 	}
 	return fmt.Errorf("moving %s: %w", moves[0].Ref, err)
+}
+
+// transact runs commands of git update-ref as one transaction.
+func (c *Clone) transact(ctx context.Context, commands string) error {
+	r := c.updater
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := r.request(ctx, func(v *conversation) error { return v.confirmed("", "start") }); err != nil {
+		return err
+	}
+	if r.live == nil {
+		return context.Cause(ctx)
+	}
+	return r.talk(ctx, func(v *conversation) error { return v.confirmed(commands, "commit") })
+}
+
+// confirmed sends commands that end with verb. git update-ref exits if it cannot confirm them.
+func (v *conversation) confirmed(commands, verb string) error {
+	line, err := "", v.send(commands+verb+"\x00")
+	if err == nil {
+		line, err = v.line()
+	}
+	switch {
+	case err != nil:
+		return &brokenError{cmp.Or(v.wait(), err)}
+	case line != verb+": ok":
+		return &brokenError{fmt.Errorf("unexpected answer %q", line)}
+	}
+	return nil
 }
 
 func shown(oid string) string {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,10 +17,10 @@ const remoteTimeout = 15 * time.Minute
 
 // call is one git command.
 type call struct {
-	args   []string
-	stdin  io.Reader
-	env    []string // added to the clone's own
-	remote bool     // talks to the remote: credentials and a time limit
+	args     []string
+	stdin    io.Reader
+	settings []setting // added to the clone's own
+	remote   bool      // talks to the remote: credentials and a time limit
 }
 
 // run runs a command. A non-zero exit is no error.
@@ -38,8 +37,8 @@ func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
 		}
 		cmd.Env, cmd.Scrub = env, secrets
 	}
-	if len(k.env) > 0 {
-		cmd.Env = slices.Concat(cmd.Env, k.env)
+	if len(k.settings) > 0 {
+		cmd.Env = withSettings(cmd.Env, k.settings)
 	}
 	return exec.Run(ctx, cmd)
 }

@@ -4,13 +4,12 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 )
 
 // gitDir is the directory that all worktrees of the repository share.
-func (c *Clone) gitDir() string { return filepath.Dir(c.objects) }
+func (c *Clone) gitDir() string { return c.common }
 
 // settings lists the configuration whose keys match a pattern, in order.
 func (c *Clone) settings(ctx context.Context, pattern string, flags ...string) ([]setting, error) {
@@ -25,6 +24,35 @@ func (c *Clone) settings(ctx context.Context, pattern string, flags ...string) (
 		}
 	}
 	return all, nil
+}
+
+// readConfig reads the whole configuration, in order, and the file of the repository's own part.
+func (c *Clone) readConfig(ctx context.Context) (all []setting, file string, err error) {
+	out, err := c.git(ctx, "config", "-z", "--list", "--show-scope", "--show-origin")
+	for f := strings.Split(string(out), "\x00"); len(f) >= 3; f = f[3:] {
+		if f[0] == "local" && file == "" {
+			file = strings.TrimPrefix(f[1], "file:")
+		}
+		key, value, _ := strings.Cut(f[2], "\n")
+		all = append(all, setting{key, value})
+	}
+	return all, file, err
+}
+
+// firstRemote returns the first name that git remote lists, or "".
+func firstRemote(config []setting) (first string) {
+	for _, s := range config {
+		rest, ok := strings.CutPrefix(s.key, "remote.")
+		if end := strings.LastIndexByte(rest, '.'); ok && end > 0 && rest[0] != '/' && (first == "" || rest[:end] < first) {
+			first = rest[:end]
+		}
+	}
+	return first
+}
+
+// hasSetting reports whether any key has the prefix and the suffix.
+func hasSetting(all []setting, prefix, suffix string) bool {
+	return slices.ContainsFunc(all, func(s setting) bool { return strings.HasPrefix(s.key, prefix) && strings.HasSuffix(s.key, suffix) })
 }
 
 // committedSettings reads a configuration file at the top of the exported repository.

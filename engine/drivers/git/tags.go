@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,23 +17,40 @@ const maxTagDepth = 8
 // CITags lists the tags under ci/ that are here, sorted by name. A tag that
 // peels to no commit is listed with an empty Commit.
 func (c *Clone) CITags(ctx context.Context) ([]TagRef, error) {
-	out, err := c.git(ctx, "for-each-ref", "--format=%(objectname) %(objecttype) %(refname)", "refs/tags/ci/")
+	refs, err := c.localRefs(ctx, "refs/tags/ci/")
 	if err != nil {
 		return nil, fmt.Errorf("listing ci tags: %w", err)
 	}
 	var tags []TagRef
-	for line := range strings.Lines(string(out)) {
-		fields := strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 3)
-		if len(fields) != 3 {
-			return nil, fmt.Errorf("listing ci tags: unexpected line %q", line)
-		}
-		tag := TagRef{Name: strings.TrimPrefix(fields[2], "refs/tags/"), Object: fields[0]}
-		if err := c.peel(ctx, &tag, fields[1]); err != nil {
+	for _, ref := range slices.Sorted(maps.Keys(refs)) {
+		tag, err := c.tagAt(ctx, refs[ref])
+		if tag.Name = strings.TrimPrefix(ref, "refs/tags/"); err != nil {
 			return nil, fmt.Errorf("reading tag %s: %w", tag.Name, err)
 		}
 		tags = append(tags, tag)
 	}
 	return tags, nil
+}
+
+// tagAt returns the tag of a ref that points at an object, without its name.
+func (c *Clone) tagAt(ctx context.Context, oid string) (TagRef, error) {
+	c.cat.mu.Lock()
+	tag, found := c.cat.tags[oid]
+	c.cat.mu.Unlock()
+	if found {
+		return tag, nil
+	}
+	tag.Object = oid
+	o, err := c.cat.info(ctx, oid)
+	if err == nil {
+		err = c.peel(ctx, &tag, o.kind)
+	}
+	c.cat.mu.Lock()
+	defer c.cat.mu.Unlock()
+	if err == nil && len(c.cat.tags) < maxParsed {
+		c.cat.tags[oid] = tag
+	}
+	return tag, err
 }
 
 // peel fills in what the tag's object says and where it leads.
@@ -110,11 +129,15 @@ func (c *Clone) PushTagOption(ctx context.Context, name, commit, message string,
 		return fmt.Errorf("tagging %s: %w", name, err)
 	}
 	ref := "refs/tags/" + name
-	err = c.push(ctx, oid, ref, "", option)
+	// With this refspec, git push also writes the tag here.
+	err = c.push(ctx, oid, ref, "", option, setting{"remote." + c.remote + ".fetch", ref + ":" + ref})
 	if refused, ok := errors.AsType[*Rejected](err); ok && refused.Stale {
 		return fmt.Errorf("tagging %s: %w", name, ErrTagExists)
 	}
 	if err != nil {
+		return err
+	}
+	if here, err := c.Ref(ctx, ref); err != nil || here != "" { // a refspec of the user's comes first
 		return err
 	}
 	err = c.MoveRefs(ctx, Move{Ref: ref, New: oid})
@@ -130,8 +153,8 @@ func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at 
 	if err != nil {
 		return "", err
 	}
-	if _, err := c.git(ctx, "check-ref-format", "refs/tags/"+name); err != nil {
-		return "", fmt.Errorf("not a tag name: %w", err)
+	if !validRef("refs/tags/" + name) {
+		return "", fmt.Errorf("not a tag name: %q", name)
 	}
 	who, err := c.Identity(ctx)
 	if err != nil {

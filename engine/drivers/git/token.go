@@ -1,11 +1,11 @@
 package git
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -104,20 +104,27 @@ func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, s
 // decide looks for the checkout's own credentials. Those in .netrc take precedence without a check.
 func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
 	c := t.checkout
-	out, err := c.git(ctx, "remote", "get-url", "--push", "--", c.remote)
+	address, err := c.pushAddress(ctx)
 	if err != nil {
 		return useUndecided, err
 	}
-	address := strings.TrimSpace(string(out))
 	if originOf(address) != t.origin {
 		return useNever, nil
 	}
-	header, headerErr := c.run(ctx, call{args: []string{"config", "--get-urlmatch", "http.extraHeader", withoutUserInfo(address)}})
-	if strings.HasPrefix(strings.ToLower(string(header.Stdout)), "authorization:") {
-		return useNever, nil
+	if hasSetting(c.config, "http.", ".extraheader") {
+		header, err := c.run(ctx, call{args: []string{"config", "--get-urlmatch", "http.extraHeader", withoutUserInfo(address)}})
+		if err != nil {
+			return useUndecided, err
+		}
+		if strings.HasPrefix(strings.ToLower(string(header.Stdout)), "authorization:") {
+			return useNever, nil
+		}
+	}
+	if !c.mayHavePassword(address) {
+		return useAlways, nil
 	}
 	own, err := c.run(ctx, call{args: []string{"credential", "fill"}, stdin: strings.NewReader("url=" + address + "\n\n")})
-	switch err = cmp.Or(headerErr, err); {
+	switch {
 	case err != nil:
 		return useUndecided, err
 	case strings.Contains(string(own.Stdout), "\nusername="+gitlabJobUser+"\n"):
@@ -126,4 +133,20 @@ func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
 		return useNever, nil
 	}
 	return useAlways, nil
+}
+
+// pushAddress returns the remote's first push address. Only git knows how to rewrite one.
+func (c *Clone) pushAddress(ctx context.Context) (string, error) {
+	addresses := slices.DeleteFunc(slices.Clone(c.config), func(s setting) bool { return s.key != "remote."+c.remote+".url" })
+	if len(addresses) == 1 && !hasSetting(c.config, "url.", "") && !hasSetting(c.config, "remote.", ".pushurl") {
+		return addresses[0].value, nil
+	}
+	out, err := c.git(ctx, "remote", "get-url", "--push", "--", c.remote)
+	return strings.TrimSpace(string(out)), err
+}
+
+// mayHavePassword reports whether git has any of the sources in gitcredentials(7) for an address.
+func (c *Clone) mayHavePassword(address string) bool {
+	return strings.Contains(address, "@") || hasSetting(c.config, "credential.", "") || hasSetting(c.config, "core.askpass", "") ||
+		slices.ContainsFunc(c.env, func(kv string) bool { return strings.Contains(kv, "_ASKPASS=") })
 }

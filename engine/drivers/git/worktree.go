@@ -1,7 +1,7 @@
 package git
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -154,33 +154,19 @@ func (x *export) write(ctx context.Context) error {
 	if len(all) == 0 {
 		return nil
 	}
-	v, err := x.clone.converse(ctx, "cat-file", "--batch", "--buffer")
-	if err != nil {
-		return err
-	}
-	defer v.close()
-	stop := context.AfterFunc(ctx, v.close)
-	defer stop()
-	go func() {
-		w := bufio.NewWriter(v.conn)
-		for _, e := range all {
-			if _, err := w.WriteString(e.OID + "\n"); err != nil {
-				return // the reading side sees the end
-			}
-		}
-		if w.Flush() == nil {
-			_ = v.closeWrite() // makes cat-file flush what it holds back
-		}
-	}()
+	var questions strings.Builder
 	for _, e := range all {
-		if err := x.writeFile(v, e); err != nil {
-			if cause := context.Cause(ctx); cause != nil {
-				err = cause
-			}
-			return fmt.Errorf("writing %s: %w", e.Path, err)
-		}
+		questions.WriteString("contents " + e.OID + "\n")
 	}
-	return nil
+	return x.clone.cat.stream(ctx, func(v *conversation) error {
+		go func() { _ = v.send(questions.String()) }() // the reading side sees a failure
+		for _, e := range all {
+			if err := x.writeFile(v, e); err != nil {
+				return fmt.Errorf("writing %s: %w", e.Path, cmp.Or(context.Cause(ctx), err))
+			}
+		}
+		return nil
+	})
 }
 
 func (x *export) writeFile(v *conversation, e TreeEntry) error {

@@ -1,0 +1,111 @@
+package git
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// maxParsed bounds the commits, and the tags, that a clone holds in memory.
+const maxParsed = 1 << 15
+
+// walk is FirstParents without a process, for commit IDs. It reports false if git log must
+// answer: too many commits are new, or w.Stop is not on the line.
+func (c *Clone) walk(ctx context.Context, tip string, w Walk) (line []Commit, ok bool) {
+	if c.grafted() {
+		return nil, false
+	}
+	for at, reads := tip, 0; at != w.Stop; {
+		if w.Max > 0 && len(line) == w.Max {
+			return line, w.Stop == ""
+		}
+		commit, found := c.cat.parsed(at)
+		if !found && at != "" && reads < nearby {
+			reads++
+			commit, found = c.readCommit(ctx, at)
+		}
+		if !found {
+			return nil, false
+		}
+		if w.Since.IsZero() || commit.CommitterTime.Unix() >= w.Since.Unix() {
+			line = append(line, commit)
+		}
+		at = commit.Parent
+	}
+	return line, true
+}
+
+// grafted reports whether git may see other parents than the commits name.
+func (c *Clone) grafted() bool {
+	_, err := os.Stat(filepath.Join(c.gitDir(), "info", "grafts"))
+	return err == nil || c.Shallow()
+}
+
+// readCommit reads a commit with the usual headers. Any other is left to git log.
+func (c *Clone) readCommit(ctx context.Context, sha string) (commit Commit, ok bool) {
+	o, err := c.cat.contents(ctx, sha)
+	if err != nil || o.kind != "commit" {
+		return Commit{}, false
+	}
+	header, message, _ := strings.Cut(string(o.data), "\n\n")
+	lines := strings.Split(header, "\n")
+	commit = Commit{SHA: sha, Parents: []string{}, CoAuthors: coAuthors(message)}
+	commit.Tree, ok = strings.CutPrefix(lines[0], "tree ")
+	for lines = lines[1:]; len(lines) > 0 && strings.HasPrefix(lines[0], "parent "); lines = lines[1:] {
+		commit.Parents = append(commit.Parents, strings.TrimPrefix(lines[0], "parent "))
+	}
+	if !ok || !IsCommitID(commit.Tree) || slices.ContainsFunc(commit.Parents, func(p string) bool { return !IsCommitID(p) }) ||
+		len(lines) < 2 || !strings.HasPrefix(lines[0], "author ") || !strings.HasPrefix(lines[1], "committer ") ||
+		strings.Count(header, "\ncommitter ") > 1 || strings.Contains(header, "\nencoding ") {
+		return Commit{}, false
+	}
+	if len(commit.Parents) > 0 {
+		commit.Parent = commit.Parents[0]
+	}
+	if commit.CommitterTime = signatureTime(lines[1]); commit.CommitterTime.Unix() < 0 {
+		return Commit{}, false
+	}
+	c.cat.remember(commit)
+	return commit, true
+}
+
+func (f *catFile) parsed(sha string) (Commit, bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	commit, found := f.commits[sha]
+	commit.Parents, commit.CoAuthors = slices.Clone(commit.Parents), slices.Clone(commit.CoAuthors)
+	return commit, found
+}
+
+// remember stores commits, unless there are too many.
+func (f *catFile) remember(commits ...Commit) {
+	if len(commits) > maxParsed/2 {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.used()
+	if len(f.commits)+len(commits) > maxParsed {
+		clear(f.commits)
+	}
+	for _, commit := range commits {
+		commit = detached(commit)
+		f.commits[commit.SHA] = commit
+	}
+}
+
+// detached copies a commit, whose strings are parts of a text with whole messages.
+func detached(commit Commit) Commit {
+	commit.SHA, commit.Tree = strings.Clone(commit.SHA), strings.Clone(commit.Tree)
+	commit.Parents, commit.CoAuthors = slices.Clone(commit.Parents), slices.Clone(commit.CoAuthors)
+	for i, parent := range commit.Parents {
+		commit.Parents[i] = strings.Clone(parent)
+		commit.Parent = commit.Parents[0]
+	}
+	for i, p := range commit.CoAuthors {
+		commit.CoAuthors[i] = Person{Name: strings.Clone(p.Name), Email: strings.Clone(p.Email)}
+	}
+	return commit
+}

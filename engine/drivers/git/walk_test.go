@@ -1,0 +1,79 @@
+package git
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+)
+
+func TestAWalkEqualsGitLogOrDeclines(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	root := write(t, remote, "main", "a", "1")
+	c := openClone(t, remote)
+	tree := must[string](t)(c.TreeOf(t.Context(), root))
+	const people = "author A <a@b> 5 +0100\ncommitter C <c@d> 7 -0200\n"
+	for name, tt := range map[string]struct {
+		text   string
+		walked bool
+	}{
+		"plain":               {people + "\nx\n\nCo-authored-by: B <b@c>\n", true},
+		"no message":          {people, true},
+		"signed":              {people + "gpgsig a\n \n parent " + root + "\n\nx\n", true},
+		"a late parent":       {people + "parent " + root + "\n\nx\n", true},
+		"another encoding":    {people + "encoding ISO-8859-1\n\nCo-authored-by: \xe9 <b@c>\n", false},
+		"a second committer":  {people + "committer D <d@e> 9 +0000\n\nx\n", false},
+		"no committer's time": {"author A <a@b> 5 +0100\ncommitter C <c@d>\n\nx\n", false},
+	} {
+		sha := must[string](t)(c.writeObject("commit", []byte("tree "+tree+"\nparent "+root+"\n"+tt.text)))
+		got, walked := c.walk(t.Context(), sha, Walk{})
+		if walked != tt.walked {
+			t.Errorf("%s: walked is %t", name, walked)
+		} else if walked {
+			if diff := cmp.Diff(must[[]Commit](t)(c.log(t.Context(), nil, "", sha)), got); diff != "" {
+				t.Errorf("%s: %s", name, diff)
+			}
+		}
+	}
+}
+
+func TestALongHistoryNeedsGitLogOnce(t *testing.T) {
+	t.Parallel()
+	c := openClone(t, gittest.Bare(t))
+	by := Signature{Person: Person{Name: "A", Email: "a@b"}, At: time.Unix(1, 0)}
+	spec := CommitSpec{Author: by, Committer: by, Tree: must[string](t)(c.WriteTree(t.Context(), "", files("a", "1")))}
+	grow := func() string {
+		spec.Parents = []string{must[string](t)(c.WriteCommit(spec))}
+		return spec.Parents[0]
+	}
+	for range 3 * nearby {
+		grow()
+	}
+	line := must[[]Commit](t)(c.FirstParents(t.Context(), grow(), Walk{}))
+	want := fmt.Sprint(line)
+	line[0].Parents[0] = "changed by the caller"
+	if got, walked := c.walk(t.Context(), grow(), Walk{}); !walked || len(got) != 3*nearby+2 || fmt.Sprint(got[1:]) != want {
+		t.Errorf("walked is %t, with %d commits", walked, len(got))
+	}
+}
+
+func TestAShallowHistoryEndsAtItsBoundaryUntilDeepened(t *testing.T) {
+	t.Parallel()
+	remote, dir := gittest.Bare(t), t.TempDir()
+	write(t, remote, "main", "a", "1")
+	tip := write(t, remote, "main", "a", "2")
+	gittest.Run(t, dir, "clone", "--quiet", "--depth=1", "file://"+remote, ".")
+	c := must[*Clone](t)(Existing(t.Context(), dir))
+	t.Cleanup(c.Close)
+	if got := must[Commit](t)(c.Commit(t.Context(), tip)); got.Parent != "" {
+		t.Errorf("the boundary has the parent %s", got.Parent)
+	}
+	gittest.Run(t, dir, "fetch", "--quiet", "--unshallow")
+	if got := must[[]Commit](t)(c.FirstParents(t.Context(), tip, Walk{})); len(got) != 2 {
+		t.Errorf("%d commits, want 2", len(got))
+	}
+}
