@@ -30,7 +30,7 @@ func (l *Leases) Acquire(ctx context.Context, key, op string, ttl time.Duration)
 	if !l.reserve(key) {
 		return nil, &Held{Key: key, Op: op, Holder: l.holder}
 	}
-	x, err := l.acquire(ctx, key, op, ttl)
+	x, err := l.acquireFree(ctx, key, op, ttl)
 	// Whoever was faster is seen to hold it as soon as its push has landed.
 	for deadline := time.Now().Add(racePatience); errors.Is(err, ErrRace) && time.Now().Before(deadline) && pause(ctx) == nil; {
 		x, err = l.acquire(ctx, key, op, ttl)
@@ -40,6 +40,16 @@ func (l *Leases) Acquire(ctx context.Context, key, op string, ttl time.Duration)
 		return nil, err
 	}
 	return x, nil
+}
+
+// acquireFree does not look first, unless a holder was seen: the push fails if there is one.
+func (l *Leases) acquireFree(ctx context.Context, key, op string, ttl time.Duration) (*Lease, error) {
+	if !l.sawHolder(key) {
+		if x, err := l.take(ctx, key, op, ttl, ""); !errors.Is(err, ErrRace) {
+			return x, err
+		}
+	}
+	return l.acquire(ctx, key, op, ttl)
 }
 
 func (l *Leases) acquire(ctx context.Context, key, op string, ttl time.Duration) (*Lease, error) {
@@ -52,6 +62,11 @@ func (l *Leases) acquire(ctx context.Context, key, op string, ttl time.Duration)
 	if left := l.observe(key, at); left > 0 && at.record.Holder != l.holder {
 		return nil, at.held(key, left)
 	}
+	return l.take(ctx, key, op, ttl, at.oid)
+}
+
+// take replaces the lease old with a new one of this holder.
+func (l *Leases) take(ctx context.Context, key, op string, ttl time.Duration, old string) (*Lease, error) {
 	who, err := l.clone.Identity(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("taking lease %s: %w", key, err)
@@ -60,11 +75,10 @@ func (l *Leases) acquire(ctx context.Context, key, op string, ttl time.Duration)
 	x := &Lease{leases: l, key: key, ttl: ttl, who: who, until: l.clock.Mono() + ttl, record: Record{
 		Op: op, Holder: l.holder, Token: uuid.NewString(), AcquiredAt: stamp(now), ExpiresAt: stamp(now.Add(ttl)),
 	}}
-	oid, err := l.store(ctx, x.record, who)
-	if err != nil {
+	if x.oid, err = l.store(ctx, x.record, who); err != nil {
 		return nil, fmt.Errorf("taking lease %s: %w", key, err)
 	}
-	if err := l.put(ctx, key, at, oid); err != nil {
+	if err := l.put(ctx, key, old, x.oid); err != nil {
 		return nil, fmt.Errorf("taking lease %s: %w", key, err)
 	}
 	return x, nil
@@ -107,7 +121,7 @@ func (l *Leases) Unlock(ctx context.Context, key string) error {
 	if at.oid == "" {
 		return nil
 	}
-	if err := l.put(ctx, key, at, ""); err != nil {
+	if err := l.put(ctx, key, at.oid, ""); err != nil {
 		return fmt.Errorf("unlocking %s: %w", key, err)
 	}
 	return nil
@@ -123,15 +137,13 @@ type Lease struct {
 
 	mu     sync.Mutex
 	record Record
+	oid    string        // of record
 	until  time.Duration // own monotonic time it is good until
 	ended  bool
 }
 
-// own looks and makes sure that the lease is live and still this one.
-func (x *Lease) own(ctx context.Context) (standing, error) {
-	if err := x.live(); err != nil {
-		return standing{}, err
-	}
+// check looks and makes sure that the lease is still this one.
+func (x *Lease) check(ctx context.Context) (standing, error) {
 	at, err := x.leases.look(ctx, x.key)
 	if err != nil {
 		return standing{}, err
@@ -177,8 +189,7 @@ func (x *Lease) same(at standing) error {
 func (x *Lease) Renew(ctx context.Context) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	at, err := x.own(ctx)
-	if err != nil {
+	if err := x.live(); err != nil {
 		return err
 	}
 	wall, mono := x.leases.clock.Wall(), x.leases.clock.Mono()
@@ -188,26 +199,34 @@ func (x *Lease) Renew(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("renewing lease %s: %w", x.key, err)
 	}
-	if err := x.leases.put(ctx, x.key, at, oid); err != nil {
-		if lost := x.lostTo(ctx, err); lost != nil {
-			return lost
-		}
+	switch err := x.replace(ctx, oid); {
+	case errors.Is(err, ErrLost):
+		return err
+	case err != nil:
 		return fmt.Errorf("renewing lease %s: %w", x.key, err)
 	}
-	x.record, x.until = next, mono+x.ttl
+	x.record, x.oid, x.until = next, oid, mono+x.ttl
 	return nil
 }
 
-// lostTo tells, after a race, a lease that is gone from one that is still ours.
-func (x *Lease) lostTo(ctx context.Context, race error) error {
-	if !errors.Is(race, ErrRace) {
-		return nil
+// replace puts oid in the place of this lease. A push checks that the remote still has the
+// lease, so it looks only after a conflict, which an unanswered renewal may also have caused.
+func (x *Lease) replace(ctx context.Context, oid string) error {
+	if x.leases.clone.Remote() != "" {
+		if err := x.leases.put(ctx, x.key, x.oid, oid); !errors.Is(err, ErrRace) {
+			return err
+		}
 	}
-	at, err := x.leases.look(ctx, x.key)
+	at, err := x.check(ctx)
 	if err != nil {
-		return nil //nolint:nilerr // the race is the error to report
+		return err
 	}
-	return x.same(at)
+	if err = x.leases.put(ctx, x.key, at.oid, oid); errors.Is(err, ErrRace) {
+		if _, lost := x.check(ctx); errors.Is(lost, ErrLost) {
+			return lost
+		}
+	}
+	return err
 }
 
 // Release gives the lease back. After it this Lease is good for nothing,
@@ -220,14 +239,7 @@ func (x *Lease) Release(ctx context.Context) error {
 	}
 	x.ended = true
 	defer x.leases.unreserve(x.key)
-	at, err := x.leases.look(ctx, x.key)
-	if err == nil {
-		err = x.same(at)
-	}
-	if err == nil {
-		err = x.leases.put(ctx, x.key, at, "")
-	}
-	if err != nil {
+	if err := x.replace(ctx, ""); err != nil {
 		return fmt.Errorf("releasing lease %s: %w", x.key, err)
 	}
 	return nil

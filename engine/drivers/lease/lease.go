@@ -1,6 +1,6 @@
 // Package lease keeps git-ref leases: one commit per key under refs/chant/lease,
-// taken and moved by compare-and-swap, the remote's word counting above the local
-// copy's. A lease says who may start a step; it never ends one that runs.
+// taken and moved by compare-and-swap on the remote, or locally if there is
+// none. A lease says who may start a step; it never ends one that runs.
 package lease
 
 import (
@@ -112,6 +112,12 @@ func (l *Leases) observe(key string, at standing) time.Duration {
 		return 0
 	}
 	return at.record.ttl() - (now - l.seen[key].since)
+}
+
+func (l *Leases) sawHolder(key string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.seen[key].oid != ""
 }
 
 // reserve makes sure that this process takes a key once.

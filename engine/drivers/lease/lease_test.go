@@ -77,7 +77,10 @@ func holds(tb testing.TB, x *Lease) error {
 	tb.Helper()
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	_, err := x.own(tb.Context())
+	if err := x.live(); err != nil {
+		return err
+	}
+	_, err := x.check(tb.Context())
 	return err
 }
 

@@ -5,15 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// standing is what a key's refs hold: object ids, "" for none.
+// standing is what a key's ref holds.
 type standing struct {
-	local string // compare-and-swap always starts from here
-	oid   string // what counts: the remote's, or the local one without a remote
+	oid string // what counts: the remote's, or the local one without a remote; "" for none
 	// record is what oid holds; bad says why it could not be read.
 	record Record
 	bad    error
@@ -37,15 +37,11 @@ func (l *Leases) look(ctx context.Context, key string) (standing, error) {
 			return standing{}, fmt.Errorf("reading lease %s: %w", key, err)
 		}
 	}
-	local, err := l.clone.Ref(ctx, refOf(key))
-	if err != nil {
-		return standing{}, fmt.Errorf("reading lease %s: %w", key, err)
-	}
 	oid, err := l.clone.Ref(ctx, counts)
 	if err != nil {
 		return standing{}, fmt.Errorf("reading lease %s: %w", key, err)
 	}
-	at := standing{local: local, oid: oid}
+	at := standing{oid: oid}
 	if oid == "" {
 		return at, nil
 	}
@@ -57,38 +53,31 @@ func (l *Leases) look(ctx context.Context, key string) (standing, error) {
 	return at, nil
 }
 
-// put makes oid ("" for none) the key's lease: the local ref first, then the
-// remote, which has the last word. The error is ErrRace, ErrPushRejected, or
-// wraps git.ErrUnreachable when it is not known what the remote holds.
-func (l *Leases) put(ctx context.Context, key string, at standing, oid string) error {
-	if err := l.move(ctx, git.Move{Ref: refOf(key), Old: at.local, New: oid}); err != nil {
+// put replaces the key's lease, if it is still old, with oid; "" means none. The error is ErrRace,
+// ErrPushRejected, or wraps git.ErrUnreachable when it is not known what the remote holds.
+func (l *Leases) put(ctx context.Context, key, old, oid string) error {
+	if l.clone.Remote() == "" {
+		err := l.move(ctx, git.Move{Ref: refOf(key), Old: old, New: oid})
 		if errors.Is(err, git.ErrRefMoved) {
 			return fmt.Errorf("%w: %w", ErrRace, err)
 		}
 		return err
 	}
-	if l.clone.Remote() == "" {
-		return nil
-	}
-	err := l.clone.PushRef(ctx, oid, refOf(key), at.oid)
+	err := l.clone.PushRef(ctx, oid, refOf(key), old)
 	var rejected *git.Rejected
 	stale := errors.As(err, &rejected) && rejected.Stale
-	// A push may have landed without an answer, or be refused because the
-	// transport sent it twice.
-	if err == nil || (stale || errors.Is(err, git.ErrUnreachable)) && l.landed(ctx, key, oid) {
-		// The next look overwrites the side ref anyway.
-		_ = l.move(ctx, git.Move{Ref: sideOf(key), Old: at.oid, New: oid})
-		return nil
-	}
-	// What the remote did not take is no lease here either.
-	undo := l.move(ctx, git.Move{Ref: refOf(key), Old: oid, New: at.local})
+	// A push may have landed without an answer, or be refused because the transport
+	// sent it twice. After "stale info", git has sent nothing.
+	sent := stale && !strings.Contains(rejected.Reason, "stale info") || errors.Is(err, git.ErrUnreachable)
 	switch {
+	case err == nil, sent && l.landed(ctx, key, oid):
+		return nil
 	case stale:
-		return errors.Join(fmt.Errorf("%w: %w", ErrRace, err), undo)
+		return fmt.Errorf("%w: %w", ErrRace, err)
 	case rejected != nil:
-		return errors.Join(fmt.Errorf("%w: %w", ErrPushRejected, err), undo)
+		return fmt.Errorf("%w: %w", ErrPushRejected, err)
 	}
-	return errors.Join(err, undo)
+	return err
 }
 
 // landed finds out whether a push that had no answer was taken.

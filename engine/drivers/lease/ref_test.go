@@ -1,11 +1,13 @@
 package lease
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -133,8 +135,58 @@ func TestARaceHasOneWinner(t *testing.T) {
 
 func TestAStaleLockIsWaitedOutThenNamed(t *testing.T) {
 	t.Parallel()
-	l := open(t, gittest.Bare(t), "a", newClock())
-	gittest.Touch(t, l.clone.Dir()+"/"+refOf(key)+".lock")
-	_, err := l.Acquire(t.Context(), key, "op", DefaultTTL)
+	clone, err := git.Existing(t.Context(), gittest.Bare(t)) // only a lease without a remote is a local ref
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(clone.Close)
+	gittest.Touch(t, clone.Dir()+"/"+refOf(key)+".lock")
+	_, err = Open(clone, "a", newClock().clock()).Acquire(t.Context(), key, "op", DefaultTTL)
 	wantErr(t, err, git.ErrStaleLock)
+}
+
+func TestAFreeLeaseIsTakenRenewedAndReleasedWithoutAFetch(t *testing.T) {
+	t.Parallel()
+	web := gittest.Serve(t, gittest.Bare(t))
+	x := acquire(t, open(t, web.URL, "a", newClock()))
+	if err := errors.Join(x.Renew(t.Context()), x.Release(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if fetches, pushes := web.Requests("upload-pack"), web.Requests("service=git-receive-pack"); fetches != 0 || pushes != 3 {
+		t.Errorf("%d fetch requests and %d pushes, want 0 and 3", fetches, pushes)
+	}
+}
+
+func TestADeletedLeaseIsLost(t *testing.T) {
+	t.Parallel()
+	for name, use := range map[string]func(*Lease, context.Context) error{"renew": (*Lease).Renew, "release": (*Lease).Release} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			remote := gittest.Bare(t)
+			x := acquire(t, open(t, remote, "a", newClock()))
+			gittest.Run(t, remote, "update-ref", "-d", refOf(key))
+			wantErr(t, use(x, t.Context()), ErrLost)
+			wantErr(t, x.Live(), ErrLost)
+			if refs := gittest.Run(t, remote, "for-each-ref"); refs != "" {
+				t.Errorf("the remote has %s", refs)
+			}
+		})
+	}
+}
+
+func TestALeaseSurvivesARenewalThatLandedUnnoticed(t *testing.T) {
+	t.Parallel()
+	remote, c := gittest.Bare(t), newClock()
+	x := acquire(t, open(t, remote, "a", c))
+	first := x.oid
+	for _, use := range []func(context.Context) error{x.Renew, x.Renew, x.Release} {
+		c.pass(time.Second)
+		x.oid = first
+		if err := use(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if refs := gittest.Run(t, remote, "for-each-ref"); refs != "" {
+		t.Errorf("the remote has %s", refs)
+	}
 }
