@@ -8,6 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
+var errUnknown = errors.New("it is not known whether the remote accepted it")
+
 // land makes a commit the ledger's tip: on the remote first, then here. errAgain
 // says that nothing changed because the tip had moved.
 func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, error) {
@@ -20,9 +22,13 @@ func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, er
 	switch {
 	case err == nil:
 		return l.landed(ctx, at, commit), nil
-	case errors.Is(err, errAgain):
+	case errors.Is(err, errAgain), at.assumed && errors.Is(err, errUnknown):
 		return Written{}, err
-	case l.clone.Owned():
+	}
+	if err := l.confirm(ctx, at); err != nil {
+		return Written{}, err
+	}
+	if l.clone.Owned() {
 		return Written{}, err
 	}
 	return l.keep(ctx, at, commit, err)
@@ -41,7 +47,7 @@ func (l *Ledger) push(ctx context.Context, at state, commit string) error {
 	took, lookErr := l.remoteHolds(ctx, commit)
 	switch {
 	case lookErr != nil:
-		return fmt.Errorf("it is not known whether the remote accepted it: %w", errors.Join(err, lookErr))
+		return fmt.Errorf("%w: %w", errUnknown, errors.Join(err, lookErr))
 	case took:
 		return nil
 	case stale:

@@ -12,6 +12,29 @@ import (
 type state struct {
 	local, remote, seen string
 	tip                 string // what may be trusted
+	assumed             bool   // remote was not fetched just now
+}
+
+// assume returns the state as it was last fetched or written. If that cannot be trusted, a fetch decides.
+func (l *Ledger) assume(ctx context.Context) (state, error) {
+	s, err := l.followLocked(ctx)
+	if err != nil {
+		return state{}, errAgain
+	}
+	s.assumed = true
+	return s, nil
+}
+
+// confirm returns errAgain if an assumed state is not the current one.
+func (l *Ledger) confirm(ctx context.Context, at state) error {
+	if !at.assumed {
+		return nil
+	}
+	now, err := l.sync(ctx)
+	if errors.Is(err, git.ErrRefMoved) || err == nil && (now.tip != at.tip || now.remote != at.remote) {
+		return errAgain
+	}
+	return err
 }
 
 // sync applies the fetch-before-use rule: it fetches, refuses what can't be

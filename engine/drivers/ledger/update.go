@@ -47,8 +47,19 @@ type Decide = func(*Snapshot) ([]File, error)
 // In a checkout of the user's, a write that the remote did not take stays as a
 // local fact with a Warning. In a clone of ours it is an error.
 func (l *Ledger) Update(ctx context.Context, message string, decide Decide) (Written, error) {
+	return l.update(ctx, message, decide, false)
+}
+
+// UpdateFetched is Update with one fetch less, if the ledger has not moved since this clone
+// last fetched or wrote it. decide first sees that tip. Its answer counts only if the push,
+// or else a fetch, shows that the remote still has the tip; otherwise decide runs again.
+func (l *Ledger) UpdateFetched(ctx context.Context, message string, decide Decide) (Written, error) {
+	return l.update(ctx, message, decide, l.clone.Remote() != "")
+}
+
+func (l *Ledger) update(ctx context.Context, message string, decide Decide, fetched bool) (Written, error) {
 	r := &request{
-		ctx: ctx, message: message,
+		ctx: ctx, message: message, fetched: fetched,
 		turn: make(chan *Snapshot), answer: make(chan answer, 1),
 		gone: make(chan struct{}), done: make(chan outcome, 1),
 	}
@@ -71,6 +82,7 @@ func (l *Ledger) Update(ctx context.Context, message string, decide Decide) (Wri
 type request struct {
 	ctx     context.Context //nolint:containedctx // the caller's, for reading on its behalf
 	message string
+	fetched bool           // the first decision may be made without a fetch
 	turn    chan *Snapshot // "decide on this"
 	answer  chan answer
 	gone    chan struct{} // closed when the caller stopped listening

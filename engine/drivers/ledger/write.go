@@ -24,9 +24,15 @@ var errAgain = errors.New("conflict with a concurrent write")
 
 // serve writes one group, again as often as others are faster.
 func (l *Ledger) serve(ctx context.Context, group []*request) {
+	if !slices.ContainsFunc(group, func(r *request) bool { return !r.fetched }) {
+		if err := l.round(ctx, group, l.assume); !errors.Is(err, errAgain) {
+			l.settle(ctx, group, err)
+			return
+		}
+	}
 	var last error
 	for attempt := range maxAttempts {
-		err := l.round(ctx, group)
+		err := l.round(ctx, group, l.sync)
 		if !errors.Is(err, errAgain) {
 			l.settle(ctx, group, err)
 			return
@@ -77,11 +83,11 @@ type decision struct {
 	err     error
 }
 
-// round fetches, has each member decide, and writes. When it returns nil every
+// round looks, has each member decide, and writes. When it returns nil every
 // member has its outcome. An answer may rest on what a member before it is
 // about to write, so none is given out before that is written.
-func (l *Ledger) round(ctx context.Context, group []*request) error {
-	at, err := l.sync(ctx)
+func (l *Ledger) round(ctx context.Context, group []*request, look func(context.Context) (state, error)) error {
+	at, err := look(ctx)
 	if errors.Is(err, git.ErrRefMoved) {
 		return fmt.Errorf("%w: %w", errAgain, err)
 	}
@@ -96,6 +102,11 @@ func (l *Ledger) round(ctx context.Context, group []*request) error {
 	written := Written{Tip: at.tip, Pushed: at.remote != "" && at.remote == at.tip}
 	if len(files) > 0 {
 		if written, err = l.write(ctx, at, base, files, message); err != nil {
+			return err
+		}
+	}
+	if written.Tip == at.tip { // no push has confirmed it
+		if err := l.confirm(ctx, at); err != nil {
 			return err
 		}
 	}
