@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -34,7 +35,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := c.site.FetchBranch(ctx, where.branch); err != nil {
+	if err := repository.FetchForStage(ctx, c.site, where.branch); err != nil {
 		return err
 	}
 	tip, err := c.site.Clone.Resolve(ctx, c.trackedRef(where.branch))

@@ -152,6 +152,9 @@ type Journal interface {
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
 	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+		if err := repository.FetchForStage(ctx, in.Site, in.Branch); err != nil {
+			return err
+		}
 		mark, err := prepareJob(ctx, st, in)
 		if err != nil {
 			return err

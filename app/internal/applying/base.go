@@ -79,7 +79,7 @@ func storeBase(ctx context.Context, in ApplyInput, t Target) error {
 		return err
 	}
 	path := record.BasePath(t.Prefix, in.Env)
-	written, err := in.Site.Ledger.Update(ctx, "Base of the first apply", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	written, err := in.Site.Ledger.UpdateFetched(ctx, "Base of the first apply", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		stored, err := repository.ReadBase(snap, t.Prefix, in.Env)
 		if err != nil || stored != nil && stored.Commit == t.base {
 			return nil, err

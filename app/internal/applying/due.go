@@ -119,7 +119,7 @@ func storeMark(ctx context.Context, in ApplyInput, mark *record.Mark) error {
 	if mark == nil {
 		return nil
 	}
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
+	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Member), in.Env), Content: mark.JSON()}}, nil
 	}))
 }

@@ -120,7 +120,7 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 // has written one.
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
-	written, err := ex.in.Site.Ledger.Update(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	written, err := ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
 		if err != nil {
 			return nil, err
@@ -152,18 +152,29 @@ func (ex *execution) checkAuthority(ctx context.Context) (string, error) {
 	if err := ex.lease.Renew(ctx); err != nil {
 		return "", fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
 	}
+	if err := repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch); err != nil {
+		return "", err
+	}
+	snap, err := ex.in.Site.Ledger.Fetched(ctx)
 	if reason, err := ex.stillGreen(ctx); err != nil || reason != "" {
 		return reason, err
 	}
-	return ex.checkLedger(ctx)
+	if err != nil {
+		return "", err
+	}
+	return ex.checkSnapshot(ctx, snap)
 }
 
-// checkLedger rereads the attempt record and the approvals, before a wave and before each step.
+// checkLedger rereads the attempt record and the approvals before each step.
 func (ex *execution) checkLedger(ctx context.Context) (string, error) {
 	snap, err := ex.in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
 		return "", err
 	}
+	return ex.checkSnapshot(ctx, snap)
+}
+
+func (ex *execution) checkSnapshot(ctx context.Context, snap *ledger.Snapshot) (string, error) {
 	a := ex.apply
 	attempt, applied, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
 	if err != nil {
@@ -178,12 +189,9 @@ func (ex *execution) checkLedger(ctx context.Context) (string, error) {
 	return ex.checkPass(ctx, snap)
 }
 
-// stillGreen rereads the tags and checks, because a commit can be revoked during an apply.
+// stillGreen rereads the fetched tags and the checks, because a commit can be revoked during an apply.
 func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	a, site := ex.apply, ex.in.Site
-	if err := site.Refetch(ctx, a.Branch); err != nil {
-		return "", err
-	}
 	tip, line, err := site.History(ctx, a.Branch)
 	if err != nil {
 		return "", err

@@ -140,7 +140,7 @@ func (a *Apply) storable() *planning.PlanSet {
 // writeApplied writes the apply record and its document, unless they exist.
 func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
 	done := a.applyRecord(via, st.Now())
-	written, err := site.Ledger.Update(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	written, err := site.Ledger.UpdateFetched(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, done.Env)
 		if err != nil {
 			return nil, err

@@ -2,6 +2,7 @@
 package approving
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -64,7 +65,8 @@ type HandApproved struct {
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
 	prefix, seen := project.LedgerPrefix(in.Member), -1
-	written, err := write(ctx, st, in.Site, in.Member, func(snap *ledger.Snapshot) (*entry, error) {
+	fetched := in.Site.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
+	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*entry, error) {
 		out = HandApproved{}
 		var err error
 		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {

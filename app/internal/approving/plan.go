@@ -167,6 +167,17 @@ func shownInNote(ctx context.Context, s *repository.Site, number int, env, membe
 
 // tipOf is the tip of the branch that an environment applies.
 func (in HandApproval) tipOf(ctx context.Context, env string) (string, error) {
+	branches := in.branchesOf(env)
+	for _, branch := range branches {
+		if tip, err := in.Site.TipOf(ctx, branch); !errors.Is(err, repository.ErrGone) {
+			return tip, err
+		}
+	}
+	return "", fmt.Errorf("branch %s: %w", branches[0], repository.ErrGone)
+}
+
+// branchesOf lists the names that an environment's branch may have.
+func (in HandApproval) branchesOf(env string) []string {
 	branches := []string{"main", "master"}
 	if g := in.Declaration.Green; g != nil {
 		branches = []string{g.Branch}
@@ -176,12 +187,7 @@ func (in HandApproval) tipOf(ctx context.Context, env string) (string, error) {
 			branches = []string{e.Branch}
 		}
 	}
-	for _, branch := range branches {
-		if tip, err := in.Site.TipOf(ctx, branch); !errors.Is(err, repository.ErrGone) {
-			return tip, err
-		}
-	}
-	return "", fmt.Errorf("branch %s: %w", branches[0], repository.ErrGone)
+	return branches
 }
 
 // afterMerge redirects the approval of a merged pull request to the green commit that includes

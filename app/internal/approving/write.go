@@ -26,9 +26,14 @@ type entry struct {
 }
 
 // write appends the approval that prepare returns, if any. prepare runs again if the ledger moves.
-func write(ctx context.Context, st *stage.Stage, client *repository.Client, member string, prepare func(*ledger.Snapshot) (*entry, error)) (ledger.Written, error) {
+// fetched says that the caller has just fetched the ledger.
+func write(ctx context.Context, st *stage.Stage, client *repository.Client, member string, fetched bool, prepare func(*ledger.Snapshot) (*entry, error)) (ledger.Written, error) {
 	defer repository.SetSnapshot(client, nil)
-	return client.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	update := client.Ledger.Update
+	if fetched {
+		update = client.Ledger.UpdateFetched
+	}
+	return update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		e, err := prepare(snap)
 		if err != nil || e == nil {
 			return nil, err
@@ -66,7 +71,7 @@ func (e *RevokedError) Error() string { return e.Op + " " + e.Gate + " was revok
 // *failure.Refusal if the digest alone does not identify the plan.
 func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, in ForgeApproval) error {
 	prefix := project.LedgerPrefix(in.Member)
-	return repository.Pushed(write(ctx, st, client, in.Member, func(snap *ledger.Snapshot) (*entry, error) {
+	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*entry, error) {
 		lines, err := gating.GateLines(snap, prefix, in.Op)
 		if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
 			return l.IsResolution() && l.URL == in.URL && l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -142,22 +143,34 @@ func (c *stateCheck) checkMove(ctx context.Context, root string, before *scanned
 	return nil
 }
 
-// recorded returns the states of the last applies. A fetch is worth its time only if a state is empty.
+// recorded returns the states of the last applies. A fetch is worth its time only if a state is empty,
+// and a second one only if the stage's ledger has a record of that root, which may be outdated.
 func (c *stateCheck) recorded(ctx context.Context) (record.States, error) {
 	if c.in.States != nil || len(c.found) == 0 {
 		return *cmp.Or(c.in.States, &record.States{}), nil
 	}
-	read := c.in.Site.Ledger.Offline
-	for _, plan := range c.found {
+	var empty []string
+	for root, plan := range c.found {
 		if plan.Stored.Empty {
-			read = c.in.Site.Ledger.Snapshot
+			empty = append(empty, root)
 		}
 	}
-	snap, err := read(ctx)
-	if err != nil {
-		return record.States{}, err
+	states := func(snap *ledger.Snapshot, err error) (record.States, error) {
+		if err != nil {
+			return record.States{}, err
+		}
+		return repository.ReadStates(snap, project.LedgerPrefix(c.in.Project.Member), c.in.Env.Name)
 	}
-	return repository.ReadStates(snap, project.LedgerPrefix(c.in.Project.Member), c.in.Env.Name)
+	if len(empty) > 0 {
+		if _, err := c.in.Site.Snapshot(ctx); err != nil {
+			return record.States{}, err
+		}
+	}
+	recorded, err := states(c.in.Site.Ledger.Offline(ctx))
+	if slices.ContainsFunc(empty, func(root string) bool { _, found := recorded.Roots[root]; return found }) {
+		return states(c.in.Site.Ledger.Snapshot(ctx))
+	}
+	return recorded, err
 }
 
 func (c *stateCheck) stateOf(ctx context.Context, root string) engine.Planned {

@@ -111,8 +111,8 @@ func (r *Reconciler) restateOpen(ctx context.Context, client *repository.Client)
 	if r.Job.Polled {
 		return nil
 	}
-	repository.SetSnapshot(client, nil) // it predates the apply's writes
-	snap, err := client.Snapshot(ctx)
+	repository.SetSnapshot(client, nil)     // it predates the apply's writes
+	snap, err := client.Ledger.Fetched(ctx) // which has them
 	if err != nil {
 		return err
 	}

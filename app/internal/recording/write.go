@@ -20,7 +20,7 @@ import (
 // write. Only a provisional record is ever replaced, and that of a direct push by its pull request's.
 func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 	var out []record.Merge
-	written, err := r.in.Site.Ledger.Update(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	written, err := r.in.Site.Ledger.UpdateFetched(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		out = nil
 		var files []ledger.File
 		for _, d := range r.drafts {

@@ -175,6 +175,31 @@ func (s *Site) Look(ctx context.Context, branch string) (both bool) {
 	return true
 }
 
+// FetchForStage is FetchBranch for a stage that reads the ledger next. One fetch brings both.
+func FetchForStage(ctx context.Context, s *Site, branch string) error {
+	if s.snap != nil || s.fetched[branch] {
+		return s.FetchBranch(ctx, branch)
+	}
+	err := FetchWithLedger(ctx, s, branch)
+	if err == nil {
+		s.snap, _ = s.Ledger.Fetched(ctx) // Snapshot reports an error, if the stage needs the ledger
+	}
+	return err
+}
+
+// FetchWithLedger fetches a branch, the ci tags and the ledger, even if the stage has done so before.
+func FetchWithLedger(ctx context.Context, s *Site, branch string) error {
+	if s.Clone.Remote() == "" {
+		return nil
+	}
+	delete(s.fetched, branch)
+	if err := s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...); err != nil {
+		return err
+	}
+	s.markFetched(branch)
+	return nil
+}
+
 // GoOn marks a branch as fetched and, unless snap is nil, caches the ledger.
 func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
 	s.markFetched(branch)
