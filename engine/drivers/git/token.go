@@ -148,5 +148,8 @@ func (c *Clone) pushAddress(ctx context.Context) (string, error) {
 // mayHavePassword reports whether git has any of the sources in gitcredentials(7) for an address.
 func (c *Clone) mayHavePassword(address string) bool {
 	return strings.Contains(address, "@") || hasSetting(c.config, "credential.", "") || hasSetting(c.config, "core.askpass", "") ||
-		slices.ContainsFunc(c.env, func(kv string) bool { return strings.Contains(kv, "_ASKPASS=") })
+		slices.ContainsFunc(c.env, func(kv string) bool {
+			name, program, _ := strings.Cut(kv, "=")
+			return program != "" && (name == "GIT_ASKPASS" || name == "SSH_ASKPASS")
+		})
 }

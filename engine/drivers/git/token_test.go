@@ -24,6 +24,9 @@ func checkoutWith(t *testing.T, dir string, access Access) *Clone {
 	t.Helper()
 	c := must[*Clone](t)(ExistingWith(t.Context(), dir, access))
 	c.env = append(c.env, "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_ASKPASS=")
+	if err := c.locate(t.Context()); err != nil { // again, without this machine's configuration
+		t.Fatal(err)
+	}
 	t.Cleanup(c.Close)
 	return c
 }
@@ -61,6 +64,19 @@ func TestTokenIsUsedWhereTheCheckoutHasNoCredentials(t *testing.T) {
 				t.Error("the user's credential helper stored the token")
 			}
 		})
+	}
+}
+
+func TestAnAskpassProgramCountsAsCredentials(t *testing.T) {
+	t.Parallel()
+	dir, server := gittest.Bare(t), gittest.Serve(t, gittest.Bare(t))
+	gittest.Run(t, dir, "remote", "add", "origin", server.URL)
+	gittest.Hook(t, dir, "askpass", "echo own")
+	c := checkoutWith(t, dir, Access{Server: server.URL, Token: testToken})
+	c.env = append(c.env, "GIT_ASKPASS="+filepath.Join(dir, "hooks", "askpass"))
+	server.Require(basicAuth("own:own"))
+	if err := c.Fetch(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
 
