@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -28,14 +27,7 @@ func startPrism(t *testing.T, upstream string) string {
 	if _, err := os.Stat(document); err != nil {
 		testenv.Missing(t, "GitHub's API document is missing: run `npm ci --prefix .tools/github-api`")
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(listener.Addr().String())
-	if err := listener.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.Port(t)
 	cmd := exec.CommandContext(t.Context(), filepath.Join(nodeModules, ".bin", "prism"), "proxy", document, upstream, "--host", "127.0.0.1", "--port", port)
 	out, err := cmd.StdoutPipe()
 	if err != nil {

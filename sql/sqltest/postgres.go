@@ -6,12 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -90,10 +87,12 @@ type Server struct {
 	URL string
 
 	dir  string // of everything it writes
-	port int
+	port string
 	as   *syscall.Credential // who runs it: the server refuses root; nil for this process's own user
 	cmd  *exec.Cmd
 	hold io.Closer // closing it ends the server
+
+	reservation io.Closer // of the port
 }
 
 // Start makes and starts a server, with the migrated template in it.
@@ -126,10 +125,10 @@ func (s *Server) make(ctx context.Context, bin string) (err error) {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w: %s", err, out)
 	}
-	if s.port, err = freePort(ctx); err != nil {
+	if s.port, s.reservation, err = testenv.ReservePort(ctx); err != nil {
 		return err
 	}
-	s.URL = fmt.Sprintf("postgres://chant@127.0.0.1:%d/postgres?sslmode=disable", s.port)
+	s.URL = fmt.Sprintf("postgres://chant@127.0.0.1:%s/postgres?sslmode=disable", s.port)
 	if err := s.Run(ctx); err != nil {
 		return err
 	}
@@ -175,7 +174,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	defer func() { _ = log.Close() }()
 	s.cmd = s.command(exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", "-c", whileHeld, "sh",
-		filepath.Join(bin, "postgres"), "-D", filepath.Join(s.dir, "data"), "-k", s.dir, "-p", strconv.Itoa(s.port),
+		filepath.Join(bin, "postgres"), "-D", filepath.Join(s.dir, "data"), "-k", s.dir, "-p", s.port,
 		"-c", "listen_addresses=127.0.0.1", "-c", "fsync=off", "-c", "max_connections=400", "-c", "shared_buffers=32MB"))
 	s.cmd.Stdout, s.cmd.Stderr = log, log
 	if s.hold, err = s.cmd.StdinPipe(); err != nil {
@@ -225,17 +224,10 @@ func (s *Server) Stop() error {
 }
 
 // Remove stops the server and removes its files.
-func (s *Server) Remove() error { return errors.Join(s.Stop(), os.RemoveAll(s.dir)) }
-
-// freePort is a port below those that a system gives to connections: between its choice
-// and the start, and while the server is stopped, one of them would now and then take it.
-func freePort(ctx context.Context) (port int, err error) {
-	for range 100 {
-		port = 10_000 + rand.IntN(20_000)
-		var l net.Listener
-		if l, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(port)); err == nil {
-			return port, l.Close()
-		}
+func (s *Server) Remove() error {
+	err := errors.Join(s.Stop(), os.RemoveAll(s.dir))
+	if s.reservation != nil {
+		_ = s.reservation.Close() // Remove may be called twice
 	}
-	return 0, err
+	return err
 }

@@ -30,7 +30,7 @@ type fleet struct {
 	warming bool
 }
 
-func (f *fleet) create(b *bench, repos int) (err error) {
+func (f *fleet) create(ctx context.Context, b *bench, repos int) (err error) {
 	if f.dir, err = b.tempDir("fleet"); err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (f *fleet) create(b *bench, repos int) (err error) {
 	if err != nil {
 		return err
 	}
-	if f.server, err = newServer(b.chant, filepath.Join(f.dir, "server")); err != nil {
+	if f.server, err = newServer(ctx, b.chant, filepath.Join(f.dir, "server")); err != nil {
 		return err
 	}
 	return f.server.configure(map[string]any{

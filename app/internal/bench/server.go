@@ -7,8 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	osexec "os/exec"
@@ -19,12 +19,15 @@ import (
 	"time"
 
 	_ "modernc.org/sqlite" // reads what is left to do
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // server is `chant serve` as a process of its own.
 type server struct {
 	path                 []string // after systemPath
 	program, dir, listen string
+	reservation          io.Closer // of the port, until the benchmark exits
 
 	cmd   *osexec.Cmd
 	ended chan struct{} // closed when the process is gone
@@ -33,16 +36,12 @@ type server struct {
 	db    *sql.DB
 }
 
-func newServer(program, dir string) (*server, error) {
+func newServer(ctx context.Context, program, dir string) (*server, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // closed at once: a free port
-	if err != nil {
-		return nil, err
-	}
-	s := &server{program: program, dir: dir, listen: listener.Addr().String()}
-	return s, listener.Close()
+	port, reservation, err := testenv.ReservePort(ctx)
+	return &server{program: program, dir: dir, listen: "127.0.0.1:" + port, reservation: reservation}, err
 }
 
 func (s *server) url() string      { return "http://" + s.listen }

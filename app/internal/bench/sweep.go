@@ -20,7 +20,7 @@ func apiUse(kind engine.ForgeKind) func(context.Context, *bench) error {
 	return func(ctx context.Context, b *bench) error {
 		f := &fleet{kind: kind, world: &world{roots: 1, code: dataRoot, post: &postOffice{}}}
 		defer f.close()
-		if err := f.create(b, b.of(100, 6)); err != nil {
+		if err := f.create(ctx, b, b.of(100, 6)); err != nil {
 			return err
 		}
 		b.say("planning %d pull requests", len(f.pulls)*pullsPerRepo)

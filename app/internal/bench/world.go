@@ -81,7 +81,7 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if err := w.populate(s.files); err != nil {
 		return err
 	}
-	if w.server, err = newServer(b.chant, filepath.Join(w.dir, "server")); err != nil {
+	if w.server, err = newServer(ctx, b.chant, filepath.Join(w.dir, "server")); err != nil {
 		return err
 	}
 	w.server.path = s.path

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -73,9 +72,7 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 	})
 	must(w.repo.SetCheck(head, "lint", "completed", "success"))
 
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
-	address, key, bot := listener.Addr().String(), string(kind)+".", w.forge.User("chant")
-	check(t, listener.Close())
+	address, key, bot := "127.0.0.1:"+testenv.Port(t), string(kind)+".", w.forge.User("chant")
 	hookURL := "http://" + address + "/webhooks/" + string(kind)
 	set := map[string]string{
 		"listen": address, "externalUrl": "http://" + address, "stateDir": t.TempDir(), "repositories": "acme/infra", "isolation": "none",

@@ -5,7 +5,6 @@ import (
 	"context"
 	"html"
 	"io"
-	"net"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
@@ -20,6 +19,7 @@ import (
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/setup"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -67,9 +67,7 @@ func (s *server) output() string {
 func newServer(t *testing.T, file string) *server {
 	t.Helper()
 	dir := t.TempDir()
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
-	address := listener.Addr().String()
-	check(t, listener.Close())
+	address := "127.0.0.1:" + testenv.Port(t)
 	s := &server{t: t, url: "http://" + address, stop: func() {}}
 	s.source.Path = filepath.Join(dir, "chant.yaml")
 	s.source.Set = map[string]string{"listen": address, "stateDir": filepath.Join(dir, "state"), "isolation": "none", "terraform": "none"}

@@ -5,7 +5,6 @@ package terraform
 import (
 	"bufio"
 	"fmt"
-	"net"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
@@ -38,14 +37,7 @@ func postgres(t *testing.T) string {
 	if out, err := run("initdb", "--no-sync", "--auth=trust", "--username=chant", "--locale=C", "-D", data).CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v: %s", err, out)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := testenv.Port(t)
 	server := run("postgres", "-D", data, "-p", port, "-k", dir, "-c", "listen_addresses=127.0.0.1", "-c", "fsync=off")
 	log, err := server.StderrPipe()
 	if err == nil {

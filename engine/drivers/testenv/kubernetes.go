@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,7 +29,7 @@ func StartKubernetes(t testing.TB) *Kubernetes {
 	// The kubectl that matches the server comes first, for the code under test too.
 	path := filepath.Join(Dir(), "env", "kubectl", "bin") + string(os.PathListSeparator) + os.Getenv("PATH")
 	check(t, os.Setenv("PATH", path)) //nolint:usetesting // t.Setenv forbids parallel tests
-	ports := freePorts(t, 3)
+	ports := []string{Port(t), Port(t), Port(t)}
 	k := &Kubernetes{URL: "https://127.0.0.1:" + ports[0], dir: t.TempDir(), kubectl: Program(t, "kubectl")}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	check(t, err)
@@ -62,18 +61,6 @@ func check(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-func freePorts(t testing.TB, n int) []string {
-	t.Helper()
-	ports := make([]string, n)
-	for i := range ports {
-		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-		check(t, err)
-		defer l.Close()
-		ports[i] = strings.TrimPrefix(l.Addr().String(), "127.0.0.1:")
-	}
-	return ports
 }
 
 // serve runs a server until its standard input closes, even if the test process is killed.
