@@ -19,20 +19,28 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
-// server is a real Gitea with one repository, acme/infra.
+// server is a real Gitea.
 type server struct{ *giteatest.Server }
 
 type object = giteatest.Object
 
-func startGitea(t *testing.T) server {
+func TestOnARealGitea(t *testing.T) {
+	t.Parallel()
+	s := server{giteatest.Start(t, "alice", "bob", "chant", "erin", "keeper")}
+	s.organisation(t, "acme", "chant")
+	s.organisation(t, "vault", "keeper")
+	t.Run("a pull request", s.pullRequest)
+	t.Run("protection", s.protection)
+}
+
+// organisation makes an organisation with the repository infra, which a bot administers.
+func (s server) organisation(t *testing.T, name, bot string) {
 	t.Helper()
-	s := server{giteatest.Start(t, "alice", "bob", "chant", "erin")}
-	s.Do(t, "boss", "POST", "orgs", object{"username": "acme"}, nil)
-	s.Do(t, "boss", "POST", "orgs/acme/repos", object{"name": "infra", "auto_init": true, "default_branch": "main", "private": true}, nil)
-	for user, permission := range map[string]string{"alice": "write", "bob": "write", "chant": "admin", "erin": "read"} {
-		s.Do(t, "boss", "PUT", "repos/acme/infra/collaborators/"+user, object{"permission": permission}, nil)
+	s.Do(t, "boss", "POST", "orgs", object{"username": name}, nil)
+	s.Do(t, "boss", "POST", "orgs/"+name+"/repos", object{"name": "infra", "auto_init": true, "default_branch": "main", "private": true}, nil)
+	for user, permission := range map[string]string{"alice": "write", "bob": "write", bot: "admin", "erin": "read"} {
+		s.Do(t, "boss", "PUT", "repos/"+name+"/infra/collaborators/"+user, object{"permission": permission}, nil)
 	}
-	return s
 }
 
 // commit writes a file on a branch, which is made when it is new.
@@ -46,21 +54,17 @@ func (s server) commit(t *testing.T, user, from, branch, path string) string {
 	return made.Commit.SHA
 }
 
-// open opens a pull request; right after a push the server may not know the
-// branch yet.
+// open opens a pull request.
 func (s server) open(t *testing.T, user, branch, title string) int {
 	t.Helper()
 	var made struct{ Number int }
-	giteatest.Eventually(t, "the branch "+branch, func() bool {
-		return s.Try(t, user, "POST", "repos/acme/infra/pulls", object{"head": branch, "base": "main", "title": title}, &made) == nil
-	})
+	s.Do(t, user, "POST", "repos/acme/infra/pulls", object{"head": branch, "base": "main", "title": title}, &made)
 	return made.Number
 }
 
-// TestARealGiteaIsReadAndToldAsTheFakeOneIs walks one pull request through
-// everything the adapter asks and tells.
-func TestARealGiteaIsReadAndToldAsTheFakeOneIs(t *testing.T) {
-	s := startGitea(t)
+// pullRequest walks one pull request through everything the adapter reads and writes.
+func (s server) pullRequest(t *testing.T) {
+	t.Parallel()
 	at := engine.Instance{Kind: engine.Forgejo, Host: strings.TrimPrefix(s.URL, "http://")}
 	config := forgejo.Config{Instance: at, APIURL: s.URL + "/api/v1/", Token: s.Token(t, "chant", "write:repository", "write:issue", "read:user", "read:organization")}
 	conn := must(forgejo.New(config))(t)
@@ -320,9 +324,9 @@ func (w journey) people(t *testing.T) {
 func (w journey) merge(t *testing.T) {
 	ctx, path := t.Context(), fmt.Sprintf("repos/acme/infra/pulls/%d", w.number)
 	w.Do(t, "alice", "PATCH", path, object{"title": "Change topic"}, nil)
-	giteatest.Eventually(t, "the merge", func() bool {
-		return w.Try(t, "bob", "POST", path+"/merge", object{"Do": "squash", "delete_branch_after_merge": true}, nil) == nil
-	})
+	if err := w.Merge(t, "bob", "acme/infra", w.number, object{"Do": "squash", "delete_branch_after_merge": true}); err != nil {
+		t.Fatal(err)
+	}
 	got := must(w.conn.Change(ctx, w.repo, w.number))(t)
 	if got.State != engine.Merged || got.MergeCommit == "" || got.MergedBy.Login != "bob" || got.Head != w.head || got.Fork {
 		t.Fatalf("%+v", got)

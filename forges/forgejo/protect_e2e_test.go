@@ -3,7 +3,6 @@
 package forgejo_test
 
 import (
-	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -15,24 +14,24 @@ import (
 // What docs/install-forgejo.md says of protecting: the rules keep the ledger and
 // the tags for chant alone, though somebody else may write or even administer, and
 // no rule reaches a lease.
-func TestTheLedgerAndTheTagsCanBeProtectedAndLeasesCannot(t *testing.T) {
-	s := startGitea(t)
+func (s server) protection(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "clone")
 	git := func(args ...string) error {
 		return exec.CommandContext(t.Context(), "git", append([]string{"-C", dir}, args...)...).Run()
 	}
-	giteatest.Output(t, exec.CommandContext(t.Context(), "git", "clone", "--quiet", s.Remote("bob", "acme/infra"), dir))
+	giteatest.Output(t, exec.CommandContext(t.Context(), "git", "clone", "--quiet", s.Remote("bob", "vault/infra"), dir))
 	pushes := func(user, refspec string) bool {
-		return git("push", "--quiet", s.Remote(user, "acme/infra"), refspec) == nil
+		return git("push", "--quiet", s.Remote(user, "vault/infra"), refspec) == nil
 	}
 	if !pushes("bob", "HEAD:refs/heads/chant/lifecycle") || !pushes("bob", "HEAD:refs/tags/ci/green/x") {
 		t.Fatal("who may write may not push what nothing protects")
 	}
-	s.Do(t, "boss", "POST", "repos/acme/infra/branch_protections", object{
-		"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": []string{"chant"},
-		"enable_merge_whitelist": true, "merge_whitelist_usernames": []string{"chant"},
+	s.Do(t, "boss", "POST", "repos/vault/infra/branch_protections", object{
+		"rule_name": "chant/lifecycle", "enable_push": true, "enable_push_whitelist": true, "push_whitelist_usernames": []string{"keeper"},
+		"enable_merge_whitelist": true, "merge_whitelist_usernames": []string{"keeper"},
 	}, nil)
-	s.Do(t, "boss", "POST", "repos/acme/infra/tag_protections", object{"name_pattern": "ci/**", "whitelist_usernames": []string{"chant"}}, nil)
+	s.Do(t, "boss", "POST", "repos/vault/infra/tag_protections", object{"name_pattern": "ci/**", "whitelist_usernames": []string{"keeper"}}, nil)
 	if err := git("-c", "user.name=bob", "-c", "user.email=bob@example.com", "commit", "--quiet", "--allow-empty", "-m", "Approve it myself"); err != nil {
 		t.Fatal(err)
 	}
@@ -46,8 +45,9 @@ func TestTheLedgerAndTheTagsCanBeProtectedAndLeasesCannot(t *testing.T) {
 		{"bob", "HEAD:refs/tags/ci/green/y", false},
 		{"bob", ":refs/tags/ci/green/x", false},
 		{"boss", "HEAD:refs/heads/chant/lifecycle", false},
-		{"chant", "HEAD:refs/heads/chant/lifecycle", true},
-		{"chant", "HEAD:refs/tags/ci/green/y", true},
+		{"keeper", "HEAD:refs/heads/chant/lifecycle", true},
+		{"keeper", "HEAD:refs/tags/ci/green/y", true},
+		{"bob", "HEAD:refs/pull/1/head", false},
 		{"erin", "HEAD:refs/chant/lease/ci-apply/prod", false},
 		{"bob", "HEAD:refs/chant/lease/ci-apply/prod", true},
 		{"bob", ":refs/chant/lease/ci-apply/prod", true},
@@ -62,15 +62,13 @@ func TestTheLedgerAndTheTagsCanBeProtectedAndLeasesCannot(t *testing.T) {
 		t.Fatal("bob cannot push a branch")
 	}
 	var pull struct{ Number int }
-	giteatest.Eventually(t, "the branch", func() bool {
-		return s.Try(t, "bob", "POST", "repos/acme/infra/pulls", object{"head": "forged", "base": "chant/lifecycle", "title": "Forged"}, &pull) == nil
-	})
-	merge := func() error {
-		return s.Try(t, "bob", "POST", fmt.Sprintf("repos/acme/infra/pulls/%d/merge", pull.Number), object{"Do": "merge"}, nil)
-	}
+	s.Do(t, "bob", "POST", "repos/vault/infra/pulls", object{"head": "forged", "base": "chant/lifecycle", "title": "Forged"}, &pull)
+	merge := func() error { return s.Merge(t, "bob", "vault/infra", pull.Number, object{"Do": "merge"}) }
 	if err := merge(); err == nil || !strings.Contains(err.Error(), "not allowed to merge") {
 		t.Fatalf("merging despite the merge allowlist: %v", err)
 	}
-	s.Do(t, "boss", "PATCH", "repos/acme/infra/branch_protections/chant%2Flifecycle", object{"enable_merge_whitelist": false}, nil)
-	giteatest.Eventually(t, "the merge without the allowlist", func() bool { return merge() == nil })
+	s.Do(t, "boss", "PATCH", "repos/vault/infra/branch_protections/chant%2Flifecycle", object{"enable_merge_whitelist": false}, nil)
+	if err := merge(); err != nil {
+		t.Fatalf("merging without the allowlist: %v", err)
+	}
 }
