@@ -35,6 +35,9 @@ const (
 type Browser struct {
 	t   testing.TB
 	tab context.Context //nolint:containedctx // chromedp identifies a tab by its context
+
+	// Steps describes all that was done in the browser, apart from looking at it.
+	Steps []string
 }
 
 // Start opens a browser at desktop width until the test ends. It can reach loopback addresses only.
@@ -64,8 +67,14 @@ func Start(t testing.TB) *Browser {
 	return &Browser{t: t, tab: tab}
 }
 
-// Run runs any chromedp action and returns its result.
+// Run runs any chromedp action as a step, and returns its result.
 func Run[T any](b *Browser, what string, action chromedp.Action[T]) T {
+	b.t.Helper()
+	b.Steps = append(b.Steps, what)
+	return run(b, what, action)
+}
+
+func run[T any](b *Browser, what string, action chromedp.Action[T]) T {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.tab, timeout)
 	defer cancel()
@@ -123,19 +132,19 @@ func (b *Browser) Paste() {
 // URL returns the address of the current page.
 func (b *Browser) URL() string {
 	b.t.Helper()
-	return Run(b, "reading the address", chromedp.Location())
+	return run(b, "reading the address", chromedp.Location())
 }
 
 // Text returns the visible text of the current page.
 func (b *Browser) Text() string {
 	b.t.Helper()
-	return Run(b, "reading the page", chromedp.Evaluate[string]("document.body.innerText"))
+	return run(b, "reading the page", chromedp.Evaluate[string]("document.body.innerText"))
 }
 
 // WaitText waits until the page shows text. The page may update or reload meanwhile.
 func (b *Browser) WaitText(text string) {
 	b.t.Helper()
-	Run(b, fmt.Sprintf("waiting for %q", text), func(ctx context.Context, _ *chromedp.Target) (chromedp.Void, error) {
+	run(b, fmt.Sprintf("waiting for %q", text), func(ctx context.Context, _ *chromedp.Target) (chromedp.Void, error) {
 		for ctx.Err() == nil {
 			// Evaluation fails during a navigation.
 			if shown, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.body.innerText")); strings.Contains(shown, text) {
@@ -155,14 +164,14 @@ func (b *Browser) Look(name string) {
 		name  string
 		width int64
 	}{{"phone", Phone}, {"desktop", Desktop}} {
-		Run(b, "resizing", chromedp.EmulateViewport(size.width, height))
+		run(b, "resizing", chromedp.EmulateViewport(size.width, height))
 		b.Screenshot(name + "-" + size.name)
-		if width := Run(b, "measuring", chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); width > size.width {
+		if width := run(b, "measuring", chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); width > size.width {
 			b.t.Errorf("%s is %d pixels wide on a %s of %d", name, width, size.name, size.width)
 		}
 	}
 	const cutOff = `[...document.querySelectorAll("table")].some(t => t.offsetWidth > t.parentElement.clientWidth)`
-	if Run(b, "measuring", chromedp.Evaluate[bool](cutOff)) {
+	if run(b, "measuring", chromedp.Evaluate[bool](cutOff)) {
 		b.t.Errorf("a table of %s is cut off on a desktop", name)
 	}
 }
@@ -174,7 +183,7 @@ func (b *Browser) Screenshot(name string) {
 	if dir == "" {
 		return
 	}
-	image := Run(b, "taking a screenshot", chromedp.FullScreenshot(100))
+	image := run(b, "taking a screenshot", chromedp.FullScreenshot(100))
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		b.t.Fatal(err)
 	}

@@ -1,9 +1,10 @@
-//go:build e2e
+//go:build e2e && soak
 
 package gitea_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -48,10 +49,10 @@ func newBusyTeam(t *testing.T) busyTeam {
 		}
 	}
 	w.world = newWorld(t, dir, files)
-	w.AddUser(t, "carol") // alice wrote the roots, so she cannot approve their first apply
+	gitea.Get(t, "carol") // alice wrote the roots, so she cannot approve their first apply
 	w.as(giteatest.Admin, "PUT", "collaborators/carol", object{"permission": "write"}, nil)
 	w.settings = object{"terraform": planner, "isolation": "none"}
-	w.serve(never)
+	w.serve()
 	return w
 }
 
@@ -68,7 +69,7 @@ func (w busyTeam) adds(author, resource string, roots ...string) pull {
 func (w busyTeam) approves(user, env string, p pull) {
 	w.t.Helper()
 	w.env = env
-	w.as(user, "POST", fmt.Sprintf("pulls/%d/reviews", p.number), object{"event": "APPROVED", "body": w.line(p, p.op())}, nil)
+	w.reviews(user, p, w.line(p, p.op()))
 	w.noted(p, "Approved by ")
 }
 
@@ -79,19 +80,13 @@ func (w busyTeam) expect(root, resource string, want bool) {
 	}
 }
 
-// stopsAt waits until an apply of a commit to prod has ended with exactly these roots stopped.
+// stopsAt checks that the apply of a commit to prod has ended with exactly these roots stopped.
 func (w busyTeam) stopsAt(commit string, want map[string]record.Cause) {
 	w.t.Helper()
-	giteatest.Eventually(w.t, fmt.Sprintf("the apply of %s to stop at %v", commit, want), func() bool {
-		text, _ := w.read("chant/lifecycle", record.HoldsPath("", "prod"))
-		holds, _ := record.ParseHolds([]byte(text)) // there is no file at first
-		for root, stop := range holds.Stopped {
-			if stop.Cause != want[root] {
-				return false
-			}
-		}
-		return holds.Commit == commit && len(holds.Stopped) == len(want)
-	})
+	holds := must(record.ParseHolds([]byte(w.read("chant/lifecycle", record.HoldsPath("", "prod")))))(w.t)
+	if holds.Commit != commit || !maps.EqualFunc(holds.Stopped, want, func(s record.Stop, c record.Cause) bool { return s.Cause == c }) {
+		w.t.Fatalf("the apply of %s stopped at %v, want %s at %v", holds.Commit, holds.Stopped, commit, want)
+	}
 }
 
 func TestABusyTeamKeepsMoving(t *testing.T) {
@@ -125,14 +120,12 @@ func TestABusyTeamKeepsMoving(t *testing.T) {
 	w.approves("carol", "prod", release)
 	sha = w.merge(release, "squash")
 	w.green(sha)
-	giteatest.Eventually(t, "a new comment that tells bob of the failure", func() bool {
-		var all []comment
-		w.as("bob", "GET", fmt.Sprintf("issues/%d/comments", release.number), nil, &all)
-		return slices.ContainsFunc(all, func(c comment) bool {
-			mentions := slices.ContainsFunc(strings.Fields(c.Body), func(word string) bool { return strings.TrimRight(word, ",:.") == "@bob" })
-			return c.User.Login == "chant" && !strings.HasPrefix(c.Body, "<!-- chant-pr:") && mentions && strings.Contains(c.Body, "failed")
-		})
-	})
+	if all := w.comments(release); !slices.ContainsFunc(all, func(c comment) bool {
+		mentions := slices.ContainsFunc(strings.Fields(c.Body), func(word string) bool { return strings.TrimRight(word, ",:.") == "@bob" })
+		return c.User.Login == "chant" && !strings.HasPrefix(c.Body, "<!-- chant-pr:") && mentions && strings.Contains(c.Body, "failed")
+	}) {
+		t.Fatalf("no new comment tells bob of the failure: %v", all)
+	}
 	w.stopsAt(sha, map[string]record.Cause{"prod-db": record.NotApproved, "prod-app": record.After})
 	w.expect("dev-app", "release", false)
 	w.expect("prod-app", "release", false)

@@ -35,7 +35,7 @@ func ranOffline(t *testing.T) bool {
 	mirror := must(os.MkdirTemp("", "chant-mirror-"))(t) //nolint:usetesting // other users cannot enter t.TempDir
 	defer os.Remove(mirror)
 	cmd := exec.CommandContext(t.Context(), "bwrap", "--dev-bind", "/", "/", "--ro-bind", testenv.Providers(t), mirror, "--unshare-net", "--die-with-parent",
-		"--setenv", mirrorVar, mirror, os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
+		"--setenv", mirrorVar, mirror, "--setenv", "TEST_CHANT", testenv.Chant(t), os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
 	out, err := cmd.CombinedOutput()
 	if t.Logf("%s", out); err != nil {
 		t.Fatal(err)
@@ -92,18 +92,19 @@ type role struct {
 }
 
 // apply is the account's administrator, on another machine. It returns the roles by phase.
-func (c *cloud) apply(terraform string) map[string]role {
+func (c *cloud) apply(history, terraform string) map[string]role {
 	c.t.Helper()
-	cmd := exec.Command("/bin/sh", "-ec", `cat >chant.tf; tofu init -plugin-dir "$0" >&2; tofu apply -auto-approve >&2; cat terraform.tfstate`, os.Getenv(mirrorVar))
+	cmd := shell(history, "cat >chant.tf; tofu init -plugin-dir "+os.Getenv(mirrorVar)+"; tofu apply -auto-approve")
 	// The provider insists on https, which a proxy would add.
 	cmd.Dir, cmd.Stdin = c.t.TempDir(), strings.NewReader(strings.Replace(terraform, `"http://`, `"https://`, 1))
 	cmd.Env = append(c.Env(), "PATH="+os.Getenv("PATH"), "HOME="+cmd.Dir)
+	giteatest.Output(c.t, cmd)
 	var state struct {
 		Resources []struct {
 			Instances []struct{ Attributes role }
 		}
 	}
-	if err := json.Unmarshal([]byte(giteatest.Output(c.t, cmd)), &state); err != nil {
+	if err := json.Unmarshal(must(os.ReadFile(filepath.Join(cmd.Dir, "terraform.tfstate")))(c.t), &state); err != nil {
 		c.t.Fatal(err)
 	}
 	roles := map[string]role{}

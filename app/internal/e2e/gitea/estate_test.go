@@ -24,6 +24,7 @@ import (
 )
 
 func TestAWSEstate(t *testing.T) {
+	t.Parallel()
 	testenv.Program(t, "gitea")
 	testenv.Sandbox(t)
 	mirror, aws := testenv.Providers(t), testenv.StartMoto(t)
@@ -90,7 +91,7 @@ func applyEstate(t *testing.T, aws *testenv.Moto, mirror string) map[string]stri
 	return files
 }
 
-func writeFile(t *testing.T, dir, name, text string) string {
+func writeFile(t testing.TB, dir, name, text string) string {
 	t.Helper()
 	path := filepath.Join(dir, name)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -99,16 +100,14 @@ func writeFile(t *testing.T, dir, name, text string) string {
 	return path
 }
 
-// serveProgram builds chant and runs `chant serve` until the test ends.
+// serveProgram runs `chant serve` until the test ends.
 func (w *world) serveProgram(aws *testenv.Moto, mirror string) {
 	t := w.t
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "chant")
-	giteatest.Output(t, exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, "../../../../cmd/chant"))
 	keys := func(name string) object {
 		return object{"file": writeFile(t, w.dir, name+".env", strings.Join(aws.Env(), "\n"))}
 	}
-	cmd := exec.Command(program, "serve", "--config", w.configure(object{
+	cmd := exec.Command(testenv.Chant(t), "serve", "--config", w.configure(object{
 		"providerMirror": mirror, "writablePaths": []string{},
 		"credentials": []object{
 			{"repository": w.repo, "env": "dev", "plan": keys("dev-plan"), "apply": keys("dev-apply")},
@@ -128,17 +127,16 @@ func (w *world) serveProgram(aws *testenv.Moto, mirror string) {
 			t.Errorf("chant serve ended with %v:\n%s", err, text[max(0, len(text)-12000):])
 		}
 	}
-	serving := regexp.MustCompile(`serving.*?(127\.0\.0\.1:\d+)`)
+	var address [][]byte
 	giteatest.Eventually(t, "chant serve to listen", func() bool {
-		if w.logged(`^chant: `) {
+		text := must(os.ReadFile(w.logPath()))(t)
+		address = regexp.MustCompile(`serving.*?(127\.0\.0\.1:\d+)`).FindSubmatch(text)
+		if address == nil && regexp.MustCompile(`(?m)^chant: `).Match(text) {
 			t.Fatal("chant serve did not start")
 		}
-		match := serving.FindSubmatch(must(os.ReadFile(w.logPath()))(t))
-		if match != nil {
-			w.to("http://" + string(match[1]) + "/webhooks/forgejo")
-		}
-		return match != nil
+		return address != nil
 	})
+	w.started(string(address[1]))
 }
 
 func s3Object(t *testing.T, aws *testenv.Moto, path string) []byte {

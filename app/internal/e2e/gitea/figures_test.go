@@ -9,66 +9,45 @@ import (
 	"os"
 	osexec "os/exec"
 	"path/filepath"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
-	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
-var rounds = flag.Int("rounds", 1, "pull requests to time at each size; more give a steadier figure")
+var manyRootCount = flag.Int("roots", 10, "roots in the larger repository of the benchmark")
 
-var manyRootCount = flag.Int("roots", 10, "roots in the larger repository; make bench measures 50")
-
-// TestANoteFollowsItsDelivery prints how long a note takes from the delivery of
-// the pull request to the end of the request that posts it, beside what init, plan
-// and show take by hand. It asserts no time: other things run beside tests.
-func TestANoteFollowsItsDelivery(t *testing.T) {
+// BenchmarkNoteAfterDelivery measures from the delivery of a pull request to the end of the request
+// that writes its note, beside what init, plan and show take by hand.
+func BenchmarkNoteAfterDelivery(b *testing.B) {
 	for _, roots := range []int{1, *manyRootCount} {
-		t.Run(fmt.Sprintf("%d roots", roots), func(t *testing.T) {
-			dir := t.TempDir()
-			w := newWorld(t, dir, manyRoots(t, dir, roots))
-			w.serve(never)
-			giteatest.Eventually(t, "the first commit to be recorded", func() bool { return w.logged(`job done.* kind=record `) })
-			var notes, raws []time.Duration
-			for i := 0; len(notes) < *rounds; i++ {
+		b.Run(fmt.Sprintf("roots=%d", roots), func(b *testing.B) {
+			dir := b.TempDir()
+			w := newWorld(b, dir, manyRoots(b, dir, roots))
+			w.serve()
+			var note, raw time.Duration
+			for i := 0; b.Loop(); i++ {
 				value := fmt.Sprintf("value-%d", i)
 				files := map[string]string{}
 				for n := range roots {
 					files[rootFile(n)] = rootText(value)
 				}
-				w.clear()
-				p := w.propose(value, "To "+value, files)
-				var took time.Duration
-				giteatest.Eventually(t, "the note", func() (done bool) { took, done = w.took("pull_request"); return done })
-				w.status(p.head, "chant/plan", "success", fmt.Sprintf(", %d resource", roots))
-				if took <= 0 {
-					continue // the push that recorded the base came late, and the pull request was found with it
-				}
-				notes = append(notes, took)
-				raws = append(raws, rawPlan(t, roots, value))
+				w.commit("bob", value, files)
+				var made struct{ Head struct{ SHA string } }
+				w.as("bob", "POST", "pulls", object{"head": value, "base": "main", "title": "To " + value}, &made)
+				delivered := time.Now()
+				w.idle()
+				w.status(made.Head.SHA, "chant/plan", "success", fmt.Sprintf(", %d resource", roots))
+				w.mu.Lock()
+				note += w.noteTime.Sub(delivered)
+				w.mu.Unlock()
+				raw += rawPlan(b, roots, value)
 			}
-			note, raw := median(notes), median(raws)
-			t.Logf("%d roots: delivery to note %v of %v, raw commands %v of %v, ratio %.2f; %s",
-				roots, note, notes, raw, raws, float64(note)/float64(raw), load())
+			b.ReportMetric(float64(note)/float64(b.N), "ns/op")
+			b.ReportMetric(float64(raw)/float64(b.N), "raw-ns/op")
 		})
 	}
-}
-
-func median(of []time.Duration) time.Duration {
-	sorted := slices.Sorted(slices.Values(of))
-	return sorted[len(sorted)/2].Round(time.Millisecond)
-}
-
-// load is how busy the machine was.
-func load() string {
-	text, err := os.ReadFile("/proc/loadavg")
-	if err != nil {
-		return "load unknown"
-	}
-	return "load " + string(text)
 }
 
 func rootFile(i int) string { return fmt.Sprintf("roots/r%02d/main.tf", i) }
@@ -78,7 +57,7 @@ func rootText(value string) string {
 }
 
 // manyRoots is a repository of roots that do not depend on each other.
-func manyRoots(t *testing.T, dir string, n int) map[string]string {
+func manyRoots(t testing.TB, dir string, n int) map[string]string {
 	t.Helper()
 	state := filepath.Join(dir, "state")
 	if err := os.Mkdir(state, 0o700); err != nil {
@@ -102,7 +81,7 @@ func manyRoots(t *testing.T, dir string, n int) map[string]string {
 
 // rawPlan times init, plan and show of fresh roots, as many at a time as the
 // server plans.
-func rawPlan(t *testing.T, roots int, value string) time.Duration {
+func rawPlan(t testing.TB, roots int, value string) time.Duration {
 	t.Helper()
 	home, binary := t.TempDir(), testenv.Planner(t)
 	dirs := make([]string, roots)

@@ -4,10 +4,6 @@ package gitea_test
 
 import (
 	"fmt"
-	"html"
-	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -18,7 +14,6 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
 // fleetReport has 300 members with 4 distinct changes, one of which destroys a queue in 3 members.
@@ -54,38 +49,23 @@ func fleetReport(t *testing.T) report.Report {
 	return r
 }
 
-// firstScreen replaces the page by the text of the note's items and rows that end within
+// firstScreen returns the text of the note's items and rows that end within
 // 600 pixels of its top, which is about what a laptop's browser shows.
-const firstScreen = `<script>addEventListener("load", () => {
+const firstScreen = `{
   const note = document.getElementById("issuecomment-%d"), top = note.getBoundingClientRect().top;
   const shown = [...note.querySelectorAll(".markup li, .markup tr")].filter(e =>
     !e.closest("details") && e.offsetHeight > 0 && e.getBoundingClientRect().bottom - top <= 600);
   const styled = getComputedStyle(note.querySelector("td")).borderTopStyle;
-  document.body.textContent = "border " + styled + "\n" + shown.map(e => e.innerText).join("\n");
-})</script>`
-
-var scripts = regexp.MustCompile(`(?is)<script.*?</script>|<meta http-equiv[^>]*>`)
+  "border " + styled + "\n" + shown.map(e => e.innerText).join("\n");
+}`
 
 func TestTheFirstScreenOfALargeNoteShowsDestroysAndGroups(t *testing.T) {
-	w := journey{world: newWorld(t, t.TempDir(), map[string]string{"main.tf": "# before\n"})}
-	w.as(giteatest.Admin, "PATCH", "", object{"private": false}, nil)
+	t.Parallel()
+	w := newWorld(t, t.TempDir(), nil)
 	p := w.propose("fleet", "Tag every role", map[string]string{"main.tf": "# after\n"})
 	r := fleetReport(t)
 	body := note.Render(note.Input{Report: r, Marker: "<!-- chant-pr:prod -->"}, note.Limit(engine.Forgejo))
-	var comment struct{ ID int }
-	w.as("chant", "POST", fmt.Sprintf("issues/%d/comments", p.number), object{"body": body}, &comment)
-
-	url := fmt.Sprintf("%s/%s/pulls/%d", w.api.URL, w.repo, p.number)
-	w.shot(url, filepath.Join(t.ArtifactDir(), "grouped-note.png"))
-	// Chromium's command line runs no script of ours, so a copy of the page measures itself.
-	page := scripts.ReplaceAllString(w.chromium("--dump-dom", url), "")
-	page = strings.Replace(page, "<head>", `<head><base href="`+url+`">`+fmt.Sprintf(firstScreen, comment.ID), 1)
-	file := filepath.Join(t.TempDir(), "page.html")
-	if err := os.WriteFile(file, []byte(page), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	_, screen, _ := strings.Cut(w.chromium("--window-size=1280,800", "--dump-dom", "file://"+file), "<body")
-	screen = html.UnescapeString(screen)
+	screen := w.evaluateOnPage(p, "grouped-note", fmt.Sprintf(firstScreen, w.post("chant", p, body).ID))
 
 	groups := summary.Of(r.ChangeSet).Groups
 	if len(groups) != 4 {

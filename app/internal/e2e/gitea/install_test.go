@@ -44,8 +44,10 @@ func newMachine(t *testing.T) machine {
 	return m
 }
 
+func (m machine) history() string { return filepath.Join(m.home, "history") }
+
 func (m machine) command(script string) *exec.Cmd {
-	cmd := exec.Command("/bin/sh", "-ec", script)
+	cmd := shell(m.history(), script)
 	cmd.Dir, cmd.SysProcAttr = m.home, &syscall.SysProcAttr{Credential: m.user}
 	// A user would keep port 8080, and download providers.
 	cmd.Env = []string{"HOME=" + m.home, "PATH=" + m.home + "/bin:/usr/bin:/bin", "CHANT_LISTEN=127.0.0.1:0", "CHANT_PROVIDER_MIRROR=" + os.Getenv(mirrorVar), "CHECKPOINT_DISABLE=1"}
@@ -117,42 +119,24 @@ resource "aws_ssm_parameter" "cidr" {
 }
 `
 
-// An action is a command, a submitted page, or a change on the forge. Installing is not one.
 func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
+	t.Parallel()
 	if ranOffline(t) {
 		return
 	}
 	testenv.Isolation(t, "landlock")
-	w := &world{t: t, repo: "acme/infra", env: "prod", Server: giteatest.Start(t, "alice", "bob")}
-	w.Do(t, giteatest.Admin, "POST", "orgs", object{"username": "acme"}, nil)
-	w.Do(t, giteatest.Admin, "POST", "orgs/acme/repos", object{"name": "infra", "private": true, "auto_init": true, "default_branch": "main"}, nil)
-	for _, user := range []string{"alice", "bob"} {
-		w.as(giteatest.Admin, "PUT", "collaborators/"+user, object{"permission": "write"}, nil)
-	}
+	w := &world{t: t, org: "acme", env: "prod", Server: gitea.Get(t, "alice", "bob")} // this process has its own
+	w.create(map[string]string{"alice": "write", "bob": "write"})
 	w.commit("alice", "main", map[string]string{"network/main.tf": networkRoot})
-	m, aws := newMachine(t), startCloud(t)
+	m, aws, b := newMachine(t), startCloud(t), browsertest.Start(t)
 	aws.Bucket(t, "state")
-	archive := must(dist.Release{Source: "../../../..", Out: m.home, Version: "v1.2.3", Quick: true}.Build(t.Context(), dist.Host()))(t)
+	archive := must(dist.Release{Source: "../../../..", Out: m.home, Version: "v1.2.3"}.Package(testenv.Chant(t), dist.Host()))(t)
 	m.run("tar -xf " + archive + " -C bin chant")
-	actions := 0
-	action := func(what string) {
-		actions++
-		if t.Logf("%d. %s", actions, what); actions > 10 {
-			t.Error("too many actions")
-		}
-	}
+	actions := watch(t, m.history(), b)
 
-	action("allow webhooks to a private address") // in giteatest's app.ini
-
-	action("generate an administrator's token")
 	token := w.Token(t, giteatest.Admin, "write:admin", "write:repository", "read:user")
-
-	action("chant serve")
 	link := m.serve()
 	base, _, _ := strings.Cut(link, "/setup")
-
-	action("the page for the forge")
-	b := browsertest.Start(t)
 	connect := func(token, account string) {
 		b.Fill("#webUrl", w.URL)
 		b.Fill("#token", token)
@@ -166,7 +150,6 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	b.Look("setup-start")
 	connect(token, "chant")
 
-	action("the page for repositories, protection and roles")
 	b.Click("[name=review]")
 	b.Fill("#c0awsAccount", "123456789012")
 	b.Fill("#c0planvars", aws.endpoints)
@@ -175,22 +158,19 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	b.Follow("button")
 	b.WaitText("Protected the branch main")
 	b.Look("setup-done")
-	read := func(script string) string { return browsertest.Run(b, script, chromedp.Evaluate[string](script)) }
+	w.database, w.sweeps = filepath.Join(m.home, ".local/state/chant/chant.db"), 1
+	w.idle()
+	read := func(script string) string {
+		return browsertest.Run(b, "copying "+script, chromedp.Evaluate[string](script))
+	}
 
-	action("apply the page's Terraform")
-	roles := aws.apply(string(must(base64.StdEncoding.DecodeString(read(`document.querySelector("a.trust").href.split(",")[1]`)))(t)))
+	roles := aws.apply(m.history(), string(must(base64.StdEncoding.DecodeString(read(`document.querySelector("a.trust").href.split(",")[1]`)))(t)))
 
-	action("chant init")
 	m.run("git clone -q " + w.Remote("bob", w.repo) + " infra; cd infra; git switch -qc add-chant; " + read(`document.querySelector("#init").innerText`))
 
-	action("open a pull request")
 	m.run(`cd infra; sed -i s/10.0.0.0/10.1.0.0/ network/main.tf; git add -A
 		git -c user.name=bob -c user.email=bob@example.com commit -qm "Move the network"; git push -q origin add-chant`)
-	var made struct{ Number int }
-	giteatest.Eventually(t, "the branch", func() bool {
-		return w.Try(t, "bob", "POST", "repos/acme/infra/pulls", object{"head": "add-chant", "base": "main", "title": "Move the network"}, &made) == nil
-	})
-	p := pull{number: made.Number, head: strings.TrimSpace(m.run("git -C infra rev-parse HEAD"))}
+	p := w.open("bob", "add-chant", "Move the network")
 	w.noted(p, "chant plan")
 	if note := w.note(p).Body; strings.Contains(note, "did not plan") {
 		t.Fatal(note)
@@ -214,13 +194,14 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	b.WaitText("chant approve")
 	b.Screenshot("setup-first-note")
 
-	action("the approving review")
-	w.as("alice", "POST", fmt.Sprintf("pulls/%d/reviews", p.number), object{"event": "APPROVED", "body": w.line(p, p.op())}, nil)
+	w.reviews("alice", p, w.line(p, p.op()))
 	w.noted(p, "alice")
 
-	action("the merge")
-	w.merges(p, "merge")
+	w.merge(p, "merge")
 	w.status(p.head, "chant/apply", "success", "applied")
+	if done := actions(); len(done) > 10 {
+		t.Errorf("the first apply took %d actions:\n%s", len(done), strings.Join(done, "\n"))
+	}
 	_, state := aws.S3(t, http.MethodGet, "state/network", "")
 	for _, got := range [][]byte{state, aws.Call(t, "ssm", "AmazonSSM.GetParameter", `{"Name": "cidr"}`)} {
 		if !strings.Contains(string(got), "10.1.0.0/16") {

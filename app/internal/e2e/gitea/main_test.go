@@ -12,11 +12,16 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
+
+// gitea serves all tests. Each has its own organisation.
+var gitea giteatest.Shared
 
 func TestMain(m *testing.M) {
 	exec.SupervisorMain(os.Args)
-	os.Exit(m.Run())
+	defer gitea.Stop()
+	m.Run()
 }
 
 func must[T any](v T, err error) func(testing.TB) T {

@@ -16,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/app/cli"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
-	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
 func TestPollingAppliesTwoMergesTogether(t *testing.T) {
@@ -31,7 +30,7 @@ func TestPollingAppliesTwoMergesTogether(t *testing.T) {
 		files[root+".component.yaml"] = fmt.Sprintf("name: %s\ndependsOn: []\ndeploy: [{phase: Apply, steps: [{kind: terraform-apply, root: %[1]s}]}]\n", root)
 	}
 	w := newWorld(t, dir, files)
-	gittest.Run(t, clone, "clone", "-q", strings.Replace(w.URL, "://", "://chant:"+w.token+"@", 1)+"/acme/infra.git", ".")
+	gittest.Run(t, clone, "clone", "-q", strings.Replace(w.URL, "://", "://chant:"+w.token+"@", 1)+"/"+w.repo+".git", ".")
 	var calls atomic.Int64
 	api := httptest.NewServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		calls.Add(1)
@@ -45,7 +44,7 @@ func TestPollingAppliesTwoMergesTogether(t *testing.T) {
 	poll := func() {
 		t.Helper()
 		host := &cli.Host{Stdout: t.Output(), Stderr: t.Output(), Dir: clone, Now: time.Now, Environ: []string{
-			"CHANT_FORGE_TOKEN=" + w.token, "GITHUB_REPOSITORY=acme/infra", "GITHUB_SERVER_URL=" + w.URL, "GITHUB_API_URL=" + api.URL + "/api/v1",
+			"CHANT_FORGE_TOKEN=" + w.token, "GITHUB_REPOSITORY=" + w.repo, "GITHUB_SERVER_URL=" + w.URL, "GITHUB_API_URL=" + api.URL + "/api/v1",
 		}}
 		if err := cli.CIServe(t.Context(), host, cli.CIServeOptions{
 			CommonOptions: cli.CommonOptions{Env: "prod", Output: ".chant/pr", Run: cli.RunOptions{Isolation: "none", Terraform: planner, Writable: []string{dir}}},
@@ -60,8 +59,8 @@ func TestPollingAppliesTwoMergesTogether(t *testing.T) {
 		pulls = append(pulls, w.propose(root, "Add "+root, map[string]string{root + "/new.tf": `resource "terraform_data" "added" {}`}))
 	}
 	poll()
-	w.as("alice", "POST", "issues/1/comments", object{"body": w.line(pulls[0], "pr-1")}, nil)
-	w.as("alice", "POST", "pulls/2/reviews", object{"event": "APPROVED", "body": w.line(pulls[1], "pr-2")}, nil)
+	w.post("alice", pulls[0], w.line(pulls[0], "pr-1"))
+	w.reviews("alice", pulls[1], w.line(pulls[1], "pr-2"))
 	poll()
 	merged := ""
 	for _, p := range pulls {
@@ -71,10 +70,9 @@ func TestPollingAppliesTwoMergesTogether(t *testing.T) {
 	w.as("ci", "POST", "statuses/"+merged, object{"context": "lint", "state": "success"}, nil)
 	poll()
 	w.status(merged, "chant/apply", "success", "2 roots, 2 resources changed")
-	giteatest.Eventually(t, "the apply record", func() bool {
-		record, _ := w.read("chant/lifecycle", "_green-applies/prod.json")
-		return strings.Contains(record, merged) && strings.Contains(record, `"via": "merges"`)
-	})
+	if record := w.read("chant/lifecycle", "_green-applies/prod.json"); !strings.Contains(record, merged) || !strings.Contains(record, `"via": "merges"`) {
+		t.Errorf("the apply record: %s", record)
+	}
 	for _, root := range []string{"a", "b"} {
 		if state := must(os.ReadFile(filepath.Join(dir, root+".tfstate")))(t); !strings.Contains(string(state), `"added"`) {
 			t.Errorf("%s was not applied: %s", root, state)

@@ -16,12 +16,12 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
-// team makes a team with a permission per unit and one new user, and returns the path of its members.
+// team makes a team with a permission per unit and one member, and returns the path of its members.
 func (w *world) team(name, member string, units object) string {
 	w.t.Helper()
 	var made struct{ ID int }
-	w.AddUser(w.t, member)
-	w.Do(w.t, giteatest.Admin, "POST", "orgs/acme/teams", object{"name": name, "units_map": units, "includes_all_repositories": true}, &made)
+	gitea.Get(w.t, member)
+	w.Do(w.t, giteatest.Admin, "POST", "orgs/"+w.org+"/teams", object{"name": name, "units_map": units, "includes_all_repositories": true}, &made)
 	members := fmt.Sprintf("teams/%d/members/", made.ID)
 	w.Do(w.t, giteatest.Admin, "PUT", members+member, nil, nil)
 	return members
@@ -40,7 +40,7 @@ func TestOnlyTeamsThatWriteCodeApprove(t *testing.T) {
 		"a.component.yaml":     "name: a\ndependsOn: []\ndeploy: [{phase: Apply, steps: [{kind: terraform-apply, root: a}]}]\n",
 	})
 	w.token = w.Token(t, "chant", "write:repository", "write:issue", "read:user", "read:organization")
-	repo := engine.Repo{Instance: engine.Instance{Kind: engine.Forgejo, Host: "gitea.test"}, Owner: "acme", Name: "infra"}
+	repo := engine.Repo{Instance: engine.Instance{Kind: engine.Forgejo, Host: "gitea.test"}, Owner: w.org, Name: "infra"}
 	conn := must(forgejo.New(forgejo.Config{Instance: repo.Instance, APIURL: w.URL + "/api/v1/", Token: w.token}))(t)
 	repo, _, err := conn.Repository(t.Context(), repo)
 	if err != nil {
@@ -60,11 +60,10 @@ func TestOnlyTeamsThatWriteCodeApprove(t *testing.T) {
 
 	// While every team writes, chant need not be in the organisation.
 	writers := w.team("writers", "carol", object{"repo.code": "write", "repo.pulls": "write", "repo.issues": "read"})
-	w.AddUser(t, "guest")
-	w.AddUser(t, "stranger")
+	gitea.Get(t, "guest", "stranger")
 	w.as(giteatest.Admin, "PUT", "collaborators/guest", object{"permission": "read"}, nil)
 	for _, private := range []bool{false, true} {
-		w.Do(t, giteatest.Admin, "PATCH", "repos/acme/infra", object{"private": private}, nil)
+		w.Do(t, giteatest.Admin, "PATCH", "repos/"+w.repo, object{"private": private}, nil)
 		expect(map[string]bool{"carol": true, "guest": false, "stranger": false})
 	}
 
@@ -75,19 +74,15 @@ func TestOnlyTeamsThatWriteCodeApprove(t *testing.T) {
 	w.Do(t, giteatest.Admin, "PUT", writers+"chant", nil, nil)
 	expect(map[string]bool{"carol": true, "dave": false, "erin": false, "frank": false})
 
-	w.serve(never)
+	w.serve()
 	p := w.propose("add", "Add a resource", map[string]string{"a/new.tf": `resource "terraform_data" "added" {}`})
 	line := w.line(p, p.op())
 	for _, user := range []string{"dave", "erin"} {
-		var made comment
-		w.as(user, "POST", fmt.Sprintf("issues/%d/comments", p.number), object{"body": line}, &made)
-		var reactions []struct{ Content string }
-		giteatest.Eventually(t, "a reaction to "+user, func() bool {
-			w.as("alice", "GET", fmt.Sprintf("issues/comments/%d/reactions", made.ID), nil, &reactions)
-			return slices.ContainsFunc(reactions, func(r struct{ Content string }) bool { return r.Content != "eyes" })
-		})
-		if note := w.note(p).Body; strings.Contains(note, "Approved by ") || !slices.Contains(reactions, struct{ Content string }{"confused"}) {
-			t.Fatalf("%s got the reactions %v, and the note is: %s", user, reactions, note)
+		command := w.post(user, p, line)
+		w.react()
+		w.reacted(p, command, "confused")
+		if note := w.note(p).Body; strings.Contains(note, "Approved by ") {
+			t.Fatalf("after the comment of %s, the note is: %s", user, note)
 		}
 	}
 	w.says("carol", p, line)

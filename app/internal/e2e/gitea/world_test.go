@@ -9,15 +9,13 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
@@ -28,40 +26,55 @@ import (
 
 type object = giteatest.Object
 
-// world is a real Gitea with one repository, and the server beside it.
+// world is an organisation with one repository on a real Gitea, and the server beside it.
+// A method that acts as a user returns when the server has nothing left to do.
 type world struct {
 	*giteatest.Server
 	*relay
 
-	t     *testing.T
+	t     testing.TB
 	dir   string
+	org   string
 	repo  string // owner/name, as it is called now
 	token string // of the account we write as
 	env   string // whose note is read
 	stop  func()
 
 	settings object // override those of serve
+	database string // the server's, once it runs
+	sweeps   int    // how many the server has been made to start
 }
 
 const hookSecret = "the webhook secret of a journey"
 
+var organisations atomic.Int64
+
 // newWorld makes a repository of some files, with people, a CI and the webhook
 // that docs/install-forgejo.md asks for. Below dir/state the roots keep theirs.
-func newWorld(t *testing.T, dir string, files map[string]string) *world {
+func newWorld(t testing.TB, dir string, files map[string]string) *world {
 	t.Helper()
-	w := &world{t: t, dir: dir, repo: "acme/infra", env: "prod", stop: func() {}}
-	w.Server = giteatest.Start(t, "alice", "bob", "ci", "chant")
+	w := &world{t: t, dir: dir, org: fmt.Sprint("acme", organisations.Add(1)), env: "prod", stop: func() {}}
+	w.Server = gitea.Get(t, "alice", "bob", "ci", "chant")
 	w.relay = newRelay(t, w.URL)
 	t.Cleanup(func() { w.stop() })
 	w.token = w.Token(t, "chant", "write:repository", "write:issue", "read:user")
-	w.Do(t, giteatest.Admin, "POST", "orgs", object{"username": "acme"}, nil)
-	w.Do(t, giteatest.Admin, "POST", "orgs/acme/repos", object{"name": "infra", "auto_init": true, "default_branch": "main", "private": true}, nil)
-	for user, permission := range map[string]string{"alice": "write", "bob": "write", "ci": "write", "chant": "admin"} {
-		w.Do(t, giteatest.Admin, "PUT", "repos/acme/infra/collaborators/"+user, object{"permission": permission}, nil)
+	w.create(map[string]string{"alice": "write", "bob": "write", "ci": "write", "chant": "admin"})
+	if files != nil {
+		w.commit("alice", "main", files)
 	}
-	w.commit("alice", "main", files)
 	w.hook()
 	return w
+}
+
+// create makes the organisation and its repository.
+func (w *world) create(permissions map[string]string) {
+	w.t.Helper()
+	w.repo = w.org + "/infra"
+	w.Do(w.t, giteatest.Admin, "POST", "orgs", object{"username": w.org}, nil)
+	w.Do(w.t, giteatest.Admin, "POST", "orgs/"+w.org+"/repos", object{"name": "infra", "auto_init": true, "default_branch": "main", "private": true}, nil)
+	for user, permission := range permissions {
+		w.as(giteatest.Admin, "PUT", "collaborators/"+user, object{"permission": permission}, nil)
+	}
 }
 
 // hook makes the webhook, and looks for each event in what was made: Gitea leaves
@@ -72,7 +85,7 @@ func (w *world) hook() {
 		"create", "delete", "issue_comment", "pull_request", "pull_request_comment", "pull_request_review", "pull_request_sync", "push", "status",
 	}
 	var made struct{ Events []string }
-	w.Do(w.t, giteatest.Admin, "POST", "orgs/acme/hooks", object{
+	w.Do(w.t, giteatest.Admin, "POST", "orgs/"+w.org+"/hooks", object{
 		"type": "gitea", "active": true, "events": events,
 		"config": object{"url": w.hooks.URL, "content_type": "json", "secret": hookSecret},
 	}, &made)
@@ -83,11 +96,10 @@ func (w *world) hook() {
 	}
 }
 
-// serve starts the server. A sweep may come more often than a file may say.
-func (w *world) serve(sweep time.Duration) {
+// serve starts the server.
+func (w *world) serve() {
 	w.t.Helper()
 	c := must(config.Load(config.Source{Path: w.configure(w.settings)}))(w.t)
-	c.SweepInterval = config.Duration(sweep)
 	file := must(os.OpenFile(w.logPath(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600))(w.t)
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	made := must(app.New(w.t.Context(), c, "test", log))(w.t)
@@ -108,18 +120,23 @@ func (w *world) serve(sweep time.Duration) {
 	}
 	select {
 	case addr := <-ready:
-		w.to("http://" + addr + "/webhooks/forgejo")
+		w.started(addr)
 	case err := <-done:
+		done <- nil // for stop
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) logPath() string { return filepath.Join(w.dir, "server.log") }
-
-// logged tells whether a line of the server's log matches.
-func (w *world) logged(pattern string) bool {
-	return regexp.MustCompile(`(?m)^.*` + pattern).Match(must(os.ReadFile(w.logPath()))(w.t))
+// started sends the deliveries to a server from now on, and waits for its first sweep.
+func (w *world) started(address string) {
+	w.t.Helper()
+	w.take()
+	w.target, w.database = "http://"+address+"/webhooks/forgejo", filepath.Join(w.dir, "server", "chant.db")
+	w.sweeps++
+	w.idle()
 }
+
+func (w *world) logPath() string { return filepath.Join(w.dir, "server.log") }
 
 // configure writes chant.yaml; JSON is YAML. The name is the one the repository
 // had first.
@@ -131,8 +148,8 @@ func (w *world) configure(more object) string {
 	}
 	settings := object{
 		"listen": "127.0.0.1:0", "externalUrl": "http://chant.test", "stateDir": filepath.Join(w.dir, "server"),
-		"repositories": []string{"acme/infra"}, "terraform": testenv.Planner(w.t), "writablePaths": []string{filepath.Join(w.dir, "state")},
-		"isolation": isolation, "workers": pool, "logLevel": "debug",
+		"repositories": []string{w.org + "/infra"}, "terraform": testenv.Planner(w.t), "writablePaths": []string{filepath.Join(w.dir, "state")},
+		"isolation": isolation, "workers": pool, "logLevel": "debug", "sweepInterval": "24h",
 		"forgejo": object{"token": w.token, "webhookSecrets": []string{hookSecret}, "webUrl": w.URL, "apiUrl": w.api.URL + "/api/v1/"},
 	}
 	maps.Copy(settings, more)
@@ -150,24 +167,27 @@ func (w *world) as(user, method, path string, body, into any) {
 	w.Do(w.t, user, method, "repos/"+w.repo+"/"+path, body, into)
 }
 
-// read reads the file of a branch, and its id, "" where there is none.
-func (w *world) read(branch, path string) (text, id string) {
-	var got struct{ Content, SHA string }
-	if w.Try(w.t, "alice", http.MethodGet, "repos/"+w.repo+"/contents/"+path+"?ref="+url.QueryEscape(branch), nil, &got) != nil {
-		return "", ""
-	}
-	return string(must(base64.StdEncoding.DecodeString(got.Content))(w.t)), got.SHA
+// read returns a file of a branch.
+func (w *world) read(branch, path string) string {
+	w.t.Helper()
+	var got struct{ Content string }
+	w.as("alice", "GET", "contents/"+path+"?ref="+url.QueryEscape(branch), nil, &got)
+	return string(must(base64.StdEncoding.DecodeString(got.Content))(w.t))
 }
 
 // commit writes files on top of main, on a branch that is made when it is not
-// main, and returns the commit.
-func (w *world) commit(user, branch string, files map[string]string) string {
+// main.
+func (w *world) commit(user, branch string, files map[string]string) {
 	w.t.Helper()
+	var tree struct{ Tree []struct{ Path, SHA string } }
+	w.as(user, "GET", "git/trees/main?recursive=true", nil, &tree)
 	var writes []object
 	for path, text := range files {
 		write := object{"operation": "create", "path": path, "content": base64.StdEncoding.EncodeToString([]byte(text))}
-		if _, id := w.read("main", path); id != "" {
-			write["operation"], write["sha"] = "update", id
+		for _, entry := range tree.Tree {
+			if entry.Path == path {
+				write["operation"], write["sha"] = "update", entry.SHA
+			}
 		}
 		writes = append(writes, write)
 	}
@@ -175,11 +195,7 @@ func (w *world) commit(user, branch string, files map[string]string) string {
 	if branch != "main" {
 		body["new_branch"] = branch
 	}
-	var made struct {
-		Commit struct{ SHA string } `json:"commit"`
-	}
-	w.as(user, "POST", "contents", body, &made)
-	return made.Commit.SHA
+	w.as(user, "POST", "contents", body, nil)
 }
 
 // pull is a pull request, and the head it was opened with.
@@ -190,8 +206,7 @@ type pull struct {
 
 func (p pull) op() string { return fmt.Sprintf("pr-%d", p.number) }
 
-// propose opens a pull request of bob's. Right after a push Gitea may not know
-// the branch yet.
+// propose opens a pull request of bob's.
 func (w *world) propose(branch, title string, files map[string]string) pull {
 	w.t.Helper()
 	return w.proposeAs("bob", branch, title, files)
@@ -199,19 +214,25 @@ func (w *world) propose(branch, title string, files map[string]string) pull {
 
 func (w *world) proposeAs(user, branch, title string, files map[string]string) pull {
 	w.t.Helper()
-	p := pull{head: w.commit(user, branch, files)}
-	var made struct{ Number int }
-	giteatest.Eventually(w.t, "the branch "+branch, func() bool {
-		return w.Try(w.t, user, "POST", "repos/"+w.repo+"/pulls", object{"head": branch, "base": "main", "title": title}, &made) == nil
-	})
-	p.number = made.Number
-	return p
+	w.commit(user, branch, files)
+	return w.open(user, branch, title)
+}
+
+func (w *world) open(user, branch, title string) pull {
+	w.t.Helper()
+	var made struct {
+		Number int
+		Head   struct{ SHA string }
+	}
+	w.as(user, "POST", "pulls", object{"head": branch, "base": "main", "title": title}, &made)
+	w.react()
+	return pull{made.Number, made.Head.SHA}
 }
 
 // edits is a file of main with one text in place of another.
 func (w *world) edits(path, old, now string) map[string]string {
 	w.t.Helper()
-	text, _ := w.read("main", path)
+	text := w.read("main", path)
 	if !strings.Contains(text, old) {
 		w.t.Fatalf("%s does not contain %q: %s", path, old, text)
 	}
