@@ -88,8 +88,7 @@ func (s *Server) tokenOf(login string) string {
 func (s *Server) Token(t testing.TB, login string, scopes ...string) string {
 	t.Helper()
 	var made struct{ SHA1 string }
-	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(login+":"+password))
-	if err := s.send(t, basic, "POST", "users/"+login+"/tokens", Object{"name": rand.Text(), "scopes": scopes}, &made); err != nil {
+	if err := s.Try(t, login, "POST", "users/"+login+"/tokens", Object{"name": rand.Text(), "scopes": scopes}, &made); err != nil {
 		t.Fatal(err)
 	}
 	return made.SHA1
@@ -112,7 +111,8 @@ func (s *Server) Do(t testing.TB, login, method, path string, body, into any) {
 // Try is Do where the server may refuse.
 func (s *Server) Try(t testing.TB, login, method, path string, body, into any) error {
 	t.Helper()
-	return s.send(t, "token "+s.tokenOf(login), method, path, body, into)
+	// Gitea checks the password much faster than a token.
+	return s.send(t, "Basic "+base64.StdEncoding.EncodeToString([]byte(login+":"+password)), method, path, body, into)
 }
 
 // Merge merges a pull request of owner/name. Gitea checks for conflicts in the background

@@ -16,7 +16,6 @@ SQLITE_TIMEOUT = 20000
 [security]
 INSTALL_LOCK = true
 PASSWORD_HASH_ALGO = pbkdf2$1$16
-SUCCESSFUL_TOKENS_CACHE_SIZE = 1000
 [queue]
 TYPE = immediate
 [indexer]

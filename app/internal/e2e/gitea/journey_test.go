@@ -48,6 +48,7 @@ func newJourney(t *testing.T) journey {
 func TestAnApprovedMergeAppliesWhenItIsGreen(t *testing.T) {
 	t.Parallel()
 	w := newJourney(t)
+	w.token = w.Token(t, "chant", "write:repository", "write:issue", "read:user") // as the installation guide says
 	w.serve()
 	p := w.propose("wider", "Serve", w.edits(appTF, "listens in", "serves"))
 	w.status(p.head, "chant/plan", "success", "1 root, 1 resource to change")

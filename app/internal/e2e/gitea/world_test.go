@@ -57,7 +57,7 @@ func newWorld(t testing.TB, dir string, files map[string]string) *world {
 	w.Server = gitea.Get(t, "alice", "bob", "ci", "chant")
 	w.relay = newRelay(t, w.URL)
 	t.Cleanup(func() { w.stop() })
-	w.token = w.Token(t, "chant", "write:repository", "write:issue", "read:user")
+	w.token = w.grant("write:repository write:issue read:user")
 	w.create(map[string]string{"alice": "write", "bob": "write", "ci": "write", "chant": "admin"})
 	if files != nil {
 		w.commit("alice", "main", files)
