@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,11 +26,11 @@ func measure(args []string) (int, error) {
 	if err := adoptOrphans(); err != nil {
 		return 1, err
 	}
-	path, err := exec.LookPath(args[0])
-	if err != nil {
-		return 1, err
+	if !slices.Contains(args, "-test.count=1") {
+		// go test omits this flag under -exec, but caches the result if the log is there.
+		args = slices.Insert(args, 1, "-test.testlogfile="+filepath.Join(filepath.Dir(args[0]), "testlog.txt"))
 	}
-	test, err := os.StartProcess(path, args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}}) //nolint:gosec // go test names the binary
+	test, err := os.StartProcess(args[0], args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}}) //nolint:gosec // go test names the binary
 	if err != nil {
 		return 1, err
 	}

@@ -98,12 +98,14 @@ func TestTheListsOfTheSuitesAreCurrent(t *testing.T) {
 }
 
 func TestCPUTimeIncludesOrphans(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	times := filepath.Join(dir, "times")
 	// The orphan is killed once it has used a second. The test binary, here a shell, waits until it is gone.
-	const orphan = `: >times; (sh -c 'ulimit -t 1; while :; do :; done' & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done`
-	wrapper := exec.CommandContext(t.Context(), os.Args[0], measureArg, "sh", "-c", orphan)
+	const orphan = "#!/bin/sh\n" + `: >times; (sh -c 'ulimit -t 1; while :; do :; done' & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done`
+	if err := os.WriteFile(filepath.Join(dir, "test"), []byte(orphan), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	wrapper := exec.CommandContext(t.Context(), os.Args[0], measureArg, "./test")
 	wrapper.Dir, wrapper.Env = dir, append(os.Environ(), timesVar+"="+times)
 	if out, err := wrapper.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

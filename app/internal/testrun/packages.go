@@ -84,7 +84,9 @@ func (p *goPackage) readTests() error {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 		for _, match := range testFunc.FindAllSubmatch(source, -1) {
-			p.tests[tag] = append(p.tests[tag], string(match[1]))
+			if name := string(match[1]); name != "TestMain" {
+				p.tests[tag] = append(p.tests[tag], name)
+			}
 		}
 		p.random = p.random || bytes.Contains(source, []byte("\t\"pgregory.net/rapid\""))
 	}

@@ -49,7 +49,7 @@ var tofuDifferences = []string{
 var suites = map[string]func(packages) []goTest{
 	"test": fast,
 	"race": func(all packages) []goTest {
-		return []goTest{raced(goTest{packages: all.without(integration).without(unraced)})}
+		return []goTest{raced(goTest{packages: quick(all).without(unraced)})}
 	},
 	"e2e":          endToEnd,
 	"histories":    histories,
@@ -68,8 +68,12 @@ func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error
 	return runs(all), err
 }
 
+func quick(all packages) packages {
+	return all.without(integration).where(func(p goPackage) bool { return len(p.tests[""]) > 0 })
+}
+
 func fast(all packages) []goTest {
-	all = all.without(integration)
+	all = quick(all)
 	return goTest{packages: all}.racing(all.without(unraced))
 }
 
