@@ -83,7 +83,7 @@ func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	st := &stage.Stage{Drivers: driver, Credentials: ownKeys{}, NewID: uuid.NewString}
+	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: ownKeys{}, NewID: uuid.NewString}
 	d, err := openPullEnv(t.Context(), st, PullEnvInput{Site: site, Number: 12, Head: base, BaseTip: base, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

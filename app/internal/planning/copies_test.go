@@ -78,7 +78,7 @@ func TestOnlyWritableFilesAreCopied(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			stage := &stage.Stage{NewID: uuid.NewString}
+			stage := &stage.Stage{Kinds: stagetest.Kinds(), NewID: uuid.NewString}
 			laid, err := newWorktrees(stage, &repository.Checkout{Dir: from}, planner, t.TempDir(), "planning")
 			if err != nil {
 				t.Fatal(err)

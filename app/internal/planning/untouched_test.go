@@ -58,7 +58,7 @@ func TestUntouched(t *testing.T) {
 			tip, site := tt.later.commit(t, remote, "main"), stagetest.NewSite(t, remote)
 			stagetest.Must(t, site.FetchBranch(t.Context(), "main"))
 			// Without drivers and credentials, any attempt to plan panics.
-			st := &stage.Stage{Dir: t.TempDir(), DefaultEnv: "local", NewID: rand.Text}
+			st := &stage.Stage{Kinds: stagetest.Kinds(), Dir: t.TempDir(), DefaultEnv: "local", NewID: rand.Text}
 			if got, err := Untouched(t.Context(), st, site, change, tip); got != tt.want || err != nil {
 				t.Errorf("got %v, %v, want %v", got, err, tt.want)
 			}

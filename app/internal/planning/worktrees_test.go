@@ -67,7 +67,7 @@ func planned(t *testing.T, drivers stage.Drivers, files map[string][]byte) (*sta
 	if err := site.FetchBranch(t.Context(), "main"); err != nil {
 		t.Fatal(err)
 	}
-	stage := &stage.Stage{Drivers: drivers, Credentials: stagetest.NoCredentials{}, NewID: uuid.NewString}
+	stage := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: drivers, Credentials: stagetest.NoCredentials{}, NewID: uuid.NewString}
 	dir := t.TempDir()
 	checkout, err := site.Checkout(t.Context(), head, filepath.Join(dir, "tree"))
 	if err != nil {
