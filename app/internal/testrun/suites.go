@@ -21,8 +21,9 @@ var (
 	hosts = regexp.MustCompile(`/(app|app/cli|app/usecase)$`)
 	// matrices repeat their cases on more hosts and forges in the soak.
 	matrices = regexp.MustCompile(`/app/internal/e2e/(conformance|gitea|scenarios|soundness)$`)
-	// approvals are the packages to run after a change to approvals or the executor.
-	approvals = regexp.MustCompile(`/(app/internal/e2e/(histories|scenarios)|engine/(cover|gate|model))$`)
+	// approvals have the rules of approvals and the executor.
+	approvals = regexp.MustCompile(`/(app/usecase|app/internal/e2e/scenarios|engine/(cover|gate))$`)
+	judge     = regexp.MustCompile(`/app/internal/e2e/histories$`)
 	mutants   = regexp.MustCompile(`/app/internal/mutants$`)
 	driver    = regexp.MustCompile(`/engine/drivers/terraform$`)
 )
@@ -91,7 +92,10 @@ func endToEnd(all packages) []goTest {
 }
 
 func histories(all packages) []goTest {
-	return []goTest{soaking(goTest{flags: []string{"-tags=e2e,soak"}, packages: all.matching(approvals)})}
+	return []goTest{
+		soaking(goTest{flags: []string{"-tags=e2e"}, packages: all.matching(approvals)}),
+		soaking(goTest{flags: []string{"-tags=e2e,soak"}, packages: all.matching(judge)}),
+	}
 }
 
 func soakMatrix(all packages) []goTest {
