@@ -58,18 +58,24 @@ func (s *Server) Idle(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = db.Close() }()
+	own, deliveries := s.filters()
+	query, err := db.PrepareContext(ctx, strings.NewReplacer("JOBS", own, "DELIVERIES", deliveries).Replace(snapshot))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = query.Close() }()
 	var now work
 	err = poll(ctx, func() (bool, error) {
-		before, err := s.look(ctx, db)
-		if now = before; err != nil || before.left > 0 {
+		before, err := s.look(ctx, query)
+		if now = before; err != nil || before.jobs != "" || before.unprocessed || !before.swept {
 			return false, err
 		}
 		// The last job may have caused a webhook.
-		now, err = s.look(ctx, db)
+		now, err = s.look(ctx, query)
 		return now == before, err
 	})
 	if err != nil {
-		return fmt.Errorf("waiting for the server to become idle, with jobs %q left: %w", now.jobs, err)
+		return fmt.Errorf("waiting for the server to become idle, last with %+v: %w", now, err)
 	}
 	return nil
 }
@@ -111,32 +117,33 @@ func (s *Server) Completed(ctx context.Context, kind string) (n int, _ error) {
 	if err != nil {
 		return 0, err
 	}
-	jobs, _ := s.filters()
-	err = db.QueryRowContext(ctx, `SELECT count(*) FROM river_job WHERE state = 'completed' AND kind = $1 AND `+jobs, kind).Scan(&n)
+	own, _ := s.filters()
+	err = db.QueryRowContext(ctx, `SELECT count(*) FROM river_job WHERE state = 'completed' AND kind = $1 AND `+own, kind).Scan(&n)
 	return n, errors.Join(err, db.Close())
 }
 
 // work is a snapshot of the queue.
 type work struct {
-	left, deliveries int
-	jobs             string // for messages
+	jobs               string
+	unprocessed, swept bool
+	lastDelivery       int64
 }
 
 // One query, because one transaction turns a delivery into a job. A server sweeps when it becomes the leader.
-const snapshot = `WITH unfinished AS (SELECT kind, state FROM river_job WHERE finalized_at IS NULL AND kind <> 'notify' AND JOBS)
-SELECT (SELECT count(*) FROM unfinished)
-	+ (SELECT count(*) FROM deliveries WHERE state IN ('pending', 'waiting') AND DELIVERIES)
-	+ CASE WHEN EXISTS (SELECT 1 FROM river_job, river_leader WHERE kind = 'sweep' AND finalized_at >= elected_at) THEN 0 ELSE 1 END,
-	(SELECT count(*) FROM deliveries WHERE DELIVERIES),
-	(SELECT coalesce(string_agg(kind || ' ' || CAST(state AS TEXT), ', '), '') FROM unfinished)`
+// Each part has an index, since tests ask often.
+const snapshot = `SELECT
+	(SELECT coalesce(string_agg(kind || ' ' || CAST(state AS TEXT), ', '), '') FROM river_job
+		WHERE state IN ('available', 'pending', 'retryable', 'running', 'scheduled') AND kind <> 'notify' AND JOBS),
+	EXISTS (SELECT 1 FROM deliveries WHERE state = 'pending' AND DELIVERIES)
+		OR EXISTS (SELECT 1 FROM deliveries WHERE state = 'waiting' AND DELIVERIES),
+	EXISTS (SELECT 1 FROM river_job, river_leader WHERE kind = 'sweep' AND finalized_at >= elected_at),
+	coalesce((SELECT id FROM deliveries WHERE DELIVERIES ORDER BY id DESC LIMIT 1), 0)`
 
-func (s *Server) look(ctx context.Context, db *sql.DB) (w work, _ error) {
+func (s *Server) look(ctx context.Context, query *sql.Stmt) (w work, _ error) {
 	if err := s.Deliver(ctx); err != nil {
 		return w, err
 	}
-	jobs, deliveries := s.filters()
-	query := strings.NewReplacer("JOBS", jobs, "DELIVERIES", deliveries).Replace(snapshot)
-	err := db.QueryRowContext(ctx, query).Scan(&w.left, &w.deliveries, &w.jobs)
+	err := query.QueryRowContext(ctx).Scan(&w.jobs, &w.unprocessed, &w.swept, &w.lastDelivery)
 	return w, err
 }
 
@@ -158,7 +165,7 @@ func (s *Server) open() (*sql.DB, error) {
 func poll(ctx context.Context, done func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for pause := 10 * time.Millisecond; ; pause = min(pause*5/4, 100*time.Millisecond) {
+	for pause := 10 * time.Millisecond; ; pause = min(pause*5/4, 200*time.Millisecond) {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
