@@ -22,7 +22,7 @@ const toolScript = `#!/bin/sh
 dir='%s'
 echo "$1 $PWD" >>"$dir/runs"
 hold() {
-	mv "$dir/$1" "$dir/$1.taken" 2>/dev/null || return 0
+	[ -e "$dir/$1" ] && mv "$dir/$1" "$dir/$1.taken" 2>/dev/null || return 0
 	echo here >"$dir/$1.taken"
 	read -r _ <"$dir/$1.on"
 }
