@@ -287,6 +287,14 @@ linters:
         linters: [funlen, errcheck, forcetypeassert, gosec, noctx, bodyclose, unparam, errchkjson, musttag, containedctx, sqlclosecheck, unqueryvet, inamedparam, dupword, misspell]
       - path: _test\.go$
         linters: [forbidigo]
+      # Tests join a few short strings.
+      - path: _test\.go$
+        linters: [modernize]
+        text: ^stringsbuilder
+      # These loops need the index.
+      - path: ^(comments/changes/compare|engine/compose/refine|engine/gate/evaluate)\.go$
+        linters: [modernize]
+        text: ^slicesbackward
       # Packages that only tests and the demo use stop in the same way.
       - path: (gittest|forgetest|sqltest|hooktest|testenv)/
         linters: [gosec, forcetypeassert, noctx, errchkjson, musttag]

@@ -71,7 +71,7 @@ func (s *server) publicKeys() (keys publicKeys) {
 			file = value
 		}
 	}
-	token := must(jose.ParseSigned(string(must(os.ReadFile(file))), []jose.SignatureAlgorithm{jose.RS256}))
+	token := must(jose.ParseSignedCompact(string(must(os.ReadFile(file))), []jose.SignatureAlgorithm{jose.RS256}))
 	must(token.Verify(keys.Published))
 	keys.Signing = token.Signatures[0].Header.KeyID
 	return keys

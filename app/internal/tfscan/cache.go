@@ -87,7 +87,7 @@ func (c *Cache) get(s slot) ([]byte, error) {
 func (c *Cache) put(s slot, data []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.entries[s.name], c.used[s.name], c.changed = string(s.key.Seal(nil, nil, data, nil)), true, true //nolint:gosec // the key draws its own nonce
+	c.entries[s.name], c.used[s.name], c.changed = string(s.key.Seal(nil, nil, data, nil)), true, true // the key draws its own nonce
 }
 
 // slotOf depends on the root's own files, so that the two sides of a change do not evict each other.

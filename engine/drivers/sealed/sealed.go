@@ -62,7 +62,7 @@ func (k Key) seal(purpose string, content []byte) ([]byte, error) {
 	}
 	size := aead.Overhead() + len(content)
 	head := fmt.Appendf(nil, "%s key=%s size=%d purpose=%s\n", format, k.id(), size, strconv.Quote(purpose))
-	return aead.Seal(bytes.Clone(head), nil, content, head), nil //nolint:gosec // it draws the nonce itself
+	return aead.Seal(bytes.Clone(head), nil, content, head), nil // it draws the nonce itself
 }
 
 // aead draws a nonce for each seal and puts it in front.

@@ -29,7 +29,7 @@ var buildChant = sync.OnceValues(func() (string, error) {
 		return program, err
 	}
 	program := filepath.Join(moduleDir(), "bin", "chant")
-	build := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", program, "github.com/chant-bot/chant/cmd/chant") //nolint:forbidigo // shared by all tests
+	build := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", program, "github.com/chant-bot/chant/cmd/chant")
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building chant: %w\n%s", err, out)
 	}

@@ -4,6 +4,7 @@ import "testing"
 
 func TestAHotfixPassesAWaitingRoot(t *testing.T) {
 	onHosts(t, "server", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
 		w.react = hosts[host](w)
 		waiting, hotfix := w.propose("a", "second"), w.propose("b", "second")

@@ -24,6 +24,7 @@ func (w *world) frozen(env string, want map[string]bool) {
 
 func TestFreezeComments(t *testing.T) {
 	onHosts(t, "job", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "minApprovals": 1`})
 		approvers := `"approvers": ["github@` + strings.TrimPrefix(w.forge.URL(), "http://") + `:alice"]`
 		declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"minApprovals": 1`, approvers, 1)
@@ -61,6 +62,7 @@ func (w *world) repaired(p *forgetest.Pull, n int, text string) (line string) {
 
 func TestRepairComments(t *testing.T) {
 	onHosts(t, "server poller", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root", "requireReview": true`})
 		w.react = hosts[host](w)
 		waiting, p := w.propose("b", "second"), w.open(w.forge.User("bob"), "docs", map[string]string{"README.md": "text"})

@@ -127,6 +127,7 @@ func TestRules(t *testing.T) {
 	for _, s := range ruleScenarios {
 		t.Run(s.name, func(t *testing.T) {
 			onHosts(t, s.hosts, func(t *testing.T, host string) {
+				t.Helper()
 				w := newWorld(t, host, []string{`"prod", ` + s.env}, func(w *world, files map[string]string) {
 					declared := strings.Replace(files["chant.workspace.json"], `"envs"`, s.rules+`"envs"`, 1)
 					files["chant.workspace.json"] = strings.ReplaceAll(declared, "FORGE", strings.Replace(w.forge.URL(), "http://", "github@", 1))

@@ -219,6 +219,7 @@ func TestScenarios(t *testing.T) {
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
 			onHosts(t, s.hosts, func(t *testing.T, host string) {
+				t.Helper()
 				w := newWorld(t, host, s.envs)
 				w.watchApplied()
 				w.react = hosts[host](w)

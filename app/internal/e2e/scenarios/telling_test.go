@@ -64,6 +64,7 @@ func receiver(w *world) (received func() []string) {
 func TestPeopleAreToldOnce(t *testing.T) {
 	const waits, failed = "@alice: the apply of `a` for `prod` waits for an approval", "@bob: the apply of `a` for `prod` failed"
 	onHosts(t, "server job", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"prod"`})
 		alice := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":alice"
 		declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"prod"`, `"prod", "approvers": ["`+alice+`"]`, 1)
@@ -99,6 +100,7 @@ func TestPeopleAreToldOnce(t *testing.T) {
 
 func TestNotesByRoot(t *testing.T) {
 	onHosts(t, "server", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
 		w.react = hosts[host](w)
 		forgetest.Must(w.repo.Commit("main", map[string]string{"README.md": "text"}, w.forge.User("alice")))
@@ -133,6 +135,7 @@ func TestNotesByRoot(t *testing.T) {
 
 func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
 	onHosts(t, "poller", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"dev", "gate": "dev-apply"`, `"prod", "after": "dev"`})
 		w.react = hosts[host](w)
 		w.noted(w.propose("a", "second"), "prod", "**The same resource changes as in `dev`**")
@@ -141,6 +144,7 @@ func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
 
 func TestARevokedOwnerIsMissingAgain(t *testing.T) {
 	onHosts(t, "server", func(t *testing.T, host string) {
+		t.Helper()
 		w := newWorld(t, host, []string{`"prod"`}, func(_ *world, files map[string]string) {
 			files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}], "envs"`, 1)
 			files["CODEOWNERS"] = "/roots/a/ @alice\n/roots/b/ @robot-admin\n"
