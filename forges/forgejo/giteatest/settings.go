@@ -2,7 +2,7 @@ package giteatest
 
 // appINI takes the directory and the port. Immediate queues do their work in the request that
 // causes it, so a test need not wait for a branch to be known or a webhook to be sent. The other
-// queues must not be immediate: Gitea fills the issue indexer's in a transaction, and would deadlock.
+// queues must not be immediate: Gitea fills some while it holds a lock that their work needs.
 const appINI = `WORK_PATH = %[1]s
 [server]
 HTTP_ADDR = 127.0.0.1
@@ -22,8 +22,6 @@ TYPE = channel
 [queue.push_update]
 TYPE = immediate
 [queue.webhook_sender]
-TYPE = immediate
-[queue.pr_patch_checker]
 TYPE = immediate
 [indexer]
 ISSUE_INDEXER_TYPE = db
