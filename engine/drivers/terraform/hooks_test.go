@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/chant-bot/chant/engine"
@@ -87,13 +88,15 @@ func TestHooksFailWithACauseAndNoSecret(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
-	s.target.Root.Hooks.BeforeInit = []string{"echo started; sleep 600"}
-	timeOut := func(line string) {
-		if strings.HasSuffix(line, "started") {
-			cancel(context.DeadlineExceeded)
-		}
+	started := filepath.Join(s.state, "started")
+	if err := syscall.Mkfifo(started, 0o666); err != nil {
+		t.Fatal(err)
 	}
-	if _, err := d.openFor(ctx, engine.Planned{Target: s.fresh(d)}, timeOut); !errors.Is(err, context.DeadlineExceeded) {
+	go func() {
+		_, _ = os.ReadFile(started) // blocks until the hook runs
+		cancel(context.DeadlineExceeded)
+	}()
+	if _, err := s.hooked(ctx, d, ": >'"+started+"'; sleep 600"); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("after the timeout: %v", err)
 	}
 }
