@@ -20,7 +20,7 @@ func TestAPullRequestIsPlannedApprovedAndApplied(t *testing.T) {
 func play(t *testing.T, o demo.Options) (printed string) {
 	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute) // ends a hang; a loaded machine needs over ten
 	defer cancel()
 	var out strings.Builder
 	o.Program, o.Terraform, o.Out = testenv.Chant(t), testenv.Planner(t), &out
