@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  timeout: 60m
+  timeout: 0 # .ci/run gives it only the CPU time that the tests leave idle
   tests: true
   build-tags: [e2e, soak]
 
