@@ -17,23 +17,23 @@ import (
 // A job that waits in a queue.
 const anyWaiting = `SELECT 1 FROM river_job WHERE state = 'available' AND queue = $1 LIMIT 1`
 
-// lookAnyway is how long a poll may rest on nothing having been committed: the
-// queue moves jobs that were put off by itself.
-const lookAnyway = 50 * time.Millisecond
+// recheckDelay is how soon a queue is read again while it has a job that could not be taken,
+// such as a retry that is not due yet.
+const recheckDelay = 50 * time.Millisecond
 
-// pollDriver looks beside the writer whether a job waits before it takes one,
-// and only when something was committed since it last looked. The queue's own
-// poll writes each time, which holds up whoever stores something, and is
-// planned anew at each call: a busy idle. Its notifications are rows that somebody
-// polls for; here the commit itself wakes the queues of this process.
+// pollDriver checks on a read connection whether a job waits before it takes one. River's own
+// fetch always writes, which delays other writers. Its notifications are rows that must be polled;
+// here a commit wakes the queues of this process.
 type pollDriver struct {
 	*riversqlite.Driver
 	db     *store.DB
 	queues []string
+	// recheck has the queues that are due to be read again.
+	recheck chan string
 }
 
 func newPollDriver(d *store.DB, queues []string) *pollDriver {
-	return &pollDriver{Driver: riversqlite.New(d.Write), db: d, queues: queues}
+	return &pollDriver{Driver: riversqlite.New(d.Write), db: d, queues: queues, recheck: make(chan string, len(queues))}
 }
 
 // SupportsListenNotify implements riverdriver.Driver: no row is written for each
@@ -42,53 +42,48 @@ func (*pollDriver) SupportsListenNotify() bool { return false }
 
 // GetListener implements riverdriver.Driver.
 func (d *pollDriver) GetListener(*riverdriver.GetListenenerParams) riverdriver.Listener {
-	return &wakes{committed: d.db.Committed(), queues: d.queues}
+	return &wakes{committed: d.db.Committed(), queues: d.queues, recheck: d.recheck}
 }
 
 // GetExecutor implements riverdriver.Driver.
 func (d *pollDriver) GetExecutor() riverdriver.Executor {
-	return &pollExecutor{Executor: d.Driver.GetExecutor(), db: d.db, empty: map[string]look{}}
+	return &pollExecutor{Executor: d.Driver.GetExecutor(), db: d.db, recheck: d.recheck, timers: map[string]*time.Timer{}}
 }
 
 type pollExecutor struct {
 	riverdriver.Executor
-	db *store.DB
+	db      *store.DB
+	recheck chan<- string
 
-	mu    sync.Mutex
-	empty map[string]look // by queue: when no job waited
-}
-
-// look is a moment at which a queue was looked at.
-type look struct {
-	commits int64
-	at      time.Time
+	mu     sync.Mutex
+	timers map[string]*time.Timer // by queue
 }
 
 // JobGetAvailable implements riverdriver.Executor.
 func (e *pollExecutor) JobGetAvailable(ctx context.Context, params *riverdriver.JobGetAvailableParams) (*riverdriver.JobGetAvailableResult, error) {
-	now := look{commits: e.db.Commits(), at: time.Now()}
-	if e.emptySince(params.Queue, now) {
-		return &riverdriver.JobGetAvailableResult{}, nil
-	}
 	var one int
 	err := e.db.Read.QueryRowContext(ctx, anyWaiting, params.Queue).Scan(&one)
 	if errors.Is(err, sql.ErrNoRows) {
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		e.empty[params.Queue] = now
 		return &riverdriver.JobGetAvailableResult{}, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("looking for jobs in %s: %w", params.Queue, err)
 	}
+	e.recheckSoon(params.Queue)
 	return e.Executor.JobGetAvailable(ctx, params)
 }
 
-// emptySince tells whether a queue was empty a moment ago and nothing was
-// committed since.
-func (e *pollExecutor) emptySince(queue string, now look) bool {
+func (e *pollExecutor) recheckSoon(queue string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	last, found := e.empty[queue]
-	return found && last.commits == now.commits && now.at.Sub(last.at) < lookAnyway
+	if timer, ok := e.timers[queue]; ok {
+		timer.Reset(recheckDelay)
+		return
+	}
+	e.timers[queue] = time.AfterFunc(recheckDelay, func() {
+		select {
+		case e.recheck <- queue:
+		default: // the next poll finds the job
+		}
+	})
 }

@@ -21,11 +21,11 @@ import (
 )
 
 // A commit of this process wakes the queue (wakes), and PostgreSQL tells of those
-// of others. What neither tells of is found by a poll: jobs that were put off, and
-// a word that got lost.
+// of others. A poll finds the rest: postponed jobs, and with SQLite the jobs that a
+// command adds. Each poll costs an idle server CPU time.
 const (
 	fetchCooldown  = 5 * time.Millisecond
-	pollInterval   = lookAnyway
+	pollInterval   = time.Second
 	sharedInterval = 100 * time.Millisecond
 )
 

@@ -15,6 +15,7 @@ const topicInsert = "river_insert"
 // at each step on its way.
 type wakes struct {
 	committed <-chan struct{}
+	recheck   <-chan string
 	queues    []string
 	due       []string // still to be told of the last commit
 }
@@ -26,6 +27,8 @@ func (w *wakes) WaitForNotification(ctx context.Context) (*riverdriver.Notificat
 		select {
 		case <-w.committed:
 			w.due = w.queues
+		case queue := <-w.recheck:
+			w.due = []string{queue}
 		case <-ctx.Done():
 			return nil, ctx.Err() //nolint:wrapcheck // the queue tells its own cancellation by it
 		}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/riverqueue/river/riverdriver"
+
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -52,5 +54,31 @@ func TestACommitWakesEveryQueue(t *testing.T) {
 	}
 	if driver.SupportsListenNotify() {
 		t.Error("a row is written for each job that is queued")
+	}
+}
+
+func TestOnlyAQueueWithAWaitingJobIsReadAgain(t *testing.T) {
+	t.Parallel()
+	d, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "chant.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = d.Close() })
+	const notDue = `INSERT INTO river_job (kind, queue, state, max_attempts, scheduled_at) VALUES ('plan', 'plan', 'available', 1, datetime('now', '+1 hour'))`
+	if _, err := d.Write.ExecContext(t.Context(), notDue); err != nil {
+		t.Fatal(err)
+	}
+	driver := newPollDriver(d, []string{"settle", "plan"})
+	executor, listener := driver.GetExecutor(), &wakes{recheck: driver.recheck}
+	for range 2 {
+		for _, name := range driver.queues {
+			taken, err := executor.JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{Queue: name, MaxToLock: 1})
+			if err != nil || len(taken.Jobs) > 0 {
+				t.Fatalf("%s: took %+v, %v", name, taken, err)
+			}
+		}
+		if n, err := listener.WaitForNotification(t.Context()); err != nil || n.Payload != `{"queue": "plan"}` {
+			t.Fatalf("heard %+v, %v; want the queue plan", n, err)
+		}
 	}
 }
