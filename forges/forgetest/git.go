@@ -42,7 +42,7 @@ func (f *Forge) initBare(ctx context.Context, dir string) error {
 		return err
 	}
 	settings := []string{
-		"http.receivepack=true", "receive.hideRefs=refs/pull", "receive.hideRefs=refs/merge-requests", "uploadpack.allowAnySHA1InWant=true",
+		"receive.hideRefs=refs/pull", "receive.hideRefs=refs/merge-requests", "uploadpack.allowAnySHA1InWant=true",
 		"gc.auto=0", "receive.autogc=false", "core.fsync=none", "receive.advertisePushOptions=true",
 	}
 	var config strings.Builder
@@ -90,7 +90,7 @@ func (r *Repo) commit(ctx context.Context, e edit, at time.Time) (string, error)
 
 // resolve returns the full object id a revision names.
 func (r *Repo) resolve(ctx context.Context, rev string) (string, error) {
-	out, err := r.f.git(ctx, r.dir, nil, "rev-parse", "--verify", "--quiet", "--end-of-options", rev)
+	out, err := r.query(ctx, "", nil, "rev-parse", "--verify", "--quiet", "--end-of-options", rev)
 	return strings.TrimSpace(out), err
 }
 
@@ -115,22 +115,14 @@ func (r *Repo) hasObject(ctx context.Context, sha string) bool {
 }
 
 func (r *Repo) isAncestor(ctx context.Context, old, tip string) bool {
-	_, err := r.f.git(ctx, r.dir, nil, "merge-base", "--is-ancestor", old, tip)
+	_, err := r.query(ctx, "", nil, "merge-base", "--is-ancestor", old, tip)
 	return err == nil
 }
 
 // revList lists commits oldest first.
 func (r *Repo) revList(ctx context.Context, args ...string) ([]string, error) {
-	span := strings.Join(args, " ")
-	if known, ok := r.spans.Load(span); ok {
-		return slices.Clone(known.([]string)), nil
-	}
-	out, err := r.f.git(ctx, r.dir, nil, append([]string{"rev-list", "--topo-order", "--reverse"}, args...)...)
-	shas := strings.Fields(out)
-	if from, to, ok := strings.Cut(span, ".."); ok && err == nil && fullSHA(from) && fullSHA(to) {
-		r.spans.Store(span, slices.Clone(shas)) // between two commits nothing ever changes
-	}
-	return shas, err
+	out, err := r.query(ctx, "", nil, append([]string{"rev-list", "--topo-order", "--reverse"}, args...)...)
+	return strings.Fields(out), err
 }
 
 // commitInfo is a commit as the API shows it.

@@ -2,13 +2,12 @@ package forgetest
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
-	"net/http/cgi"
-	"os/exec"
+	"os"
 	"slices"
 	"strings"
 )
@@ -16,8 +15,8 @@ import (
 // maxPush bounds a pack a client may send.
 const maxPush = 256 << 20
 
-// serveGit serves a repository over git's smart HTTP protocol through git
-// http-backend. The password is any token the API takes.
+// serveGit serves a repository over git's smart HTTP protocol.
+// The password is any token the API takes.
 func (f *Forge) serveGit(w http.ResponseWriter, r *http.Request) {
 	parts := strings.SplitN(strings.TrimPrefix(r.URL.Path, "/"), "/", 3)
 	if len(parts) < 3 {
@@ -48,7 +47,7 @@ func (f *Forge) serveGit(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, http.StatusText(status), status)
 	default:
 		f.counts.add("GIT " + service + " " + strings.ReplaceAll(parts[2], "/", "-"))
-		f.runGit(w, r, repo, by, parts[2])
+		f.runGit(w, r, repo, by, service, parts[2] == "info/refs")
 	}
 }
 
@@ -82,53 +81,70 @@ func (f *Forge) gitCaller(r *http.Request, owner, name string, write bool) (*Rep
 	return repo, g, 0
 }
 
-// runGit hands the request to git and sends the events of what it changed.
-func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *grant, rest string) {
-	git, err := exec.LookPath("git")
+// runGit answers a request as git http-backend does, with one process instead of three.
+func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *grant, service string, advertise bool) {
+	body, err := readGitBody(w, r)
 	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	ctx, protocol := r.Context(), r.Header.Get("Git-Protocol")
+	env := []string{"PATH=" + os.Getenv("PATH"), "GIT_PROTOCOL=" + protocol}
+	args := []string{strings.TrimPrefix(service, "git-"), "--stateless-rpc", "."}
+	run := func() (string, error) {
+		return f.gitEnv(context.WithoutCancel(ctx), repo.dir, bytes.NewReader(body), env, args...)
+	}
+	var out string
+	kind := "result"
+	switch {
+	case advertise:
+		kind = "advertisement"
+		out, err = repo.query(ctx, "", env, slices.Insert(args, 1, "--advertise-refs")...)
+		if line := "# service=" + service + "\n"; !strings.Contains(protocol, "version=2") {
+			out = fmt.Sprintf("%04x%s0000%s", len(line)+4, line, out)
+		}
+	case service == "git-receive-pack":
+		// The answer waits for the events, so that a test that pushes and then waits for them finds them.
+		out, err = f.receivePack(r, repo, by, parsePush(body), run)
+	case bytes.Contains(body, []byte("command=ls-refs")):
+		out, err = repo.query(ctx, string(body), env, args...)
+	default:
+		out, err = run()
+	}
+	if err != nil && (out == "" || advertise) { // else git has told the client
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	// CGI takes no chunked bodies, and git chunks large packs.
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxPush))
-	if err != nil {
-		http.Error(w, "pack too large", http.StatusRequestEntityTooLarge)
-		return
-	}
-	r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
-	r.URL.Path = fmt.Sprintf("/%d.git/%s", repo.ID, rest)
-	var stderr bytes.Buffer
-	backend := &cgi.Handler{
-		Path: git, Args: []string{"http-backend"}, Root: "/", Stderr: &stderr, InheritEnv: []string{"PATH"},
-		Env: append(f.gitBaseEnv(), "GIT_PROJECT_ROOT="+f.dir, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER="+by.user.Login),
-	}
-	if rest != "git-receive-pack" {
-		backend.ServeHTTP(w, r)
-		return
-	}
-	// The answer waits for the events, so that whoever pushed and then waits
-	// for quiet has not raced them.
-	answer := &bufferedAnswer{header: http.Header{}, status: http.StatusOK}
-	if err := f.receivePack(r, repo, by, parsePush(body), backend, answer); err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
-		return
-	}
-	answer.copyTo(w)
+	w.Header().Set("Content-Type", "application/x-"+service+"-"+kind)
+	_, _ = io.WriteString(w, out) // the client may be gone
 }
 
-func (f *Forge) receivePack(r *http.Request, repo *Repo, by *grant, push pushRequest, backend http.Handler, answer *bufferedAnswer) error {
+// readGitBody reads a request. Git compresses large ones.
+func readGitBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	body := http.MaxBytesReader(w, r.Body, maxPush)
+	if r.Header.Get("Content-Encoding") != "gzip" {
+		return io.ReadAll(body)
+	}
+	plain, err := gzip.NewReader(body)
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(http.MaxBytesReader(w, plain, maxPush))
+}
+
+func (f *Forge) receivePack(r *http.Request, repo *Repo, by *grant, push pushRequest, run func() (string, error)) (string, error) {
 	repo.pushing.Lock()
 	defer repo.pushing.Unlock()
 	reason, message, err := repo.checkPush(r.Context(), by, push)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if reason != "" {
-		answer.header.Set("Content-Type", "application/x-git-receive-pack-result")
-		push.refuse(answer, reason, message)
-		return nil
+		var refusal strings.Builder
+		push.refuse(&refusal, reason, message)
+		return refusal.String(), nil
 	}
-	backend.ServeHTTP(answer, r)
+	out, gitErr := run()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	err = repo.refsMoved(context.WithoutCancel(r.Context()), by.user)
@@ -137,22 +153,8 @@ func (f *Forge) receivePack(r *http.Request, repo *Repo, by *grant, push pushReq
 			err = repo.tagPushed(by.user, tag, repo.refs[name].commit, slices.Contains(push.options, "ci.skip"))
 		}
 	}
-	return err
-}
-
-// bufferedAnswer keeps an answer until it may go out.
-type bufferedAnswer struct {
-	header http.Header
-	status int
-	body   bytes.Buffer
-}
-
-func (b *bufferedAnswer) Header() http.Header         { return b.header }
-func (b *bufferedAnswer) WriteHeader(status int)      { b.status = status }
-func (b *bufferedAnswer) Write(p []byte) (int, error) { return b.body.Write(p) }
-
-func (b *bufferedAnswer) copyTo(w http.ResponseWriter) {
-	maps.Copy(w.Header(), b.header)
-	w.WriteHeader(b.status)
-	_, _ = w.Write(b.body.Bytes()) // the client may be gone
+	if err != nil {
+		return "", err
+	}
+	return out, gitErr
 }

@@ -128,8 +128,7 @@ func (r *Repo) changedFiles(ctx context.Context, shas []string) (map[string]map[
 	if len(shas) == 0 {
 		return nil, nil
 	}
-	in := strings.NewReader(strings.Join(shas, "\n") + "\n")
-	out, err := r.f.git(ctx, r.dir, in, "diff-tree", "--stdin", "--root", "-r", "--name-status", "--no-renames")
+	out, err := r.query(ctx, strings.Join(shas, "\n")+"\n", nil, "diff-tree", "--stdin", "--root", "-r", "--name-status", "--no-renames")
 	if err != nil {
 		return nil, fmt.Errorf("reading changed files: %w", err)
 	}

@@ -22,7 +22,7 @@ type Tag struct {
 }
 
 func (r *Repo) readRefs(ctx context.Context) (map[string]ref, error) {
-	out, err := r.f.git(ctx, r.dir, nil, "for-each-ref", "--format=%(refname) %(objectname) %(*objectname)", "refs/heads", "refs/tags")
+	out, err := r.query(ctx, "", nil, "for-each-ref", "--format=%(refname) %(objectname) %(*objectname)", "refs/heads", "refs/tags")
 	if err != nil {
 		return nil, fmt.Errorf("listing refs of %s: %w", r.fullName(), err)
 	}

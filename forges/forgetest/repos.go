@@ -39,7 +39,7 @@ type Repo struct {
 	runs          []*Run
 	suites        map[string]int64 // by app slug and sha
 	known         sync.Map         // sha to commitInfo
-	spans         sync.Map         // "sha..sha" to the shas between
+	cache         gitCache
 	settings      repoSettings
 }
 

@@ -25,6 +25,7 @@ func Bare(tb testing.TB) string {
 	dir := tb.TempDir()
 	Run(tb, dir, "init", "--bare", "--quiet", "--initial-branch=main", ".")
 	Run(tb, dir, "config", "http.receivepack", "true")
+	Run(tb, dir, "config", "receive.autogc", "false") // one process less for each push
 	return dir
 }
 
