@@ -64,7 +64,8 @@ func setup(env *testscript.Env) error {
 			return err
 		}
 	}
-	identity := "[user]\n\tname = Alice\n\temail = alice@example.com\n[init]\n\tdefaultBranch = main\n[advice]\n\tdetachedHead = false\n"
+	identity := "[user]\n\tname = Alice\n\temail = alice@example.com\n[init]\n\tdefaultBranch = main\n[advice]\n\tdetachedHead = false\n" +
+		"[maintenance]\n\tauto = false\n[receive]\n\tautogc = false\n"
 	if err := os.WriteFile(filepath.Join(home, ".gitconfig"), []byte(identity), 0o644); err != nil {
 		return err
 	}
@@ -79,7 +80,7 @@ func setup(env *testscript.Env) error {
 		return err
 	}
 	env.Setenv("PROGRAM", program)
-	for _, pair := range []string{"HOME=" + home, "STATE=" + state, "CHANT_WRITABLE=" + state, "CI=true"} {
+	for _, pair := range []string{"HOME=" + home, "STATE=" + state, "CHANT_WRITABLE=" + state, "CI=true", "GOGC=400"} {
 		key, value, _ := strings.Cut(pair, "=")
 		env.Setenv(key, value)
 	}
