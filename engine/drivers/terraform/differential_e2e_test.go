@@ -105,24 +105,23 @@ data "archive_file" "zip" {
 output "regions" { value = [for t in [aws_sns_topic.east, aws_sns_topic.west] : provider::aws::arn_parse(t.arn).region] }
 `
 
-func TestTheProxyChangesNoPlanOfRealProviders(t *testing.T) { //nolint:tparallel // another caller of eachPlanner sets PATH
+// The soak repeats this with OpenTofu. The two tests below use both planners, with a small provider.
+func TestTheProxyChangesNoPlanOfRealProviders(t *testing.T) {
 	t.Parallel()
-	eachPlanner(t, func(t *testing.T, planner func(*Config)) {
-		t.Helper()
-		s := newSite(t, map[string]string{"roots/net/main.tf": everyProvider, "roots/net/more.tf": `
+	s := newSite(t, map[string]string{"roots/net/main.tf": everyProvider, "roots/net/more.tf": `
 resource "aws_cloudwatch_log_group" "gone" {}
 data "aws_partition" "gone" {}
 resource "null_resource" "old" {}
 resource "random_pet" "forgotten" {}`})
-		s.target.Credentials = testenv.StartMoto(t).Env()
-		d := s.proxying(testenv.Providers(t), planner)
-		if got := text(s.apply(d, s.plan(d)).Outputs["regions"].Value); got != `["us-east-1","eu-west-1"]` {
-			t.Errorf("the topics are in %s", got)
-		}
-		s.write(s.checkout, map[string]string{
-			"modules/outer/main.tf":      `module "inner" { source = "../inner" }`,
-			"modules/inner/main.tf.json": `{"resource": {"local_sensitive_file": {"f": {"filename": "f", "content": "secret text"}}}}`,
-			"roots/net/more.tf": `module "outer" { source = "../../modules/outer" }
+	s.target.Credentials = testenv.StartMoto(t).Env()
+	d := s.proxying(testenv.Providers(t))
+	if got := text(s.apply(d, s.plan(d)).Outputs["regions"].Value); got != `["us-east-1","eu-west-1"]` {
+		t.Errorf("the topics are in %s", got)
+	}
+	s.write(s.checkout, map[string]string{
+		"modules/outer/main.tf":      `module "inner" { source = "../inner" }`,
+		"modules/inner/main.tf.json": `{"resource": {"local_sensitive_file": {"f": {"filename": "f", "content": "secret text"}}}}`,
+		"roots/net/more.tf": `module "outer" { source = "../../modules/outer" }
 resource "terraform_data" "new" {}
 moved {
   from = null_resource.old
@@ -137,18 +136,17 @@ import {
   to = random_id.found
   id = "p-9hUg"
 }`,
-		})
-		p, types := s.rootBothWays(d)
-		installed, _ := os.ReadDir(filepath.Join(d.cfg.Mirror, "registry.terraform.io", "hashicorp"))
-		aws := slices.Concat(types["registry.terraform.io/hashicorp/aws"], types["registry.opentofu.org/hashicorp/aws"])
-		if len(types) != len(installed) || strings.Join(aws, " ") != "aws_cloudwatch_log_group aws_partition aws_sns_topic" {
-			t.Errorf("of the providers %v, the proxies had %v", installed, types)
-		}
-		s.apply(d, p)
-		if log := s.lines.text(); !strings.Contains(log, "aws_cloudwatch_log_group.gone: Destruction complete") || strings.Contains(log, "schema cache") {
-			t.Errorf("log:\n%s", log)
-		}
 	})
+	p, types := s.rootBothWays(d)
+	installed, _ := os.ReadDir(filepath.Join(d.cfg.Mirror, "registry.terraform.io", "hashicorp"))
+	aws := slices.Concat(types["registry.terraform.io/hashicorp/aws"], types["registry.opentofu.org/hashicorp/aws"])
+	if len(types) != len(installed) || strings.Join(aws, " ") != "aws_cloudwatch_log_group aws_partition aws_sns_topic" {
+		t.Errorf("of the providers %v, the proxies had %v", installed, types)
+	}
+	s.apply(d, p)
+	if log := s.lines.text(); !strings.Contains(log, "aws_cloudwatch_log_group.gone: Destruction complete") || strings.Contains(log, "schema cache") {
+		t.Errorf("log:\n%s", log)
+	}
 }
 
 func TestTheProxyChangesNoPlanOfAGroup(t *testing.T) { //nolint:tparallel // another caller of eachPlanner sets PATH
