@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/chant-bot/chant/engine"
@@ -88,10 +87,7 @@ func TestHooksFailWithACauseAndNoSecret(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
-	started := filepath.Join(s.state, "started")
-	if err := syscall.Mkfifo(started, 0o666); err != nil {
-		t.Fatal(err)
-	}
+	started := s.fifo("started")
 	go func() {
 		_, _ = os.ReadFile(started) // blocks until the hook runs
 		cancel(context.DeadlineExceeded)
