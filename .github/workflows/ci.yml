@@ -20,7 +20,7 @@ jobs:
       matrix:
         targets: [format lint verify, tools test, tools e2e]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     # The tests need root, Debian's Chromium, and namespaces for the sandbox.
     container:
       image: golang:1.26-trixie
