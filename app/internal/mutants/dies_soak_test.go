@@ -5,17 +5,22 @@ package mutants
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strconv"
+	"sync/atomic"
 	"testing"
 )
+
+var killed atomic.Int64
 
 // TestMain runs more mutants than there are cores, since some die by an idle timeout.
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", strconv.Itoa(runtime.GOMAXPROCS(0)+2)) // the command line is parsed later
 	m.Run()
+	fmt.Fprintf(os.Stdout, "%d of all %d mutants were killed\n", killed.Load(), len(mutants()))
 }
 
 func TestEveryMutantDies(t *testing.T) {
@@ -29,6 +34,7 @@ func TestEveryMutantDies(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%q became %q: %v", m.old, m.new, err)
 			}
+			killed.Add(1)
 			t.Log("killed by", killer)
 		})
 	}

@@ -45,7 +45,9 @@ func selected(t *testing.T, getenv func(string) string) []mutant {
 	for i := part - 1; i < len(all); i += parts { // neighbours cost about the same
 		chosen = append(chosen, all[i])
 	}
-	t.Logf("%d of %d mutants", len(chosen), len(mutants()))
+	if len(chosen) == 0 {
+		t.Fatal("no mutant is selected; check MUTANTS_IN, MUTANTS_SINCE and MUTANTS_PART")
+	}
 	return chosen
 }
 
