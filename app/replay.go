@@ -33,7 +33,7 @@ func Replay(ctx context.Context, c *config.Config, id int64, by string) (what st
 		})
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return "", false, fmt.Errorf("delivery %d is not stored; see the deliveries page: %w", id, err)
+		return "", false, fmt.Errorf("delivery %d is %w; the page of a delivery shows its number", id, store.ErrNotFound)
 	}
 	what = delivery.Event
 	if delivery.Action != "" {

@@ -14,7 +14,7 @@ import (
 type replayCmd struct {
 	cli.ConfigOptions
 
-	ID int64 `arg:"" help:"Number of the delivery, as the deliveries page shows it."`
+	ID int64 `arg:"" help:"Number of the delivery. Open it on the deliveries page to see the number."`
 }
 
 // Run implements the command.
