@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 )
@@ -89,7 +88,7 @@ func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *g
 		return
 	}
 	ctx, protocol := r.Context(), r.Header.Get("Git-Protocol")
-	env := []string{"PATH=" + os.Getenv("PATH"), "GIT_PROTOCOL=" + protocol}
+	env := []string{"GIT_PROTOCOL=" + protocol}
 	args := []string{strings.TrimPrefix(service, "git-"), "--stateless-rpc", "."}
 	run := func() (string, error) {
 		return f.gitEnv(context.WithoutCancel(ctx), repo.dir, bytes.NewReader(body), env, args...)

@@ -74,7 +74,7 @@ func (f *Forge) CreateApp(o AppOptions) (*App, error) {
 	if o.Slug == "" {
 		return nil, fmt.Errorf("creating an app: a slug is needed")
 	}
-	key, err := rsa.GenerateKey(rand.Reader, 1024) //nolint:gosec // it protects a fake, and a longer key takes ten times the CPU
+	key, err := rsa.GenerateKey(rand.Reader, 1024) // it protects a fake, and a longer key takes ten times the CPU
 	if err != nil {
 		return nil, fmt.Errorf("making the key of app %s: %w", o.Slug, err)
 	}
