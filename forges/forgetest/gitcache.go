@@ -48,7 +48,8 @@ func (r *Repo) query(ctx context.Context, stdin string, env []string, args ...st
 	return out, err
 }
 
-// refsDigest reads the files, because tests also move refs without the forge.
+// refsDigest reads the files, because tests also move refs without the forge. It includes the times
+// of the directories, so that a ref that comes and goes during a query changes it too.
 func refsDigest(dir string) (string, error) {
 	files, sum := os.DirFS(dir), sha256.New()
 	add := func(name string) error {
@@ -60,10 +61,17 @@ func refsDigest(dir string) (string, error) {
 		return err
 	}
 	err := fs.WalkDir(files, "refs", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+		if err != nil {
 			return err
 		}
-		return add(name)
+		if !entry.IsDir() {
+			return add(name)
+		}
+		info, err := entry.Info()
+		if err == nil {
+			fmt.Fprintln(sum, name, info.ModTime().UnixNano())
+		}
+		return err
 	})
 	if err := errors.Join(err, add("packed-refs"), add("HEAD"), add("config")); err != nil {
 		return "", err
