@@ -71,9 +71,7 @@ func (h *Host) findEnv(ctx context.Context, c *checkout, st *stage.Stage, name s
 		prefixes = append(prefixes, project.LedgerPrefix(m.Name))
 	}
 	for _, prefix := range prefixes {
-		roots, rootsErr := repository.ReadRoots(snap, prefix, name)
-		base, baseErr := repository.ReadBase(snap, prefix, name)
-		if rootsErr == nil && roots.Commit != "" || baseErr == nil && base != nil {
+		if env, err := repository.ReadDeployed(snap, prefix, name); err == nil && env.Base() != "" {
 			st.DefaultEnv = name
 		}
 	}

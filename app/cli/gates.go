@@ -149,11 +149,12 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 		open, err := repository.OpenRepairOf(snap, r.Op)
 		return err == nil && open == nil
 	}
-	if holds, err := repository.ReadHolds(snap, prefix, r.Environment); err == nil && passedByRoot(snap, prefix, member, holds, r) {
+	env, err := repository.ReadEnv(snap, prefix, r.Environment)
+	if err == nil && passedByRoot(snap, prefix, member, env.Holds, r) {
 		return true
 	}
-	_, applied, err := repository.ReadProgress(snap, prefix, r.Environment)
-	if err != nil || applied == nil {
+	applied := env.Applied
+	if applied == nil {
 		return false
 	}
 	if r.Op != project.OpGreen(applied.Commit, member) {

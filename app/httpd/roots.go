@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/inventory"
 	"github.com/chant-bot/chant/app/internal/parallel"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -70,11 +71,11 @@ func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
 
 // rootsOf reports an error as a problem, so that the other repositories are still listed.
 func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string, newest []facts.ListedRun) repoRoots {
-	key, runs := repo.Key(), map[inventory.Place]inventory.Run{}
+	key, runs := repo.Key(), map[inventory.Place]rootstate.Run{}
 	out := repoRoots{stored: repo, runs: map[inventory.Place]facts.ListedRun{}}
 	for _, run := range newest {
 		if at := (inventory.Place{Env: run.Env, Member: run.Member}); run.RepoKey == key {
-			out.runs[at], runs[at] = run, inventory.Run{Commit: run.Commit, Status: run.RunSummary.Status, Verdict: run.Verdict}
+			out.runs[at], runs[at] = run, rootstate.Run{Commit: run.Commit, Status: run.RunSummary.Status, Verdict: run.Verdict}
 		}
 	}
 	read, err := parallel.Catch(func() (inventory.Repo, error) { return s.Roots.Read(ctx, key, branches, runs) })
@@ -115,7 +116,7 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		for _, m := range root.Pending {
 			row.Pending = append(row.Pending, merge(m))
 		}
-		if slices.Contains([]inventory.State{inventory.Failed, inventory.Waiting, inventory.Applying}, root.State) {
+		if slices.Contains([]rootstate.State{rootstate.Failed, rootstate.Waiting, rootstate.Applying}, root.State) {
 			row.RunURL = g.RunURL
 		}
 		if row.Drift == "drifted" {

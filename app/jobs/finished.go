@@ -10,7 +10,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 )
 
 // finished reports whether a branch has nothing to do until a ref moves: its tip is recorded,
@@ -50,10 +49,6 @@ func (s *repoSweep) applied(ctx context.Context, at repository.StatusPlace, comm
 	if err != nil {
 		return false
 	}
-	data, found, err := snap.Read(record.GreenApplyPath(project.LedgerPrefix(at.Member), at.Env.Name))
-	if err != nil || !found {
-		return false
-	}
-	last, err := record.ParseApply(data)
-	return err == nil && last.Commit == commit
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	return err == nil && env.IsApplied(commit)
 }

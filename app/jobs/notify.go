@@ -105,6 +105,7 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	if asked {
 		failed, _ = reasons.Split()
 	}
+	included := applying.RangeOf(a)
 	stored, err := json.Marshal(reasons)
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range []notify.Event{{Type: notify.Applied, Roots: appliedRoots(rep)}, {Type: notify.Failed, Roots: failed}, {Type: notify.Waiting, Roots: waiting}} {
@@ -112,7 +113,7 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 				continue
 			}
 			for _, root := range e.Roots {
-				e.PullRequests = append(e.PullRequests, reconciling.PullsOf(a, root)...)
+				e.PullRequests = append(e.PullRequests, included.Pulls(root)...)
 			}
 			slices.Sort(e.PullRequests)
 			e.Roots, e.PullRequests = lists.Without(e.Roots, []string{""}), slices.Compact(e.PullRequests)

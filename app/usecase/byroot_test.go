@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -78,7 +79,7 @@ func (e *estate) approveLine(login string, line report.Line) (err error) {
 }
 
 func (e *estate) editHolds(edit func(*record.Holds)) {
-	e.check(repository.EditHolds(e.t.Context(), e.site(), "Test", "", "prod", edit))
+	e.check(repository.EditEnv(e.t.Context(), e.site(), "Test", "", "prod", func(env *rootstate.Env) { edit(&env.Holds) }))
 }
 
 func (e *estate) freeze(roots ...string) {

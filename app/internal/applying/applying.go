@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -124,8 +125,6 @@ type Apply struct {
 	Round int `json:"round"`
 	// Waits is the reason for waiting, if no round explains it.
 	Waits string `json:"waits,omitempty"`
-	// closedReason is why the gate is closed, without the approve command, which differs for a promote.
-	closedReason string
 	// Fresh requests a new apply of the same commit, after a halt or an unknown outcome.
 	Fresh bool `json:"fresh,omitempty"`
 	// Cancelled says who cancelled a server's run that did not finish.
@@ -139,7 +138,10 @@ type Apply struct {
 	// Warnings are shown to the user.
 	Warnings []string `json:"warnings,omitempty"`
 
-	components map[string]*project.Component // while it runs
+	// These last only while it runs. decided has every member that may not start, also if the apply is a whole.
+	components map[string]*project.Component
+	earlierEnv rootstate.Earlier
+	decided    rootstate.Stops
 }
 
 // Journal stores an apply across restarts. Save returns only when it is durable.
@@ -167,7 +169,7 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 			return err
 		}
 		if a.finished() {
-			return storeStops(ctx, in, a, st.Now())
+			return storeStops(ctx, in, a)
 		}
 		return execute(ctx, in, a, session, held)
 	})
@@ -187,7 +189,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err != nil {
 		return nil, nil, err
 	}
-	a := &Apply{Branch: in.Branch, Policy: t.Policy, Member: in.Member, Prefix: t.Prefix, Token: st.NewID(), Follows: t.follows, Dir: in.Dir, Stopped: in.stopped(), Round: 1, OnlyWave: in.Wave}
+	a := &Apply{Branch: in.Branch, Policy: t.Policy, Member: in.Member, Prefix: t.Prefix, Token: st.NewID(), Follows: t.follows(), Dir: in.Dir, Stopped: in.stopped(), Round: 1, OnlyWave: in.Wave}
 	a.Op, a.Correction = project.OpGreen(t.Commit, in.Member), t.correction
 	if in.repair != nil {
 		a.Op = project.OpRepair(in.repair.Number, in.Member)
@@ -211,9 +213,10 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := storeBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
-	if a.Unfinished, err = unfinishedAttempt(ctx, in, t, a); err != nil {
+	if err := a.readAttempted(ctx, in.Site); err != nil {
 		return nil, nil, err
 	}
+	a.Unfinished = t.records.Unfinished(repository.SHAs(t.line))
 	withdraw := in.announceRetry(ctx, st, t)
 	a, session, err := planAndDecide(ctx, st, in, t, a)
 	if a == nil { // no report will replace the announcement
@@ -226,6 +229,7 @@ func planAndDecide(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	session, err := planTarget(ctx, st, in, t, a)
 	if err == nil && a.Report.Status == report.PlanFailed {
 		err = listMerges(ctx, st, in, t, a)
+		a.stopMembers(st.Now())
 	}
 	if err != nil || a.Report.Status == report.PlanFailed {
 		return a, nil, err
@@ -236,7 +240,7 @@ func planAndDecide(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	if err := decideCover(ctx, st, in, t, a); err != nil {
 		return nil, nil, err
 	}
-	return a, session, a.waitAsWhole(ctx, in, t, st.Now())
+	return a, session, nil
 }
 
 // listMerges lists the merges of a commit that failed to plan, so that their pull requests show the
@@ -259,9 +263,9 @@ func (a *Apply) address(t Target) {
 
 // planTarget plans the green commit with plan credentials.
 func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) (*planning.Session, error) {
-	a.Tried, a.Range, a.Ahead, a.Holds, a.StartedAt = t.tried, Range(t), t.ahead, t.holds, gate.Timestamp(st.Now())
-	if err := a.readStates(ctx, in.Site); err != nil {
-		return nil, err
+	a.Tried, a.Range, a.Ahead, a.Holds, a.StartedAt = t.tried, Range(t), t.ahead, t.records.Holds, gate.Timestamp(st.Now())
+	if a.Correction == nil {
+		a.States = &t.records.States
 	}
 	session, err := planAll(ctx, st, in, a)
 	if err != nil {

@@ -200,14 +200,14 @@ func (r approvals) checkGate(ctx context.Context, position int, approval gate.Re
 // commit. People revoke there, because they no longer see the overtaken gate. The gate of a root also
 // ends with a revocation at its commit's main gate.
 func (r approvals) revokedAfter(position int, approval gate.Record, doc *changeset.Document) (string, error) {
-	a := r.apply
+	a, included := r.apply, RangeOf(r.apply)
 	for i, row := range a.Report.Green.Merges {
 		var ops []string
 		if i < position || i == position && project.IsRootGate(a.Policy.Env.Gate, approval.Gate) {
 			ops = append(ops, project.OpGreen(row.Commit, a.Member))
 		}
 		m := a.mergeAt(row.Commit)
-		leftOut := a.byRoot() && m != nil && doc != nil && !slices.ContainsFunc(doc.Members, func(member changeset.Member) bool { return a.carries(member.Member, *m) })
+		leftOut := a.byRoot() && m != nil && doc != nil && !included.Carries(*m, membersOf(doc)...)
 		if i >= position && row.PR != nil && !leftOut {
 			ops = append(ops, project.OpPull(*row.PR, a.Member))
 		}

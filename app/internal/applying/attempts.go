@@ -2,38 +2,28 @@ package applying
 
 import (
 	"cmp"
-	"path"
+	"context"
 	"slices"
-	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// readAttempted reads Before.Plans from the ledger, for hosts that store no runs. It ignores an
-// invalid record, because counts must not block an apply.
-func (a *Apply) readAttempted(snap *ledger.Snapshot) error {
+// readAttempted reads Before.Plans from the ledger, for hosts that store no runs.
+func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) error {
 	if a.Correction != nil || len(a.Before.Plans) > 0 {
 		return nil
 	}
-	dir := path.Dir(record.ChangesPath(a.Prefix, a.Policy.Env.Name, a.Report.Head, ""))
-	names, err := snap.List(dir)
-	var runs []record.Changes
-	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, a.Report.Head) }) {
-		data, _, err := snap.Read(path.Join(dir, name))
-		if err != nil {
-			return err
-		}
-		if run, err := record.ParseChanges(data); err == nil && run.Cause == "" {
-			runs = append(runs, run)
-		}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
 	}
-	slices.SortFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
-	for _, run := range runs {
+	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head)
+	for _, run := range slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }) {
 		for _, root := range run.Roots {
 			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
 				a.Before.Plans = append(a.Before.Plans, p)
@@ -75,7 +65,7 @@ func (a *Apply) coveringOp(member string) string {
 // Uncounted reports whether an attempt at an earlier commit changed members that this apply finished.
 // Total leaves it out, because a later plan cannot tell an applied change from a reverted one.
 func Uncounted(a *Apply) bool {
-	earlier := func(commit string) bool { return commit != "" && commit != a.Report.Head }
+	r, earlier := RangeOf(a), func(commit string) bool { return commit != "" && commit != a.Report.Head }
 	return a.Report.Status == report.Applied && a.Correction == nil &&
-		(slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(a.startedAt(name)) }))
+		(slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(r.StartedAt(name)) }))
 }

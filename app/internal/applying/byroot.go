@@ -3,7 +3,6 @@ package applying
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/engine/run"
 )
 
 // byRoot reports whether members advance separately. A release or a correction applies as a whole.
@@ -45,9 +43,7 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
 		return err
 	}
-	if err := a.stopMembers(snap, t, covered, st.Now()); err != nil {
-		return err
-	}
+	a.stopMembers(st.Now())
 	a.inheritErrors(in.Earlier)
 	if err := a.holdStopped(); err != nil {
 		return err
@@ -59,21 +55,13 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	return nil
 }
 
-// needsApproval reports whether an approval could let an uncovered member start.
-func (a *Apply) needsApproval(v cover.Verdict) bool {
-	if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" || a.isHole(v.Member) {
-		return false
-	}
-	cause := a.holdOn(v.Member).Cause
-	return v.Code != cover.CodeHeld || cause == record.ReadChanged || cause == record.NotApproved
-}
-
 // askRoots decides the environment's gate for all uncovered members and, if there are several, the gate
 // of each. It updates the verdicts of those whose gate is open.
 func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, covered cover.Report) error {
 	var waiting []string
+	facts := a.facts()
 	for _, v := range covered.Members {
-		if a.needsApproval(v) {
+		if facts.NeedsApproval(v) {
 			waiting = append(waiting, v.Member)
 		}
 	}
@@ -100,7 +88,7 @@ func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, cov
 			a.Warnings = lists.Union(a.Warnings, []string{out.Warning})
 		}
 		if out.Open { // approved just now, or its plan is not stored on the ledger
-			p.Gates, opened = []Opened{*p.Asked}, a.coverByGate(covered, p, out) || opened
+			p.Gates, opened = []Opened{*p.Asked}, a.coverByGate(covered, waiting, p, out) || opened
 		} else if !slices.Contains([]gate.Code{gate.CodeNotApproved, gate.CodeOtherDigest, gate.CodeNoOwner, gate.CodeDenied}, out.Code) {
 			out.Missing = nil // listed separately
 			_, p.Closed = report.WhyClosed(out.Verdict)
@@ -142,11 +130,11 @@ func (a *Apply) rootPasses(waiting []string, covered cover.Report) (passes []*Pa
 	return passes, err
 }
 
-// coverByGate covers the uncovered members of an open gate, and reports whether there was one.
-func (a *Apply) coverByGate(covered cover.Report, p *Pass, out gating.Outcome) (found bool) {
+// coverByGate covers the waiting members of an open gate, and reports whether there was one.
+func (a *Apply) coverByGate(covered cover.Report, waiting []string, p *Pass, out gating.Outcome) (found bool) {
 	by := &cover.Merge{AtGate: true, Commit: a.Report.Head, Op: a.Op, Gate: p.Asked.Gate, Digest: p.Asked.Digest, Approvers: out.ApprovedBy(), Side: p.Set.Side()}
 	for i, v := range covered.Members {
-		if p.Set.Members[v.Member] != nil && a.needsApproval(v) {
+		if p.Set.Members[v.Member] != nil && v.Status == cover.Uncovered && slices.Contains(waiting, v.Member) {
 			covered.Members[i], found = cover.Verdict{Member: v.Member, Status: cover.Covered, By: by}, true
 		}
 	}
@@ -165,29 +153,6 @@ func (a *Apply) inheritErrors(earlier *Apply) {
 			a.Errors[m.Member] = earlier.Errors[m.Member]
 		}
 	}
-}
-
-// holdStopped takes the stopped members out of the run. A failed one blocks its dependents.
-func (a *Apply) holdStopped() error {
-	for _, name := range a.State.Order {
-		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
-			if err := a.State.HoldBack(name, nil); err != nil {
-				return err
-			}
-		}
-	}
-	for _, name := range a.State.Order {
-		switch cause := a.Stops[name].Cause; cause {
-		case record.PlanFailed:
-			a.Passes().FailHeld(name, a.Set.Members[name].Error)
-		case record.Failed, record.Cancelled:
-			hold := a.holdOn(name)
-			a.Passes().FailHeld(name, strings.TrimSpace(fmt.Sprintf("its apply at %s %s; it is tried again when you ask for an apply, or when its inputs change\n\n%s",
-				project.Short(a.Stops[name].Started), cmp.Or(hold.Reason, "failed"), a.Errors[name])))
-		default:
-		}
-	}
-	return nil
 }
 
 // reportRootGates adds the closed gates of the waiting members to the report's rounds, and returns
@@ -223,37 +188,11 @@ func (a *Apply) reportRootGates() (message string) {
 	return message
 }
 
-// carries reports whether a member has still to apply a merge that changed it, or a member that it reads.
-func (a *Apply) carries(member string, m record.Merge) bool {
-	if a.hasApplied(member, m.Commit) {
-		return false
-	}
-	if len(m.Changed) == 0 { // not known, unless it planned nothing
-		return m.Status != string(report.Nothing)
-	}
-	return m.Sources[member] != "" || slices.Contains(m.Changed, member) || len(lists.Among(a.Upstream[member], m.Changed)) > 0
-}
-
-// carried returns the commits of the range that some of the members carry, newest first.
-func (a *Apply) carried(members ...string) (commits []string) {
-	for _, row := range a.Report.Green.Merges {
-		m := cmp.Or(a.mergeAt(row.Commit), &record.Merge{Commit: row.Commit})
-		if slices.ContainsFunc(members, func(member string) bool { return a.carries(member, *m) }) {
-			commits = append(commits, row.Commit)
-		}
-	}
-	return commits
-}
-
-// hasApplied reports whether a member is ahead of the environment, at a commit or a newer one.
-func (a *Apply) hasApplied(member, commit string) bool {
-	return record.Roots{Ahead: a.Ahead}.Has(member, commit, a.Range)
-}
-
 // AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
 func AppliedEarlier(a *Apply, commit string) bool {
-	reached := slices.ContainsFunc(a.Members, func(member string) bool { return a.hasApplied(member, commit) })
-	return reached && !slices.Contains(a.carried(a.Members...), commit)
+	r := RangeOf(a)
+	reached := slices.ContainsFunc(a.Members, func(member string) bool { return r.HasApplied(member, commit) })
+	return reached && !slices.Contains(r.Carried(a.Members...), commit)
 }
 
 // Pulls returns the pull requests that an apply's result is about, and apart from them those that it

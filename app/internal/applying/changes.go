@@ -18,10 +18,12 @@ func (a *Apply) changesFiles(snap *ledger.Snapshot, ended bool) ([]ledger.File, 
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err
 	}
+	included := RangeOf(a)
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], ended); outcome != "" {
-				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, origins)})
+				own := slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !included.Affects(o.Merge, name, a.changes) })
+				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, own)})
 			}
 		}
 	}
@@ -58,7 +60,6 @@ func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
 }
 
 func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
-	origins = slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !a.affects(member, o.Merge) })
 	add := func(c record.ResourceChange, address string) {
 		c.Pulls, c.Approvers = origins.Pulls(member, address), a.approversOfResource(p, member, address, origins)
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/resume"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -54,16 +54,11 @@ func (ex *execution) storeCommands(ctx context.Context) error {
 	if a.Correction == nil || len(commands) == 0 || a.Passes().Halted() != "" {
 		return nil
 	}
-	return repository.EditHolds(ctx, ex.in.Site, "Stopped members", a.Prefix, a.Policy.Env.Name, func(h *record.Holds) {
-		if h.Stopped == nil {
-			h.Stopped = map[string]record.Stop{}
-		}
-		for _, u := range commands {
-			delete(h.Stopped, u.Member)
-			if stop := a.stopInRun(a.Passes().Member(u.Member), false); stop.Cause != "" {
-				stop.Started = a.Report.Head
-				h.Stopped[u.Member] = stop
-			}
-		}
+	var names []string
+	for _, u := range commands {
+		names = append(names, u.Member)
+	}
+	return repository.EditEnv(ctx, ex.in.Site, "Stopped members", a.Prefix, a.Policy.Env.Name, func(env *rootstate.Env) {
+		env.AfterCommands(a.Report.Head, a.results(names))
 	})
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// decideCover authorises the plan by the merges' approvals or the green gate. An empty plan needs
-// neither.
+// decideCover finds the approvals of the plan, and stops the members that may not start.
 func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
@@ -28,6 +28,15 @@ func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if a.byRoot() {
 		return decideRoots(ctx, st, in, t, a, snap, merges)
 	}
+	if err := approveWhole(ctx, st, in, t, a, snap, merges); err != nil {
+		return err
+	}
+	a.stopMembers(st.Now())
+	return nil
+}
+
+// approveWhole authorises a whole plan by the merges' approvals or the green gate. An empty plan needs neither.
+func approveWhole(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) error {
 	if a.OnlyWave > 1 {
 		return resumeAtWave(ctx, st, in, a, snap)
 	}

@@ -5,121 +5,126 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// ErrNotDue means that an apply with IfDue had no reason to run.
-var ErrNotDue = errors.New("no apply is due")
-
 // OnLedger returns what the ledger says about the apply of a green commit, and the mark that a job
 // leaves there when it runs for that state.
-func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (mark record.Mark, apply reconcile.Apply, _ error) {
-	mark = record.Mark{Version: record.Version, Commit: t.Commit}
-	if apply.Unapplied = !t.Done && t.Refusal == ""; !apply.Unapplied {
-		return mark, apply, nil
+func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (record.Mark, reconcile.Apply, error) {
+	if t.Done || t.Refusal != "" {
+		return record.Mark{Version: record.Version, Commit: t.Commit}, reconcile.Apply{}, nil
 	}
-	env := t.Policy.Env.Name
-	news, newsErr := News(snap, t, now)
-	attempt, _, attemptErr := repository.ReadProgress(snap, t.Prefix, env)
-	last, markErr := repository.ReadMark(snap, t.Prefix, env)
-	if err := errors.Join(newsErr, attemptErr, markErr); err != nil {
-		return mark, apply, err
+	env, news, newsErr := newsOf(snap, t, now)
+	last, err := repository.ReadMark(snap, t.Prefix, t.Policy.Env.Name)
+	if err := errors.Join(newsErr, err); err != nil {
+		return record.Mark{}, reconcile.Apply{}, err
 	}
-	mark.News = news.hash()
-	if last != nil && last.Commit == t.Commit {
-		apply.Last, apply.Changed, apply.Requested = reconcile.Stopped, news.Any() && last.News != mark.News, last.Approvals == requested
-	} else if attempt != nil && attempt.Commit == t.Commit { // a server leaves no mark
-		apply.Last, apply.Changed = reconcile.Stopped, news.Any() && (news.known || news.newest > attempt.StartedAt)
-	}
-	return mark, apply, nil
+	return news.Mark(), env.Due(news, last), nil
 }
 
-// requested is the number of approvals in the mark of a request. No job's mark has it.
-const requested = -1
+// Resumable reports whether the ledger has a reason for a server to apply a target again.
+func Resumable(ctx context.Context, client *repository.Client, t Target, now time.Time) (bool, error) {
+	if !t.records.StoppedAt(t.Commit) {
+		return false, nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	_, news, err := newsOf(snap, t, now)
+	return news.Resumes(t.Policy.Env.ByRoot), err
+}
 
 // Request makes the apply of a green commit due until a job runs it, and ends the hold after a cancel.
 func Request(ctx context.Context, client *repository.Client, t Target, member string) error {
 	in := ApplyInput{Site: client, Env: t.Policy.Env.Name, Member: member}
-	if err := storeMark(ctx, in, &record.Mark{Version: record.Version, Commit: t.Commit, Approvals: requested}); err != nil {
+	if err := storeMark(ctx, in, new(rootstate.RequestMark(t.Commit))); err != nil {
 		return err
 	}
 	return EndHold(ctx, client, member, in.Env)
 }
 
-// prepareJob brings the ledger up to date for a job, which may run before the record job and
-// the comment job. It returns the mark to store, or nil.
-func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Mark, error) {
-	if !in.Job && !in.IfDue || in.Wave > 1 {
-		return nil, nil
-	}
-	t, err := GreenTarget(ctx, st, in)
-	if err == nil && !t.Done && t.Refusal == "" && in.Site.Forge != nil {
-		if err := recordMissing(ctx, st, in, t); err != nil {
-			return nil, err
-		}
-		if t, err = GreenTarget(ctx, st, in); err == nil { // the first record decides the base
-			quiet := in
-			quiet.Progress = nil // the comments are read again after the plan
-			err = readApplyComments(ctx, st, quiet, t)
-		}
-	}
-	if _, refused := errors.AsType[*failure.Refusal](err); refused && t.absent && in.IfDue {
-		return nil, fmt.Errorf("%w: %w", ErrNotDue, err)
-	} else if err != nil {
-		return nil, err
-	}
-	snap, err := in.Site.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	switch mark, apply, err := OnLedger(snap, t, st.Now()); {
-	case err != nil || apply.Due():
-		return &mark, err
-	case !in.IfDue:
-		return nil, nil
-	case t.Done:
-		return nil, fmt.Errorf("%w: %s is already applied", ErrNotDue, project.Short(t.Commit))
-	}
-	return nil, fmt.Errorf("%w: %s", ErrNotDue, cmp.Or(t.Refusal, "the apply of "+project.Short(t.Commit)+" failed or is waiting, and there is no new approval"))
+// EndHold ends the holds after a cancel or a failure, because a person has asked for an apply.
+func EndHold(ctx context.Context, site *repository.Site, member, env string) error {
+	return repository.EditEnv(ctx, site, "Apply requested", project.LedgerPrefix(member), env, (*rootstate.Env).Retry)
 }
 
-// recordMissing records the branch if the commit has no merge record or one is provisional, since an
-// approval would be missing.
-func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
-	snap, err := in.Site.Snapshot(ctx)
-	if err != nil {
-		return err
+// readHolds notes what the apply has read, and ignores the holds of a commit that a person runs again.
+// By root, a run may also follow another member's approval, which retries nothing.
+func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
+	env, news, err := a.readNews(snap, t, now)
+	if a.Seen, a.Retry = news.Approvals, a.attempted(); a.byRoot() {
+		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
 	}
-	_, merges, err := MergesOf(snap, t)
-	if err != nil || len(merges) > 0 && merges[0].Commit == t.Commit && !slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Provisional }) {
-		return err
+	if a.Retry {
+		env.Retry()
 	}
-	defer repository.SetSnapshot(in.Site, nil)
-	_, err = recording.Record(ctx, st, recording.RecordInput{
-		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
-		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress,
-	})
-	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
-		return nil // the apply plans too, and reports the failure on the forge
-	}
+	a.Holds = env.Holds
 	return err
 }
 
-func storeMark(ctx context.Context, in ApplyInput, mark *record.Mark) error {
-	if mark == nil {
+func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
+	a, err := FromLedger(snap, t)
+	if err != nil {
+		return rootstate.Env{}, rootstate.News{}, err
+	}
+	return a.readNews(snap, t, now)
+}
+
+// readNews returns the environment's records, and what has happened since the target's last apply.
+func (a *Apply) readNews(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
+	env, envErr := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
+	approvals, approvalsErr := a.listApprovals(snap, t, env)
+	earlier, err := repository.ReadEarlier(snap, t.Prefix, t.Policy.Env, t.line, env.Awaited())
+	return env, env.News(t.Commit, approvals, earlier, now), errors.Join(envErr, approvalsErr, err)
+}
+
+// listApprovals returns those of the range's merges, and those at the gates of its commits.
+func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env) (all []rootstate.Approval, _ error) {
+	for _, m := range a.Merges {
+		if m.Approved != nil && !m.Provisional {
+			all = append(all, rootstate.Approval{ID: rootstate.ShortHash(m.Commit)})
+		}
+	}
+	for i, row := range a.Report.Green.Merges {
+		lines, err := a.earlierLines(snap, i)
+		if i == 0 {
+			lines, err = gating.GateLines(snap, t.Prefix, project.OpGreen(row.Commit, t.member))
+		}
+		if err != nil {
+			return nil, err
+		}
+		for n, l := range lines {
+			if !l.IsResolution() || cmp.Or(l.Environment, env.Name) != env.Name || project.DriftOf(l.Gate) != 0 {
+				continue
+			}
+			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp}
+			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
+				approval.Roots = membersOf(gating.ApprovedDocument(snap, t.Prefix, l))
+			}
+			all = append(all, approval)
+		}
+	}
+	return all, nil
+}
+
+// membersOf returns the members of a plan, or nil for a nil plan.
+func membersOf(doc *changeset.Document) []string {
+	if doc == nil {
 		return nil
 	}
-	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
-		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Member), in.Env), Content: mark.JSON()}}, nil
-	}))
+	names := make([]string, len(doc.Members))
+	for i, m := range doc.Members {
+		names[i] = m.Member
+	}
+	return names
 }

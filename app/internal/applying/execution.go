@@ -12,12 +12,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -58,8 +57,8 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 func (ex *execution) executor() (*executor.Executor, error) {
 	a := ex.apply
 	return &executor.Executor{
-		Authorizer: executor.Authorizer{Check: ex.checkAuthority, Approved: ex.checkLedger, GatesOpen: ex.gatesOpen, Approvers: ex.approvers},
-		Session:    ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
+		GatesOpen: ex.gatesOpen, Approvers: ex.approvers,
+		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
@@ -116,77 +115,35 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 	return ex.finish(ctx)
 }
 
-// claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run
-// has written one.
-func (ex *execution) claim(ctx context.Context) error {
-	a := ex.apply
-	written, err := ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
-		if err != nil {
-			return nil, err
+// mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.
+func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
+	a, site := ex.apply, ex.in.Site
+	if len(tasks) == 0 {
+		if err := ex.lease.Renew(ctx); err != nil {
+			return refusal, fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
 		}
-		if attempt != nil && attempt.Token == a.Token {
-			return nil, nil
-		}
-		if attempt != nil && attempt.Token != a.Follows {
-			return nil, fmt.Errorf("%w, at %s", record.ErrTaken, attempt.StartedAt)
-		}
-		if err := record.Fence(a.State.Commit, repository.SHAs(ex.line), attempt, applied, ""); err != nil {
-			return nil, &failure.Refusal{Message: err.Error()}
-		}
-		mine := record.Attempt{
-			Env: a.Policy.Env.Name, Commit: a.State.Commit, Base: a.State.Base,
-			Digest: a.State.Digest, Token: a.Token, StartedAt: gate.Timestamp(ex.Now()),
-			Rounds: a.heldForRounds(), Started: record.Unfinished(a.State.Commit, repository.SHAs(ex.line), attempt, applied),
-			ApprovedBy: a.earlierApprovers(), Settled: a.Correction != nil && attempt != nil && attempt.Settled,
-		}
-		changes, err := a.changesFiles(snap, false)
-		return append(changes, ledger.File{Path: record.AttemptPath(a.Prefix, a.Policy.Env.Name), Content: mine.JSON()}), err
-	})
-	return repository.Pushed(written, err)
-}
-
-// checkAuthority rereads the lease, green status, attempt record and approvals before a wave. It
-// returns the reason to halt, if any. After an error nothing starts, and the apply resumes later.
-func (ex *execution) checkAuthority(ctx context.Context) (string, error) {
-	if err := ex.lease.Renew(ctx); err != nil {
-		return "", fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
 	}
-	if err := repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch); err != nil {
-		return "", err
+	if err := repository.FetchWithLedger(ctx, site, a.Branch); err != nil {
+		return refusal, err
 	}
-	snap, err := ex.in.Site.Ledger.Fetched(ctx)
-	if reason, err := ex.stillGreen(ctx); err != nil || reason != "" {
-		return reason, err
+	snap, snapErr := site.Ledger.Fetched(ctx)
+	notGreen, err := ex.stillGreen(ctx)
+	if err := errors.Join(snapErr, err); err != nil {
+		return refusal, err
 	}
-	if err != nil {
-		return "", err
+	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
+	step := rootstate.Step{
+		Path: a.path(), Roots: ex.pass.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
 	}
-	return ex.checkSnapshot(ctx, snap)
-}
-
-// checkLedger rereads the attempt record and the approvals before each step.
-func (ex *execution) checkLedger(ctx context.Context) (string, error) {
-	snap, err := ex.in.Site.Ledger.Snapshot(ctx)
-	if err != nil {
-		return "", err
+	if err == nil && env.MayStart(step).Guard == rootstate.Approvals {
+		var invalid string
+		invalid, err = ex.checkPass(ctx, snap)
+		step.Approvals = rootstate.Checked(invalid)
 	}
-	return ex.checkSnapshot(ctx, snap)
-}
-
-func (ex *execution) checkSnapshot(ctx context.Context, snap *ledger.Snapshot) (string, error) {
-	a := ex.apply
-	attempt, applied, err := repository.ReadProgress(snap, a.Prefix, a.Policy.Env.Name)
-	if err != nil {
-		return "", err
+	if err == nil && env.MayStart(step).Guard == rootstate.Gates {
+		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.StepRef) })
 	}
-	if err := record.Fence(a.State.Commit, repository.SHAs(ex.line), attempt, applied, a.Token); err != nil {
-		return err.Error(), nil //nolint:nilerr // the reason is the result
-	}
-	if reason, err := ex.frozenMember(snap); err != nil || reason != "" {
-		return reason, err
-	}
-	return ex.checkPass(ctx, snap)
+	return env.MayStart(step), err
 }
 
 // stillGreen rereads the fetched tags and the checks, because a commit can be revoked during an apply.

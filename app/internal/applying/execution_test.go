@@ -14,67 +14,10 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
-
-func line(commits ...string) []git.Commit {
-	out := make([]git.Commit, len(commits))
-	for i, c := range commits {
-		out[i].SHA = c
-		if i+1 < len(commits) {
-			out[i].Parent = commits[i+1]
-		}
-	}
-	return out
-}
-
-func TestFirstApplyUsesTheStoredBase(t *testing.T) {
-	t.Parallel()
-	branch := line("g3", "g2", "m", "g1", "old", "root") // newest first
-	counting := green.Counting{Green: map[string]bool{"g1": true, "g2": true, "g3": true}}
-	for name, tt := range map[string]struct {
-		commit, given string
-		attempt       string
-		applied       string
-		first         string
-		want          string
-	}{
-		"nothing known: the green commit before":              {commit: "g2", want: "g1"},
-		"nothing known and none before: the parent":           {commit: "g1", want: "old"},
-		"what was applied goes before everything":             {commit: "g3", applied: "g2", first: "old", given: "root", want: "g2"},
-		"a commit that waited stays part of the change":       {commit: "g2", first: "old", want: "old"},
-		"so it does when the caller names a later base":       {commit: "g2", first: "old", given: "m", want: "old"},
-		"a caller may look further back":                      {commit: "g2", first: "old", given: "root", want: "root"},
-		"a tried commit's base counts":                        {commit: "g3", attempt: "old", want: "old"},
-		"a base that is not below the commit counts for none": {commit: "g1", first: "g2", want: "old"},
-		"nor does one that left the branch":                   {commit: "g2", first: "gone", want: "g1"},
-		"a given base off the branch is taken as given":       {commit: "g2", given: "elsewhere", want: "elsewhere"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var attempt *record.Attempt
-			var applied *record.Apply
-			var first *record.Base
-			if tt.attempt != "" {
-				attempt = &record.Attempt{Base: tt.attempt}
-			}
-			if tt.applied != "" {
-				applied = &record.Apply{Commit: tt.applied}
-			}
-			if tt.first != "" {
-				first = &record.Base{Commit: tt.first}
-			}
-			if got := baseOf(tt.commit, tt.given, branch, attempt, applied, first, counting); got != tt.want {
-				t.Errorf("measured from %s, want %s", got, tt.want)
-			}
-		})
-	}
-}
 
 // kept returns an apply of two sequential members with saved plans.
 func kept(t *testing.T) *Apply {

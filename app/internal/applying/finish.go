@@ -9,15 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/runctl"
-	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -135,57 +130,6 @@ func (a *Apply) storable() *planning.PlanSet {
 		return a.Set // which is not stored
 	}
 	return rest
-}
-
-// writeApplied writes the apply record and its document, unless they exist.
-func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
-	done := a.applyRecord(via, st.Now())
-	written, err := site.Ledger.UpdateFetched(ctx, "Apply record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		attempt, applied, err := repository.ReadProgress(snap, a.Prefix, done.Env)
-		if err != nil {
-			return nil, err
-		}
-		files, err := a.recordFiles(snap, done, applied)
-		changes, changesErr := a.changesFiles(snap, true)
-		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
-			return changes, err
-		}
-		token := a.Token
-		if via == record.ViaNothing {
-			token = ""
-		}
-		if err := record.Fence(done.Commit, repository.SHAs(line), attempt, applied, token); err != nil {
-			return nil, &failure.Refusal{Message: err.Error()}
-		}
-		if len(a.Report.Members) > 0 && via != record.ViaNothing {
-			stored := a.storable()
-			more, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, more...)
-		}
-		holds, err := a.holdsFiles(snap, nil, nil, st.Now())
-		states, statesErr := a.statesFiles(snap, true)
-		return slices.Concat(files, changes, holds, states), errors.Join(err, statesErr)
-	})
-	return repository.Pushed(written, err)
-}
-
-// recordFiles returns the files that record an apply, or none if the ledger has them.
-func (a *Apply) recordFiles(snap *ledger.Snapshot, done record.Apply, last *record.Apply) ([]ledger.File, error) {
-	switch {
-	case a.Correction.repair() != nil: // its request has the result
-		return nil, nil
-	case a.Correction != nil:
-		return a.correctionFiles(snap, done)
-	case last != nil && last.Commit == done.Commit:
-		return nil, nil
-	}
-	return []ledger.File{
-		{Path: record.GreenApplyPath(a.Prefix, done.Env), Content: done.JSON()},
-		{Path: record.AppliesPath(a.Prefix, done.Env, done.Commit), Content: done.JSON()},
-	}, nil
 }
 
 // passedGates lists the gates that opened, in this apply and in earlier ones of the commit.

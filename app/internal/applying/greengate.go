@@ -1,9 +1,7 @@
 package applying
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -73,17 +71,16 @@ func (a *Apply) greenRule() *gate.ReviewRule {
 // rootsRule is greenRule for some members of an apply by root, or for all if doc is nil. Only the merges
 // that they carry matter, and only a person who wrote all of those is excluded.
 func (a *Apply) rootsRule(doc *changeset.Document) *gate.ReviewRule {
-	rule := &gate.ReviewRule{}
-	for _, row := range a.Report.Green.Merges {
-		m := cmp.Or(a.mergeAt(row.Commit), &record.Merge{Commit: row.Commit})
-		if doc != nil && !slices.ContainsFunc(doc.Members, func(member changeset.Member) bool { return a.carries(member.Member, *m) }) {
+	rule, included := &gate.ReviewRule{}, RangeOf(a)
+	for _, m := range included.Merges {
+		if doc != nil && !included.Carries(m, membersOf(doc)...) {
 			continue
 		}
 		if m.Status == "" {
-			rule.Unrecorded = append(rule.Unrecorded, project.Short(row.Commit))
+			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
 			continue
 		}
-		merge, own := recording.AsIncluded(*m), repository.AuthorsRule(m.Authors)
+		merge, own := recording.AsIncluded(m), repository.AuthorsRule(m.Authors)
 		if rule.Authors = lists.Among(rule.Authors, own.Authors); len(rule.Merges) == 0 {
 			rule.Authors = own.Authors
 		}
@@ -99,11 +96,11 @@ func (a *Apply) wait(out gating.Outcome, covered cover.Report) {
 		a.Report.Green.Approve = line.Comment()
 	}
 	refusal, message := report.WhyClosed(out.Verdict)
-	a.Code, a.Missing, a.closedReason = out.Code, out.Missing, message
+	a.Code, a.Missing, a.Closed = out.Code, out.Missing, message
 	switch out.Code {
 	case gate.CodeUnenforced, gate.CodeUnknownInputs, gate.CodeUnrecorded: // no approval helps yet
 	case gate.CodeOtherDigest:
-		a.closedReason = report.PlanChangedReason(out.Basis.PlanDigest, line.Digest) + out.Difference
+		a.Closed = report.PlanChangedReason(out.Basis.PlanDigest, line.Digest) + out.Difference
 		message = line.PlanChanged(out.Basis.PlanDigest) + out.Difference
 	case gate.CodeNotApproved, gate.CodeRevoked, gate.CodeTooFew:
 		if message = line.NotCovered(covered); a.Correction != nil {

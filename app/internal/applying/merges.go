@@ -53,7 +53,7 @@ func readMerges(ctx context.Context, st *stage.Stage, in ApplyInput, snap *ledge
 	if err := a.readHolds(snap, in, t, st.Now()); err != nil {
 		return nil, err
 	}
-	if err := a.holdUntried(ctx, in.Site, snap, t); err != nil {
+	if err := a.readEarlierEnv(ctx, in.Site, snap, t); err != nil {
 		return nil, err
 	}
 	plans, err := approvedPlans(ctx, st, in.Site, snap, a)
@@ -145,7 +145,7 @@ func FromLedger(snap *ledger.Snapshot, t Target) (*Apply, error) {
 		Policy: t.Policy, Prefix: t.Prefix, Member: t.member, Correction: t.correction, Range: Range(t), Ahead: t.ahead,
 		Upstream: map[string][]string{}, Report: report.Report{Green: &report.Green{}},
 	}
-	for name, stop := range t.holds.Stopped {
+	for name, stop := range t.records.Holds.Stopped {
 		a.Upstream[name] = stop.Upstream
 	}
 	var err error

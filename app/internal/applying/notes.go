@@ -87,11 +87,12 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 // PartOf returns who approved the members that a merge concerns, in an apply that succeeded. idle reports
 // that no attempt has changed any of them.
 func PartOf(a *Apply, m record.Merge) (approvers []string, idle bool) {
-	idle = a.Unfinished == nil && len(a.Before.Plans) == 0 && !slices.ContainsFunc(a.Members, func(name string) bool { return a.hasApplied(name, m.Commit) })
+	r := RangeOf(a)
+	idle = a.Unfinished == nil && len(a.Before.Plans) == 0 && !slices.ContainsFunc(a.Members, func(name string) bool { return r.HasApplied(name, m.Commit) })
 	for _, member := range a.Passes().Members() {
 		name := member.Member
-		if planned := a.Set.Members[name]; a.affects(name, m) || planned != nil && planned.RemovedAt != "" {
-			idle = idle && member.Status == run.NoChanges && a.startedAt(name) == ""
+		if planned := a.Set.Members[name]; r.Affects(m, name, a.changes) || planned != nil && planned.RemovedAt != "" {
+			idle = idle && member.Status == run.NoChanges && r.StartedAt(name) == ""
 			approvers = lists.Union(approvers, a.approversOf(&a.Pass, name))
 		}
 	}
@@ -115,11 +116,8 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 	return gating.Decide(ctx, snap, a.Prefix, q.Query, q.Approvers, gate.Facts{Plan: gatePlan(p.Set)})
 }
 
-// affects is carries without the merges to upstream members that no run has changed, as after a revert.
-func (a *Apply) affects(member string, m record.Merge) bool {
-	changed := func(name string) bool {
-		planned := a.Set.Members[name]
-		return name == member || planned != nil && !planned.Planned.NoChanges || a.hasApplied(name, m.Commit) || a.startedAt(name) != ""
-	}
-	return a.carries(member, m) && (len(m.Changed) == 0 || slices.ContainsFunc(m.Changed, changed))
+// changes reports whether the main pass changes a member.
+func (a *Apply) changes(member string) bool {
+	planned := a.Set.Members[member]
+	return planned != nil && !planned.Planned.NoChanges
 }

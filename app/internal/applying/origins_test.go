@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -35,17 +34,5 @@ func TestEachResourceNamesItsOwnMerges(t *testing.T) {
 		if got := fmt.Sprint(tt.origins.Pulls("net", "a"), a.approversOfResource(&a.Pass, "net", "a", tt.origins)); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
 		}
-	}
-}
-
-func TestAMergeToAnUnchangedUpstreamAffectsNoReader(t *testing.T) {
-	t.Parallel()
-	a := &Apply{Upstream: map[string][]string{"app": {"net"}}, Pass: Pass{Set: &planning.PlanSet{Members: map[string]*planning.PlannedMember{"app": {}}}}}
-	m := record.Merge{Changed: []string{"net"}}
-	if a.affects("app", m) {
-		t.Error("a reverted merge affects the reader")
-	}
-	if a.Set.Members["net"] = (&planning.PlannedMember{}); !a.affects("app", m) {
-		t.Error("a change to the upstream does not affect the reader")
 	}
 }

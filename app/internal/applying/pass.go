@@ -41,7 +41,7 @@ type Pass struct {
 	Unenforced []string `json:"unenforced,omitempty"`
 	// Code says why the pass's gate is closed.
 	Code gate.Code `json:"reasonCode,omitempty"`
-	// Closed explains Code at a root's gate.
+	// Closed explains Code at the main gate or a root's gate, without the approve command.
 	Closed string `json:"closed,omitempty"`
 	// Missing are the owners and waivers that the closed gate lacks.
 	Missing []gate.Need `json:"missing,omitempty"`
@@ -49,6 +49,12 @@ type Pass struct {
 
 // waits reports whether the pass's gate is closed.
 func (p *Pass) waits() bool { return p.Asked != nil && len(p.Gates) == 0 }
+
+// unfinished returns the members whose code has yet to run, or is running.
+func (p *Pass) unfinished() []string {
+	notRun := p.Set.NotRun()
+	return slices.DeleteFunc(slices.Clone(p.State.Order), func(name string) bool { return notRun[name] || p.State.Members[name].Status.Final() })
+}
 
 // Opened is a gate of the apply's op that let a pass apply.
 type Opened struct {
@@ -101,7 +107,7 @@ func (ex *execution) passes(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := steps.Run(ctx); err != nil {
+		if err := steps.Run(ctx, ex.mayStart); err != nil {
 			return err
 		}
 		if err := ex.holdStaleReaders(ctx); err != nil {

@@ -7,106 +7,143 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/app/internal/runctl"
+	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
+func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
+	return repository.EnvUpdate(a.Prefix, a.Policy.Env.Name, edit)
+}
+
+// claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run
+// has written one.
+func (ex *execution) claim(ctx context.Context) error {
+	a := ex.apply
+	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		if env.Owns(a.Token) {
+			return nil, nil
+		}
+		attempt := record.Attempt{
+			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
+			StartedAt: gate.Timestamp(ex.Now()), Rounds: a.heldForRounds(), ApprovedBy: a.earlierApprovers(),
+		}
+		switch err := env.Claim(a.path(), attempt, a.Follows, repository.SHAs(ex.line)); {
+		case errors.Is(err, record.ErrTaken):
+			return nil, err
+		case err != nil:
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		return a.changesFiles(snap, false)
+	})))
+}
+
 // storeStops records why an apply that did not start has ended.
-func storeStops(ctx context.Context, in ApplyInput, a *Apply, now time.Time) error {
-	if s := a.Report.Status; s == report.Nothing || a.Report.Refusal == report.NotGreen || a.Range == nil || WaveSkipped(a) {
+func storeStops(ctx context.Context, in ApplyInput, a *Apply) error {
+	if a.decided == nil || a.Report.Status == report.Nothing || WaveSkipped(a) {
 		return nil
 	}
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		return a.holdsFiles(snap, a.finalStops(false), nil, now)
-	}))
-}
-
-// holdsFiles stores the stops of a green commit's apply. It ends the holds of the other members, and
-// holds those that the run has cancelled, failed or sent to a round.
-func (a *Apply) holdsFiles(snap *ledger.Snapshot, stops map[string]record.Stop, cancelled error, now time.Time) ([]ledger.File, error) {
-	if a.Correction != nil {
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		env.After(a.facts(), rootstate.End{Stops: a.decided, Seen: a.Seen, Retry: a.Retry})
 		return nil, nil
-	}
-	return repository.HoldsFiles(snap, a.Prefix, a.Policy.Env.Name, func(h *record.Holds) {
-		if h.Stopped, h.Commit, h.Seen = stops, a.Report.Head, a.Seen; len(stops) == 0 && a.Set != nil {
-			h.Commit, h.Seen = "", nil
-		}
-		if a.Retry {
-			h.Release(nil, record.Cancelled, record.Failed)
-		}
-		for _, hold := range h.Holds {
-			ended := slices.DeleteFunc(slices.Clone(hold.Members), func(name string) bool { return stops[name].Cause != "" })
-			if hold.Cause != record.Frozen && len(ended) > 0 {
-				h.Release(ended, hold.Cause)
-			}
-		}
-		for _, name := range slices.Sorted(maps.Keys(stops)) {
-			hold := record.Hold{Cause: stops[name].Cause, Members: []string{name}, Timestamp: gate.Timestamp(now)}
-			switch {
-			case a.Passes() == nil || a.Stops[name].Cause != "": // the run did nothing to it
-				continue
-			case hold.Cause == record.Cancelled:
-				hold.Reason = "was " + cancelled.Error()
-			case hold.Cause == record.Failed && a.byRoot():
-				hold.Reason, hold.Source = "failed", a.Set.Sources[name]
-			case hold.Cause == record.ReadChanged && a.byRoot(): // its round may be approved before this is stored
-				hold.Reason, hold.Timestamp = "stopped because an output that it reads changed", a.StartedAt
-			default:
-				continue
-			}
-			h.Release(hold.Members, record.Cancelled, record.Failed, record.ReadChanged)
-			h.Add(hold)
-		}
-	})
+	})))
 }
 
-// partFiles records an apply by root that left some members behind, and moves the others ahead.
-func (a *Apply) partFiles(snap *ledger.Snapshot, stops map[string]record.Stop, now time.Time) ([]ledger.File, error) {
-	env, behind := a.Policy.Env.Name, slices.Sorted(maps.Keys(stops))
+// storeAttempt leaves on the ledger what the next apply needs to know about this one. complete
+// reports that the commit will be recorded as applied.
+func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
+	a := ex.apply
+	if complete && !a.byComponents() {
+		return nil
+	}
+	facts, end := a.facts(), a.end(ex.Now())
+	if cancelled := runctl.Cancelled(ctx); cancelled != nil {
+		end.Cancelled = cancelled.Error()
+	}
+	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) (part []ledger.File, err error) {
+		if !env.Owns(a.Token) {
+			return nil, nil
+		}
+		if a.byComponents() {
+			env.Attempt.Rounds = a.heldForRounds()
+		}
+		if !complete {
+			env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, a.usedApprovers()), a.passed()
+			env.After(facts, end)
+		}
+		if a.byRoot() {
+			part, err = a.partFiles(snap, slices.Sorted(maps.Keys(facts.Left(end))), ex.Now())
+		}
+		changes, changesErr := a.changesFiles(snap, true)
+		return append(part, changes...), errors.Join(err, changesErr)
+	})))
+}
+
+// partFiles records an apply by root that left some members behind, unless it repeats the last such record.
+func (a *Apply) partFiles(snap *ledger.Snapshot, behind []string, now time.Time) ([]ledger.File, error) {
 	part := a.applyRecord(record.ViaNothing, now)
 	if len(a.usedApprovers()) > 0 {
 		part = a.applyRecord(a.State.Via, now)
 	}
-	part.Members = slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return stops[name].Cause != "" })
-	a.Pending = a.carried(behind...)
-	part.Behind, part.Pending = behind, a.Pending
-	parts, partsErr := repository.ReadParts(snap, a.Prefix, env, part.Commit)
-	_, applied, err := repository.ReadProgress(snap, a.Prefix, env)
-	if err := errors.Join(partsErr, err); err != nil {
+	a.Pending = RangeOf(a).Carried(behind...)
+	part.Members, part.Behind, part.Pending = lists.Without(a.State.Order, behind), behind, a.Pending
+	parts, err := repository.ReadParts(snap, a.Prefix, part.Env, part.Commit)
+	if n := len(parts); err != nil || n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
 		return nil, err
 	}
-	if n := len(parts); n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
-		return nil, nil
-	}
-	ahead := map[string]string{}
-	maps.Copy(ahead, a.Ahead)
-	for _, name := range a.Members {
-		if stops[name].Cause == "" {
-			ahead[name] = part.Commit
-		}
-	}
-	roots := ledger.File{Path: record.BasePath(a.Prefix, env), Content: record.FirstRoots{Base: record.Base{Env: env, Commit: part.Base}, Ahead: ahead}.JSON()}
-	if applied != nil {
-		applied.Ahead = ahead
-		roots = ledger.File{Path: record.GreenApplyPath(a.Prefix, env), Content: applied.JSON()}
-	}
-	files := []ledger.File{roots, {Path: record.PartPath(a.Prefix, env, part.Commit, len(parts)+1), Content: part.JSON()}}
-	if part.Via == record.ViaNothing {
-		return files, nil
-	}
-	stored := a.storable()
-	plan, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
-	return append(files, plan...), err
+	plan, err := a.planFiles(part.Via)
+	return append(plan, ledger.File{Path: record.PartPath(a.Prefix, part.Env, part.Commit, len(parts)+1), Content: part.JSON()}), err
 }
 
-// EndHold ends the holds after a cancel or a failure, because a person has asked for an apply.
-func EndHold(ctx context.Context, site *repository.Site, member, env string) error {
-	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(member), env, func(h *record.Holds) {
-		h.Release(nil, record.Cancelled, record.Failed)
-	})
+// planFiles returns the files of the plan that an apply record names.
+func (a *Apply) planFiles(via string) ([]ledger.File, error) {
+	if via == record.ViaNothing || len(a.Report.Members) == 0 {
+		return nil, nil
+	}
+	stored := a.storable()
+	files, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
+	return files, err
+}
+
+// writeApplied records that every member is up to date, with the plan, unless that is recorded.
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
+	done, end, token := a.applyRecord(via, st.Now()), a.end(st.Now()), a.Token
+	if end.Record = &done; via == record.ViaNothing { // it has claimed no attempt
+		token = ""
+	}
+	return repository.Pushed(site.Ledger.UpdateFetched(ctx, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		files, err := a.recordFiles(snap, done, *env)
+		changes, changesErr := a.changesFiles(snap, true)
+		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
+			return changes, err
+		}
+		if err := env.Fence(done.Commit, repository.SHAs(line), token); err != nil {
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		env.After(a.facts(), end)
+		plan, err := a.planFiles(via)
+		return slices.Concat(files, changes, plan), err
+	})))
+}
+
+// recordFiles returns the file that records an apply or a correction, or none if the ledger has it.
+func (a *Apply) recordFiles(snap *ledger.Snapshot, done record.Apply, env rootstate.Env) ([]ledger.File, error) {
+	switch {
+	case a.Correction.repair() != nil: // its request has the result
+		return nil, nil
+	case a.Correction != nil:
+		return a.correctionFiles(snap, done)
+	case env.IsApplied(done.Commit):
+		return nil, nil
+	}
+	return []ledger.File{{Path: record.AppliesPath(a.Prefix, done.Env, done.Commit), Content: done.JSON()}}, nil
 }

@@ -73,10 +73,7 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 	if err := openRelease(ctx, st, in, t, a, session); err != nil || in.DryRun {
 		return a, session, err
 	}
-	if err := decideCover(ctx, st, in.ApplyInput, t, a); err != nil {
-		return a, session, err
-	}
-	return a, session, a.waitAsWhole(ctx, in.ApplyInput, t, st.Now())
+	return a, session, decideCover(ctx, st, in.ApplyInput, t, a)
 }
 
 // planFailure returns the plan failure that blocks the release.
@@ -92,8 +89,11 @@ func (a *Apply) planFailure() string {
 // newRelease returns an unplanned release.
 func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
 	a := &Apply{
-		Branch: in.Branch, Member: in.Member, Prefix: t.Prefix, Op: PromoteOp, Token: st.NewID(), Follows: t.follows,
-		Dir: in.Dir, Round: 1, OnlyWave: in.Wave, Release: &Release{AppliesOnMerge: t.Policy.Env.ApplyOnMerge, Rounds: t.held, Waiting: map[string]gating.GateAnswer{}, AtGate: map[string]bool{}, Plans: map[string]*planning.PlanSet{}},
+		Branch: in.Branch, Member: in.Member, Prefix: t.Prefix, Op: PromoteOp, Token: st.NewID(), Follows: t.follows(),
+		Dir: in.Dir, Round: 1, OnlyWave: in.Wave, Release: &Release{AppliesOnMerge: t.Policy.Env.ApplyOnMerge, Waiting: map[string]gating.GateAnswer{}, AtGate: map[string]bool{}, Plans: map[string]*planning.PlanSet{}},
+	}
+	if t.records.Attempted() == t.Commit {
+		a.Release.Rounds = t.records.Attempt.Rounds
 	}
 	env := &t.Policy.Env
 	t.Policy.OnlyEnv = false // every env has these ops and gates

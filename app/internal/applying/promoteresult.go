@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,11 +35,7 @@ func (a *Apply) ShutGates() []Shut {
 		}})
 	}
 	if _, _, waits := a.Waiting(); waits && a.Report.Status == report.Refused {
-		why := a.closedReason
-		if why == "" {
-			why = a.Report.Message
-		}
-		add(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass, why)
+		add(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass, cmp.Or(a.Closed, a.Report.Message))
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Release.Waiting)) {
 		answer := a.Release.Waiting[name]

@@ -11,8 +11,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/lease"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -46,40 +44,25 @@ func (c *Correction) repair() *record.Repair {
 
 // replacementTarget reopens the commit that a root has applied. Any other would apply merges too.
 func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Target, error) {
-	snap, err := in.Site.Snapshot(ctx)
-	if err != nil {
+	env, err := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
+	root := env.Root(in.repair.Root)
+	switch {
+	case err != nil:
 		return Target{}, err
+	case root.Stop.Cause != "":
+		return Target{}, failure.Refusef("%s has a merged change that is not applied: it %s. Apply or revert that change first", in.repair.Root, root.Stop)
+	case root.Deployed == "":
+		return Target{}, failure.Refusef("%s has not been applied to %s yet", in.repair.Root, in.Env)
 	}
-	roots, err := upToDate(snap, project.LedgerPrefix(in.Member), in.Env, in.repair.Root)
-	if err != nil {
-		return Target{}, err
-	}
-	in.Commit = roots.At(in.repair.Root)
+	in.Commit = root.Deployed
 	t, err := GreenTarget(ctx, st, in)
 	if refusal, ok := errors.AsType[*failure.Refusal](err); ok || t.Refusal != "" {
 		why := cmp.Or(refusal, &failure.Refusal{Message: t.Refusal})
 		err = failure.Refusef("the commit that %s has applied cannot be planned again (%v); finish the apply of the newest green commit first", in.repair.Root, why)
 	}
-	t.correction = &Correction{Repair: in.repair, roots: roots}
-	t.base, t.Done, t.first, t.ahead, t.tried = t.Commit, false, false, nil, nil
+	t.correction = &Correction{Repair: in.repair, roots: env.Commits()}
+	t.base, t.Done, t.ahead, t.tried = t.Commit, false, nil, nil
 	return t, err
-}
-
-// upToDate refuses a root that the environment's last apply did not finish.
-func upToDate(snap *ledger.Snapshot, prefix, env, root string) (record.Roots, error) {
-	roots, err := repository.ReadRoots(snap, prefix, env)
-	if err != nil {
-		return roots, err
-	}
-	holds, err := repository.ReadHolds(snap, prefix, env)
-	switch stop := holds.Stopped[root]; {
-	case err != nil:
-	case stop.Cause != "":
-		err = failure.Refusef("%s has a merged change that is not applied: it %s. Apply or revert that change first", root, stop)
-	case roots.At(root) == "":
-		err = failure.Refusef("%s has not been applied to %s yet", root, env)
-	}
-	return roots, err
 }
 
 // narrow limits the plan of a replacement to the members that are at its commit. The others have

@@ -1,12 +1,14 @@
 package applying
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
@@ -23,21 +25,20 @@ type Target struct {
 	member       string
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
-	first        bool   // nothing was applied to the env yet
 	// absent is set with the error that no commit is green yet, or only one that cannot be applied.
 	absent bool
-	// follows is the token of the previous attempt.
-	follows string
 	// tried are the commits whose apply started since the last that finished.
 	tried []string
-	// held has the members that an earlier promote held for rounds.
-	held map[string]int
 	// ahead has the members that have applied a newer commit than base.
 	ahead map[string]string
-	holds record.Holds
+	// records are the environment's, as they were when the target was found.
+	records rootstate.Env
 	// correction is set if the commit is applied again to correct drift.
 	correction *Correction
 }
+
+// follows returns the token of the previous attempt, or "".
+func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Attempt{}).Token }
 
 // GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
 // attempt.
@@ -81,39 +82,23 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err != nil {
 		return err
 	}
-	attempt, applied, err := repository.ReadProgress(snap, t.Prefix, in.Env)
-	if err != nil {
+	if t.records, err = repository.ReadEnv(snap, t.Prefix, in.Env); err != nil {
 		return err
 	}
-	if err := record.Fence(t.Commit, repository.SHAs(t.line), attempt, applied, ""); err != nil {
+	env, line := t.records, repository.SHAs(t.line)
+	if err := env.Fence(t.Commit, line, ""); err != nil {
 		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
 	}
-	first, err := repository.ReadBase(snap, t.Prefix, in.Env)
-	if err == nil && applied == nil && first == nil {
-		first, err = recordedFrom(snap, t.Prefix, in.Env, t.line)
-	}
-	if err != nil {
-		return err
-	}
-	roots, err := repository.ReadRoots(snap, t.Prefix, in.Env)
-	if t.ahead = roots.Ahead; err == nil {
-		t.holds, err = repository.ReadHolds(snap, t.Prefix, in.Env)
-	}
-	if err != nil {
-		return err
-	}
-	if attempt != nil {
-		t.follows = attempt.Token
-		if attempt.Commit == t.Commit {
-			t.held = attempt.Rounds
+	if env.Base() == "" {
+		if env.First, err = recordedFrom(snap, t.Prefix, in.Env, t.line); err != nil {
+			return err
 		}
 	}
-	t.first, t.tried = applied == nil, record.Unfinished(t.Commit, repository.SHAs(t.line), attempt, applied)
-	t.base = baseOf(t.Commit, in.Base, t.line, attempt, applied, first, counting)
+	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, counting.Green)
 	if t.absent = t.base == ""; t.absent {
 		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}
-	t.Done = applied != nil && applied.Commit == t.Commit
+	t.Done = env.IsApplied(t.Commit)
 	atBase, err := in.Site.Declaration(ctx, t.base)
 	if err != nil && failure.ForUser(err) == nil {
 		return err

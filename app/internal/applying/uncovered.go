@@ -39,8 +39,9 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 	if v.Code == cover.CodeHeld || v.Code == cover.CodeAuthor {
 		return record.Uncovered{Reason: v.Reason}, nil
 	}
+	included := RangeOf(a)
 	for i, m := range a.Merges {
-		if a.hasApplied(v.Member, m.Commit) {
+		if included.HasApplied(v.Member, m.Commit) {
 			break
 		}
 		if why, ok := m.Uncovered[v.Member]; ok && m.PR != nil {

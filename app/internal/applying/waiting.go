@@ -111,7 +111,7 @@ func (a *Apply) related(position int) (r gate.Related) {
 	if a.Correction != nil || a.Report.Green == nil {
 		return r
 	}
-	merges, commits := a.Report.Green.Merges, map[string]string{}
+	merges, commits, included := a.Report.Green.Merges, map[string]string{}, RangeOf(a)
 	for _, row := range merges {
 		op := project.OpGreen(row.Commit, a.Member)
 		if r.Ops, commits[op] = append(r.Ops, op), row.Commit; row.PR != nil {
@@ -119,7 +119,7 @@ func (a *Apply) related(position int) (r gate.Related) {
 		}
 	}
 	r.Used = func(op, member string) bool {
-		return commits[op] != "" && a.hasApplied(member, commits[op]) && !a.hasApplied(member, merges[position].Commit)
+		return commits[op] != "" && included.HasApplied(member, commits[op]) && !included.HasApplied(member, merges[position].Commit)
 	}
 	return r
 }

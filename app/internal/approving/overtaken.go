@@ -30,7 +30,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 		return "", err
 	}
 	prefix := project.LedgerPrefix(in.Member)
-	attempt, applied, err := repository.ReadProgress(snap, prefix, a.Env)
+	env, err := repository.ReadEnv(snap, prefix, a.Env)
 	if err != nil {
 		return "", err
 	}
@@ -42,10 +42,10 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 		if err != nil {
 			return "", err
 		}
-		if attempt != nil && attempt.Commit == c.SHA || slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Environment == a.Env }) {
+		if env.Attempted() == c.SHA || slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Environment == a.Env }) {
 			newest.Op = op
 		}
-		if applied != nil && applied.Commit == c.SHA && (!drift || op != a.Op) {
+		if env.IsApplied(c.SHA) && (!drift || op != a.Op) {
 			done, newest.Op = true, ""
 		}
 	}

@@ -113,14 +113,14 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if err != nil {
 		return nil, err
 	}
-	attempt, _, err := repository.ReadProgress(snap, project.LedgerPrefix(in.Member), env.Name)
+	records, err := repository.ReadEnv(snap, project.LedgerPrefix(in.Member), env.Name)
 	if err != nil {
 		return nil, err
 	}
 	own, target := *st, line[at].SHA
 	own.DefaultEnv = env.Name
-	if attempt != nil && repository.Older(line, target, attempt.Commit) { // only that commit can still be applied
-		target = attempt.Commit
+	if repository.Older(line, target, records.Attempted()) { // only that commit can still be applied
+		target = records.Attempted()
 	}
 	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Member: in.Member, Commit: target})
 	if err != nil {

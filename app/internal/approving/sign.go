@@ -29,11 +29,11 @@ func (in HandApproval) declarationFor(ctx context.Context, snap *ledger.Snapshot
 	if !strings.HasPrefix(a.Op, "green-") {
 		return in.Declaration
 	}
-	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(in.Member), a.Env)
-	if err != nil || applied == nil {
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Member), a.Env)
+	if err != nil || env.Applied == nil {
 		return in.Declaration
 	}
-	base, err := in.Site.Declaration(ctx, applied.Commit)
+	base, err := in.Site.Declaration(ctx, env.Applied.Commit)
 	if err != nil {
 		return in.Declaration
 	}

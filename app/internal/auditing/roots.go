@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
@@ -54,7 +55,7 @@ func (t *tracer) hasApplied(member, commit string) bool {
 func (t *tracer) carried(merges []record.Merge, members []string) []record.Merge {
 	return slices.DeleteFunc(slices.Clone(merges), func(m record.Merge) bool {
 		return !slices.ContainsFunc(members, func(name string) bool {
-			return !t.hasApplied(name, m.Commit) && (m.Sources[name] != "" || slices.Contains(m.Changed, name))
+			return !t.hasApplied(name, m.Commit) && rootstate.Concerns(m, name, nil) > rootstate.Possible
 		})
 	})
 }
@@ -124,10 +125,11 @@ func (e *environment) advance(part record.Apply) {
 
 // checkAhead reports a member that the ledger has at a commit for which no partial apply is recorded.
 func (e *environment) checkAhead(parts []record.Apply) {
-	roots, err := repository.ReadRoots(e.snap, e.prefix, e.name)
+	env, err := repository.ReadDeployed(e.snap, e.prefix, e.name)
 	if err != nil {
 		return // reported with the record
 	}
+	roots := env.Commits()
 	for _, name := range slices.Sorted(maps.Keys(roots.Ahead)) {
 		at := roots.Ahead[name]
 		if !slices.ContainsFunc(parts, func(p record.Apply) bool { return p.Commit == at && !slices.Contains(p.Behind, name) }) {

@@ -95,6 +95,7 @@ func (r *rollout) runGroup(ctx context.Context, set *planning.PlanSet) error {
 	}
 	j, refs := r.start(set, components...)
 	steps, err := j.execute(ctx, refs...)
+	r.leave(j, components...)
 	for _, s := range steps { // dependencies first
 		result, _ := j.result(s)
 		r.mu.Lock()

@@ -8,11 +8,10 @@ import (
 	"sync/atomic"
 
 	"github.com/chant-bot/chant/app/internal/executor"
-	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
-	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
@@ -26,11 +25,14 @@ type job struct {
 	// planned has the plans that were made beforehand. If it is nil, each step is planned when
 	// it starts.
 	planned *planning.PlanSet
-	save    func() error
+	// passed returns the gate of the fan-out or of its wave, if one had to open.
+	passed func() gating.Question
+	save   func() error
 
 	answers map[int]gating.GateAnswer // by index of the gate
 	closed  atomic.Pointer[gating.GateAnswer]
 	applied atomic.Bool // a plan with changes was started
+	halted  bool        // the approval at passed is no longer valid
 }
 
 // finished is a step after the executor returned.
@@ -60,11 +62,11 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 	}
 	emitted := 0
 	err = (&executor.Executor{
-		Authorizer: executor.Authorizer{GatesOpen: j.gatesOpen, Admit: j.admit},
-		Session:    j.applier, Outputs: j.outputs, Lease: j.lease, State: &state, Tasks: tasks, Plan: j.plans.Step, Memo: j.memo(),
+		GatesOpen: j.gatesOpen, Admit: j.admit,
+		Session: j.applier, Outputs: j.outputs, Lease: j.lease, State: &state, Tasks: tasks, Plan: j.plans.Step, Memo: j.memo(),
 		Save: func(context.Context) error {
 			events := run.Passes{&state}.Events(false)
-			for _, e := range events[emitted:] {
+			for _, e := range events[min(emitted, len(events)):] {
 				if e.Phase != "" { // the rollout reports components and waves
 					if t := tasks[e.Member]; t != nil {
 						e.Member = t.Member()
@@ -75,7 +77,10 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 			emitted = len(events)
 			return j.save()
 		},
-	}).Run(ctx)
+	}).Run(ctx, func(ctx context.Context, tasks []*executor.Task) (rootstate.Refusal, error) {
+		return j.mayStart(ctx, tasks, j.gatesOpen)
+	})
+	j.halted = state.Halted != ""
 	var all []finished
 	for _, name := range state.Order {
 		all = append(all, finished{tasks[name], state.Members[name]})
@@ -106,15 +111,10 @@ func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error
 }
 
 func (j *job) admit(ctx context.Context, t *executor.Task) error {
-	if err := j.checkOwners(ctx, t); err != nil {
-		return err
-	}
 	if j.own != nil {
 		if err := j.own.admit(ctx, j.Deployment, t); err != nil {
 			return err
 		}
-	} else if err := j.refuseFrozen(ctx, t.Member()); err != nil {
-		return err
 	}
 	j.session.RemoveWorktree(t.Member()) // a later plan of the same root starts from the commit
 	if !t.Component.Verifies(t.Step()) {
@@ -123,22 +123,9 @@ func (j *job) admit(ctx context.Context, t *executor.Task) error {
 	return nil
 }
 
-// refuseFrozen reads the ledger again, so that a freeze also stops a deployment that is running.
-func (j *job) refuseFrozen(ctx context.Context, member string) error {
-	snap, err := j.in.Site.Ledger.Snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	holds, err := repository.ReadHolds(snap, project.LedgerPrefix(j.in.Member), j.in.Env)
-	if freeze := holds.Freeze(member); freeze != nil {
-		return failure.Refusef("%s is frozen by %s (%q); run this again after `chant unfreeze %s %s`", member, freeze.By, freeze.Reason, j.in.Env, member)
-	}
-	return err
-}
-
-// result sums up one component's steps. complete is false if the run was interrupted first.
+// result sums up one component's steps. complete is false if the run was interrupted or halted first.
 func (j *job) result(steps ...finished) (result executor.ComponentResult, complete bool) {
-	result, complete = executor.ComponentResult{Status: fanout.OK, Gate: j.closed.Load()}, len(steps) > 0
+	result, complete = executor.ComponentResult{Status: fanout.OK, Gate: j.closed.Load()}, len(steps) > 0 && !j.halted
 	for _, s := range steps {
 		note := ""
 		if answer := j.answers[s.Index]; s.IsGate() || !answer.Approved {

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/declare"
@@ -182,26 +183,34 @@ func (r *opRun) execute(ctx context.Context) error {
 	}
 	emitted := 0
 	err = (&executor.Executor{
-		Authorizer: executor.Authorizer{GatesOpen: r.gatesOpen, Admit: func(ctx context.Context, t *executor.Task) error {
-			return r.steps[r.indexOf(t.StepRef)].job.admit(ctx, t)
-		}},
+		GatesOpen: r.gatesOpen, Admit: func(ctx context.Context, t *executor.Task) error { return r.jobOf(t).admit(ctx, t) },
 		Session: r.applier, Outputs: r.outputs, Lease: r.lease, State: &state, Tasks: tasks, Memo: r.memo(),
 		Save: func(context.Context) error {
 			events := run.Passes{&state}.Events(false)
-			for _, e := range events[emitted:] {
+			for _, e := range events[min(emitted, len(events)):] {
 				e.Member = members[e.Member]
 				r.emit(e)
 			}
 			emitted = len(events)
 			return nil
 		},
-	}).Run(ctx)
+	}).Run(ctx, r.mayStart)
 	r.sumUp()
 	if err != nil || r.result.Status != fanout.OK {
 		return err
 	}
 	return r.checkReaders(ctx)
 }
+
+// mayStart is the Op's [executor.Guard]. An Op has no groups, and no gate for the run as a whole.
+func (r *opRun) mayStart(ctx context.Context, tasks []*executor.Task) (rootstate.Refusal, error) {
+	if len(tasks) == 0 {
+		return rootstate.Refusal{}, nil
+	}
+	return r.jobOf(tasks[0]).mayStart(ctx, tasks, r.gatesOpen)
+}
+
+func (r *opRun) jobOf(t *executor.Task) *job { return r.steps[r.indexOf(t.StepRef)].job }
 
 // indexOf finds the step whose task has ref.
 func (r *opRun) indexOf(ref planning.StepRef) int {

@@ -41,6 +41,8 @@ type rollout struct {
 
 	composed [][]string                 // the waves, each group as one
 	refused  map[string]compose.Refusal // fallback reasons
+	// passed returns the gate that let the current wave start. It is nil if there is none.
+	passed func() gating.Question
 
 	mu        sync.Mutex // guards the fields below and the run
 	result    executor.Rollout
@@ -158,7 +160,7 @@ func (r *rollout) start(planned *planning.PlanSet, components ...string) (*job, 
 		steps = append(steps, planning.StepsOf(r.session.Components()[name])...)
 	}
 	r.running = lists.Union(r.running, components)
-	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, save: r.save, answers: map[int]gating.GateAnswer{}}, steps
+	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, passed: r.passed, save: r.save, answers: map[int]gating.GateAnswer{}}, steps
 }
 
 func (r *rollout) runComponent(ctx context.Context, name string, planned *planning.PlanSet) error {
@@ -166,6 +168,7 @@ func (r *rollout) runComponent(ctx context.Context, name string, planned *planni
 	steps, err := j.execute(ctx, refs...)
 	result, complete := j.result(steps...)
 	if !complete {
+		r.leave(j, name)
 		return err
 	}
 	if result.Status == fanout.Fail {
@@ -176,6 +179,15 @@ func (r *rollout) runComponent(ctx context.Context, name string, planned *planni
 		result.Records, err = append(result.Records, undone...), errors.Join(err, failure)
 	}
 	return errors.Join(err, r.complete(ctx, result, steps...))
+}
+
+// leave lets a resumed run treat the components of a halted job as not started, if it changed nothing.
+func (r *rollout) leave(j *job, components ...string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if j.halted && !j.applied.Load() {
+		r.running = lists.Without(r.running, components)
+	}
 }
 
 // complete records a component's result.
@@ -242,17 +254,18 @@ func (r *rollout) save() error {
 	return r.in.Save(progress)
 }
 
-// setGate checks the gate of the whole rollout. It runs before every wave, so that a revocation
-// stops the rest.
+// setGate checks the gate of the whole rollout. It runs before every wave, also one that a
+// revocation has halted.
 func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	if r.in.Gate == "" {
 		return true, nil
 	}
 	plan := r.in.Run.Plan
 	what := fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", "))
-	answer, err := r.gates().Question(FanOutOp, r.in.Gate, plan.Digest, what).Ask(ctx)
+	r.passed = func() gating.Question { return r.gates().Question(FanOutOp, r.in.Gate, plan.Digest, what) }
+	answer, err := r.passed().Ask(ctx)
 	if err == nil && !answer.Approved {
-		r.result.Gate = &answer
+		r.result.Gate, err = &answer, r.save()
 	}
 	return answer.Approved, err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/executor"
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -36,9 +37,13 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 		return true, r.save()
 	}
 	wave.Digest = w.Digest.String()
-	if !set.NothingDue() {
+	if r.passed = nil; !set.NothingDue() {
 		what := fmt.Sprintf("wave %d of %d: %s", k, len(r.in.Run.Plan.Waves), strings.Join(due, ", "))
-		answer, err := r.gates().Question(wave.Op, wave.Gate, w.Digest, what).About(set.Side(), set.Nothing()).Ask(ctx)
+		side, nothing := set.Side(), set.Nothing()
+		r.passed = func() gating.Question {
+			return r.gates().Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
+		}
+		answer, err := r.passed().Ask(ctx)
 		if err != nil {
 			return false, err
 		}
@@ -59,6 +64,9 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 
 // endWave stores a wave's result.
 func (r *rollout) endWave(wave fanout.Wave, due []string) {
+	if len(r.in.Run.Due(due)) > 0 { // a revocation has halted it
+		wave.Status = fanout.WaveGated
+	}
 	for _, result := range r.result.Results {
 		if !slices.Contains(due, result.Component) {
 			continue

@@ -174,22 +174,18 @@ func (in Input) progress(ctx context.Context) (p progress, err error) {
 		return p, err
 	}
 	prefix := project.LedgerPrefix(in.Member)
-	if p.roots, err = repository.ReadRoots(snap, prefix, in.Env); err != nil {
-		return p, err
-	}
-	if p.roots.Commit == "" && len(p.roots.Ahead) == 0 {
-		return p, ErrNotApplied
-	}
-	attempt, _, err := repository.ReadProgress(snap, prefix, in.Env)
+	env, err := repository.ReadEnv(snap, prefix, in.Env)
 	if err != nil {
 		return p, err
 	}
-	if attempt != nil {
+	if !env.HasDeployed() {
+		return p, ErrNotApplied
+	}
+	if attempt := env.Attempt; attempt != nil {
 		p.started, p.attempt, p.settled = attempt.Commit, attempt.Token, attempt.Settled
 	}
-	holds, err := repository.ReadHolds(snap, prefix, in.Env)
-	if p.stopped = holds.Stopped; err != nil || p.roots.Commit == "" {
-		return p, err
+	if p.roots, p.stopped = env.Commits(), env.Holds.Stopped; p.roots.Commit == "" {
+		return p, nil
 	}
 	corrections, err := repository.ReadCorrections(snap, prefix, in.Env, p.roots.Commit)
 	p.corrections = len(corrections)

@@ -115,6 +115,11 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		}
 		return sameEnd(unit, run.Outcome{NoChanges: true}), err
 	}
+	if !ex.Rounds { // nothing has checked this plan yet, and loading it requests the apply credentials
+		if err := ex.ready(ctx, unit); err != nil {
+			return nil, err
+		}
+	}
 	for _, name := range unit {
 		if ex.Admit == nil {
 			break
@@ -133,10 +138,10 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	ex.Session.Progress("applying " + plan.title)
 	var lost error
 	stepCtx, step := runctl.Begin(ctx, runctl.Apply, plan.name)
-	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx); return lost }, ex.sink(step, plan.prefix, plan.members...))
+	ends, err := plan.apply(stepCtx, func() error { lost = ex.ready(ctx, unit); return lost }, ex.sink(step, plan.prefix, plan.members...))
 	interrupted := step.End()
 	if lost != nil {
-		return nil, notStartedError{lost}
+		return nil, lost
 	}
 	if !slices.ContainsFunc(unit, func(name string) bool { return ends[name].Unknown }) {
 		ex.Session.RemoveWorktree(plan.name) // else its process may still be running
@@ -148,7 +153,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		if interrupted != nil && end.Error != "" && !strings.Contains(end.Error, interrupted.Error()) {
 			end.Error = interrupted.Error() + ": " + end.Error
 		}
-		end.Error += ex.onFailure(ctx, ex.Tasks[name], end.Outcome)
+		end.Error += ex.onFailure(ctx, name, end.Outcome)
 		ends[name] = end
 	}
 	return ends, nil

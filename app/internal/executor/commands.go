@@ -30,7 +30,8 @@ func (ex *Executor) loadCommand(unit []string) savedPlan {
 // onFailure runs the onFailure commands of a step whose apply has failed, and returns their errors
 // to append to its own. Their code is part of the step's source. The step still counts as running,
 // so its approval is checked again for each.
-func (ex *Executor) onFailure(ctx context.Context, t *Task, end run.Outcome) (problems string) {
+func (ex *Executor) onFailure(ctx context.Context, member string, end run.Outcome) (problems string) {
+	t := ex.Tasks[member]
 	commands := ex.Session.OnFailure(t.StepRef)
 	if len(commands) == 0 || end.Error == "" || end.Unknown || end.Moved || t.Set.Nothing()[t.Member()] {
 		return ""
@@ -42,7 +43,7 @@ func (ex *Executor) onFailure(ctx context.Context, t *Task, end run.Outcome) (pr
 	for _, step := range commands {
 		refused := Interrupted(ctx)
 		err := ex.sessionFor(t.Member()).RunCommand(stepCtx, ex.Outputs, t.StepRef, step, func() error {
-			refused = cmp.Or(refused, ex.ready(ctx))
+			refused = cmp.Or(refused, ex.ready(ctx, []string{member}))
 			return refused
 		}, ex.sink(log, name))
 		if refused != nil {

@@ -1,5 +1,5 @@
 // Package executor runs the steps of apply, promote, fan-out, run, pr-env and Ops. A command
-// provides the steps and an [Authorizer]; the executor orders, applies, stores and recovers them.
+// provides the steps and a [Guard]; the executor orders, applies, stores and recovers them.
 package executor
 
 import (
@@ -33,25 +33,8 @@ type Task struct {
 	secrets []digest.Value
 }
 
-// Authorizer holds a command's rules for what may apply. A nil field allows everything.
-type Authorizer struct {
-	// Check runs before each batch of steps. A reason halts the run.
-	Check func(ctx context.Context) (reason string, err error)
-	// Approved runs just before a step changes anything, which may be long after Check. A reason
-	// halts the run. No other Approved, GatesOpen or Save runs at the same time.
-	Approved func(ctx context.Context) (reason string, err error)
-	// GatesOpen checks the component gates in front of a step. A closed gate holds the step.
-	// No other GatesOpen or Save runs at the same time.
-	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
-	// Admit sees a plan with changes just before it applies. An error other than ErrGateClosed fails the step.
-	Admit func(ctx context.Context, t *Task) error
-	// Approvers returns the people under whose approval some members apply.
-	Approvers func(members []string) []string
-}
-
 // Executor runs the steps of one state in dependency order.
 type Executor struct {
-	Authorizer
 	Session *planning.Session // open for applying
 	Outputs *planning.Outputs
 	Lease   *lease.Lease
@@ -61,6 +44,12 @@ type Executor struct {
 	Plan func(ctx context.Context, step planning.StepRef) (*planning.PlanSet, error)
 	// Save stores State. It is called before a step starts and after it ends.
 	Save func(ctx context.Context) error
+	// GatesOpen checks the gates in front of a step before it is planned. A closed gate holds the step.
+	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
+	// Admit sees a plan with changes that the guard has allowed. An error fails the step. It may be nil.
+	Admit func(ctx context.Context, t *Task) error
+	// Approvers returns the people under whose approval some members apply. It may be nil.
+	Approvers func(members []string) []string
 	// Rounds says that the caller plans held steps again and retries after an error. Without
 	// it, a step whose inputs changed or cannot be read fails.
 	Rounds bool
@@ -70,7 +59,8 @@ type Executor struct {
 	Memo  recovery.Memo
 	Token string
 
-	mu sync.Mutex // guards State and what Save reads
+	guard Guard
+	mu    sync.Mutex // guards State and what Save reads
 }
 
 // TasksOf returns a task for each member of a set.
@@ -84,13 +74,13 @@ func TasksOf(s *planning.Session, set *planning.PlanSet) map[string]*Task {
 
 // Run returns when no more steps may start. A failed step is recorded in State and is not an
 // error. After an error, the steps that did not start are still pending.
-func (ex *Executor) Run(ctx context.Context) error {
+func (ex *Executor) Run(ctx context.Context, guard Guard) error {
+	ex.guard = guard
 	for next := ex.State.Next(); len(next) > 0; next = ex.State.Next() {
-		if ex.Check != nil {
-			if reason, err := ex.Check(ctx); err != nil || reason != "" {
-				ex.State.Halt(reason)
-				return err
-			}
+		if err := ex.ask(ctx, nil); errors.Is(err, errHalted) {
+			return nil
+		} else if err != nil {
+			return err
 		}
 		var units [][]string
 		for _, name := range next {
@@ -113,29 +103,6 @@ func (ex *Executor) Run(ctx context.Context) error {
 
 // Interrupted returns why no more steps may start: a cancel request or a shutdown.
 func Interrupted(ctx context.Context) error { return cmp.Or(runctl.Cancelled(ctx), ctx.Err()) }
-
-// notStartedError is a failure before the driver changed anything. The step may start again.
-type notStartedError struct{ error }
-
-// ErrGateClosed holds a step whose gate could only be asked with its plan. The step must not be in a group.
-var ErrGateClosed = errors.New("its gate is closed")
-
-// errHalted stops a step that has not begun. State has the reason.
-var errHalted = errors.New("the run is halted")
-
-// ready is called by a driver just before it applies, which may be after a long wait for a worker.
-func (ex *Executor) ready(ctx context.Context) error {
-	if err := ex.Lease.Live(); err != nil || ex.Approved == nil {
-		return err
-	}
-	ex.mu.Lock()
-	defer ex.mu.Unlock()
-	reason, err := ex.Approved(ctx)
-	if ex.State.Halt(reason); ex.State.Halted != "" {
-		return errHalted
-	}
-	return err
-}
 
 // runUnit takes one step, or the steps of one group, from pending to its end.
 func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
@@ -160,10 +127,15 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 		}
 	}
 	if cause, ok := errors.AsType[notStartedError](problem); ok {
-		return cmp.Or(ex.update(ctx, func() error { return ex.State.NotStarted(unit[0]) }), cause.error)
+		return ex.takeBack(ctx, unit[0], cause.error)
 	}
-	if errors.Is(problem, ErrGateClosed) && len(unit) == 1 {
-		return ex.update(ctx, func() error { return ex.State.Settle(unit[0], run.Outcome{NotReached: true}) })
+	if errors.Is(problem, errHalted) || errors.Is(problem, errGateClosed) && len(unit) == 1 { // no later pass asks a group's gate
+		return ex.update(ctx, func() (err error) {
+			for _, name := range unit {
+				err = errors.Join(err, ex.State.Settle(name, run.Outcome{NotReached: true}))
+			}
+			return err
+		})
 	}
 	if errors.Is(problem, errUncovered) {
 		ex.Session.Progress(unit[0] + " is held: " + problem.Error())
@@ -173,6 +145,14 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 		ends = sameEnd(unit, run.Outcome{Error: ex.Session.Words(ctx, problem)})
 	}
 	return ex.finish(ctx, unit, ends)
+}
+
+// takeBack makes a step that changed nothing pending again, or holds it if its gate has closed.
+func (ex *Executor) takeBack(ctx context.Context, name string, cause error) error {
+	if errors.Is(cause, errGateClosed) {
+		return ex.update(ctx, func() error { return errors.Join(ex.State.NotStarted(name), ex.State.HoldBack(name, nil)) })
+	}
+	return cmp.Or(ex.update(ctx, func() error { return ex.State.NotStarted(name) }), cause)
 }
 
 // hold keeps a unit from starting if an input of its saved plan changed or a gate is closed.
@@ -203,9 +183,6 @@ func (ex *Executor) hold(ctx context.Context, unit []string) (held bool, err err
 }
 
 func (ex *Executor) gatesOpen(ctx context.Context, name string) (bool, error) {
-	if ex.GatesOpen == nil {
-		return true, nil
-	}
 	ex.mu.Lock()
 	defer ex.mu.Unlock()
 	return ex.GatesOpen(ctx, ex.Tasks[name].StepRef)

@@ -170,11 +170,11 @@ func lastApplied(ctx context.Context, st *stage.Stage, site *repository.Site, br
 	}
 	commits := map[string]bool{}
 	for _, at := range places {
-		_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(at.Member), at.Env.Name)
-		if err != nil || applied == nil {
+		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		if err != nil || env.Applied == nil {
 			return nil
 		}
-		commits[applied.Commit] = true
+		commits[env.Applied.Commit] = true
 	}
 	return commits
 }

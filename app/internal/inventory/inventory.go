@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
@@ -17,9 +18,6 @@ import (
 
 // Place is an environment of a workspace member.
 type Place struct{ Env, Member string }
-
-// Run is the server's newest apply of a place, with the status and verdict of its summary.
-type Run struct{ Commit, Status, Verdict string }
 
 // Merge is a commit of an environment's branch. Pull is 0 if no pull request is recorded.
 type Merge struct {
@@ -38,7 +36,7 @@ type Root struct {
 	// Applied is the newest merge that changed it and that it is up to date with. Pending are the later ones.
 	Applied Merge
 	Pending []Merge
-	State   State
+	State   rootstate.State
 	Reason  string
 }
 
@@ -92,7 +90,7 @@ func (r *Reader) cacheOf(key cacheKey) *cache {
 const fetchTimeout = 20 * time.Second
 
 // Read lists the environments of the default branch, of the branches that it names, and of others.
-func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs map[Place]Run) (Repo, error) {
+func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs map[Place]rootstate.Run) (Repo, error) {
 	site, err := r.Open(ctx, repoKey)
 	if err != nil {
 		return Repo{}, err
@@ -144,7 +142,7 @@ func (repo *Repo) fetch(ctx context.Context, branch string) (repository.Bound, e
 	return site.BoundAt(ctx, tip)
 }
 
-func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound repository.Bound, branch string, runs map[Place]Run) error {
+func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound repository.Bound, branch string, runs map[Place]rootstate.Run) error {
 	site, places := repo.Site, bound.Places(branch, r.Stage.DefaultEnv)
 	if len(places) == 0 {
 		return nil
@@ -164,10 +162,11 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		}
 		c.tip, c.envs = bound.Commit, envs
 	}
-	line := newLine(repository.SHAs(commits))
-	lastGreen, _ := green.Last(line.commits, tags)
+	line := rootstate.NewLine(repository.SHAs(commits))
+	lastGreen, _ := green.Last(line.Branch, tags)
 	for _, env := range c.envs {
-		p := progress{Env: env, line: line, snap: snap, green: lastGreen, run: runs[env.Place], last: c.applied[env.Place]}
+		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
+		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}
 		if err := p.read(); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -105,28 +106,30 @@ func TestWhatARootWaitsFor(t *testing.T) {
 	t.Parallel()
 	stop := func(s record.Stop) func(*progress) {
 		return func(p *progress) {
-			p.holds.Commit, p.holds.Stopped = "new", map[string]record.Stop{"app": s, "removed": {Cause: record.NotApproved}}
+			p.view.Holds.Commit, p.view.Holds.Stopped = "new", map[string]record.Stop{"app": s, "removed": {Cause: record.NotApproved}}
 		}
 	}
 	for want, edit := range map[string]func(*progress){
-		"pending: waits for the apply to start":  func(p *progress) { p.run = Run{"old", "failed", ""} },
-		"pending: waits for CI to pass":          func(p *progress) { p.green = "old" },
-		"pending: waits for its apply job in CI": func(p *progress) { p.Settings.Execution = "ci" },
+		"pending: waits for the apply to start":  func(p *progress) { p.view.Run = rootstate.Run{Commit: "old", Status: "failed"} },
+		"pending: waits for CI to pass":          func(p *progress) { p.view.Green = "old" },
+		"pending: waits for its apply job in CI": func(p *progress) { p.view.Settings.Execution = "ci" },
 		"pending: waits for an apply, now that":  stop(record.Stop{Cause: record.Frozen}),
-		"waiting: waits for someone to apply":    func(p *progress) { p.Settings.ApplyOnMerge = false },
+		"waiting: waits for someone to apply":    func(p *progress) { p.view.Settings.ApplyOnMerge = false },
 		"waiting: waits for an approval":         stop(record.Stop{Cause: record.NotApproved}),
 		"blocked: waits for net":                 stop(record.Stop{Cause: record.Dependency, By: "net"}),
 		"blocked: waits for dev to apply":        stop(record.Stop{Cause: record.After, By: "dev"}),
 		"blocked: waits for removed, because":    stop(record.Stop{Cause: record.NotStarted}),
 		"failed: was cancelled":                  stop(record.Stop{Cause: record.Cancelled}),
-		"failed: the environment's apply: why":   func(p *progress) { p.run = Run{"new", "failed", "why"} },
-		"applying: ":                             func(p *progress) { p.run = Run{"new", "running", ""} },
-		"unknown: its applied commit lost":       func(p *progress) { p.applied.Commit = "lost" },
-		"frozen: frozen by alice":                func(p *progress) { p.holds.Add(record.Hold{Cause: record.Frozen, By: "alice"}) },
+		"failed: the environment's apply: why":   func(p *progress) { p.view.Run = rootstate.Run{Commit: "new", Status: "failed", Verdict: "why"} },
+		"applying: ":                             func(p *progress) { p.view.Run = rootstate.Run{Commit: "new", Status: "running"} },
+		"unknown: its applied commit lost":       func(p *progress) { p.view.Applied.Commit = "lost" },
+		"frozen: frozen by alice":                func(p *progress) { p.view.Holds.Add(record.Hold{Cause: record.Frozen, By: "alice"}) },
 	} {
 		p := progress{
-			Env: Env{Settings: project.Env{ApplyOnMerge: true}, Roots: []Root{{Name: "app"}}}, line: newLine([]string{"new", "old"}),
-			green: "new", applied: record.Roots{Commit: "old"}, recent: map[string][]Merge{"app": {{Commit: "new", Pull: 1}}},
+			Env: Env{Roots: []Root{{Name: "app"}}}, recent: map[string][]Merge{"app": {{Commit: "new", Pull: 1}}},
+			view: rootstate.Overview{
+				Env: rootstate.Env{Applied: &record.Apply{Commit: "old"}}, Line: rootstate.NewLine([]string{"new", "old"}), Settings: project.Env{ApplyOnMerge: true}, Green: "new",
+			},
 		}
 		edit(&p)
 		if r := p.roots()[0]; !strings.HasPrefix(string(r.State)+": "+r.Reason, want) || r.Applied.Pull != 0 || len(r.Pending) != 1 {

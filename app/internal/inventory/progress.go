@@ -8,33 +8,10 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
-
-// line is a branch's first-parent commits, newest first.
-type line struct {
-	commits []string
-	index   map[string]int
-}
-
-func newLine(commits []string) line {
-	l := line{commits, make(map[string]int, len(commits))}
-	for i, c := range commits {
-		l.index[c] = i
-	}
-	return l
-}
-
-// age counts the commits after one. A commit that is not on the branch is older than all.
-func (l line) age(commit string) int {
-	if i, found := l.index[commit]; found {
-		return i
-	}
-	return len(l.commits)
-}
 
 // anyRoot stands for the roots of a merge that does not name them.
 const anyRoot = ""
@@ -49,33 +26,22 @@ type checkpoint struct {
 // progress is what the ledger says about an environment.
 type progress struct {
 	Env
-	line
-
-	snap  *ledger.Snapshot
-	green string // the newest green commit
-	run   Run
-
-	applied record.Roots
-	holds   record.Holds
-	states  record.States
-	last    checkpoint
+	snap *ledger.Snapshot
+	view rootstate.Overview
+	last checkpoint
 	// recent has the merges after last by root, newest first.
 	recent map[string][]Merge
 }
 
 func (p *progress) prefix() string { return project.LedgerPrefix(p.Member) }
 
-func (p *progress) read() error {
-	var rootsErr, holdsErr, statesErr error
-	env := p.Settings.Name
-	p.applied, rootsErr = repository.ReadRoots(p.snap, p.prefix(), env)
-	p.holds, holdsErr = repository.ReadHolds(p.snap, p.prefix(), env)
-	p.states, statesErr = repository.ReadStates(p.snap, p.prefix(), env)
-	first, err := repository.ReadBase(p.snap, p.prefix(), env)
-	if err := errors.Join(rootsErr, holdsErr, statesErr, err); err != nil {
+func (p *progress) age(commit string) int { return p.view.Age(commit) }
+
+func (p *progress) read() (err error) {
+	if p.view.Env, err = repository.ReadEnv(p.snap, p.prefix(), p.Settings.Name); err != nil {
 		return err
 	}
-	return errors.Join(p.readRecent(cmp.Or(p.applied.Commit, cmp.Or(first, &record.Base{}).Commit)), p.readApplied())
+	return errors.Join(p.readRecent(p.view.Base()), p.readApplied())
 }
 
 // merge returns a commit with the roots that it changed.
@@ -84,15 +50,11 @@ func (p *progress) merge(commit string) (_ Merge, roots []string, recorded bool,
 	if err != nil || m == nil {
 		return Merge{Commit: commit, Unsure: true}, []string{anyRoot}, false, err
 	}
-	merge := Merge{Commit: commit, Pull: *cmp.Or(m.PR, new(0))}
-	switch {
-	case len(m.Changed) > 0 || m.PartOf != "" || m.Status == string(report.Nothing):
-		roots = m.Changed
-	case len(m.Sources) > 0: // an earlier release wrote it
-		roots = slices.Collect(maps.Keys(m.Sources))
-	default:
-		merge.Unsure, roots = true, []string{anyRoot}
+	roots, known := rootstate.ChangedRoots(*m)
+	if !known {
+		roots = []string{anyRoot}
 	}
+	merge := Merge{Commit: commit, Pull: *cmp.Or(m.PR, new(0)), Unsure: !known}
 	return merge, roots, true, nil
 }
 
@@ -100,16 +62,19 @@ func (p *progress) merge(commit string) (_ Merge, roots []string, recorded bool,
 func (p *progress) readRecent(base string) error {
 	p.recent = map[string][]Merge{}
 	gap := 0
-	for _, commit := range p.commits[:p.age(base)] {
+	for _, commit := range p.view.Branch[:p.age(base)] {
 		m, roots, recorded, err := p.merge(commit)
 		if err != nil {
 			return err
 		}
-		if !recorded && p.age(base) == len(p.commits) {
+		if !recorded && p.age(base) == len(p.view.Branch) {
 			if gap++; gap > recording.FirstContact {
 				break
 			}
 			continue
+		}
+		if m.Unsure {
+			p.view.Unsure = append(p.view.Unsure, commit)
 		}
 		for _, name := range roots {
 			p.recent[name] = append(p.recent[name], m)
@@ -120,8 +85,8 @@ func (p *progress) readRecent(base string) error {
 
 // readApplied moves the checkpoint to the last complete apply.
 func (p *progress) readApplied() error {
-	merges, base := map[string]Merge{}, ""
-	for _, commit := range p.commits[p.age(p.applied.Commit):] {
+	merges, last, base := map[string]Merge{}, p.view.Commits().Commit, ""
+	for _, commit := range p.view.Branch[p.age(last):] {
 		if commit == p.last.commit {
 			for name, m := range p.last.merges {
 				merges[name] = cmp.Or(merges[name], m)
@@ -145,43 +110,23 @@ func (p *progress) readApplied() error {
 			break
 		}
 	}
-	p.last = checkpoint{p.applied.Commit, merges}
+	p.last = checkpoint{last, merges}
 	return nil
-}
-
-// commitOf returns the newest commit that a root is up to date with. An environment that applies
-// as a whole does not advance after a failure, although some of its roots have.
-func (p *progress) commitOf(name string) string {
-	at, further := p.applied.At(name), ""
-	stop, stopped := p.holds.Stopped[name]
-	// An apply that plans nothing repeats the stops of the one before it.
-	unplanned := p.run.Status == string(report.PlanFailed) || slices.ContainsFunc(p.recent[anyRoot], func(m Merge) bool { return m.Commit == p.holds.Commit })
-	switch started := p.states.Roots[name].Started; {
-	case p.Settings.ByRoot || len(p.holds.Stopped) == 0:
-	case !stopped && !unplanned:
-		further = p.holds.Commit
-	case stop.Started == "" && p.age(started) >= p.age(p.holds.Commit):
-		further = started
-	}
-	if p.age(further) < p.age(at) {
-		return further
-	}
-	return at
 }
 
 // roots returns the declared roots and the removed ones that are stopped, sorted by name.
 func (p *progress) roots() []Root {
-	roots, removed := slices.Clone(p.Roots), maps.Clone(p.holds.Stopped)
+	roots, removed := slices.Clone(p.Roots), maps.Clone(p.view.Holds.Stopped)
 	for _, r := range roots {
 		delete(removed, r.Name)
 	}
 	for name := range removed {
 		roots = append(roots, Root{Name: name})
 	}
-	pending, blocker := map[string][]Merge{}, p.blocker()
+	pending := map[string][]Merge{}
 	for i := range roots {
 		r := &roots[i]
-		at := p.age(p.commitOf(r.Name))
+		at := p.age(p.view.Reached(r.Name))
 		r.Applied = cmp.Or(p.last.merges[r.Name], p.last.merges[anyRoot])
 		for _, m := range slices.Concat(p.recent[r.Name], p.recent[anyRoot]) {
 			if age := p.age(m.Commit); age < at {
@@ -197,7 +142,11 @@ func (p *progress) roots() []Root {
 		slices.SortFunc(r.Pending, func(a, b Merge) int { return p.age(a.Commit) - p.age(b.Commit) })
 		r.Pending = slices.Compact(r.Pending)
 		pending[r.Name] = r.Pending
-		r.State, r.Reason = p.state(*r, blocker)
+		oldest := ""
+		if n := len(r.Pending); n > 0 {
+			oldest = r.Pending[n-1].Commit
+		}
+		r.State, r.Reason = p.view.Explain(r.Name, r.Applied.Commit, oldest)
 	}
 	slices.SortFunc(roots, func(a, b Root) int { return cmp.Compare(a.Name, b.Name) })
 	return roots

@@ -9,8 +9,8 @@ var jobs = []mutant{
 		old: "len(replies) > 0 &&", new: "len(replies) > 0 && cmd.Verb != command.Approve &&", killers: "./app/cli", run: "TestCommentJobOnAnOpenPullRequest",
 	},
 	{
-		name: "jobs: a schedule retries a failed apply", function: "OnLedger",
-		old: "news.Any() && last.News != mark.News", new: "true", killers: "./app/cli", run: "TestScheduledApplyRunsOncePerApproval",
+		name: "jobs: a schedule retries a failed apply", function: "Due",
+		old: "n.unblocks() && last.News != n.Mark().News", new: "true", killers: "./app/cli", run: "TestScheduledApplyRunsOncePerApproval",
 	},
 	{
 		name: "jobs: a request covers a fork's later heads", function: "planHeld",

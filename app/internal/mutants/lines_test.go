@@ -42,7 +42,7 @@ var approveLines = []mutant{
 	},
 	{
 		name: "line: an applied commit is approved", function: "overtaken",
-		old: "applied.Commit == c.SHA &&", new: "false &&", killers: "./app/cli", run: "TestAnOvertakenGateCountsUntilItsCommitIsApplied",
+		old: "env.IsApplied(c.SHA) &&", new: "false &&", killers: "./app/cli", run: "TestAnOvertakenGateCountsUntilItsCommitIsApplied",
 	},
 	{
 		name: "line: an overtaken component gate is approved", function: "overtaken",

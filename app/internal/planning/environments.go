@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -137,11 +138,11 @@ func (s *scope) findMoves(ctx context.Context, in PlanInput) error {
 		if !s.onBranch(owner) {
 			continue
 		}
-		roots, err := repository.ReadRoots(snap, project.LedgerPrefix(in.Project.Member), owner.Name)
+		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), owner.Name)
 		if err != nil {
 			return err
 		}
-		byCommit := map[string][]*project.Component{}
+		roots, byCommit := env.Commits(), map[string][]*project.Component{}
 		for _, c := range s.project.Components {
 			for _, ref := range MembersOf(c)[:min(1, len(MembersOf(c)))] {
 				byCommit[roots.At(ref.Member())] = append(byCommit[roots.At(ref.Member())], c)
@@ -173,15 +174,11 @@ func (s *scope) movesSince(ctx context.Context, in PlanInput, snap *ledger.Snaps
 // sinceApplied returns the commit that was applied, or failing that the base of the environment or
 // the change, and the files that differ from it.
 func (in PlanInput) sinceApplied(ctx context.Context, snap *ledger.Snapshot, env, applied string) (commit string, files []string, err error) {
-	first, err := repository.ReadBase(snap, project.LedgerPrefix(in.Project.Member), env)
-	switch commit = in.Base; {
-	case err != nil:
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), env)
+	if err != nil {
 		return "", nil, err
-	case applied != "":
-		commit = applied
-	case first != nil:
-		commit = first.Commit
 	}
+	commit = cmp.Or(applied, records.Base(), in.Base)
 	// An environment that is ahead of the checkout has accepted every move in it.
 	shared, err := in.Site.Clone.MergeBase(ctx, commit, in.Checkout.Commit)
 	if errors.Is(err, git.ErrUnknownRevision) {

@@ -50,11 +50,11 @@ func (s *Session) updateGrants(ctx context.Context, host stage.RootCredentials) 
 	if err != nil {
 		return err
 	}
-	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(member), env)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
 	if err != nil {
 		return err
 	}
-	applied = cmp.Or(applied, &record.Apply{})
+	applied := cmp.Or(records.Applied, &record.Apply{})
 	for _, e := range entries {
 		if err := host.Adopt(ctx, site.Repo, env, e, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, true) }); err != nil {
 			return err

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/url"
-	"path"
 	"slices"
 	"strings"
 
@@ -14,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 )
 
 // findInherited finds the states that this environment gets from one that was deleted, renamed or
@@ -27,7 +24,7 @@ func (s *scope) findInherited(ctx context.Context, in PlanInput) error {
 	if err != nil {
 		return err
 	}
-	names, err := appliedEnvs(snap, in.Project.Member)
+	names, err := repository.DeployedEnvs(snap, project.LedgerPrefix(in.Project.Member))
 	if err != nil {
 		return err
 	}
@@ -39,25 +36,6 @@ func (s *scope) findInherited(ctx context.Context, in PlanInput) error {
 		}
 	}
 	return nil
-}
-
-// appliedEnvs returns the environments that have applied a commit, declared or not.
-func appliedEnvs(snap *ledger.Snapshot, member string) (names []string, err error) {
-	prefix := project.LedgerPrefix(member)
-	files, err := snap.List(path.Dir(record.GreenApplyPath(prefix, "env")))
-	for _, file := range files {
-		if name, _ := url.PathUnescape(strings.TrimSuffix(file, ".json")); path.Base(record.GreenApplyPath(prefix, name)) == file {
-			names = lists.Union(names, []string{name})
-		} else if name, _ = strings.CutSuffix(name, ".base"); path.Base(record.BasePath(prefix, name)) == file {
-			roots, err := repository.ReadRoots(snap, prefix, name)
-			if err != nil {
-				return nil, err
-			} else if len(roots.Ahead) > 0 {
-				names = lists.Union(names, []string{name})
-			}
-		}
-	}
-	return names, err
 }
 
 func (s *scope) declaresHere(envs []project.Env, name string) bool {
@@ -72,7 +50,8 @@ func (s *scope) inheritFrom(ctx context.Context, in PlanInput, snap *ledger.Snap
 			return err
 		}
 	}
-	roots, err := repository.ReadRoots(snap, project.LedgerPrefix(in.Project.Member), former)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), former)
+	roots := records.Commits()
 	for _, commit := range lists.Union([]string{roots.Commit}, slices.Sorted(maps.Values(roots.Ahead))) {
 		if err == nil {
 			err = s.inheritAt(ctx, in, snap, former, commit, gained)
@@ -122,11 +101,11 @@ func (s *scope) inheritAt(ctx context.Context, in PlanInput, snap *ledger.Snapsh
 // dropOwned deletes the states that this environment has applied since the former owner went. It
 // could not have done so without the approval of their move.
 func (s *scope) dropOwned(ctx context.Context, in PlanInput, snap *ledger.Snapshot, former string, states map[stateID]*project.Component) error {
-	roots, err := repository.ReadRoots(snap, project.LedgerPrefix(in.Project.Member), s.env.Name)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), s.env.Name)
 	if err != nil {
 		return err
 	}
-	commit, files, err := in.sinceApplied(ctx, snap, s.env.Name, roots.Commit)
+	commit, files, err := in.sinceApplied(ctx, snap, s.env.Name, records.Commits().Commit)
 	if err != nil {
 		return err
 	}

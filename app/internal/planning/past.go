@@ -34,19 +34,16 @@ func (in PlanInput) progress(ctx context.Context) (progress, error) {
 	if err != nil {
 		return progress{}, err
 	}
-	prefix := project.LedgerPrefix(in.Project.Member)
-	roots, rootsErr := repository.ReadRoots(snap, prefix, in.Env.Name)
-	states, statesErr := repository.ReadStates(snap, prefix, in.Env.Name)
-	attempt, _, err := repository.ReadProgress(snap, prefix, in.Env.Name)
-	if err := cmp.Or(rootsErr, statesErr, err); err != nil {
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
+	if err != nil {
 		return progress{}, err
 	}
-	p := progress{Roots: roots, states: states.Roots}
-	if attempt != nil && !attempt.Settled {
+	p := progress{Roots: env.Commits(), states: env.States.Roots}
+	if attempt := env.Attempt; attempt != nil && !attempt.Settled {
 		p.tried = slices.Concat(attempt.Started, []string{attempt.Commit})
 	}
 	in.Base = in.Onto
-	p.Commit, _, err = in.sinceApplied(ctx, snap, in.Env.Name, roots.Commit)
+	p.Commit, _, err = in.sinceApplied(ctx, snap, in.Env.Name, p.Commit)
 	return p, err
 }
 

@@ -71,8 +71,8 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 }
 
 func heldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
-	holds, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
-	return note.Held{Holds: holds, ByRoot: at.Env.ByRoot}, err
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
 }
 
 // everHeld reports whether the ledger has a record of holds, so that a note may name one that has ended.
@@ -80,7 +80,8 @@ func everHeld(h note.Held) bool { return h.Holds.Version != 0 }
 
 // HoldsKey changes when an environment's holds change what notes say. It is "" if nothing is held.
 func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
-	h, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env)
+	records, err := repository.ReadEnv(snap, project.LedgerPrefix(member), env)
+	h := records.Holds
 	if err != nil || len(h.Holds)+len(h.Stopped) == 0 {
 		return "", err
 	}

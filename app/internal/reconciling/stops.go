@@ -1,6 +1,7 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -12,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -21,13 +23,32 @@ import (
 
 // Reasons says by root why an apply needs a person. The key "" is the apply as a whole. A reason names
 // no commit or digest, so it stays the same while a root is stuck.
-type Reasons map[string]string
+type Reasons map[string]Reason
 
-// The reasons that are failures. Any other names the gate that waits.
-const (
-	applyFailed = "(failed)"
-	planFailed  = "(plan failed)"
-)
+// Reason is a failure, or the gate at which a root is not approved.
+type Reason struct {
+	Cause record.Cause
+	Gate  string
+}
+
+// storedFailures are the stored forms of the failures. That of any other reason is its gate.
+var storedFailures = map[record.Cause]string{record.Failed: "(failed)", record.PlanFailed: "(plan failed)"}
+
+func (r Reason) stored() string { return cmp.Or(storedFailures[r.Cause], r.Gate) }
+
+// MarshalText implements encoding.TextMarshaler.
+func (r Reason) MarshalText() ([]byte, error) { return []byte(r.stored()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *Reason) UnmarshalText(text []byte) error {
+	*r = Reason{Cause: record.NotApproved, Gate: string(text)}
+	for cause, stored := range storedFailures {
+		if stored == r.Gate {
+			*r = Reason{Cause: cause}
+		}
+	}
+	return nil
+}
 
 // ReasonsOf returns the reasons of an apply that has ended. One that was cancelled or starts again has none.
 func ReasonsOf(a *applying.Apply) Reasons {
@@ -47,24 +68,24 @@ func ReasonsOf(a *applying.Apply) Reasons {
 			gate += " again"
 		}
 		for _, root := range roots {
-			reasons[root] = gate
+			reasons[root] = Reason{Cause: record.NotApproved, Gate: gate}
 		}
 	}
 	for _, m := range rep.Members {
 		switch {
 		case m.Status == report.MemberPlanFailed || m.Cause == record.PlanFailed:
-			reasons[m.Member] = planFailed
+			reasons[m.Member] = Reason{Cause: record.PlanFailed}
 		case m.Status == report.MemberFailed && m.Cause != record.Cancelled:
-			reasons[m.Member] = applyFailed
+			reasons[m.Member] = Reason{Cause: record.Failed}
 		}
 	}
 	whole := !slices.ContainsFunc(rep.Members, func(m report.Member) bool {
 		return m.Status == report.MemberFailed || m.Status == report.MemberPlanFailed
 	})
 	if whole && rep.Status == report.Failed {
-		reasons[""] = applyFailed
+		reasons[""] = Reason{Cause: record.Failed}
 	} else if whole && rep.Status == report.PlanFailed {
-		reasons[""] = planFailed
+		reasons[""] = Reason{Cause: record.PlanFailed}
 	}
 	return reasons
 }
@@ -83,7 +104,7 @@ func uncovered(rep report.Report) (roots []string) {
 // Split returns the roots that failed and those that wait for an approval, sorted.
 func (rs Reasons) Split() (failed, waiting []string) {
 	for _, root := range slices.Sorted(maps.Keys(rs)) {
-		if rs[root] == applyFailed || rs[root] == planFailed {
+		if rootstate.StateOf(rs[root].Cause) == rootstate.Failed {
 			failed = append(failed, root)
 		} else {
 			waiting = append(waiting, root)
@@ -95,34 +116,8 @@ func (rs Reasons) Split() (failed, waiting []string) {
 // Since returns the reasons that earlier does not have.
 func (rs Reasons) Since(earlier Reasons) Reasons {
 	fresh := maps.Clone(rs)
-	maps.DeleteFunc(fresh, func(root, reason string) bool { return earlier[root] == reason })
+	maps.DeleteFunc(fresh, func(root string, reason Reason) bool { return earlier[root] == reason })
 	return fresh
-}
-
-// PullsOf returns the pull requests that a root's part of an apply comes from: those that changed it, or
-// else those that changed what it depends on.
-func PullsOf(a *applying.Apply, root string) (numbers []int) {
-	merges := slices.DeleteFunc(slices.Clone(a.Merges), func(m record.Merge) bool {
-		return m.Status == string(report.Nothing) || record.Roots{Ahead: a.Ahead}.Has(root, m.Commit, a.Range)
-	})
-	for _, concerns := range []func(record.Merge) bool{
-		func(m record.Merge) bool { return slices.Contains(m.Changed, root) },
-		func(m record.Merge) bool {
-			return m.Sources[root] != "" || len(lists.Among(a.Upstream[root], m.Changed)) > 0
-		},
-		func(m record.Merge) bool { return len(m.Changed) == 0 }, // not known
-		func(record.Merge) bool { return root == "" },
-	} {
-		for _, m := range merges {
-			if m.PR != nil && concerns(m) {
-				numbers = append(numbers, *m.PR)
-			}
-		}
-		if slices.ContainsFunc(merges, concerns) {
-			break
-		}
-	}
-	return numbers
 }
 
 // callPeople posts a comment if an apply needs a person for a new reason, because editing the note notifies
@@ -131,8 +126,8 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 	if v.ended == nil {
 		return nil
 	}
-	reasons := ReasonsOf(v.ended)
-	maps.DeleteFunc(reasons, func(root, _ string) bool { return !slices.Contains(PullsOf(v.ended, root), change.Number) })
+	reasons, included := ReasonsOf(v.ended), applying.RangeOf(v.ended)
+	maps.DeleteFunc(reasons, func(root string, _ Reason) bool { return !slices.Contains(included.Pulls(root), change.Number) })
 	if len(reasons) == 0 {
 		return nil
 	}
@@ -158,7 +153,7 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 	}
 	marker, fresh := fmt.Sprint(prefix, len(calls)+1), Reasons{}
 	for _, name := range slices.Sorted(maps.Keys(reasons)) {
-		if root, reason := posting.Hash(name)[:8], posting.Hash(reasons[name])[:4]; told[root] != reason {
+		if root, reason := posting.Hash(name)[:8], posting.Hash(reasons[name].stored())[:4]; told[root] != reason {
 			marker, fresh[name] = marker+" "+root+"="+reason, reasons[name]
 		}
 	}
@@ -177,9 +172,9 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 // stops groups roots by what has to be done about them.
 func (rs Reasons) stops() (stops []note.Stop) {
 	failed, waiting := rs.Split()
-	for _, reason := range []string{applyFailed, planFailed} {
-		if roots := slices.DeleteFunc(slices.Clone(failed), func(root string) bool { return rs[root] != reason }); len(roots) > 0 {
-			stops = append(stops, note.Stop{Roots: lists.Without(roots, []string{""}), Failed: true, InPlan: reason == planFailed})
+	for _, cause := range []record.Cause{record.Failed, record.PlanFailed} {
+		if roots := slices.DeleteFunc(slices.Clone(failed), func(root string) bool { return rs[root].Cause != cause }); len(roots) > 0 {
+			stops = append(stops, note.Stop{Roots: lists.Without(roots, []string{""}), Failed: true, InPlan: cause == record.PlanFailed})
 		}
 	}
 	if len(waiting) > 0 {

@@ -3,30 +3,25 @@ package recording
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 // AsIncluded describes a merge as a part of a later plan.
 func AsIncluded(m record.Merge) cover.Included {
-	in := cover.Included{Name: project.Short(m.Commit), Commit: m.Commit, Authors: repository.AuthorsRule(m.Authors).Authors, Members: m.Changed}
-	if m.PR != nil {
-		in.Name = fmt.Sprintf("#%d", *m.PR)
-	}
-	return in
+	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: repository.AuthorsRule(m.Authors).Authors, Members: m.Changed}
 }
 
 // Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
@@ -46,7 +41,8 @@ func Unapproved(m record.Merge, valid bool) []cover.Included {
 // first. Under the review rule, it also returns those that need an approver who did not write them.
 func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows []report.Merge, unapproved []cover.Included, err error) {
 	origin := planning.OriginOf(q.Plan.Shown)
-	applied, err := LastApplied(snap, q.Member, q.Policy.Env.Name)
+	env, err := repository.ReadDeployed(snap, q.prefix(), q.Policy.Env.Name)
+	applied, roots := env.Applied, env.Commits()
 	byMerges := q.Policy.Env.ApplyOnMerge || applied != nil && applied.Via != record.ViaRelease
 	if err != nil || !byMerges || origin.Base == "" || applied != nil && applied.Commit == origin.Base {
 		return nil, nil, err
@@ -59,10 +55,6 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
 		return nil, nil, nil
 	} else if err != nil {
-		return nil, nil, err
-	}
-	roots, err := repository.ReadRoots(snap, q.prefix(), q.Policy.Env.Name)
-	if err != nil {
 		return nil, nil, err
 	}
 	commits := repository.SHAs(line)

@@ -32,8 +32,8 @@ func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, ti
 
 // LastApplied returns the record of an environment's newest apply, or nil.
 func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, error) {
-	_, applied, err := repository.ReadProgress(snap, project.LedgerPrefix(member), env)
-	return applied, err
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
+	return records.Applied, err
 }
 
 // AppliedSince reports whether an apply that ended after the plan began, and not after now, changed
@@ -57,9 +57,10 @@ func AppliedSince(snap *ledger.Snapshot, q PullQuestion, planned, now time.Time)
 
 // appliesSince returns the partial applies of the last attempted commit, and the complete ones since a time.
 func appliesSince(snap *ledger.Snapshot, q PullQuestion, since time.Time) (applies []record.Apply, err error) {
-	attempt, a, err := repository.ReadProgress(snap, q.prefix(), q.Policy.Env.Name)
-	if attempt != nil && err == nil {
-		applies, err = repository.ReadParts(snap, q.prefix(), q.Policy.Env.Name, attempt.Commit)
+	env, err := repository.ReadEnv(snap, q.prefix(), q.Policy.Env.Name)
+	a := env.Applied
+	if env.Attempt != nil {
+		applies, err = repository.ReadParts(snap, q.prefix(), q.Policy.Env.Name, env.Attempt.Commit)
 	}
 	for a != nil && err == nil && len(applies) < SearchDepth && endOf(a).After(since) {
 		applies = append(applies, *a)

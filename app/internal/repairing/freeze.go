@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -40,11 +41,11 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 	for _, p := range e.Projects {
 		act.Members = slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return !slices.Contains(members[p], root) })
 		var now []record.Hold
-		if err := repository.EditHolds(ctx, e.site, message, project.LedgerPrefix(p), e.Name, func(h *record.Holds) {
+		if err := repository.EditEnv(ctx, e.site, message, project.LedgerPrefix(p), e.Name, func(env *rootstate.Env) {
 			if len(roots) == 0 || len(act.Members) > 0 {
-				overruled = h.Act(act) || overruled
+				overruled = env.Holds.Act(act) || overruled
 			}
-			now = h.Freezes()
+			now = env.Holds.Freezes()
 		}); err != nil {
 			return nil, err
 		}
@@ -73,10 +74,10 @@ func (e Env) freezable(ctx context.Context, roots []string, ends bool) (map[stri
 	}
 	snap, err := e.site.Snapshot(ctx)
 	for i := 0; ends && err == nil && i < len(e.Projects); i++ {
-		var holds record.Holds
+		var env rootstate.Env
 		p := e.Projects[i]
-		holds, err = repository.ReadHolds(snap, project.LedgerPrefix(p), e.Name)
-		for _, hold := range holds.Freezes() {
+		env, err = repository.ReadEnv(snap, project.LedgerPrefix(p), e.Name)
+		for _, hold := range env.Holds.Freezes() {
 			members[p] = append(members[p], hold.Members...)
 		}
 	}

@@ -32,12 +32,13 @@ func Due(ctx context.Context, client *repository.Client, member, env string, now
 	prefix := project.LedgerPrefix(member)
 	open, err := repository.OpenRepairs(snap, prefix, env)
 	for _, r := range open {
-		holds, holdsErr := repository.ReadHolds(snap, prefix, env)
+		records, envErr := repository.ReadEnv(snap, prefix, env)
 		lines, err := gating.GateLines(snap, prefix, project.OpRepair(r.Number, member))
-		if err := errors.Join(holdsErr, err); err != nil {
+		if err := errors.Join(envErr, err); err != nil {
 			return nil, err
 		}
 		approvals := slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return !l.IsResolution() })
+		holds := records.Holds
 		if len(approvals) == 0 {
 			holds = record.Holds{} // it cannot be waiting for an unfreeze yet
 		}
@@ -163,21 +164,13 @@ func (r *runner) addGates(a *applying.Apply) {
 
 // releaseLock needs the apply credentials, so it uses a commit at which the root has applied or started to.
 func (r *runner) releaseLock(ctx context.Context) error {
-	in, prefix := r.in, project.LedgerPrefix(r.in.Member)
-	snap, err := in.Site.Snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	roots, rootsErr := repository.ReadRoots(snap, prefix, in.Env)
-	holds, holdsErr := repository.ReadHolds(snap, prefix, in.Env)
+	in := r.in
+	env, envErr := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
 	_, line, err := in.Site.History(ctx, in.Branch)
-	if err := errors.Join(rootsErr, holdsErr, err); err != nil {
+	if err := errors.Join(envErr, err); err != nil {
 		return err
 	}
-	commit := roots.At(r.Root)
-	if stop := holds.Stopped[r.Root]; stop.Started != "" && (stop.Cause == record.Failed || stop.Cause == record.Cancelled) {
-		commit = stop.Started
-	}
+	commit := env.Root(r.Root).LastRun()
 	if !slices.Contains(repository.SHAs(line), commit) {
 		return failure.Refusef("no approved apply of %s has started on %s, so chant does not open its state; merge an approved change first", r.Root, in.Branch)
 	}

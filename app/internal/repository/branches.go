@@ -192,11 +192,12 @@ func FetchWithLedger(ctx context.Context, s *Site, branch string) error {
 	if s.Clone.Remote() == "" {
 		return nil
 	}
-	delete(s.fetched, branch)
 	if err := s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...); err != nil {
 		return err
 	}
-	s.markFetched(branch)
+	if !s.fetched[branch] { // running steps may be reading the map
+		s.markFetched(branch)
+	}
 	return nil
 }
 

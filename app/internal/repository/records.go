@@ -17,8 +17,9 @@ func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 // that left nothing of it.
 func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, member, env, merge string) (*record.Apply, error) {
 	prefix := project.LedgerPrefix(member)
-	attempt, newest, err := ReadProgress(snap, prefix, env)
-	if err != nil || newest == nil && attempt == nil {
+	records, err := ReadEnv(snap, prefix, env)
+	newest := records.Applied
+	if err != nil || newest == nil && records.Attempt == nil {
 		return nil, err
 	}
 	_, line, err := s.History(ctx, branch)
@@ -62,16 +63,6 @@ func ReadMerge(snap *ledger.Snapshot, prefix, env, sha string) (*record.Merge, e
 // ReadMark returns the mark of an environment's last apply job, or nil.
 func ReadMark(snap *ledger.Snapshot, prefix, env string) (*record.Mark, error) {
 	return read(snap, record.MarkPath(prefix, env), record.ParseMark)
-}
-
-// ReadProgress reads the attempt and the last apply of an env.
-func ReadProgress(snap *ledger.Snapshot, prefix, env string) (*record.Attempt, *record.Apply, error) {
-	attempt, err := read(snap, record.AttemptPath(prefix, env), record.ParseAttempt)
-	if err != nil {
-		return nil, nil, err
-	}
-	applied, err := read(snap, record.GreenApplyPath(prefix, env), record.ParseApply)
-	return attempt, applied, err
 }
 
 // read parses a ledger file. It returns nil if the file does not exist.

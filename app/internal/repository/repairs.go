@@ -3,6 +3,7 @@ package repository
 import (
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -21,8 +22,8 @@ func ReadRepairs(snap *ledger.Snapshot, prefix string) (all []record.Repair, _ e
 
 // OpenRepairs returns the repairs of an environment that have not ended, oldest first.
 func OpenRepairs(snap *ledger.Snapshot, prefix, env string) (open []record.Repair, _ error) {
-	holds, err := ReadHolds(snap, prefix, env)
-	for _, n := range holds.Repairs {
+	records, err := ReadEnv(snap, prefix, env)
+	for _, n := range records.Holds.Repairs {
 		r, err := read(snap, record.RepairPath(prefix, n), record.ParseRepair)
 		if err != nil {
 			return nil, err
@@ -45,11 +46,12 @@ func OpenRepairOf(snap *ledger.Snapshot, op string) (*record.Repair, error) {
 
 // RepairFiles returns the ledger files that store a repair.
 func RepairFiles(snap *ledger.Snapshot, prefix string, r record.Repair) ([]ledger.File, error) {
-	files, err := HoldsFiles(snap, prefix, r.Env, func(h *record.Holds) {
+	return EnvUpdate(prefix, r.Env, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		h := &env.Holds
 		if h.Repairs = slices.DeleteFunc(h.Repairs, func(n int) bool { return n == r.Number }); r.Open() {
 			h.Repairs = append(h.Repairs, r.Number)
 			slices.Sort(h.Repairs)
 		}
-	})
-	return append(files, ledger.File{Path: record.RepairPath(prefix, r.Number), Content: r.JSON()}), err
+		return []ledger.File{{Path: record.RepairPath(prefix, r.Number), Content: r.JSON()}}, nil
+	})(snap)
 }

@@ -47,14 +47,14 @@ func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (
 		return m.HeldRules, nil
 	}
 	recorded, listErr := snap.List(prefix + "_merges")
-	_, applied, err := ReadProgress(snap, prefix, r.env)
-	if err := errors.Join(listErr, err); err != nil || len(recorded) == 0 && applied == nil {
+	env, err := ReadDeployed(snap, prefix, r.env)
+	if err := errors.Join(listErr, err); err != nil || len(recorded) == 0 && env.Applied == nil {
 		return nil, err
 	}
 	const depth = 2000
 	line, err := r.site.Clone.FirstParents(ctx, commit, git.Walk{Max: depth})
 	for _, c := range line {
-		if applied != nil && applied.Commit == c.SHA {
+		if env.IsApplied(c.SHA) {
 			fallback = []string{c.SHA}
 		}
 		if m, err := ReadMerge(snap, prefix, r.env, c.SHA); err != nil {

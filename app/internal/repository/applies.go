@@ -1,0 +1,88 @@
+package repository
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// ReadParts returns the records of the applies that applied only some members at a commit, oldest first.
+func ReadParts(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Apply, error) {
+	var parts []record.Apply
+	for {
+		part, err := read(snap, record.PartPath(prefix, env, commit, len(parts)+1), record.ParseApply)
+		if err != nil || part == nil {
+			return parts, err
+		}
+		parts = append(parts, *part)
+	}
+}
+
+// FirstWith returns the record of the first apply after which no member had a commit left to apply, or nil.
+// line is the branch, newest first.
+func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, commit string) (*record.Apply, error) {
+	for _, c := range slices.Backward(line[:1+slices.Index(SHAs(line), commit)]) {
+		parts, err := ReadParts(snap, prefix, env, c.SHA)
+		if i := slices.IndexFunc(parts, func(p record.Apply) bool { return !slices.Contains(p.Pending, commit) }); i >= 0 {
+			return &parts[i], nil
+		} else if err != nil {
+			return nil, err
+		}
+		if applied, err := ReadApply(snap, prefix, env, c.SHA); err != nil || applied != nil {
+			return applied, err
+		}
+	}
+	return nil, nil
+}
+
+// ReadEarlier returns what the environment that applies before env has done with some commits of a line.
+func ReadEarlier(snap *ledger.Snapshot, prefix string, env project.Env, line []git.Commit, commits []string) (rootstate.Earlier, error) {
+	if env.After == "" {
+		return rootstate.Earlier{}, nil
+	}
+	earlier := rootstate.Earlier{Name: env.After, Wait: env.Wait, Applied: map[string]time.Time{}}
+	for _, commit := range commits {
+		m, err := ReadMerge(snap, prefix, env.After, commit)
+		if err != nil {
+			return earlier, err
+		}
+		if m != nil && m.Status == string(report.Nothing) && len(m.Changed) == 0 {
+			earlier.Applied[commit] = time.Time{}
+			continue
+		}
+		applied, err := FirstWith(snap, prefix, env.After, line, commit)
+		if err != nil {
+			return earlier, err
+		}
+		if applied != nil {
+			earlier.Applied[commit], _ = time.Parse(time.RFC3339Nano, applied.Timestamp) // checked when it was parsed
+		}
+	}
+	return earlier, nil
+}
+
+// ReadChanges returns what each run of a commit changed, oldest first. It ignores an invalid record,
+// because these records decide nothing.
+func ReadChanges(snap *ledger.Snapshot, prefix, env, commit string) (runs []record.Changes, _ error) {
+	dir := path.Dir(record.ChangesPath(prefix, env, commit, ""))
+	names, err := snap.List(dir)
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, commit) }) {
+		data, _, err := snap.Read(path.Join(dir, name))
+		if err != nil {
+			return nil, err
+		}
+		if run, err := record.ParseChanges(data); err == nil {
+			runs = append(runs, run)
+		}
+	}
+	slices.SortFunc(runs, func(x, y record.Changes) int { return strings.Compare(x.Timestamp, y.Timestamp) })
+	return runs, err
+}

@@ -1,0 +1,98 @@
+package rootstate
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Stops says by root why it may not start, or did not finish. A root that is not listed has no reason.
+type Stops map[string]record.Stop
+
+// Waits returns the stops that no approval ends: freezes and earlier environments.
+func (s Stops) Waits() Stops {
+	waits := maps.Clone(s)
+	maps.DeleteFunc(waits, func(_ string, stop record.Stop) bool {
+		return stop.Cause != record.Frozen && stop.Cause != record.After
+	})
+	return waits
+}
+
+// Decide returns the roots that may not start. covered has their verdicts, including those of open gates.
+func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
+	verdicts, stops := map[string]cover.Verdict{}, Stops{}
+	for _, v := range covered.Members {
+		verdicts[v.Member] = v
+	}
+	for root := range a.Plans {
+		if stop := a.ownStop(root, verdicts[root], now); stop.Cause != "" {
+			stops[root] = stop
+		}
+	}
+	if a.ByRoot {
+		return a.stopDependents(stops)
+	}
+	return a.stopAll(stops)
+}
+
+// ownStop returns the first reason that a root itself has not to start, or the zero Stop.
+func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop {
+	p, hold, wait := a.Plans[root], a.HoldOn(root), a.wait(root, now)
+	switch {
+	case a.Approved:
+		return wait
+	case p.Failed:
+		return record.Stop{Cause: record.PlanFailed}
+	case v.Status == cover.Uncovered && needsRetry(hold.Cause) && (a.ByRoot || v.Code == cover.CodeHeld):
+		return record.Stop{Cause: hold.Cause, Started: a.StartedAt(root)}
+	case wait.Cause != "" && a.ByRoot: // a whole asks for its approval first
+		return wait
+	case a.NeedsApproval(v):
+		return record.Stop{Cause: record.NotApproved}
+	case v.Status == cover.Covered && p.Wave < a.OnlyWave: // its wave has its own run
+		return record.Stop{Cause: record.NotStarted}
+	}
+	return record.Stop{}
+}
+
+// wait returns the freeze or the earlier environment that a root waits for, or the zero Stop.
+func (a Apply) wait(root string, now time.Time) record.Stop {
+	if !a.Plans[root].Runs {
+		return record.Stop{}
+	}
+	if freeze := a.Holds.Freeze(root); freeze != nil {
+		return record.Stop{Cause: record.Frozen, By: freeze.By}
+	}
+	if a.Path == Promote || a.Earlier.Name == "" {
+		return record.Stop{}
+	}
+	return a.Earlier.stop(a.Carried(root), now)
+}
+
+// stopDependents adds the roots that depend on a stopped one, or share its group.
+func (a Apply) stopDependents(stops Stops) Stops {
+	stopped := slices.Sorted(maps.Keys(stops))
+	for root, p := range a.Plans {
+		if first := lists.Among(stopped, slices.Concat(a.Upstream[root], p.Group)); len(first) > 0 && stops[root].Cause == "" {
+			stops[root] = record.Stop{Cause: record.Dependency, By: first[0]}
+		}
+	}
+	return stops
+}
+
+// stopAll is the rule for applying as a whole: one stop, or a closed gate, stops every root with changes.
+func (a Apply) stopAll(stops Stops) Stops {
+	if a.Approved && len(stops) == 0 {
+		return stops
+	}
+	for root, p := range a.Plans {
+		if !p.Empty && stops[root].Cause == "" {
+			stops[root] = record.Stop{Cause: record.NotStarted}
+		}
+	}
+	return stops
+}

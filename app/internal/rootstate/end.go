@@ -1,0 +1,188 @@
+package rootstate
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// End is the facts about how an apply ended.
+type End struct {
+	// Stops is the result of Decide. Results has every planned root, and is nil if the apply did not start.
+	Stops   Stops
+	Results map[string]Result
+	// Record is set if every root is up to date.
+	Record *record.Apply
+	// Cancelled says who cancelled the apply, as in "cancelled by alice".
+	Cancelled string
+	// Seen identifies the approvals that the apply read. Retry reports that a person ran it again.
+	Seen  []string
+	Retry bool
+	// StartedAt and EndedAt are timestamps.
+	StartedAt, EndedAt string
+	// States is nil if the apply does not track the states of roots.
+	States []StateUse
+}
+
+// Result is how far one root got in an apply that started.
+type Result struct {
+	Status run.Status
+	// Started reports that it started in any pass.
+	Started   bool
+	BlockedBy string
+	WaitsAt   GateKind
+}
+
+// GateKind is a kind of gate that an apply can reach after it has started.
+type GateKind int
+
+// The kinds of gate.
+const (
+	NoGate GateKind = iota
+	// RoundGate is that of a round or a wave. It is a ChangedReadGate if an output that the root reads has changed.
+	RoundGate
+	ChangedReadGate
+	ComponentGate
+)
+
+// stop returns why a root that was allowed to start at a commit did not finish, or the zero Stop.
+func (r Result) stop(commit string, cancelled bool) (stop record.Stop) {
+	if r.Started {
+		stop.Started = commit
+	}
+	switch done := r.Status == run.Applied || r.Status == run.NoChanges; {
+	case done && r.WaitsAt != ComponentGate:
+		return record.Stop{}
+	case cancelled && !done:
+		stop.Cause = record.Cancelled
+	case r.Status == run.Failed:
+		stop.Cause = record.Failed
+	case r.WaitsAt == ChangedReadGate:
+		stop.Cause = record.ReadChanged
+	case r.WaitsAt != NoGate:
+		stop.Cause = record.NotApproved
+	case r.BlockedBy != "":
+		stop.Cause, stop.By = record.Dependency, r.BlockedBy
+	default:
+		stop.Cause = record.NotStarted
+	}
+	return stop
+}
+
+// Left returns why each root is not up to date, now that the apply has ended.
+func (a Apply) Left(end End) Stops {
+	switch {
+	case end.Record != nil:
+		return nil
+	case a.Plans == nil: // nothing is known to have changed
+		return a.Holds.Stopped
+	}
+	left := Stops{}
+	for root := range a.Plans {
+		stop := end.Stops[root]
+		if stop.Cause == "" && end.Results != nil {
+			stop = end.Results[root].stop(a.Commit, end.Cancelled != "")
+		}
+		if stop.Cause != "" {
+			stop.Started, stop.Upstream = cmp.Or(stop.Started, a.StartedAt(root)), a.Upstream[root]
+			left[root] = stop
+		}
+	}
+	return left
+}
+
+// After records the end of an apply. One that has started must own the attempt. A correction changes
+// no record, because its commit counts as applied already.
+func (e *Env) After(a Apply, end End) {
+	if a.Path == Correction {
+		return
+	}
+	left := a.Left(end)
+	e.recordStops(a, end, left)
+	if end.States != nil {
+		e.recordStates(a, end)
+	}
+	switch {
+	case end.Record != nil:
+		e.Applied = end.Record
+	case a.ByRoot && end.Results != nil:
+		e.advance(a, left)
+	}
+}
+
+// recordStops stores the roots that are left. It ends the holds of the others, and holds those that the
+// run has cancelled, failed or sent to a round.
+func (e *Env) recordStops(a Apply, end End, left Stops) {
+	h := &e.Holds
+	if h.Stopped, h.Commit, h.Seen = left, a.Commit, end.Seen; len(left) == 0 && a.Plans != nil {
+		h.Commit, h.Seen = "", nil
+	}
+	if end.Retry {
+		e.Retry()
+	}
+	for _, hold := range h.Holds {
+		finished := slices.DeleteFunc(slices.Clone(hold.Members), func(root string) bool { return left[root].Cause != "" })
+		if hold.Cause != record.Frozen && len(finished) > 0 {
+			h.Release(finished, hold.Cause)
+		}
+	}
+	for _, root := range slices.Sorted(maps.Keys(left)) {
+		if hold, held := a.newHold(root, left[root].Cause, end); held {
+			h.Release(hold.Members, record.Cancelled, record.Failed, record.ReadChanged)
+			h.Add(hold)
+		}
+	}
+}
+
+// newHold returns the hold that the run puts on a root's older approvals, if any.
+func (a Apply) newHold(root string, cause record.Cause, end End) (_ record.Hold, held bool) {
+	hold := record.Hold{Cause: cause, Members: []string{root}, Timestamp: end.EndedAt}
+	switch {
+	case end.Results == nil || end.Stops[root].Cause != "": // the run did nothing to it
+		return hold, false
+	case cause == record.Cancelled:
+		hold.Reason = "was " + end.Cancelled
+	case cause == record.Failed && a.ByRoot:
+		hold.Reason, hold.Source = "failed", a.Plans[root].Source
+	case cause == record.ReadChanged && a.ByRoot: // its round may be approved before this is stored
+		hold.Reason, hold.Timestamp = "stopped because an output that it reads changed", end.StartedAt
+	default:
+		return hold, false
+	}
+	return hold, true
+}
+
+// advance moves the roots that are not left to the apply's commit.
+func (e *Env) advance(a Apply, left Stops) {
+	ahead := map[string]string{}
+	maps.Copy(ahead, a.Ahead)
+	for _, root := range a.Roots {
+		if left[root].Cause == "" {
+			ahead[root] = a.Commit
+		}
+	}
+	if e.Applied != nil {
+		e.Applied.Ahead = ahead
+	} else {
+		e.First = &record.FirstRoots{Base: record.Base{Env: e.Name, Commit: a.Base}, Ahead: ahead}
+	}
+	e.Attempt.Settled, e.Attempt.Started = true, nil
+}
+
+// AfterCommands records which commands of a correction have not passed. Their commit counts as applied
+// already, so nothing else would select them again.
+func (e *Env) AfterCommands(commit string, results map[string]Result) {
+	if e.Holds.Stopped == nil {
+		e.Holds.Stopped = Stops{}
+	}
+	for name, r := range results {
+		delete(e.Holds.Stopped, name)
+		if stop := r.stop(commit, false); stop.Cause != "" {
+			stop.Started = commit
+			e.Holds.Stopped[name] = stop
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package rootstate
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// StateUse is what one pass of an apply did to a root's Terraform state.
+type StateUse struct {
+	Root string
+	// Read reports that the plan read a state. Lineage and Resources are as its apply leaves them.
+	Read      bool
+	Lineage   string
+	Resources int
+	// RemovedAt is the last commit that declared a root which the plan destroys.
+	RemovedAt string
+	// Planned reports a saved plan or a failed one, and Done a plan that applied or is empty.
+	Planned, Started, Done bool
+}
+
+// recordStates records the state of each root that the apply reached.
+func (e *Env) recordStates(a Apply, end End) {
+	if e.States.Roots == nil {
+		e.States.Roots = map[string]record.State{}
+	}
+	roots := e.States.Roots
+	for _, use := range end.States {
+		s, code := roots[use.Root], cmp.Or(use.RemovedAt, a.Commit)
+		switch {
+		case use.Read && use.Done:
+			s = record.State{Lineage: use.Lineage, Resources: use.Resources, Started: code, Destroyed: use.RemovedAt != ""}
+		case use.RemovedAt != "", use.Read && use.Started:
+			s.Started, s.Destroyed = code, false
+		case use.Planned && a.Unfinished != "": // a run that died may have started it
+			s.Started = cmp.Or(s.Started, a.Unfinished)
+		default:
+			continue
+		}
+		roots[use.Root] = s
+	}
+	if end.Record == nil {
+		return
+	}
+	maps.DeleteFunc(roots, func(root string, s record.State) bool { return s.Resources == 0 || !slices.Contains(a.Roots, root) })
+	for root, s := range roots {
+		s.Started = ""
+		roots[root] = s
+	}
+}
