@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/riverqueue/river/riverdriver"
 
@@ -69,7 +70,13 @@ func TestOnlyAQueueWithAWaitingJobIsReadAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	driver := newPollDriver(d, []string{"settle", "plan"})
-	executor, listener := driver.GetExecutor(), &wakes{recheck: driver.recheck}
+	executor, isPoll := driver.GetExecutor().(*pollExecutor)
+	if !isPoll {
+		t.Fatal("the driver does not use its own executor")
+	}
+	listener := driver.GetListener(nil)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	for range 2 {
 		for _, name := range driver.queues {
 			taken, err := executor.JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{Queue: name, MaxToLock: 1})
@@ -77,7 +84,10 @@ func TestOnlyAQueueWithAWaitingJobIsReadAgain(t *testing.T) {
 				t.Fatalf("%s: took %+v, %v", name, taken, err)
 			}
 		}
-		if n, err := listener.WaitForNotification(t.Context()); err != nil || n.Payload != `{"queue": "plan"}` {
+		if executor.timers["settle"] != nil {
+			t.Fatal("the empty queue is read again")
+		}
+		if n, err := listener.WaitForNotification(ctx); err != nil || n.Payload != `{"queue": "plan"}` {
 			t.Fatalf("heard %+v, %v; want the queue plan", n, err)
 		}
 	}

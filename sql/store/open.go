@@ -126,9 +126,11 @@ func rollback(tx *sql.Tx) error {
 
 // Commits counts the transactions this process committed so far, but for those
 // that certainly queued no job. What is read after asking sees them all.
+//
+// Deprecated: Use [DB.Committed].
 func (d *DB) Commits() int64 { return d.queued.Load() }
 
-// Committed tells of commits that may have queued a job, as Commits counts them:
+// Committed tells of commits that may have queued a job:
 // several at once where nobody listens.
 func (d *DB) Committed() <-chan struct{} { return d.wake }
 
