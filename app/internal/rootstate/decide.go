@@ -90,7 +90,12 @@ func (a Apply) stopAll(stops Stops) Stops {
 		return stops
 	}
 	for root, p := range a.Plans {
-		if !p.Empty && stops[root].Cause == "" {
+		// After an apply by root, only its stop records that a root has left its deployed commit.
+		unchanged := p.Empty && (a.Unfinished != "" || a.StartedAt(root) == "")
+		switch cause := stops[root].Cause; {
+		case unchanged && cause == record.NotApproved: // only its group has changes
+			delete(stops, root)
+		case !unchanged && cause == "":
 			stops[root] = record.Stop{Cause: record.NotStarted}
 		}
 	}
