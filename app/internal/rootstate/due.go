@@ -68,10 +68,25 @@ func (e Env) News(commit string, approvals []Approval, earlier Earlier, now time
 	}
 	for _, name := range slices.Sorted(maps.Keys(e.Holds.Stopped)) {
 		if root := e.Root(name); root.isReleased(earlier, now) {
-			n.released = append(n.released, name+root.Stop.Until.String())
+			n.released = append(n.released, name+e.releaseOf(name))
 		}
 	}
 	return n
+}
+
+// releaseOf tells the end of a root's stop from that of its earlier stops at the same commit. Otherwise a
+// job would take the second for the news that it has already run for.
+func (e Env) releaseOf(name string) string {
+	stop := e.Root(name).Stop
+	if stop.Cause != record.Frozen {
+		return stop.Until.String()
+	}
+	for _, act := range slices.Backward(e.Holds.Acts) {
+		if act.Ends && (record.Hold{Members: act.Members}).Has(name) {
+			return " unfrozen " + act.At.String()
+		}
+	}
+	return " unfrozen"
 }
 
 // isReleased reports whether the freeze or the wait that stopped a root has ended, or has a new end.
