@@ -163,7 +163,7 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		c.tip, c.envs = bound.Commit, envs
 	}
 	line := rootstate.NewLine(repository.SHAs(commits))
-	lastGreen, _ := green.Last(line.Branch, tags)
+	lastGreen, _ := green.Last(line.IDs, tags)
 	for _, env := range c.envs {
 		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
 		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}

@@ -62,12 +62,12 @@ func (p *progress) merge(commit string) (_ Merge, roots []string, recorded bool,
 func (p *progress) readRecent(base string) error {
 	p.recent = map[string][]Merge{}
 	gap := 0
-	for _, commit := range p.view.Branch[:p.age(base)] {
+	for _, commit := range p.view.IDs[:p.age(base)] {
 		m, roots, recorded, err := p.merge(commit)
 		if err != nil {
 			return err
 		}
-		if !recorded && p.age(base) == len(p.view.Branch) {
+		if !recorded && p.age(base) == len(p.view.IDs) {
 			if gap++; gap > recording.FirstContact {
 				break
 			}
@@ -86,7 +86,7 @@ func (p *progress) readRecent(base string) error {
 // readApplied moves the checkpoint to the last complete apply.
 func (p *progress) readApplied() error {
 	merges, last, base := map[string]Merge{}, p.view.Commits().Commit, ""
-	for _, commit := range p.view.Branch[p.age(last):] {
+	for _, commit := range p.view.IDs[p.age(last):] {
 		if commit == p.last.commit {
 			for name, m := range p.last.merges {
 				merges[name] = cmp.Or(merges[name], m)

@@ -42,8 +42,8 @@ func StateOf(cause record.Cause) State {
 
 // Line is a branch's first-parent commits, newest first.
 type Line struct {
-	Branch []string
-	index  map[string]int
+	IDs   []string
+	index map[string]int
 }
 
 // NewLine indexes commits.
@@ -60,7 +60,7 @@ func (l Line) Age(commit string) int {
 	if i, found := l.index[commit]; found {
 		return i
 	}
-	return len(l.Branch)
+	return len(l.IDs)
 }
 
 // Run is a server's newest apply of an environment, with the status and verdict of its summary.
@@ -106,7 +106,7 @@ func (o Overview) Explain(name, applied, pending string) (State, string) {
 	switch {
 	case root.Freeze != nil:
 		return Frozen, fmt.Sprintf("frozen by %s: %q", root.Freeze.By, root.Freeze.Reason)
-	case at != "" && o.Age(at) == len(o.Branch):
+	case at != "" && o.Age(at) == len(o.IDs):
 		return Unknown, "its applied commit " + project.Short(at) + " is not on " + o.Settings.Branch
 	case o.Run.Status == "running" && stopped:
 		return Applying, "an apply is running; before it: " + root.Stop.String()
