@@ -162,10 +162,18 @@ var impure = []string{
 // fromOutside are functions of `time` that read or wait for the clock.
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
+// pureInternal are held to the rules of engine. They are not in it, because its API cannot change.
+var pureInternal = []string{module + "/app/internal/rootstate", module + "/app/internal/lists"}
+
+func isPure(path string) bool {
+	from, err := roomOf(path)
+	return err == nil && from == engineRoom || slices.Contains(pureInternal, path)
+}
+
 func TestEngineDecidesFromItsArgumentsAlone(t *testing.T) {
 	t.Parallel()
 	for _, p := range packages(t) {
-		if from, err := roomOf(p.ImportPath); err != nil || from != engineRoom {
+		if !isPure(p.ImportPath) {
 			continue
 		}
 		for _, path := range p.Imports {
@@ -176,6 +184,8 @@ func TestEngineDecidesFromItsArgumentsAlone(t *testing.T) {
 				t.Errorf("%s imports %s: engine does no I/O and draws no random numbers", p.ImportPath, path)
 			case !standard && !ours(path) && !below("golang.org/x/text"):
 				t.Errorf("%s imports %s: engine knows the standard library and golang.org/x/text only", p.ImportPath, path)
+			case ours(path) && !isPure(path):
+				t.Errorf("%s imports %s, which may do I/O", p.ImportPath, path)
 			case path == module+"/engine":
 				t.Errorf("%s imports the root of engine, which may import it", p.ImportPath)
 			}
@@ -227,6 +237,26 @@ func TestOnlyTheAdapterOfAForgeImportsItsClient(t *testing.T) {
 				if strings.HasPrefix(path, sdk) && p.ImportPath != module+"/"+home {
 					t.Errorf("%s imports %s: only %s may", p.ImportPath, path, home)
 				}
+			}
+		}
+	}
+}
+
+// Every other package gets these records from repository, as a rootstate.Env.
+func TestFewPackagesOpenTheRecordsOfRoots(t *testing.T) {
+	t.Parallel()
+	opens := regexp.MustCompile(`record\.((GreenApply|Attempt|Base|Holds|States)Path|Parse(Apply|Attempt|Base|FirstRoots|Holds|States))\b`)
+	for _, p := range packages(t) {
+		if slices.Contains([]string{"repository", "auditing", "bench"}, strings.TrimPrefix(p.ImportPath, module+"/app/internal/")) {
+			continue
+		}
+		for _, file := range p.GoFiles {
+			text, err := os.ReadFile(filepath.Join(p.Dir, file))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if name := opens.Find(text); name != nil {
+				t.Errorf("%s/%s uses %s: call repository.ReadEnv or repository.EnvUpdate", p.ImportPath, file, name)
 			}
 		}
 	}

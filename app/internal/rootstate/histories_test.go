@@ -1,0 +1,140 @@
+package rootstate
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// The judge in this file knows the cloud and what people did. It reads the records only to check them.
+func TestRandomHistories(t *testing.T) {
+	t.Parallel()
+	counts := map[string]int{}
+	for seed := range uint64(10_000) {
+		w := newWorld(seed, counts)
+		for range 40 {
+			w.move()
+			w.judgeRecords(w.dev)
+			w.judgeRecords(w.prod)
+		}
+		if w.settle(); len(w.faults) > 0 {
+			t.Fatalf("seed %d: %s\n%s", seed, w.faults[0], strings.Join(w.log, "\n"))
+		}
+	}
+	for _, event := range []string{
+		"applied", "crash", "not-approved", "frozen", "after", "failed", "cancelled", "dependency", "not-started", "guard green", "guard freezes", "guard approvals",
+	} {
+		if counts[event] < 100 {
+			t.Errorf("%q happened only %d times", event, counts[event])
+		}
+	}
+	t.Log(counts)
+}
+
+func (w *world) fault(what string) {
+	w.note("FAULT: " + what)
+	w.faults = append(w.faults, what)
+}
+
+// reach notes that a root is up to date with a commit and all before it.
+func (w *world) reach(e *environment, root string, c *commit) {
+	for _, earlier := range w.commits[:w.index(c.id)+1] {
+		if _, known := e.reached[root][earlier.id]; !known {
+			e.reached[root][earlier.id] = w.now
+		}
+	}
+}
+
+// judgeStep checks a root that is about to apply a commit.
+func (w *world) judgeStep(e *environment, root string, c *commit) {
+	if e.frozen[root] || !c.green {
+		w.fault(root + " starts although it is frozen, or its commit is not green")
+	}
+	for _, file := range inputs[root] {
+		if w.cloud[root][file] != c.files[file] && !slices.ContainsFunc(e.approvals, func(m *cover.Merge) bool { return shows(m, root, file, c.files[file]) }) {
+			w.fault(fmt.Sprintf("%s sets %s to %d without a valid approval", root, file, c.files[file]))
+		}
+	}
+	for _, name := range upstream[root] {
+		if !w.isUpToDate(name, c) {
+			w.fault(root + " starts before " + name)
+		}
+	}
+	for _, m := range w.commits[:w.index(c.id)+1] {
+		if _, has := e.reached[root][m.id]; has || e.after == nil || !slices.Contains(inputs[root], m.changed) {
+			continue
+		}
+		for _, first := range e.after.changedBy(m) {
+			if at, has := e.after.reached[first][m.id]; !has || w.now.Before(at.Add(e.wait)) {
+				w.fault(root + " gets " + m.id + " before it has had its time in " + first)
+			}
+		}
+	}
+}
+
+func shows(m *cover.Merge, root, file string, value int) bool {
+	return !m.Revoked && slices.ContainsFunc(m.Doc.EntriesOf(root), func(e changeset.Entry) bool {
+		return e.Address == file && e.Attributes[0].After.Equal(digest.StringOf(strconv.Itoa(value)))
+	})
+}
+
+// judgeRecords checks that a root has the content of its deployed commit, unless its record says that an
+// apply may have changed it since.
+func (w *world) judgeRecords(e *environment) {
+	if e.Unfinished(w.line()) != nil {
+		return
+	}
+	for _, name := range e.roots {
+		if root := e.Root(name); root.Stop.Started == "" && !w.isUpToDate(name, w.commits[w.index(root.Deployed)]) {
+			w.fault(name + " is recorded at " + root.Deployed + ", but has other content")
+		}
+	}
+}
+
+// settle ends the faults. People then do only what the records ask of them, and jobs run only when due.
+func (w *world) settle() {
+	w.calm = true
+	if !w.tip().green {
+		w.merge()
+	}
+	for _, e := range []*environment{w.dev, w.prod} {
+		for _, root := range e.roots {
+			w.freeze(e, root, false)
+		}
+		for round := 0; round < 6 && !e.IsApplied(w.tip().id); round++ {
+			if w.job(e); w.job(e) && w.job(e) {
+				w.fault("jobs in " + e.Name + " stay due although nothing changes")
+			}
+			w.help(e)
+		}
+		for _, root := range e.roots {
+			if !e.IsApplied(w.tip().id) || !w.isUpToDate(root, w.tip()) {
+				w.fault(fmt.Sprintf("%s never reaches the tip: %+v", root, e.Holds))
+			}
+		}
+	}
+}
+
+func (w *world) help(e *environment) {
+	if e.Unfinished(w.line()) != nil && !e.StoppedAt(w.tip().id) { // its job died
+		w.request(e)
+	}
+	for _, root := range e.roots {
+		switch stop := e.Root(root).Stop; {
+		case stop.Cause == "":
+		case StateOf(stop.Cause) == Waiting:
+			w.approveGate(e, root)
+		case StateOf(stop.Cause) == Failed:
+			w.request(e)
+		case !stop.Until.IsZero():
+			w.now = w.now.Add(time.Hour)
+		}
+	}
+}

@@ -1,0 +1,216 @@
+package rootstate
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// inputs has the files of each root. A root has one resource for each, with the file's value.
+var inputs = map[string][]string{
+	"dev-app": {"dev-app", "module"}, "dev-db": {"dev-db"},
+	"net": {"net"}, "app": {"app", "module"}, "dns": {"dns"},
+}
+
+var (
+	files    = []string{"module", "module", "dev-app", "dev-db", "net", "app", "dns", "readme"}
+	upstream = map[string][]string{"app": {"net"}}
+)
+
+type values map[string]int
+
+type commit struct {
+	id      string
+	files   values
+	changed string
+	green   bool
+}
+
+// world is a repository, its cloud and its people.
+type world struct {
+	rand      *rand.Rand
+	now       time.Time
+	commits   []*commit // oldest first
+	cloud     map[string]values
+	dev, prod *environment
+	calm      bool // no faults happen
+	log       []string
+	faults    []string
+	counts    map[string]int
+}
+
+// environment has the real records, and the facts that other code reads from the ledger.
+type environment struct {
+	Env
+
+	roots  []string // upstream first
+	byRoot bool
+	after  *environment
+	wait   time.Duration
+	mark   *record.Mark
+	// approvals are oldest first. applied has when each commit had nothing left to apply.
+	approvals []*cover.Merge
+	applied   map[string]time.Time
+	// frozen and reached are the judge's own knowledge. reached has when each root was seen to be up to date with a commit.
+	frozen  map[string]bool
+	reached map[string]map[string]time.Time
+}
+
+func newWorld(seed uint64, counts map[string]int) *world {
+	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, counts: counts} //nolint:gosec // repeatable histories
+	w.commits = []*commit{{id: "c0", files: values{}, green: true}}
+	w.dev, w.prod = w.newEnvironment("dev", "dev-db", "dev-app"), w.newEnvironment("prod", "net", "dns", "app")
+	w.prod.after, w.prod.wait = w.dev, time.Duration(w.rand.IntN(2))*time.Hour
+	return w
+}
+
+func (w *world) newEnvironment(name string, roots ...string) *environment {
+	e := &environment{
+		Env: Env{Name: name, Applied: &record.Apply{Commit: "c0"}}, roots: roots, byRoot: w.chance(2),
+		applied: map[string]time.Time{}, frozen: map[string]bool{}, reached: map[string]map[string]time.Time{},
+	}
+	for _, root := range roots {
+		w.cloud[root], e.reached[root] = values{}, map[string]time.Time{}
+	}
+	return e
+}
+
+func (w *world) chance(oneIn int) bool     { return w.rand.IntN(oneIn) == 0 }
+func (w *world) pick(from []string) string { return from[w.rand.IntN(len(from))] }
+func (w *world) tip() *commit              { return w.commits[len(w.commits)-1] }
+
+// note logs an event. Each has its own timestamp.
+func (w *world) note(event string) {
+	w.now, w.log = w.now.Add(time.Second), append(w.log, event)
+}
+
+func (w *world) line() (ids []string) {
+	for _, c := range slices.Backward(w.commits) {
+		ids = append(ids, c.id)
+	}
+	return ids
+}
+
+func (w *world) index(id string) int {
+	return slices.IndexFunc(w.commits, func(c *commit) bool { return c.id == id })
+}
+
+// move is one thing that a person or a job does.
+func (w *world) move() {
+	e := []*environment{w.dev, w.prod}[w.rand.IntN(2)]
+	switch n := w.rand.IntN(20); {
+	case n < 5:
+		w.merge()
+	case n < 12:
+		w.job(e)
+	case n < 14:
+		w.approveGate(e, w.pick(e.roots))
+	case n == 14:
+		w.revoke(e)
+	case n == 15:
+		w.freeze(e, w.pick(e.roots), w.chance(2))
+	case n == 16:
+		w.request(e)
+	case n == 17:
+		w.now = w.now.Add(40 * time.Minute)
+	case n == 18:
+		e.byRoot = !e.byRoot
+		w.note(fmt.Sprint(e.Name, " applies by root: ", e.byRoot))
+	default:
+		w.tip().green = false
+		w.note("the tip is no longer green")
+	}
+}
+
+// merge sets a file to a new value, or to an earlier one. Most merges are approved, some on an older base.
+func (w *world) merge() {
+	file, value := w.pick(files), len(w.commits)
+	if w.chance(4) {
+		value = w.commits[w.rand.IntN(len(w.commits))].files[file]
+	}
+	on := len(w.commits) - 1
+	if w.chance(4) {
+		on = w.rand.IntN(len(w.commits))
+	}
+	c, shown := &commit{id: "c" + strconv.Itoa(len(w.commits)), files: maps.Clone(w.tip().files), green: true}, maps.Clone(w.commits[on].files)
+	if c.files[file] != value {
+		c.changed = file
+	}
+	c.files[file], shown[file] = value, value
+	w.note(fmt.Sprintf("%s sets %s to %d, planned on c%d", c.id, file, value, on))
+	for _, e := range []*environment{w.dev, w.prod} {
+		if roots := e.changedBy(c); len(roots) > 0 && !w.chance(4) {
+			w.approve(e, cover.Merge{PR: len(w.commits), Commit: c.id, OnTopOf: w.line()[len(w.commits)-1-on:], Side: w.plan(shown, roots)})
+		}
+	}
+	w.commits = append(w.commits, c)
+}
+
+func (e *environment) changedBy(c *commit) []string {
+	return slices.DeleteFunc(slices.Clone(e.roots), func(root string) bool { return !slices.Contains(inputs[root], c.changed) })
+}
+
+func (w *world) approve(e *environment, m cover.Merge) {
+	w.note(fmt.Sprintf("approved in %s at %s: %v", e.Name, m.Commit, m.Sources))
+	m.Timestamp = gate.Timestamp(w.now)
+	e.approvals = append(e.approvals, &m)
+}
+
+func (w *world) approveGate(e *environment, roots ...string) {
+	w.approve(e, cover.Merge{AtGate: true, Commit: w.tip().id, OnTopOf: w.line(), Side: w.plan(w.tip().files, roots)})
+}
+
+func (w *world) revoke(e *environment) {
+	if n := len(e.approvals); n > 0 {
+		m := e.approvals[n-1-w.rand.IntN(min(n, 3))]
+		m.Revoked = true
+		w.note("revoked in " + e.Name + " at " + m.Commit)
+	}
+}
+
+func (w *world) freeze(e *environment, root string, frozen bool) {
+	w.note(fmt.Sprint(root, " is frozen: ", frozen))
+	e.frozen[root] = frozen
+	e.Holds.Act(record.FreezeAct{Members: []string{root}, Ends: !frozen, By: "carol", At: w.now})
+}
+
+func (w *world) request(e *environment) {
+	w.note("an apply of " + e.Name + " is requested")
+	e.mark = new(RequestMark(w.tip().id))
+	e.Retry()
+}
+
+// plan compares the cloud with some files.
+func (w *world) plan(files values, roots []string) cover.Side {
+	side := cover.Side{Doc: &changeset.Document{}, Sources: map[string]string{}}
+	for _, root := range roots {
+		var effects string
+		for _, file := range inputs[root] {
+			before, after := strconv.Itoa(w.cloud[root][file]), strconv.Itoa(files[file])
+			if side.Sources[root] += after + " "; before == after {
+				continue
+			}
+			effects += file + before + ">" + after
+			side.Doc.Entries = append(side.Doc.Entries, changeset.Entry{
+				Member: root, Address: file, Action: changeset.Update,
+				Attributes: []changeset.Attribute{{Path: "value", Before: digest.StringOf(before), After: digest.StringOf(after)}},
+			})
+		}
+		d, _ := digest.Of("plan", digest.StringOf(effects)) // a string always has one
+		side.Doc.Members = append(side.Doc.Members, changeset.Member{Member: root, Status: changeset.Planned, PlanDigest: &d})
+	}
+	return side
+}
+
+func (w *world) isUpToDate(root string, c *commit) bool {
+	return !slices.ContainsFunc(inputs[root], func(file string) bool { return w.cloud[root][file] != c.files[file] })
+}
