@@ -33,6 +33,8 @@ type execution struct {
 	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
 	lease   *lease.Lease
 	line    []git.Commit
+	// notRun has the members of the current pass whose code does not run.
+	notRun map[string]bool
 	// uncovered has the plans that wait for a pass. It is nil with gated waves, which have no rounds.
 	uncovered map[string]*planning.Uncovered
 }
@@ -56,6 +58,7 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 // executor returns an executor for the current pass, with fresh worktrees and outputs.
 func (ex *execution) executor() (*executor.Executor, error) {
 	a := ex.apply
+	ex.notRun = ex.pass.Set.NotRun()
 	return &executor.Executor{
 		GatesOpen: ex.gatesOpen, Approvers: ex.approvers,
 		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
@@ -133,7 +136,7 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 	}
 	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
 	step := rootstate.Step{
-		Path: a.path(), Roots: ex.pass.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
+		Path: a.path(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Approvals {
 		var invalid string
@@ -146,19 +149,27 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 	return env.MayStart(step), err
 }
 
+// unfinished returns the members of the current pass whose code is running, or has yet to run.
+func (ex *execution) unfinished() []string {
+	state := &ex.pass.State
+	return slices.DeleteFunc(slices.Clone(state.Order), func(name string) bool { return ex.notRun[name] || state.Members[name].Status.Final() })
+}
+
 // stillGreen rereads the fetched tags and the checks, because a commit can be revoked during an apply.
 func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	a, site := ex.apply, ex.in.Site
-	tip, line, err := site.History(ctx, a.Branch)
+	tip, err := site.Clone.Resolve(ctx, site.BranchRef(a.Branch))
+	if err == nil && (len(ex.line) == 0 || ex.line[0].SHA != tip) { // a long history is slow to read for each step
+		tip, ex.line, err = site.History(ctx, a.Branch)
+	}
 	if err != nil {
 		return "", err
 	}
-	ex.line = line
 	tags, err := site.GreenTags(ctx)
 	if err != nil {
 		return "", err
 	}
-	if counting := green.Count(tags, repository.SHAs(line)); !counting.Green[a.State.Commit] {
+	if counting := green.Count(tags, repository.SHAs(ex.line)); !counting.Green[a.State.Commit] {
 		return notGreen(a.State.Commit, a.Branch, counting), nil
 	}
 	declaration, err := site.Declaration(ctx, tip)

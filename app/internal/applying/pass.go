@@ -50,12 +50,6 @@ type Pass struct {
 // waits reports whether the pass's gate is closed.
 func (p *Pass) waits() bool { return p.Asked != nil && len(p.Gates) == 0 }
 
-// unfinished returns the members whose code has yet to run, or is running.
-func (p *Pass) unfinished() []string {
-	notRun := p.Set.NotRun()
-	return slices.DeleteFunc(slices.Clone(p.State.Order), func(name string) bool { return notRun[name] || p.State.Members[name].Status.Final() })
-}
-
 // Opened is a gate of the apply's op that let a pass apply.
 type Opened struct {
 	// Op is set if it differs from the apply's. Base is the base gate of a round or wave.
