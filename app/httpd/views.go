@@ -349,8 +349,8 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error 
 	// The verdict and the gate say the rest, with the line to copy.
 	if waits && rep.Refusal == report.NotApproved {
 		page.Message = ""
-	} else if _, how, found := strings.Cut(page.Message, "then run the apply again."); waits && rep.Refusal == report.PlanChanged && found {
-		page.Message = strings.TrimSpace(how)
+	} else if waits && rep.Refusal == report.PlanChanged {
+		page.Message = cmp.Or(shown.a.Closed, page.Message)
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
 	}
-	markApplyCancelled(done, runctl.Cancelled(ctx))
+	applying.MarkCancelled(done, runctl.Cancelled(ctx))
 	return w.save(ctx, site, job, done, journal, time.Since(start))
 }
 

@@ -6,14 +6,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/steplog"
@@ -114,18 +112,4 @@ func markPlansCancelled(plans []planning.PullPlan, a PlanArgs, cancelled error) 
 		}
 	}
 	return err
-}
-
-// markApplyCancelled puts the reason first in the message of an incomplete apply, and
-// prevents an automatic retry.
-func markApplyCancelled(a *applying.Apply, cancelled error) {
-	r := &a.Report
-	if cancelled == nil || !a.Fresh && r.Status != report.Failed && r.Status != report.PlanFailed {
-		return
-	}
-	if a.Fresh {
-		a.Fresh, r.Status = false, report.Failed
-	}
-	a.Cancelled = cancelled.Error()
-	r.Message = strings.TrimSpace(cancelled.Error() + ".\n\n" + strings.TrimPrefix(r.Message, cancelled.Error()))
 }

@@ -56,13 +56,18 @@ func TestWhatANoteSaysOfOneChange(t *testing.T) {
 
 func TestACancelledApplyHasNotFailed(t *testing.T) {
 	t.Parallel()
-	in := greenApply(t)
-	r := &in.Report
-	r.Status, r.Refusal, r.Message = report.Failed, "", "cancelled by alice.\n\nTry again."
-	r.Members[0].Status, r.Members[0].Error = report.MemberFailed, "cancelled by alice"
-	state, description := Status(*r)
-	if got := Render(in, 65_536); strings.Contains(got, "failed") || state != Failure || description != "cancelled by alice" {
-		t.Errorf("%s, %s:\n%s", state, description, got)
+	for message, cancelled := range map[string]string{
+		"The run has stopped.":              "cancelled by alice",
+		"cancelled by alice.\n\nTry again.": "", // as earlier releases stored it
+	} {
+		in := greenApply(t)
+		r := &in.Report
+		r.Status, r.Refusal, r.Message, r.Cancelled = report.Failed, "", message, cancelled
+		r.Members[0].Status, r.Members[0].Error = report.MemberFailed, "cancelled by alice"
+		state, description := Status(*r)
+		if got := Render(in, 65_536); strings.Contains(got, "failed") || state != Failure || description != "cancelled by alice" {
+			t.Errorf("%s, %s:\n%s", state, description, got)
+		}
 	}
 }
 

@@ -45,17 +45,23 @@ func unit(doc *changeset.Document) string {
 	return "root"
 }
 
-// cancelledBy starts the message of a cancelled run, and the error of each step that it stopped.
-const cancelledBy = "cancelled by "
+// cancelledBy says who cancelled a run, or is "". The report of an earlier release has that only at the
+// start of its message.
+func cancelledBy(r report.Report) string {
+	if r.Cancelled != "" || !strings.HasPrefix(r.Message, "cancelled by ") {
+		return r.Cancelled
+	}
+	first, _, _ := strings.Cut(r.Message, "\n")
+	return strings.TrimSuffix(first, ".")
+}
 
 // cancellation describes a run that did not fail but was cancelled, or returns "".
 func cancellation(r report.Report) string {
 	if r.Status != report.Failed && r.Status != report.PlanFailed {
 		return ""
 	}
-	if who, found := strings.CutPrefix(r.Message, cancelledBy); found {
-		who, _, _ = strings.Cut(who, "\n")
-		return cancelledBy + strings.TrimSuffix(who, ".")
+	if by := cancelledBy(r); by != "" {
+		return by
 	}
 	failed := func(m report.Member) bool {
 		return (m.Status == report.MemberFailed || m.Status == report.MemberPlanFailed) && m.Cause != record.Cancelled
@@ -67,7 +73,8 @@ func cancellation(r report.Report) string {
 }
 
 func wasCancelled(r report.Report, m report.Member) bool {
-	return m.Cause == record.Cancelled || strings.HasPrefix(r.Message, cancelledBy) && strings.Contains(m.Error, cancelledBy)
+	by := cancelledBy(r) // the error of each step that it stopped has it
+	return m.Cause == record.Cancelled || by != "" && strings.Contains(m.Error, by)
 }
 
 // nameList shows foreign names, the first few of many.

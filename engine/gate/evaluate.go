@@ -86,7 +86,7 @@ func (q Query) approvals(lines []Record) iter.Seq2[*Record, Reason] {
 		for i := len(lines) - 1; i >= 0; i-- {
 			r, reason := &lines[i], Reason{}
 			if r.revokes(q.Op, q.Gate, q.Env) {
-				void = reasonf(CodeRevoked, "the approval was revoked by %s", r.RevokedBy)
+				void = reasonf(CodeRevoked, "the approval was revoked by %s", r.RevokedBy).about(r.RevokedBy)
 			}
 			if i < standing || !stampedSince(*r, since) {
 				reason = void

@@ -91,6 +91,8 @@ type Report struct {
 	Warnings []string           `json:"warnings,omitempty"`
 	// StateChanges are those of Warnings about states that are destroyed or left behind.
 	StateChanges []string `json:"stateChanges,omitempty"`
+	// Cancelled says who cancelled the run, as in "cancelled by alice".
+	Cancelled string `json:"cancelled,omitempty"`
 	// NoState has the roots that were planned against an empty state.
 	NoState []string `json:"noState,omitempty"`
 }

@@ -111,7 +111,7 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {
 		a.Passes().Cancel(cancelled.Error())
-		a.Waits = cancelled.Error()
+		a.Waits, a.Report.Cancelled = cancelled.Error(), cancelled.Error()
 	} else if err != nil {
 		return err
 	}

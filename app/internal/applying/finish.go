@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,15 +43,46 @@ func (ex *execution) finish(ctx context.Context) error {
 // conclude sets the report's final status.
 func (a *Apply) conclude() {
 	a.updateReport()
-	passes := a.Passes()
-	if a.Report.Message = passes.Halted(); a.Report.Message == "" {
-		a.Report.Message = strings.Join(slices.DeleteFunc([]string{a.Waits, a.reportStops(), a.reportRootGates()}, func(s string) bool { return s == "" }), " ")
+	a.Report.Message = a.endMessage(a.reportStops(), a.reportRootGates())
+	a.Fresh = a.needsFresh() && !a.outOfRetries()
+}
+
+// endMessage says why an apply that started has not finished. roots are the sentences about stopped roots.
+func (a *Apply) endMessage(roots ...string) string {
+	if a.needsFresh() && a.outOfRetries() {
+		return a.retryLimitReason()
 	}
-	a.Fresh = a.Report.Status == report.Waiting && passes.Halted() != "" || a.hasUnknown()
-	if a.Fresh && a.Again >= len(a.State.Members) {
-		a.Fresh = false
-		a.Report.Message = a.retryLimitReason()
+	sentences := lists.Without(append([]string{a.Waits}, roots...), []string{""})
+	return cmp.Or(a.Passes().Halted(), strings.Join(sentences, " "))
+}
+
+// needsFresh reports whether only a new plan can continue the apply.
+func (a *Apply) needsFresh() bool {
+	return a.Report.Status == report.Waiting && a.Passes().Halted() != "" || a.hasUnknown()
+}
+
+// outOfRetries is true after more retries than members, which cannot make progress.
+func (a *Apply) outOfRetries() bool { return a.Again >= len(a.State.Members) }
+
+// MarkCancelled puts the reason first in the message of an incomplete apply, and prevents an automatic retry.
+func MarkCancelled(a *Apply, cancelled error) {
+	r := &a.Report
+	if cancelled == nil || !a.Fresh && r.Status != report.Failed && r.Status != report.PlanFailed {
+		return
 	}
+	if a.Fresh {
+		a.Fresh, r.Status = false, report.Failed
+	}
+	a.Cancelled, r.Cancelled = cancelled.Error(), cancelled.Error()
+	r.Message = a.withCancel(r.Message)
+}
+
+// withCancel starts a message with who cancelled a server's run, once.
+func (a *Apply) withCancel(message string) string {
+	if a.Cancelled == "" {
+		return message
+	}
+	return strings.TrimSpace(a.Cancelled + ".\n\n" + strings.TrimPrefix(message, a.Cancelled))
 }
 
 // updateReport copies each member's current status into the report.
@@ -72,7 +104,7 @@ func (a *Apply) SoFar() report.Report {
 	return now.Report
 }
 
-// retryLimitReason returns why automatic retries stop. More retries than members cannot make progress.
+// retryLimitReason returns why automatic retries stop.
 func (a *Apply) retryLimitReason() string {
 	var why []string
 	passes := a.Passes()

@@ -3,7 +3,6 @@ package applying
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
@@ -35,15 +34,13 @@ func (a *Apply) Asked() []note.Asked {
 
 // NoteMessage is the report's message without the stops and gates of roots, which a note lays out itself.
 func (a *Apply) NoteMessage() string {
-	message, own := a.Report.Message, *a
-	own.Report.Members = slices.Clone(a.Report.Members)
-	if a.Report.Green != nil {
-		own.Report.Green = new(*a.Report.Green)
+	switch status := a.Report.Status; {
+	case len(a.Stops)+len(a.RootGates) == 0, status == report.Planned, status == report.Refused:
+		return a.Report.Message
+	case a.Passes() == nil:
+		return nothingApplied
 	}
-	for _, part := range []string{own.reportStops(), own.reportRootGates()} {
-		message = strings.Replace(message, part, "", 1)
-	}
-	return strings.TrimSpace(message)
+	return a.withCancel(a.endMessage())
 }
 
 // lineAt returns the line that approves a set at one of the apply's gates.

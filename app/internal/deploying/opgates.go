@@ -84,7 +84,7 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if answer.Code == gate.CodeRevoked && strings.HasSuffix(answer.Reason, usedBy) {
+	if gating.RevokedBy(answer) == usedBy {
 		answer.Code, answer.Reason = gate.CodeNotApproved, "not approved yet; an earlier run used the last approval"
 	}
 	switch {

@@ -38,6 +38,7 @@ type GateAnswer struct {
 
 	earlier         digest.Digest // the document approved, where it is another one
 	approvedSources string        // of the approval that opened the gate
+	revokedBy       string
 }
 
 // Question is one gate, checked for one digest.
@@ -159,6 +160,9 @@ func (q Question) Ask(ctx context.Context) (GateAnswer, error) {
 	if out.Code == gate.CodeOtherDigest {
 		a.Other = out.Basis.PlanDigest.String()
 	}
+	if out.Code == gate.CodeRevoked && len(out.Names) > 0 {
+		a.revokedBy = out.Names[0]
+	}
 	if out.Pending != nil {
 		a.ExpiresAt = out.Pending.ExpiresAt
 	}
@@ -210,6 +214,9 @@ func (q Question) askEarlier(ctx context.Context, members []string) (GateAnswer,
 
 // ApprovedSources returns the hash of the sources whose approval opened a gate.
 func ApprovedSources(a GateAnswer) string { return a.approvedSources }
+
+// RevokedBy returns who revoked the approval of a closed gate, or "".
+func RevokedBy(a GateAnswer) string { return a.revokedBy }
 
 // ApprovedDigest is the digest whose approval opened the gate.
 func (a GateAnswer) ApprovedDigest() digest.Digest {

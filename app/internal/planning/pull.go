@@ -2,6 +2,7 @@ package planning
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
@@ -196,7 +198,9 @@ func (in PullInput) FailedReport(p gating.Policy, member, mergeBase string, prob
 		return report.Report{}, err
 	}
 	in.address(&r, p, member, mergeBase)
-	r.Status, r.Message = report.PlanFailed, problem.Error()
+	if r.Status, r.Message = report.PlanFailed, problem.Error(); errors.Is(problem, runctl.ErrCancelled) {
+		r.Cancelled = problem.Error()
+	}
 	return r, nil
 }
 

@@ -41,7 +41,8 @@ func (r *Reconciler) forMerge(ctx context.Context, client *repository.Client, v 
 		v.note.Report.Status = report.Nothing
 	case v.applied == "":
 	case r.superseded(ctx, client, v.at, *m, v.applied):
-		return finalView(v.at, supersededVerdict+", so the apply of "+project.Short(v.applied)+" had none of it")
+		v = finalView(v.at, "superseded: reverted or overwritten, so the apply of "+project.Short(v.applied)+" had none of it")
+		v.superseded = true
 	case v.ended != nil && v.ended.Report.Status == report.Applied && len(v.ended.Report.Green.Merges) > 1:
 		approvers, idle := applying.PartOf(v.ended, *m)
 		if idle {
@@ -52,10 +53,11 @@ func (r *Reconciler) forMerge(ctx context.Context, client *repository.Client, v 
 	return v
 }
 
-const supersededVerdict = "superseded: reverted or overwritten"
-
-// IsSuperseded reports whether later merges undid a pull request before it applied.
-func IsSuperseded(s PullState) bool { return strings.HasPrefix(s.Status, supersededVerdict) }
+// IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
+// earlier release stored says so only in its status.
+func IsSuperseded(s PullState) bool {
+	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
+}
 
 // maxCompared bounds the files that superseded reads.
 const maxCompared = 200

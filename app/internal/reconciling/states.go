@@ -25,6 +25,7 @@ type PullState struct {
 	RunID      int64  `json:"runId,omitempty"`
 	Done       bool   `json:"done,omitempty"`
 	Former     bool   `json:"former,omitempty"`
+	Superseded bool   `json:"superseded,omitempty"`
 	Execution  string `json:"execution,omitempty"`
 
 	Title    string   `json:"title,omitempty"`
@@ -87,6 +88,7 @@ func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change en
 		state := PullState{
 			Env: v.at.Env.Name, Member: v.at.Member, WithEnv: v.at.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
 			Verdict: note.Verdict(v.note), PlanID: v.plan.ID, RunID: v.runID, Done: v.done, Former: v.former, Execution: v.at.Env.Execution,
+			Superseded: v.superseded,
 		}
 		if len(v.statuses) > 0 {
 			state.Status = v.statuses[0].description

@@ -36,6 +36,8 @@ type view struct {
 	former   bool            // the pull request no longer concerns this place
 	unlinked bool            // its merge is recorded as a direct push
 	keepNote bool            // the merge record has yet to read which plan the note showed
+
+	superseded bool // later merges undid it before it applied
 }
 
 type status struct{ stage, state, description string }
