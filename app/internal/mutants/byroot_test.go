@@ -13,4 +13,8 @@ var byRoot = []mutant{
 	{name: "a killed replacement runs again", function: "advance", old: "r.Status == record.RepairRunning", new: "false", killers: "./app/usecase", run: "TestReplacements"},
 	{name: "the requester approves a replacement", function: "greenRule", old: "[]string{r.By}", new: "nil", killers: "./app/usecase", run: "TestReplacements"},
 	{name: "an environment does not wait", function: "stop", old: "e.Wait > 0 &&", new: "false &&", killers: "./app/usecase", run: "TestAnEnvironmentWaits"},
+	{name: "a stopped root moves ahead", function: "advance", old: `left[root].Cause == ""`, new: "len(left) >= 0", killers: "./app/internal/rootstate", run: "TestRandomHistories"},
+	{name: "one stop does not stop a whole", function: "stopAll", old: "a.Approved && len(stops) == 0", new: "true", killers: "./app/internal/rootstate", run: "TestWhichRootsStop"},
+	{name: "a fan-out's gate is checked once for a wave", function: "start", old: "passed: r.passed,", new: "", killers: "./app/usecase", run: "TestAGuardStops"},
+	{name: "a component's gate is not checked after the wait for a worker", function: "CheckGates", old: "err != nil || !open", new: "err != nil || !open && false", killers: "./app/usecase", run: "TestAGuardStops"},
 }

@@ -109,7 +109,9 @@ func (w *world) settle() {
 			w.freeze(e, root, false)
 		}
 		for round := 0; round < 6 && !e.IsApplied(w.tip().id); round++ {
-			if w.job(e); w.job(e) && w.job(e) {
+			w.job(e)
+			w.job(e) // the first has recorded what it read, which can change the news once
+			if w.job(e) {
 				w.fault("jobs in " + e.Name + " stay due although nothing changes")
 			}
 			w.help(e)

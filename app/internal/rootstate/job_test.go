@@ -160,15 +160,18 @@ func (w *world) unlucky(oneIn int) bool { return !w.calm && w.chance(oneIn) }
 
 // interfere is what people do between two steps.
 func (x *execution) interfere(root string) {
-	switch {
-	case x.unlucky(15):
+	if x.calm {
+		return
+	}
+	switch x.rand.IntN(30) {
+	case 0, 1:
 		x.freeze(x.env, root, true)
-	case x.unlucky(15):
+	case 2, 3:
 		x.revoke(x.env)
-	case x.unlucky(30):
+	case 4:
 		x.commit.green = false
 		x.note("the commit is no longer green")
-	case x.unlucky(30):
+	case 5:
 		x.end.Cancelled = "cancelled by carol"
 		x.note(x.end.Cancelled)
 	}

@@ -66,7 +66,7 @@ type environment struct {
 }
 
 func newWorld(seed uint64, counts map[string]int) *world {
-	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, counts: counts} //nolint:gosec // repeatable histories
+	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, counts: counts}
 	w.commits = []*commit{{id: "c0", files: values{}, green: true}}
 	w.dev, w.prod = w.newEnvironment("dev", "dev-db", "dev-app"), w.newEnvironment("prod", "net", "dns", "app")
 	w.prod.after, w.prod.wait = w.dev, time.Duration(w.rand.IntN(2))*time.Hour
