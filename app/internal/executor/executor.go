@@ -129,7 +129,8 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	if cause, ok := errors.AsType[notStartedError](problem); ok {
 		return ex.takeBack(ctx, unit[0], cause.error)
 	}
-	if errors.Is(problem, errHalted) || errors.Is(problem, errGateClosed) && len(unit) == 1 { // no later pass asks a group's gate
+	// A group at a closed gate fails instead, because a held one would be planned again forever.
+	if errors.Is(problem, errHalted) || errors.Is(problem, errGateClosed) && len(unit) == 1 {
 		return ex.update(ctx, func() (err error) {
 			for _, name := range unit {
 				err = errors.Join(err, ex.State.Settle(name, run.Outcome{NotReached: true}))
