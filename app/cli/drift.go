@@ -83,6 +83,9 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		if out.Correction, code = &a.Report, a.Report.ExitCode(); !o.JSON {
 			h.printCorrection(a)
 		}
+		if code == Done && len(a.Correction.LeftOut) > 0 {
+			code = Refused
+		}
 	case out.Drifted:
 		code = Refused
 		h.progress("to correct it, run this command with --apply; to keep it, change the code to match")

@@ -79,7 +79,7 @@ func (e *estate) approveLine(login string, line report.Line) (err error) {
 }
 
 func (e *estate) editHolds(edit func(*record.Holds)) {
-	e.check(repository.EditEnv(e.t.Context(), e.site(), "Test", "", "prod", func(env *rootstate.Env) { edit(&env.Holds) }))
+	e.check(repository.EditHolds(e.t.Context(), e.site(), "Test", "", "prod", func(env *rootstate.Env) { edit(&env.Holds) }))
 }
 
 func (e *estate) freeze(roots ...string) {

@@ -15,6 +15,8 @@ type FreezeAct struct {
 	// Comment identifies a line of a comment. It is "" for the command line.
 	Comment string    `json:"comment,omitempty"`
 	At      time.Time `json:"at"`
+	// KeepsRoots marks an unfreeze that ended the environment's own freeze, and so none of its roots'.
+	KeepsRoots bool `json:"keepsRoots,omitempty"`
 }
 
 // maxActs bounds Holds.Acts.
@@ -35,13 +37,10 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 		if at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) }); at < 0 {
 			at = len(h.Acts)
 		}
+		act.KeepsRoots = act.Ends && len(act.Members) == 0 && h.wasFrozenWhole(at, act.At)
 		h.Acts = slices.Insert(h.Acts, at, act)
 		for _, a := range h.Acts[at:] {
-			if a.Ends {
-				h.Release(a.Members, Frozen)
-			} else {
-				h.Add(Hold{Cause: Frozen, Members: a.Members, By: a.By, Reason: a.Reason, Timestamp: a.At.Format(time.RFC3339)})
-			}
+			h.apply(a)
 		}
 	}
 	overruled = slices.ContainsFunc(h.Acts[at+1:], func(later FreezeAct) bool {
@@ -49,6 +48,30 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 	})
 	h.Acts = h.Acts[max(0, len(h.Acts)-maxActs):]
 	return overruled
+}
+
+func (h *Holds) apply(act FreezeAct) {
+	switch {
+	case act.KeepsRoots:
+		h.releaseWhole(Frozen)
+	case act.Ends:
+		h.Release(act.Members, Frozen)
+	default:
+		h.Add(Hold{Cause: Frozen, Members: act.Members, By: act.By, Reason: act.Reason, Timestamp: act.At.Format(time.RFC3339)})
+	}
+}
+
+// wasFrozenWhole reports whether the environment had a freeze of its own after its first n acts, at a time.
+func (h Holds) wasFrozenWhole(n int, at time.Time) bool {
+	for _, act := range slices.Backward(h.Acts[:n]) {
+		if len(act.Members) == 0 {
+			return !act.Ends
+		}
+	}
+	return slices.ContainsFunc(h.Freezes(), func(hold Hold) bool {
+		since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
+		return len(hold.Members) == 0 && since.Unix() <= at.Unix()
+	})
 }
 
 // Freezes returns the holds that people have set, oldest first.

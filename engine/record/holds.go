@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,6 +23,8 @@ type Holds struct {
 	Seen    []string        `json:"seen,omitempty"`
 	// Repairs has the numbers of the open repairs.
 	Repairs []int `json:"repairs,omitempty"`
+	// Inherited names the former environments whose freezes this one has taken over.
+	Inherited []string `json:"inherited,omitempty"`
 }
 
 // Cause says why a member does not apply. Causes appear in JSON output and never change.
@@ -60,11 +63,18 @@ type Hold struct {
 	// Source is the hash of a failed member's inputs. The hold does not stop other inputs.
 	Source    string `json:"source,omitempty"`
 	Timestamp string `json:"timestamp"`
+	// States has a hash of each frozen root's state location, to recognise the root under a new name.
+	States map[string]string `json:"states,omitempty"`
+	// Covers maps the other members of the frozen components to one of Members.
+	Covers map[string]string `json:"covers,omitempty"`
 }
 
 // Has reports whether the hold is on a member.
 func (h Hold) Has(member string) bool {
-	return slices.Contains(h.Members, member) || len(h.Members) == 0 && !slices.Contains(h.Except, member)
+	if len(h.Members) == 0 {
+		return !slices.Contains(h.Except, member)
+	}
+	return slices.Contains(h.Members, cmp.Or(h.Covers[member], member))
 }
 
 // Stop is why the last apply did not finish a member. It has no text from a plan or a log.
@@ -116,10 +126,29 @@ func (h Holds) Freeze(member string) *Hold {
 	return nil
 }
 
-// Add adds a hold in place of the older ones with the same cause on its members.
+// Add adds a hold in place of the older ones with the same cause on its members. A hold of the whole
+// environment replaces only another such hold.
 func (h *Holds) Add(hold Hold) {
-	h.Release(hold.Members, hold.Cause)
+	if len(hold.Members) == 0 {
+		h.releaseWhole(hold.Cause)
+	} else {
+		h.Release(hold.Members, hold.Cause)
+	}
 	h.Holds = append(h.Holds, hold)
+}
+
+func (h *Holds) releaseWhole(cause Cause) {
+	h.Holds = slices.DeleteFunc(slices.Clone(h.Holds), func(hold Hold) bool { return hold.Cause == cause && len(hold.Members) == 0 })
+}
+
+// without returns the hold's members, less some and the other names of their states.
+func (h Hold) without(freed []string) []string {
+	return slices.DeleteFunc(slices.Clone(h.Members), func(member string) bool {
+		return slices.ContainsFunc(freed, func(name string) bool {
+			name = cmp.Or(h.Covers[name], name)
+			return name == member || h.States[name] != "" && h.States[name] == h.States[member]
+		})
+	})
 }
 
 // Release ends the holds with some causes on members, or on all if members is empty. It reports
@@ -133,7 +162,7 @@ func (h *Holds) Release(members []string, causes ...Cause) (found bool) {
 			continue
 		}
 		found = true
-		rest := slices.DeleteFunc(slices.Clone(hold.Members), func(name string) bool { return slices.Contains(freed, name) })
+		rest := hold.without(freed)
 		switch {
 		case len(members) == 0:
 		case len(hold.Members) == 0:

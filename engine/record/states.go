@@ -8,6 +8,26 @@ type States struct {
 	Version int              `json:"version"`
 	Env     string           `json:"env"`
 	Roots   map[string]State `json:"roots,omitempty"`
+	// Idle has, by root, the code that it has deployed and not run.
+	Idle map[string]Idle `json:"idle,omitempty"`
+}
+
+// Idle is the merges that a root has passed with an empty plan since it last applied changes.
+type Idle struct {
+	// State is a hash of the root's state location, to recognise the root under a new name.
+	State string `json:"state,omitempty"`
+	// Merges are oldest first.
+	Merges []IdleMerge `json:"merges"`
+}
+
+// IdleMerge is a merge that changed a root's code, and had nothing to apply there.
+type IdleMerge struct {
+	Commit string `json:"commit"`
+	Base   string `json:"base"`
+	PR     int    `json:"pr,omitempty"`
+	// Unreviewed reports that nobody approved it. Only then are its Authors listed.
+	Unreviewed bool     `json:"unreviewed,omitempty"`
+	Authors    []string `json:"authors,omitempty"`
 }
 
 // State is one root's entry in States.
@@ -42,6 +62,11 @@ func (s States) JSON() []byte {
 func ParseStates(data []byte) (s States, err error) {
 	if err = decode(data, &s); err == nil {
 		err = errors.Join(version(s.Version), named("env", s.Env))
+	}
+	for root, idle := range s.Idle {
+		for _, m := range idle.Merges {
+			err = errors.Join(err, sha("idle."+root+".commit", m.Commit), sha("idle."+root+".base", m.Base))
+		}
 	}
 	return s, err
 }

@@ -4,6 +4,7 @@ package applying
 
 import (
 	"context"
+	"errors"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -140,6 +141,7 @@ type Apply struct {
 
 	// These last only while it runs. decided has every member that may not start, also if the apply is a whole.
 	components map[string]*project.Component
+	identities []rootstate.Identity
 	earlierEnv rootstate.Earlier
 	decided    rootstate.Stops
 }
@@ -276,6 +278,10 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 		a.Report.Status, a.Report.Message = report.PlanFailed, problem.Error()
 		return nil, nil
 	}
+	a.Open, a.Members, a.Upstream = a.Set.LockIDs(), session.Members(), session.Upstream(a.Set)
+	if err := errors.Join(a.followRoots(ctx, in, session), a.leaveOutFrozen()); err != nil {
+		return nil, err
+	}
 	if a.Report, err = a.Set.Report(report.Apply); err != nil {
 		return nil, err
 	}
@@ -283,7 +289,6 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	a.Report.Rounds = a.Before.Rounds
 	a.followRecord(a.Stopped)
 	a.Before.mark(a.Set)
-	a.Open, a.Members, a.Upstream = a.Set.LockIDs(), session.Members(), session.Upstream(a.Set)
 	switch {
 	case a.byRoot(): // a failed plan stops only its dependents
 		a.Report.Status = report.Planned
@@ -325,7 +330,7 @@ func sessionOf(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, di
 		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated() || in.repair != nil,
 	})
 	if err == nil {
-		a.components = session.Components()
+		a.components, a.identities = session.Components(), session.Identities()
 	}
 	return session, err
 }

@@ -3,11 +3,13 @@ package applying
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/cover"
@@ -25,6 +27,8 @@ type Correction struct {
 	// an approval is not used again when the same drift returns.
 	Number     int      `json:"number"`
 	Components []string `json:"components"`
+	// LeftOut are the frozen members and their dependents.
+	LeftOut []string `json:"leftOut,omitempty"`
 	// Repair is set instead for a replacement, which is never stored as a run.
 	Repair *record.Repair `json:"-"`
 
@@ -83,6 +87,25 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 		t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
 	}
 	return t, err
+}
+
+// leaveOutFrozen takes the frozen roots and their dependents out of the plan of a drift correction.
+func (a *Apply) leaveOutFrozen() error {
+	if a.Correction == nil || a.Correction.Repair != nil {
+		return nil
+	}
+	stops := a.facts().Frozen()
+	a.Correction.LeftOut = slices.Sorted(maps.Keys(stops))
+	rest, err := a.Set.Only(lists.Without(slices.Collect(maps.Keys(a.Set.Members)), a.Correction.LeftOut))
+	if err != nil {
+		return err
+	}
+	rest.Warnings = a.Set.Warnings
+	for _, name := range a.Correction.LeftOut {
+		rest.Warnings = append(rest.Warnings, fmt.Sprintf("%s %s, so this correction leaves it out", name, stops[name]))
+	}
+	a.Set = rest
+	return nil
 }
 
 // explainDrift replaces the reasons that would speak of merges.

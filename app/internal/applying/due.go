@@ -55,7 +55,7 @@ func Request(ctx context.Context, client *repository.Client, t Target, member st
 
 // EndHold ends the holds after a cancel or a failure, because a person has asked for an apply.
 func EndHold(ctx context.Context, site *repository.Site, member, env string) error {
-	return repository.EditEnv(ctx, site, "Apply requested", project.LedgerPrefix(member), env, (*rootstate.Env).Retry)
+	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(member), env, (*rootstate.Env).Retry)
 }
 
 // readHolds notes what the apply has read, and ignores the holds of a commit that a person runs again.
@@ -68,6 +68,7 @@ func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now ti
 	if a.Retry {
 		env.Retry()
 	}
+	env.Follow(a.identities)
 	a.Holds = env.Holds
 	return err
 }

@@ -135,6 +135,7 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 		return refusal, err
 	}
 	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
+	env.Follow(a.identities)
 	step := rootstate.Step{
 		Path: a.path(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/runctl"
@@ -23,6 +24,31 @@ import (
 
 func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 	return repository.EnvUpdate(a.Prefix, a.Policy.Env.Name, edit)
+}
+
+// followRoots brings the records up to date with renamed roots and environments. It stores them at once, so
+// that notes and other runs know the new names too.
+func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *planning.Session) error {
+	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		for _, name := range session.Former() {
+			former, err := repository.ReadEnv(snap, a.Prefix, name)
+			if err != nil {
+				return nil, err
+			}
+			env.Inherit(former)
+		}
+		env.Follow(a.identities)
+		a.Holds.Holds = env.Holds.Holds
+		return nil, nil
+	})
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if files, err := follow(snap); err != nil || len(files) == 0 || in.DryRun {
+		return err
+	}
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Renamed roots", follow))
 }
 
 // claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -90,7 +91,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
 	}
 	if env.Base() == "" {
-		if env.First, err = recordedFrom(snap, t.Prefix, in.Env, t.line); err != nil {
+		if env.First, err = recording.RecordedFrom(snap, t.Prefix, in.Env, t.line); err != nil {
 			return err
 		}
 	}

@@ -48,8 +48,9 @@ func (j *job) readLedger(ctx context.Context, forStep bool) (env rootstate.Env, 
 	prefix := project.LedgerPrefix(j.in.Member)
 	snap, err := j.in.Site.Ledger.Snapshot(ctx)
 	if err == nil {
-		env, err = repository.ReadEnv(snap, prefix, j.in.Env)
+		env, err = repository.ReadHolds(snap, prefix, j.in.Env)
 	}
+	env.Follow(j.session.Identities())
 	if err != nil || j.passed == nil {
 		return env, rootstate.Checked(""), err
 	}

@@ -46,14 +46,10 @@ func (s *scope) onlyDue(selection graph.Selection, due []string) graph.Selection
 	return selection
 }
 
-// Members returns the members of the environment, whether or not they are selected.
+// Members returns the names of Identities.
 func (s *Session) Members() (names []string) {
-	for _, c := range s.components {
-		for _, ref := range MembersOf(c) {
-			if !c.Disabled {
-				names = append(names, ref.Member())
-			}
-		}
+	for _, id := range s.Identities() {
+		names = append(names, id.Name)
 	}
 	return names
 }

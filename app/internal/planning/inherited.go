@@ -138,5 +138,6 @@ func (s *scope) inherit(c *project.Component, root, former string, lost []string
 		s.exclude(c, why)
 	case s.components[c.Name].Excluded == "": // otherwise a declared owner has to approve first
 		s.move(c, root, former)
+		s.former = lists.Union(s.former, []string{former})
 	}
 }

@@ -143,6 +143,8 @@ type scope struct {
 	remote   string // see readRemote
 	// reachedSince has, by commit of PlanInput.Ahead, the components that later changes reach.
 	reachedSince map[string]map[string]bool
+	// former are the deleted environments whose states env gets.
+	former []string
 	// deletesEnv says that the change stops declaring env.
 	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.

@@ -159,7 +159,7 @@ func (c *stateCheck) recorded(ctx context.Context) (record.States, error) {
 		if err != nil {
 			return record.States{}, err
 		}
-		env, err := repository.ReadEnv(snap, project.LedgerPrefix(c.in.Project.Member), c.in.Env.Name)
+		env, err := repository.ReadStates(snap, project.LedgerPrefix(c.in.Project.Member), c.in.Env.Name)
 		return env.States, err
 	}
 	if len(empty) > 0 {

@@ -71,7 +71,7 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 }
 
 func heldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
-	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
 	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
 }
 
@@ -80,7 +80,7 @@ func everHeld(h note.Held) bool { return h.Holds.Version != 0 }
 
 // HoldsKey changes when an environment's holds change what notes say. It is "" if nothing is held.
 func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
-	records, err := repository.ReadEnv(snap, project.LedgerPrefix(member), env)
+	records, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env)
 	h := records.Holds
 	if err != nil || len(h.Holds)+len(h.Stopped) == 0 {
 		return "", err

@@ -131,3 +131,23 @@ func pullGates(snap *ledger.Snapshot, b repository.Bound) (map[int]bool, error) 
 	}
 	return gates, nil
 }
+
+// RecordedFrom returns the parent of the oldest recorded merge, or nil. The first apply must
+// include merges from before the first green commit.
+func RecordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) (*record.FirstRoots, error) {
+	var first *record.FirstRoots
+	since := 0
+	for _, c := range line {
+		_, found, err := snap.Read(record.MergePath(prefix, env, c.SHA))
+		if err != nil {
+			return nil, err
+		}
+		if since++; found {
+			first, since = &record.FirstRoots{Base: record.Base{Env: env, Commit: c.Parent}}, 0
+		}
+		if since > FirstContact { // recording started here
+			break
+		}
+	}
+	return first, nil
+}

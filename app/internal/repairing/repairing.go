@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -86,8 +87,8 @@ func sessionAt(ctx context.Context, st *stage.Stage, site *repository.Site, env 
 	return planning.SessionAt(ctx, st, commit, member, "tree-"+member, in)
 }
 
-// members returns the roots and other steps of each project.
-func (e Env) members(ctx context.Context) (map[string][]string, error) {
+// identities returns the roots and other steps that a project has at a commit.
+func (e Env) identities(ctx context.Context, commit, member string) ([]rootstate.Identity, error) {
 	if e.st.Dir != "" {
 		if err := repository.MakeDir(e.st.Dir); err != nil {
 			return nil, err
@@ -98,15 +99,18 @@ func (e Env) members(ctx context.Context) (map[string][]string, error) {
 		return nil, err
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	all := map[string][]string{}
-	for _, p := range e.Projects {
-		session, err := sessionAt(ctx, e.st, e.site, e.Env, e.tip, p, dir)
-		if err != nil {
-			return nil, err
-		}
-		all[p] = session.Members()
+	session, err := sessionAt(ctx, e.st, e.site, e.Env, commit, member, dir)
+	if err != nil {
+		return nil, err
 	}
-	return all, nil
+	return session.Identities(), nil
+}
+
+func namesOf(roots []rootstate.Identity) (names []string) {
+	for _, root := range roots {
+		names = append(names, root.Name)
+	}
+	return names
 }
 
 func (e Env) checkRoots(roots []string, members map[string][]string) error {

@@ -14,11 +14,15 @@ import (
 
 // ProjectOf returns the workspace member that has a root. member may be "", and "." names the root project.
 func (e Env) ProjectOf(ctx context.Context, root, member string) (string, error) {
-	members, err := e.members(ctx)
-	if err == nil {
-		err = e.checkRoots([]string{root}, members)
+	members := map[string][]string{}
+	for _, p := range e.Projects {
+		roots, err := e.identities(ctx, e.tip, p)
+		if err != nil {
+			return "", err
+		}
+		members[p] = namesOf(roots)
 	}
-	if err != nil {
+	if err := e.checkRoots([]string{root}, members); err != nil {
 		return "", err
 	}
 	var names, chosen []string

@@ -32,7 +32,7 @@ func Due(ctx context.Context, client *repository.Client, member, env string, now
 	prefix := project.LedgerPrefix(member)
 	open, err := repository.OpenRepairs(snap, prefix, env)
 	for _, r := range open {
-		records, envErr := repository.ReadEnv(snap, prefix, env)
+		records, envErr := repository.ReadHolds(snap, prefix, env)
 		lines, err := gating.GateLines(snap, prefix, project.OpRepair(r.Number, member))
 		if err := errors.Join(envErr, err); err != nil {
 			return nil, err

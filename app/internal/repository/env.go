@@ -2,6 +2,7 @@ package repository
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -20,19 +21,25 @@ import (
 func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	env, err := ReadDeployed(snap, prefix, name)
 	attempt, attemptErr := read(snap, record.AttemptPath(prefix, name), record.ParseAttempt)
-	holds, holdsErr := read(snap, record.HoldsPath(prefix, name), record.ParseHolds)
-	states, statesErr := read(snap, record.StatesPath(prefix, name), record.ParseStates)
+	held, holdsErr := ReadHolds(snap, prefix, name)
+	states, statesErr := ReadStates(snap, prefix, name)
 	if err := errors.Join(err, attemptErr, holdsErr, statesErr); err != nil {
 		return rootstate.Env{}, err
 	}
-	env.Attempt, env.Holds, env.States = attempt, record.Holds{Env: name}, record.States{Env: name}
-	if holds != nil {
-		env.Holds = *holds
-	}
-	if states != nil {
-		env.States = *states
-	}
+	env.Attempt, env.Holds, env.States = attempt, held.Holds, states.States
 	return env, nil
+}
+
+// ReadHolds is ReadEnv with the holds only, so that a freeze works while another record is invalid.
+func ReadHolds(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
+	holds, err := read(snap, record.HoldsPath(prefix, name), record.ParseHolds)
+	return rootstate.Env{Name: name, Holds: *cmp.Or(holds, &record.Holds{Env: name})}, err
+}
+
+// ReadStates is ReadEnv with the states only.
+func ReadStates(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
+	states, err := read(snap, record.StatesPath(prefix, name), record.ParseStates)
+	return rootstate.Env{Name: name, States: *cmp.Or(states, &record.States{Env: name})}, err
 }
 
 // ReadDeployed is ReadEnv with the deployed commits only. No other record has to be valid for it.
@@ -63,8 +70,12 @@ type EnvEdit func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, err
 
 // EnvUpdate returns a ledger update that stores the records which an edit changes.
 func EnvUpdate(prefix, name string, edit EnvEdit) ledger.Decide {
+	return update(ReadEnv, prefix, name, edit)
+}
+
+func update(read func(*ledger.Snapshot, string, string) (rootstate.Env, error), prefix, name string, edit EnvEdit) ledger.Decide {
 	return func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		env, err := ReadEnv(snap, prefix, name)
+		env, err := read(snap, prefix, name)
 		if err != nil {
 			return nil, err
 		}
@@ -83,10 +94,10 @@ func EnvUpdate(prefix, name string, edit EnvEdit) ledger.Decide {
 	}
 }
 
-// EditEnv stores an edit that needs no other file.
-func EditEnv(ctx context.Context, client *Client, message, prefix, name string, edit func(*rootstate.Env)) error {
+// EditHolds stores an edit that needs only the holds.
+func EditHolds(ctx context.Context, client *Client, message, prefix, name string, edit func(*rootstate.Env)) error {
 	defer SetSnapshot(client, nil)
-	return Pushed(client.Ledger.Update(ctx, message, EnvUpdate(prefix, name, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return Pushed(client.Ledger.Update(ctx, message, update(ReadHolds, prefix, name, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		edit(env)
 		return nil, nil
 	})))

@@ -22,7 +22,7 @@ func ReadRepairs(snap *ledger.Snapshot, prefix string) (all []record.Repair, _ e
 
 // OpenRepairs returns the repairs of an environment that have not ended, oldest first.
 func OpenRepairs(snap *ledger.Snapshot, prefix, env string) (open []record.Repair, _ error) {
-	records, err := ReadEnv(snap, prefix, env)
+	records, err := ReadHolds(snap, prefix, env)
 	for _, n := range records.Holds.Repairs {
 		r, err := read(snap, record.RepairPath(prefix, n), record.ParseRepair)
 		if err != nil {
@@ -46,7 +46,7 @@ func OpenRepairOf(snap *ledger.Snapshot, op string) (*record.Repair, error) {
 
 // RepairFiles returns the ledger files that store a repair.
 func RepairFiles(snap *ledger.Snapshot, prefix string, r record.Repair) ([]ledger.File, error) {
-	return EnvUpdate(prefix, r.Env, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return update(ReadHolds, prefix, r.Env, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		h := &env.Holds
 		if h.Repairs = slices.DeleteFunc(h.Repairs, func(n int) bool { return n == r.Number }); r.Open() {
 			h.Repairs = append(h.Repairs, r.Number)

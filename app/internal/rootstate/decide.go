@@ -84,6 +84,24 @@ func (a Apply) stopDependents(stops Stops) Stops {
 	return stops
 }
 
+// Frozen returns the roots that a drift correction leaves out: frozen ones whose code would run, and their
+// dependents. It returns none if nothing else has changes, so that the correction waits for the unfreeze.
+func (a Apply) Frozen() Stops {
+	stops := Stops{}
+	for root, p := range a.Plans {
+		if freeze := a.Holds.Freeze(root); freeze != nil && p.Runs {
+			stops[root] = record.Stop{Cause: record.Frozen, By: freeze.By}
+		}
+	}
+	stops = a.stopDependents(stops)
+	for root, p := range a.Plans {
+		if p.Runs && stops[root].Cause == "" {
+			return stops
+		}
+	}
+	return nil
+}
+
 // stopAll is the rule for applying as a whole: one stop, or a closed gate, stops every root with changes.
 func (a Apply) stopAll(stops Stops) Stops {
 	if a.Approved && len(stops) == 0 {

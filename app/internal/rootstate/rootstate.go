@@ -7,8 +7,10 @@ package rootstate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -68,6 +70,15 @@ func (e Env) Base() string {
 		return e.First.Commit
 	}
 	return ""
+}
+
+// Deployments returns every commit whose code some root may have.
+func (e Env) Deployments() []string {
+	commits := slices.Concat([]string{e.Base(), e.Attempted()}, slices.Collect(maps.Values(e.Commits().Ahead)))
+	for _, s := range e.States.Roots {
+		commits = append(commits, s.Started)
+	}
+	return lists.Without(slices.Compact(slices.Sorted(slices.Values(commits))), []string{""})
 }
 
 // HasDeployed reports whether any root has been up to date at some commit.

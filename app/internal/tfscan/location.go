@@ -1,6 +1,7 @@
 package tfscan
 
 import (
+	"fmt"
 	"net/url"
 	"path"
 	"slices"
@@ -16,6 +17,9 @@ type Location struct {
 }
 
 const defaultWorkspace = "default"
+
+// ID is equal for equal locations.
+func (l Location) ID() string { return fmt.Sprintf("%q %q %q", l.backend, l.store, l.key) }
 
 // Exact reports whether l is known in full. Equal exact locations are one state.
 func (l Location) Exact() bool { return l.Resolved() && !strings.Contains(l.store, wild) }
