@@ -186,6 +186,8 @@ type Outcome struct {
 	Moved   bool
 	Error   string // for people; empty when applied
 	Outputs map[string]Output
+	// Created has, by address, the terraform.ObjectHash of the objects that the apply is known to have made.
+	Created map[string]string `json:",omitempty"`
 	// Fault is what stands behind Error and is not for people, nil for nothing.
 	Fault error `json:"-"`
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -244,6 +245,9 @@ func (h *Host) printDetails(r report.Report, member string) {
 		h.sayf("    this root has no state yet")
 	}
 	d := r.Details[member]
+	for _, action := range d.Actions {
+		h.sayf("    arguments of %s: %s", action.Address, changes.Arguments(action))
+	}
 	for _, move := range d.Moved {
 		h.sayf("    move %s to %s", move.From, move.To)
 	}

@@ -38,11 +38,18 @@ func (p *Plan) fillShared(doc *changeset.Document) {
 	}
 }
 
-// detailEntries lets moves and outputs be listed and filtered like resource changes.
+// detailEntries lets moves, outputs and the arguments of actions be listed and filtered like resource changes.
 func detailEntries(member string, d report.Details) []changeset.Entry {
 	var out []changeset.Entry
 	for _, move := range d.Moved {
 		out = append(out, changeset.Entry{Member: member, Address: move.From + " to " + move.To, Action: changes.Move})
+	}
+	for _, action := range d.Actions {
+		e := changeset.Entry{Member: member, Address: action.Address, Action: changeset.Create}
+		for _, argument := range action.Arguments {
+			e.Attributes = append(e.Attributes, argument.Attribute())
+		}
+		out = append(out, e)
 	}
 	for _, o := range d.Outputs {
 		out = append(out, changeset.Entry{Member: member, Address: "output." + o.Name, Action: o.Action, Attributes: []changeset.Attribute{o.Attribute()}})

@@ -4,6 +4,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
+	"strings"
 )
 
 // Partials adds their known parts to the values that a document calls unknown. The zero value adds none.
@@ -53,4 +54,15 @@ func (p Partials) Attribute(e changeset.Entry, a changeset.Attribute) []Line {
 // Output shows what happens to an output of a member.
 func (p Partials) Output(member string, o terraform.OutputChange) []Line {
 	return p.Attribute(changeset.Entry{Member: member, Address: "output." + o.Name}, o.Attribute())
+}
+
+// Arguments shows those of an action on one line.
+func Arguments(action terraform.Action) string {
+	var parts []string
+	for _, argument := range action.Arguments {
+		for _, line := range Attribute(argument.Attribute()) {
+			parts = append(parts, strings.TrimSpace(line.Text))
+		}
+	}
+	return strings.Join(parts, "; ")
 }

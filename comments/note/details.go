@@ -22,11 +22,15 @@ func nonEmpty(kinds ...namedKind) nameSet {
 	return slices.DeleteFunc(kinds, func(k namedKind) bool { return len(k.items) == 0 })
 }
 
-// riskNames are failed checks and volatile lists, which have the same priority as destroys.
+// riskNames are failed checks, volatile lists and the arguments of actions, which have the same priority as destroys.
 func riskNames(r report.Report) nameSet {
 	checks := namedKind{verb: "check failed", noun: "failed checks"}
 	volatile := namedKind{verb: "volatile", noun: "volatile patterns"}
+	actions := namedKind{verb: "run action", noun: "actions with arguments"}
 	for _, m := range detailedMembers(r) {
+		for _, a := range r.Details[m].Actions {
+			actions.items = append(actions.items, newNamed(m, a.Address, " with "+Inline(changes.Arguments(a))))
+		}
 		for _, c := range r.Details[m].FailedChecks {
 			message := ""
 			if len(c.Messages) > 0 {
@@ -38,7 +42,7 @@ func riskNames(r report.Report) nameSet {
 			volatile.items = append(volatile.items, newNamed(m, pattern, " (the approval covers any value)"))
 		}
 	}
-	return nonEmpty(checks, volatile)
+	return nonEmpty(checks, volatile, actions)
 }
 
 // otherNames are the changes that the table's counts leave out. New outputs break no reader, so

@@ -30,7 +30,7 @@ func (m *Merge) approvesSource(then, now memberPlan) bool {
 }
 
 func sameSource(then, now memberPlan) bool {
-	return then.source != "" && (then.source == now.source || then.source == now.sourceV1)
+	return then.source != "" && (then.source == now.source || then.source == now.sourceV1 || slices.Contains(now.sameCode, then.source))
 }
 
 // otherDownload names a module or provider that no approved plan had. An approval from before

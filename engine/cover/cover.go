@@ -42,6 +42,9 @@ type Merge struct {
 	// Timestamp is the approval's, and OnTopOf has the commits whose changes the plan shows too.
 	Timestamp string
 	OnTopOf   []string
+	// Applied returns the plans of the merges that were unapplied when this plan was made on top of them.
+	// It is called only if a member is otherwise uncovered, and may be nil.
+	Applied func(member string) []Applied
 	Side
 
 	older []*Merge // the plans that add up with this one
@@ -147,7 +150,7 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 		return refuse(CodeOtherCode, reason)
 	}
 	reason := m.effects(then, now)
-	behind := reason != "" && otherEffects(then, now, m.History[now.Member.Member].pending(now.Member.Member)) == ""
+	behind := reason != "" && m.effects(then, now, m.History[now.Member.Member].pending(now.Member.Member)...) == ""
 	if reason != "" && !behind {
 		return refuse(CodeOtherEffects, reason)
 	}

@@ -17,6 +17,9 @@ type change struct {
 	values []terraform.ValueEvidence
 	// hasEvidence is that of the whole plan: an entry whose document shows everything has no values.
 	hasEvidence, attempted bool
+	// created identifies the object that its apply made. earlier are the changes at its address that applied first.
+	created string
+	earlier []change
 }
 
 type address struct{ resource, deposed string }
@@ -24,12 +27,20 @@ type address struct{ resource, deposed string }
 func (p memberPlan) changes() map[address]change {
 	all := make(map[address]change, len(p.Entries))
 	for _, e := range p.Entries {
-		all[address{e.Address, e.Deposed}] = change{Entry: e, object: e.ID, hasEvidence: p.evidence != nil, attempted: p.attempted}
+		all[address{e.Address, e.Deposed}] = change{Entry: e, object: e.ID, hasEvidence: p.evidence != nil, attempted: p.attempted, created: p.created[e.Address]}
 	}
 	for _, r := range cmp.Or(p.evidence, &terraform.Evidence{}).Resources {
 		if c, found := all[address{r.Address, r.Deposed}]; found {
 			c.object, c.values = r.Object, r.Values
 			all[address{r.Address, r.Deposed}] = c
+		}
+	}
+	for _, applied := range p.applied {
+		for at, first := range applied.changes() {
+			if c, found := all[at]; found {
+				c.earlier = append(c.earlier, first)
+				all[at] = c
+			}
 		}
 	}
 	return all
@@ -61,6 +72,10 @@ func (c change) notAmong(approved map[address]change) string {
 	if !found {
 		return string(c.Action) + " was not in the approved plan"
 	}
+	if followsUp(then, c) {
+		return ""
+	}
+	then.earlier = nil
 	return uncoveredChange(then, c)
 }
 
@@ -125,6 +140,7 @@ func uncoveredAttributes(then, now change, half bool) string {
 		case now.hasEvidence && !then.hasEvidence && approved.after.isUnknown() && fresh.after.hasParts():
 			return fmt.Sprintf("it is not known which parts of `%s` were shown%s", a.Path, lacksEvidence)
 		}
+		approved.before = then.oldValue(approved, fresh)
 		if reason := uncoveredAttribute(approved, fresh, !half); reason != "" {
 			return reason
 		}

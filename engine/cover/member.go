@@ -14,7 +14,7 @@ func otherEffects(then, now memberPlan, pending []memberPlan) string {
 	if sameDigest(then, now) {
 		// A digest rounds large numbers.
 		if exact, reason := exactlyEqual(then.Inexact, now.Inexact); exact || reason != "" {
-			return reason
+			return cmp.Or(reason, uncoveredAction([]memberPlan{then}, now)) // no digest has an action's arguments
 		}
 	}
 	if then.Member.Status != changeset.Planned {
@@ -24,7 +24,7 @@ func otherEffects(then, now memberPlan, pending []memberPlan) string {
 		return reason
 	}
 	approved := append([]memberPlan{then}, pending...)
-	return cmp.Or(uncoveredEntry(approved, now), uncoveredOutput(approved, now), newSideEffect(then.SideEffects, now.SideEffects))
+	return cmp.Or(uncoveredEntry(approved, now), uncoveredOutput(approved, now), uncoveredAction(approved, now))
 }
 
 func sameDigest(then, now memberPlan) bool {
@@ -94,20 +94,6 @@ func newHole(then, now changeset.Member) string {
 	for _, h := range now.Holes {
 		if !known[h.Address] {
 			return fmt.Sprintf("the plan says nothing about `%s`, and the approved one did: %s", h.Address, h.Reason)
-		}
-	}
-	return ""
-}
-
-func newSideEffect(then, now []changeset.SideEffect) string {
-	type key struct{ address, kind, trigger, event string }
-	known := make(map[key]bool, len(then))
-	for _, s := range then {
-		known[key{s.Address, s.Type, s.Trigger, s.Event}] = true
-	}
-	for _, s := range now {
-		if !known[key{s.Address, s.Type, s.Trigger, s.Event}] {
-			return fmt.Sprintf("the action `%s` was not in the approved plan", s.Address)
 		}
 	}
 	return ""

@@ -17,6 +17,8 @@ type Side struct {
 	// SourcesV1 is Sources in version 1 of the hash, for approvals that were recorded with
 	// it. Only the fresh side needs it.
 	SourcesV1 map[string]string
+	// SameCode has, for the fresh side, the sources that differ from Sources only in comments and layout.
+	SameCode map[string][]string
 	// Evidence is missing for a kind whose document shows everything, and in approvals that
 	// earlier releases stored.
 	Evidence map[string]*terraform.Evidence
@@ -47,7 +49,23 @@ func (s Side) Hash() string {
 
 // Has reports whether an approval's hash is the side's, in any version.
 func (s Side) Has(hash string) bool {
-	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1))
+	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) || hash == s.withoutActions().Hash())
+}
+
+// withoutActions returns the evidence as earlier releases had it.
+func (s Side) withoutActions() Side {
+	return s.withEvidence(func(_ string, e *terraform.Evidence) { e.Actions = nil })
+}
+
+func (s Side) withEvidence(edit func(member string, e *terraform.Evidence)) Side {
+	s.Evidence = maps.Clone(s.Evidence)
+	for member, e := range s.Evidence {
+		if e != nil {
+			s.Evidence[member] = new(*e)
+			edit(member, s.Evidence[member])
+		}
+	}
+	return s
 }
 
 // SourcesHash is the hash of sources alone, or "" if there are none.
@@ -82,13 +100,7 @@ func (s Side) WithSources(sources map[string]string) Side {
 
 // WithDownloads returns the side with each member's downloads replaced.
 func (s Side) WithDownloads(replace func(member string, own []terraform.Download) []terraform.Download) Side {
-	s.Evidence = maps.Clone(s.Evidence)
-	for member, e := range s.Evidence {
-		if e != nil {
-			s.Evidence[member] = &terraform.Evidence{Resources: e.Resources, Outputs: e.Outputs, Downloads: replace(member, e.Downloads), Objections: e.Objections}
-		}
-	}
-	return s
+	return s.withEvidence(func(member string, e *terraform.Evidence) { e.Downloads = replace(member, e.Downloads) })
 }
 
 // memberPlan is what a side says about one member.
@@ -96,13 +108,17 @@ type memberPlan struct {
 	changeset.Part
 
 	source, sourceV1 string
-	evidence         *terraform.Evidence
-	code             *terraform.RunsCode
-	attempted        bool
+	sameCode         []string
+	// applied are the plans that have applied since this one was made, and that it showed too.
+	applied   []memberPlan
+	created   map[string]string // see Applied
+	evidence  *terraform.Evidence
+	code      *terraform.RunsCode
+	attempted bool
 }
 
 func (s Side) plan(member string) memberPlan {
-	p := memberPlan{source: s.Sources[member], sourceV1: s.SourcesV1[member], evidence: s.Evidence[member], attempted: s.Attempted}
+	p := memberPlan{source: s.Sources[member], sourceV1: s.SourcesV1[member], sameCode: s.SameCode[member], evidence: s.Evidence[member], attempted: s.Attempted}
 	p.Part, _ = partOf(s.Doc, member)
 	if code, known := s.Code[member]; known {
 		p.code = &code

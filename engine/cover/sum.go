@@ -1,13 +1,9 @@
 package cover
 
-import (
-	"slices"
-
-	"github.com/chant-bot/chant/engine/changeset"
-)
+import "slices"
 
 // Sum is Decide for roots that advance separately, where the approvals since a root's last apply
-// add up. Each change is compared with the newest plan that changes its address.
+// add up. A change is covered by any of them that covers it whole, unless a newer one shows the sum.
 func Sum(approved []Merge, fresh Side, nothing map[string]bool) Report {
 	report := Decide(approved, fresh, nothing)
 	plans, unreadable := byMember(approved)
@@ -56,20 +52,22 @@ func addUp(approved []*Merge, now memberPlan) (v Verdict, older []*Merge) {
 	return v, older
 }
 
-// effects returns the first effect of the fresh plan that neither the merge nor its older plans showed.
-func (m *Merge) effects(then, now memberPlan) string {
-	var plans []memberPlan
-	taken := slices.DeleteFunc(slices.Clone(then.Entries), func(e changeset.Entry) bool { return !changes(e) })
+// effects returns the first effect of the fresh plan that neither the merge, its older plans nor the
+// pending ones showed.
+func (m *Merge) effects(then, now memberPlan, pending ...memberPlan) string {
+	var older []memberPlan
 	for _, other := range m.older {
-		p := other.plan(now.Member.Member)
-		if reason := notComparable(p.Member, now.Member); reason != "" {
+		older = append(older, other.plan(now.Member.Member))
+		if reason := notComparable(older[len(older)-1].Member, now.Member); reason != "" {
 			return reason
 		}
-		p.Entries = slices.DeleteFunc(slices.Clone(p.Entries), func(e changeset.Entry) bool {
-			return !changes(e) || slices.ContainsFunc(taken, func(newer changeset.Entry) bool { return newer.Address == e.Address })
-		})
-		plans, taken = append(plans, p), append(taken, p.Entries...)
-		then.SideEffects = slices.Concat(then.SideEffects, p.SideEffects)
 	}
-	return otherEffects(then, now, plans)
+	if otherEffects(then, now, slices.Concat(older, pending)) == "" {
+		return ""
+	}
+	then.applied = m.appliedPlans(now.Member.Member)
+	for i, other := range m.older {
+		older[i].applied = other.appliedPlans(now.Member.Member)
+	}
+	return otherEffects(then, now, slices.Concat(older, pending))
 }

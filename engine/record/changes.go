@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Changes lists what one run did to each resource, without values. It decides nothing. It is
+// Changes lists what one run did to each resource, without values. It is
 // written when the run starts, so that a run that crashes leaves one, and replaced when it ends.
 type Changes struct {
 	Version   int    `json:"version"`
@@ -44,10 +44,12 @@ type RootChanges struct {
 
 // ResourceChange is a change to one resource.
 type ResourceChange struct {
-	Address    string   `json:"address"`
-	Deposed    string   `json:"deposed,omitempty"`
-	Action     string   `json:"action"`         // that of a change set, import or move
-	From       string   `json:"from,omitempty"` // the address before a move
+	Address string `json:"address"`
+	Deposed string `json:"deposed,omitempty"`
+	Action  string `json:"action"`         // that of a change set, import or move
+	From    string `json:"from,omitempty"` // the address before a move
+	// Created is a hash of the ID of the object that the run made, if that is known.
+	Created    string   `json:"created,omitempty"`
 	Attributes []string `json:"attributes,omitempty"`
 	Pulls      []int    `json:"pullRequests,omitempty"`
 	Approvers  []string `json:"approvers,omitempty"`

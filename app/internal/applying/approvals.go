@@ -84,7 +84,7 @@ func (r approvals) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, er
 			return plan, err
 		}
 	}
-	a.complete(&plan, v)
+	r.complete(&plan, v)
 	if v.Open {
 		plan.LostReliance, err = invalidDependency(ctx, r.Stage, r.site, r.snap, a, m)
 		plan.Revoked = plan.LostReliance != ""
@@ -93,7 +93,8 @@ func (r approvals) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, er
 }
 
 // complete adds a gate's verdict to an approved plan.
-func (a *Apply) complete(plan *cover.Merge, v gate.Verdict) {
+func (r approvals) complete(plan *cover.Merge, v gate.Verdict) {
+	a := r.apply
 	plan.Revoked, plan.Invalid, plan.Lacks = !v.Open, v.Message, v.Lacks
 	plan.Approvers, plan.Quorum = gate.Names(v.Counted), a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
 	if !v.Open {
@@ -103,6 +104,7 @@ func (a *Apply) complete(plan *cover.Merge, v gate.Verdict) {
 	if plan.Timestamp = v.Basis.Timestamp; plan.AtGate {
 		base = plan.Commit
 	}
+	plan.Applied = recording.AppliedUnder(r.snap, a.Prefix, a.Policy, *v.Basis, base, plan.Commit)
 	if i := slices.Index(a.Range, base); i >= 0 {
 		plan.OnTopOf = a.Range[i:]
 	}
@@ -160,7 +162,7 @@ func (r approvals) atGates(ctx context.Context, position int) (plans []cover.Mer
 		if err != nil {
 			return nil, err
 		}
-		a.complete(&plan, v)
+		r.complete(&plan, v)
 		plans = append(plans, plan)
 	}
 	return plans, nil

@@ -72,6 +72,9 @@ func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []
 	}
 	for _, e := range p.Set.Document.EntriesOf(member) {
 		for _, c := range ChangesOf(e) {
+			if stored := p.Set.Members[member].Planned.Stored; stored != nil && e.Deposed == "" {
+				c.Created = stored.Created[e.Address]
+			}
 			add(c, e.Address)
 		}
 	}

@@ -115,7 +115,8 @@ func (a *Apply) related(position int) (r gate.Related) {
 	for _, row := range merges {
 		op := project.OpGreen(row.Commit, a.Member)
 		if r.Ops, commits[op] = append(r.Ops, op), row.Commit; row.PR != nil {
-			r.Ops = append(r.Ops, project.OpPull(*row.PR, a.Member))
+			op = project.OpPull(*row.PR, a.Member)
+			r.Ops, commits[op] = append(r.Ops, op), row.Commit
 		}
 	}
 	r.Used = func(op, member string) bool {

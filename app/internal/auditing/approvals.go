@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -74,14 +75,20 @@ func (t *tracer) untilApply(approvals, revocations []gate.Record) []gate.Record 
 	})
 }
 
-// relatedLines returns those at the gates of the applied commits.
+// relatedLines returns those at the gates of the applied commits and their pull requests.
 func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 	for _, commit := range t.applied() {
-		file, err := t.gateFile(project.OpGreen(commit, t.member))
-		if err != nil {
-			return nil, err
+		ops := []string{project.OpGreen(commit, t.member)}
+		if m, _ := repository.ReadMerge(t.snap, t.prefix, t.name, commit); m != nil && m.PR != nil { // readMerges reports an error
+			ops = append(ops, m.Op)
 		}
-		lines = append(lines, t.untilApply(file.all, file.revocations)...)
+		for _, op := range ops {
+			file, err := t.gateFile(op)
+			if err != nil {
+				return nil, err
+			}
+			lines = append(lines, t.untilApply(file.all, file.revocations)...)
+		}
 	}
 	return lines, nil
 }
@@ -92,7 +99,7 @@ func (t *tracer) asksOwners(q gate.Query, file gateFile) bool {
 		return project.IsRootGate(gating.OwnersGate, q.Gate)
 	}
 	env, base := t.policy.Env, project.BaseGate(q.Gate)
-	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || slices.ContainsFunc(file.all, func(r gate.Record) bool { return r.Waives != "" }))
+	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || gating.HaveObjections(t.snap, t.prefix, file.all))
 }
 
 // rulesAt returns no rules for a plan that was not stored, because it seemed to show a secret.

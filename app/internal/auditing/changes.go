@@ -102,7 +102,7 @@ func (f Filter) selectFrom(member string, runs []record.Changes) (all []Change) 
 				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{root.Root, r.Address}] {
 					continue
 				}
-				former[key{root.Root, r.From}] = true
+				former[key{root.Root, r.From}], r.Created = true, ""
 				c := Change{ResourceChange: r, Env: run.Env, Member: member, Root: root.Root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause}
 				c.Outcome = outcomeOf(r, root.Outcome, retry)
 				c.Remark = c.remark()

@@ -235,7 +235,10 @@ func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (g
 func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	t.count(q, v)
 	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
-	t.earlier = append(t.earlier, cover.Merge{AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, Lacks: v.Lacks, OnTopOf: t.onTopOf(commit)})
+	t.earlier = append(t.earlier, cover.Merge{
+		AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, Lacks: v.Lacks,
+		OnTopOf: t.onTopOf(commit), Applied: recording.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, commit, commit),
+	})
 	return err
 }
 
@@ -295,7 +298,7 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	side, err := recording.MergeSide(t.snap, t.prefix, t.policy, m)
 	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side, Lacks: v.Lacks}
 	if v.Basis != nil {
-		merge.OnTopOf = t.onTopOf(v.Basis.Base)
+		merge.OnTopOf, merge.Applied = t.onTopOf(v.Basis.Base), recording.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, v.Basis.Base, m.Commit)
 	}
 	return merge, err
 }

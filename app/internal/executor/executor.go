@@ -226,6 +226,9 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 			if !end.NoChanges || end.outputs != nil {
 				ex.Outputs.Applied(t.StepRef, end.outputs)
 			}
+			if len(end.created) > 0 && t.Set.Members[name].Planned.Stored != nil {
+				t.Set.Members[name].Planned.Stored.Created = end.created
+			}
 			if g := t.group(); g != nil {
 				g.SetOutcomes(map[string]report.OutcomeStatus{name: end.status})
 			}

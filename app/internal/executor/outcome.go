@@ -17,6 +17,7 @@ type stepEnd struct {
 	run.Outcome
 	status  report.OutcomeStatus     // within its group
 	outputs map[string]engine.Output // nil if they have to be read
+	created map[string]string        // see engine.Outcome
 }
 
 func (e stepEnd) describe(t *Task) string {
@@ -55,7 +56,7 @@ func newEnd(o run.Outcome, status report.OutcomeStatus, values map[string]engine
 	if o.Error != "" || o.NotReached {
 		values = nil
 	}
-	return stepEnd{o, status, values}
+	return stepEnd{Outcome: o, status: status, outputs: values}
 }
 
 func (ex *Executor) message(ctx context.Context, text string, fault error) string {
@@ -66,7 +67,9 @@ func (ex *Executor) message(ctx context.Context, text string, fault error) strin
 }
 
 func (ex *Executor) stepEnds(ctx context.Context, name string, o engine.Outcome) map[string]stepEnd {
-	return map[string]stepEnd{name: newEnd(run.Outcome{Moved: o.Moved, Unknown: o.Unknown, Error: ex.message(ctx, o.Error, o.Fault)}, "", o.Outputs)}
+	end := newEnd(run.Outcome{Moved: o.Moved, Unknown: o.Unknown, Error: ex.message(ctx, o.Error, o.Fault)}, "", o.Outputs)
+	end.created = o.Created
+	return map[string]stepEnd{name: end}
 }
 
 func (ex *Executor) memberEnds(ctx context.Context, g *planning.GroupPlan, o engine.GroupOutcome) map[string]stepEnd {

@@ -3,8 +3,10 @@ package gating
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -22,7 +24,7 @@ func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts,
 	if len(known) > 0 {
 		o.Needs = known[0].Needs(rules)
 	}
-	if len(rules)+len(o.Needs) == 0 && !o.Offline {
+	if len(rules)+len(o.Needs) == 0 && !o.Offline && !HaveObjections(snap, prefix, f.Lines) {
 		return f
 	}
 	if len(known) > 0 {
@@ -44,6 +46,21 @@ func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts,
 		return cache[key]
 	}
 	return f
+}
+
+// HaveObjections reports whether any of some lines is about a plan with an objection, which needs no declared rule.
+func HaveObjections(snap *ledger.Snapshot, prefix string, lines []gate.Record) bool {
+	var hashes []string
+	for _, l := range lines {
+		if l.Waives != "" {
+			return true
+		}
+		hashes = lists.Union(hashes, []string{l.Sources})
+	}
+	return slices.ContainsFunc(hashes, func(hash string) bool {
+		shown, _ := readEvidence(snap, prefix, hash) // what cannot be read covers nothing
+		return slices.ContainsFunc(slices.Collect(maps.Keys(shown.Evidence)), func(member string) bool { return len(shown.Side(nil).Objections(member)) > 0 })
+	})
 }
 
 func needsOf(snap *ledger.Snapshot, prefix string, r gate.Record, rules []project.Rule, known []gate.Plan) []gate.Need {

@@ -138,7 +138,7 @@ func (s *Session) HasOwners(root string) bool {
 func (s *Session) ForOwners(ctx context.Context, ref StepRef, set *PlanSet) (*PlanSet, error) {
 	m := newMember(ref)
 	m.planned = set.Members[m.name]
-	if len(s.in.scope.rules.all) == 0 || !slices.ContainsFunc(gate.Plan{Side: set.Side(), Nothing: set.Nothing()}.Needs(s.in.scope.rules.all), func(n gate.Need) bool {
+	if len(s.in.scope.rules.all)+len(set.Side().Objections(m.name)) == 0 || !slices.ContainsFunc(gate.Plan{Side: set.Side(), Nothing: set.Nothing()}.Needs(s.in.scope.rules.all), func(n gate.Need) bool {
 		return n.Member == m.name && !n.Idle
 	}) {
 		return nil, nil

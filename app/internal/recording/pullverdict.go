@@ -108,6 +108,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		approval.History[name] = traces[name].History
 	}
 	own := v.ofBasis()
+	approval.Applied = AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)
 	approval.Side, approval.Approvers, approval.Lacks = v.approved, gate.Names(own.Counted), own.Lacks
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -26,18 +27,25 @@ func ReadParts(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Appl
 	}
 }
 
+// ReadApplies is ReadParts, followed by the record of the commit's complete apply if it has one.
+func ReadApplies(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Apply, error) {
+	applies, partsErr := ReadParts(snap, prefix, env, commit)
+	whole, err := ReadApply(snap, prefix, env, commit)
+	if err := errors.Join(partsErr, err); err != nil || whole == nil {
+		return applies, err
+	}
+	return append(applies, *whole), nil
+}
+
 // FirstWith returns the record of the first apply after which no member had a commit left to apply, or nil.
 // line is the branch, newest first.
 func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, commit string) (*record.Apply, error) {
 	for _, c := range slices.Backward(line[:1+slices.Index(SHAs(line), commit)]) {
-		parts, err := ReadParts(snap, prefix, env, c.SHA)
-		if i := slices.IndexFunc(parts, func(p record.Apply) bool { return !slices.Contains(p.Pending, commit) }); i >= 0 {
-			return &parts[i], nil
+		applies, err := ReadApplies(snap, prefix, env, c.SHA)
+		if i := slices.IndexFunc(applies, func(a record.Apply) bool { return !slices.Contains(a.Pending, commit) }); i >= 0 {
+			return &applies[i], nil
 		} else if err != nil {
 			return nil, err
-		}
-		if applied, err := ReadApply(snap, prefix, env, c.SHA); err != nil || applied != nil {
-			return applied, err
 		}
 	}
 	return nil, nil
@@ -70,7 +78,7 @@ func ReadEarlier(snap *ledger.Snapshot, prefix string, env project.Env, line []g
 }
 
 // ReadChanges returns what each run of a commit changed, oldest first. It ignores an invalid record,
-// because these records decide nothing.
+// because a missing one can only make an approval cover less.
 func ReadChanges(snap *ledger.Snapshot, prefix, env, commit string) (runs []record.Changes, _ error) {
 	dir := path.Dir(record.ChangesPath(prefix, env, commit, ""))
 	names, err := snap.List(dir)

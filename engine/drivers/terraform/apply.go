@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -186,7 +187,7 @@ func (w *workdir) settle(ctx context.Context, res exec.Result, interrupted error
 	if err != nil {
 		return unread(err)
 	}
-	return engine.Outcome{Outputs: outputs}
+	return engine.Outcome{Outputs: outputs, Created: plans.Created(string(res.Stdout))}
 }
 
 // Recover waits for an apply that a dead server left running, then tells how

@@ -8,6 +8,7 @@ import (
 // Details are the parts of a plan that a reviewer needs and the change-set document lacks.
 type Details struct {
 	Outputs      []OutputChange `json:"outputs,omitempty"`
+	Actions      []Action       `json:"actions,omitempty"`
 	Moved        []Move         `json:"moved,omitempty"`
 	FailedChecks []FailedCheck  `json:"failedChecks,omitempty"`
 	Partial      []PartialValue `json:"partial,omitempty"`
@@ -49,7 +50,7 @@ type FailedCheck struct {
 // DetailsOf reads the details of a plan. Pass the plan as it may be shown, after Volatile and Hide.
 func DetailsOf(plan digest.Value, volatile []string) Details {
 	d := Details{Outputs: outputChanges(plan), FailedChecks: failedChecks(plan), Volatile: volatile, Unmatched: unmatched(plan, volatile)}
-	d.Partial, d.Causes = partialValues(plan, d.Outputs), causes(plan)
+	d.Partial, d.Causes, d.Actions = partialValues(plan, d.Outputs), causes(plan), actions(plan)
 	changes := plan.Get("resource_changes")
 	for i := range changes.Len() {
 		resource := changes.At(i)

@@ -16,6 +16,8 @@ type Evidence struct {
 	Outputs    []ValueEvidence    `json:"outputs,omitempty"` // those that change
 	Downloads  []Download         `json:"downloads,omitempty"`
 	Objections []Objection        `json:"objections,omitempty"`
+	// Actions has every invocation, also one without arguments. Earlier releases stored none.
+	Actions []ActionEvidence `json:"actions,omitempty"`
 }
 
 // ResourceEvidence adds to the document's entry with the same address and deposed key.
@@ -47,11 +49,14 @@ const HashPrefix = "sha256:"
 
 func hashOf(text string) string { return fmt.Sprintf("%s%x", HashPrefix, sha256.Sum256([]byte(text))) }
 
+// ObjectHash identifies the object with an ID at an address, without showing the ID.
+func ObjectHash(address, id string) string { return hashOf(address + " " + id) }
+
 // EvidenceOf reads the evidence of a plan, after Volatile. shown is the same plan with the marks
 // that Hide or HideWhere added.
 func EvidenceOf(plan, shown digest.Value, volatile []string, downloads []Download) *Evidence {
-	e := &Evidence{Downloads: markPinned(plan, downloads)}
 	match := compileVolatile(volatile)
+	e := &Evidence{Downloads: markPinned(plan, downloads), Actions: actionEvidence(shown, match)}
 	for i, resource := range items(shown.Get("resource_changes")) {
 		r := resourceEvidence(resource, marksOf(plan.Get("resource_changes").At(i).Get("change")), match)
 		if r.Object != "" || len(r.Values) > 0 {
@@ -115,7 +120,7 @@ func objectOf(address string, before digest.Value, own, shown marks) string {
 	switch id := textOf(before, "id"); {
 	case id == "" || own.hide("id"):
 	case shown.hide("id"):
-		return hashOf(address + " " + id)
+		return ObjectHash(address, id)
 	default:
 		return id
 	}
@@ -147,6 +152,10 @@ func (e *Evidence) Masked(secret func(key, text string) bool, replace func(diges
 			r.Object = hashOf(r.Object)
 		}
 		out.Resources = append(out.Resources, r)
+	}
+	for _, a := range e.Actions {
+		a.Values = mask(a.Values)
+		out.Actions = append(out.Actions, a)
 	}
 	return out
 }

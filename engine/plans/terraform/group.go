@@ -172,7 +172,7 @@ func Hide(plan digest.Value) digest.Value {
 		change := replaced(plan.Get("output_changes").At(i), "before_sensitive", digest.BoolOf(true))
 		outputs[name] = replaced(change, "after_sensitive", digest.BoolOf(true))
 	}
-	plan = hideChecks(plan)
+	plan = hideArguments(hideChecks(plan), func(digest.Value) bool { return true })
 	return replaced(replaced(plan, "resource_changes", digest.ArrayOf(hidden...)), "output_changes", digest.ObjectOf(outputs))
 }
 

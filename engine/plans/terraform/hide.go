@@ -27,5 +27,6 @@ func HideWhere(plan digest.Value, secret func(digest.Value) bool) digest.Value {
 			outputs = replaced(outputs, name, replaced(change, "after_sensitive", digest.BoolOf(true)))
 		}
 	}
+	plan = hideArguments(plan, secret)
 	return replaced(replaced(plan, "resource_changes", digest.ArrayOf(resources...)), "output_changes", outputs)
 }

@@ -1,6 +1,10 @@
 package terraform
 
-import "github.com/chant-bot/chant/engine/digest"
+import (
+	"regexp"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
 
 // Stored describes a root's state without its values.
 type Stored struct {
@@ -14,6 +18,11 @@ type Stored struct {
 	// Objects and Imports map the identities of real objects to their addresses. An identity may be secret.
 	Objects map[string]string `json:"-"`
 	Imports map[string]string `json:"-"`
+	// Created is engine.Outcome.Created, once the plan has applied.
+	Created map[string]string `json:"created,omitempty"`
+
+	// creates and deletes are those of the plan's resource changes that a Twin can be among.
+	creates, deletes []digest.Value
 }
 
 // StoredBefore describes the state that a plan was made against.
@@ -30,7 +39,7 @@ func StoredBefore(plan digest.Value, lineage string) *Stored {
 			s.Resources++
 			addObject(s.Objects, r, change.Get("before"))
 		}
-		if !change.Get("after").IsNull() {
+		if s.addCandidate(r); !change.Get("after").IsNull() {
 			s.After++
 		}
 	}
@@ -61,4 +70,17 @@ func addObject(objects map[string]string, resource, values digest.Value) {
 	if kind, id := textOf(resource, "type"), textOf(values, "id"); id != "" {
 		objects[kind+" "+id+" "+textOf(values, "arn")] = kind + "." + textOf(resource, "name")
 	}
+}
+
+var creationLine = regexp.MustCompile(`(?m)^([\w.-]+(?:\[[^\n]*?\][\w.-]*)*): Creation complete after \w+ \[id=(.+)\]\r?$`)
+
+// Created reads the ObjectHash of each new object from the output of an apply, by address. It returns nil if there is none.
+func Created(output string) (objects map[string]string) {
+	for _, line := range creationLine.FindAllStringSubmatch(output, -1) {
+		if objects == nil {
+			objects = map[string]string{}
+		}
+		objects[line[1]] = ObjectHash(line[1], line[2])
+	}
+	return objects
 }

@@ -52,7 +52,9 @@ func unmatched(plan digest.Value, patterns []string) []string {
 		match := compileVolatile([]string{pattern})
 		inResource := func(resource digest.Value) bool { _, found := match.resource(resource); return found }
 		inOutput := func(name string) bool { _, found := match.output(name, outputs.Get(name)); return found }
-		if !slices.ContainsFunc(outputs.Keys(), inOutput) && !slices.ContainsFunc(items(plan.Get("resource_changes")), inResource) {
+		inAction := func(a digest.Value) bool { _, found := match.action(textOf(a, "address"), asCreation(a)); return found }
+		if !slices.ContainsFunc(outputs.Keys(), inOutput) && !slices.ContainsFunc(items(plan.Get("action_invocations")), inAction) &&
+			!slices.ContainsFunc(items(plan.Get("resource_changes")), inResource) {
 			out = append(out, pattern)
 		}
 	}

@@ -1,0 +1,59 @@
+package cover
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// Applied is the plan of a merge that a later plan showed too, and that may have applied since.
+type Applied struct {
+	Side
+	// Created has, by address, the [terraform.ObjectHash] of each object that its apply created.
+	Created map[string]string
+}
+
+func (m *Merge) appliedPlans(member string) (plans []memberPlan) {
+	if m.Applied == nil {
+		return nil
+	}
+	for _, a := range m.Applied(member) {
+		p := a.plan(member)
+		p.created = a.Created
+		plans = append(plans, p)
+	}
+	return plans
+}
+
+// followsUp reports whether a change is the in-place update that remains of an approved change, now
+// that some of the earlier ones at its address have applied.
+func followsUp(then, now change) bool {
+	if now.Action != changeset.Update || len(then.earlier) == 0 {
+		return false
+	}
+	if then.Action == changeset.Create || then.Action == changeset.Replace {
+		if !slices.ContainsFunc(then.earlier, func(first change) bool { return first.Action == then.Action && first.made(now) }) {
+			return false
+		}
+		then.Action, then.Disruption, then.object = now.Action, now.Disruption, now.object
+	}
+	return uncoveredChange(then, now) == ""
+}
+
+// made reports whether the apply of a change created the object that a later one acts on.
+func (c change) made(later change) bool {
+	return c.created != "" && (c.created == later.object || c.created == terraform.ObjectHash(c.Address, later.object))
+}
+
+// oldValue returns what an attribute of an approved change is compared with: its own old value, or the
+// fresh one if an earlier change has turned the first into the second.
+func (c change) oldValue(then, now attribute) digest.Value {
+	for _, earlier := range c.earlier {
+		if a := earlier.attribute(now.path); a.written && !a.sensitive && equalOrNull(a.before, then.before) && a.after.covers(value{known: now.before}) {
+			return now.before
+		}
+	}
+	return then.before
+}
