@@ -122,11 +122,37 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 	if len(readers) > 0 {
 		return c.cannotDestroy(ctx, m.name, failure.Refusef("its outputs are still read by %s; remove those reads too", strings.Join(readers, ", ")))
 	}
+	if err := c.refuseReadElsewhere(ctx, m.name, r); err != nil {
+		return c.cannotDestroy(ctx, m.name, err)
+	}
+	c.denyTwins(m, before)
 	c.notices = append(c.notices, fmt.Sprintf("root %s is removed, so this plan destroys its resources with its code of %s; %s", m.name, project.Short(m.planned.RemovedAt), abandonHint(m.name)))
 	if r.unapplied != "" {
 		c.notices = append(c.notices, fmt.Sprintf("the changes to root %s up to %s have not applied, and the destroy does not use them", m.name, project.Short(r.unapplied)))
 	}
 	return nil
+}
+
+// twinPolicy names the denial of denyTwins.
+const twinPolicy = "same-object"
+
+// denyTwins denies a destroy if a new root creates the same object. It can be waived, because the two may be
+// in different accounts.
+func (c *stateCheck) denyTwins(m *member, before *scope) {
+	now, plan := c.in.scope, &m.planned.Planned
+	for _, name := range slices.Sorted(maps.Keys(now.roots)) {
+		if plan.Stored == nil || c.found[name].Stored == nil || before.hasState(now.stateOf(name)) {
+			continue
+		}
+		destroyed, created := plan.Stored.Twin(c.found[name].Stored)
+		if destroyed == "" {
+			continue
+		}
+		message := findingText(fmt.Sprintf("it destroys %s, which the new root %s creates as %s with the same arguments; move the state to %[2]s instead", destroyed, name, created))
+		plan.Evidence = cmp.Or(plan.Evidence, &terraform.Evidence{})
+		plan.Evidence.Objections = append(plan.Evidence.Objections, terraform.Objection{Rule: twinPolicy, Message: message, Count: max(1, now.env.MinApprovals)})
+		plan.Details.Findings = append(plan.Details.Findings, terraform.Finding{Policy: twinPolicy, Level: terraform.Denied, Message: message})
+	}
 }
 
 func readsFrom(reader, root *tfscan.Root) bool {

@@ -22,6 +22,8 @@ type removal struct {
 	destroyed bool
 	unapplied string // the last commit that changed the root after old's
 	err       error  // why it cannot be planned
+	// readers are the components whose deployed code needs it.
+	readers []string
 }
 
 func abandonHint(root string) string {
@@ -86,6 +88,9 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 				found = append(found, t)
 			}
 		}
+	}
+	if onto == nil && len(now.removals) > 0 { // only an apply has an order
+		return s.findReaders(ctx, past, commits)
 	}
 	if onto != nil {
 		for _, name := range now.dropped(onto) {
@@ -200,7 +205,7 @@ func mayBeRenamed(removed, successor string) error {
 }
 
 // orderRemovals reverses the old dependencies of removed roots on and from the selected components.
-// An order that would form a cycle is left out.
+// An order that would form a cycle is left out, so deployed readers come first.
 func (in PlanInput) orderRemovals(selected []string) {
 	s := in.scope
 	after := func(later, earlier string) {
@@ -209,6 +214,11 @@ func (in PlanInput) orderRemovals(selected []string) {
 		}
 	}
 	removals := slices.DeleteFunc(s.sortedRemovals(), func(r *removal) bool { return r.err != nil })
+	for _, r := range removals {
+		for _, reader := range lists.Among(selected, r.readers) {
+			after(r.component, reader)
+		}
+	}
 	for _, r := range removals {
 		selected = lists.Without(selected, []string{r.component})
 		for _, other := range removals {
