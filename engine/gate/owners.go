@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Owners are the facts about a gate's needs. The zero value has none.
@@ -22,6 +23,8 @@ type Owners struct {
 	ByMember bool
 	// Offline assumes that people were in the teams, and were the administrators, that their acts need.
 	Offline bool
+	// Confirmed reports whether the forge shows an unsigned waiver as the person's own comment. It may be nil.
+	Confirmed func(Record) bool
 }
 
 // Nobody is the approver of a plan that its merge approved, and OriginMerge that approval's origin.
@@ -50,11 +53,44 @@ func (q Query) endorsers(f Facts) (valid []ballot) {
 	for _, r := range Candidates(q, f) {
 		f := f
 		f.Sources, f.Approvers = "", f.Approvers.ForOwner(r.Waives != "")
-		if b := q.ballotOf(&r, f); b.problem.Code == "" && !b.ByMerge() {
+		b := q.ballotOf(&r, f)
+		if b.onlyRules = b.problem.Code != "" && q.mayWaiveRules(b, f); b.onlyRules || b.problem.Code == "" && !b.ByMerge() {
 			valid = append(valid, b)
 		}
 	}
 	return valid
+}
+
+// mayWaiveRules reports whether a waiver counts for a change to a rule, if it is an administrator's. They may be
+// the author, and may lack a key, because this is the way out when nobody can approve.
+func (q Query) mayWaiveRules(b ballot, f Facts) bool {
+	f.Approvers.Review = nil
+	switch code := q.ineligible(*b.Record, b.key, f).Code; {
+	case b.Waives == "":
+		return false
+	case code == CodeUnsigned:
+		return f.Owners.Confirmed != nil && f.Owners.Confirmed(*b.Record) && f.Approvers.Check(b.ResolvedBy).Code == ""
+	default:
+		return code == ""
+	}
+}
+
+// RulesWaivedBy returns the administrators whose waivers meet the need of every change to a rule, or nil. Such a
+// change then needs no quorum.
+func RulesWaivedBy(q Query, f Facts) (names []string) {
+	f.Owners.Asked.PlanDigest = q.Digest
+	for _, n := range f.Owners.Needs {
+		if n.Member != project.RulesMember {
+			continue
+		}
+		_, met := q.meet(f, []Need{n}, f.Owners.Asked)
+		i := slices.IndexFunc(met, func(e Endorsement) bool { return e.Waives != "" })
+		if i < 0 {
+			return nil
+		}
+		names = append(names, met[i].ResolvedBy)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
 // meet returns the needs of a plan that are not met, and what counts for the others. The subjects identify the plan.
@@ -71,7 +107,7 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 			who := canonical(b.ResolvedBy)
 			override := !n.Denied && b.Waives != ""
 			counted := slices.Contains(n.Given, who) || b.key != "" && slices.Contains(keys, b.key)
-			if counted && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) || q.wroteAll(who, n.Member) {
+			if (counted || b.onlyRules || q.wroteAll(who, n.Member)) && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
 				continue
 			}
 			given, n.Given, keys, overridden = append(given, Endorsement{*b.Record, n}), append(n.Given, who), append(keys, b.key), overridden || override

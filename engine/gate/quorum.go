@@ -12,6 +12,8 @@ type ballot struct {
 	void    bool   // by a later pending record or revocation
 	problem Reason // why it is void or ineligible
 	key     string // that signed it, if signatures are required
+	// onlyRules marks an administrator's waiver that counts for nothing but a change to a rule.
+	onlyRules bool
 }
 
 // supporters returns the newest eligible approval of each person who approved what r did. Two names

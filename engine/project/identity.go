@@ -90,7 +90,7 @@ func commonSigners(base, tip []Signer) []Signer {
 	for i, s := range out {
 		j := slices.IndexFunc(base, func(b Signer) bool { return b.Principal == s.Principal && b.Key == s.Key && b.Unusable == "" })
 		if j < 0 {
-			out[i].Unusable = cmp.Or(s.Unusable, "it was added after the last apply, so an earlier signer has to approve this one")
+			out[i].Unusable = cmp.Or(s.Unusable, "it was added without an approval, so an earlier signer has to approve that change")
 			continue
 		}
 		out[i].Classes = slices.DeleteFunc(slices.Clone(s.Classes), func(c string) bool { return !slices.Contains(base[j].Classes, c) })

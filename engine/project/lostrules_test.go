@@ -26,13 +26,13 @@ func TestLostRules(t *testing.T) {
 		"anyone":          {old: Env{Approvers: []string{"a"}}, want: "approvers a"},
 		"the others": {
 			old: Env{MinApprovals: 2, RequireReview: true, WaveGate: "w"}, now: Env{ApproveOnReview: true}, oldID: &Identity{Attribution: "identified"},
-			want: "minApprovals 2; requireReview; approveOnReview false; waveGate w; identity.attribution identified",
+			want: "requireReview true; approveOnReview false; waveGate w; identity.attribution identified; minApprovals 2",
 		},
 		"signed under its new name": {oldID: signed("old", "human", "k"), id: signed("new", "human", "k")},
-		"the old gate is signed":    {oldID: signed("old", "", "k"), id: signed("old", "", "k"), want: "identity.gates.old with its signers"},
-		"no identity":               {oldID: signed("old", "", "k"), want: "identity.gates.old with its signers"},
-		"no class":                  {oldID: signed("old", "human", "k"), id: signed("new", "", "k"), want: "identity.gates.old with its signers"},
-		"a new key":                 {oldID: signed("old", "", "k"), id: signed("new", "", "k", "mine"), want: "identity.gates.old with its signers"},
+		"the old gate is signed":    {oldID: signed("old", "", "k"), id: signed("old", "", "k"), want: "identity.gates old"},
+		"no identity":               {oldID: signed("old", "", "k"), want: "identity.gates old"},
+		"no class":                  {oldID: signed("old", "human", "k"), id: signed("new", "", "k"), want: "identity.gates old human"},
+		"a new key":                 {oldID: signed("old", "", "k"), id: signed("new", "", "k", "mine"), want: "signers github:a k"},
 	} {
 		c.old.Gate, c.now.Gate = "old", "new"
 		if got := strings.Join(LostRules(c.old, c.oldID, c.now, c.id), "; "); got != c.want {

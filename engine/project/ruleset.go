@@ -15,6 +15,9 @@ type RuleSet struct {
 	Rules  []Rule
 	// Env is nil if the commit does not declare the environment.
 	Env *Env
+	// Declaration is nil if the commit has no valid one. EnvName may be its default environment.
+	Declaration *Declaration
+	EnvName     string
 	// Members is needed only if a rule of one of the compared sets selects by root.
 	Members map[string]Location
 }
@@ -96,6 +99,10 @@ type RuleChange struct {
 	New *Rule
 	// Moved has those roots.
 	Moved []string
+	// From and To are set instead for a setting of the environment, which Old names. ByMerge reports that its
+	// approval needs no person.
+	From, To string
+	ByMerge  bool
 }
 
 // Changes returns what the set's owners have to approve before a later set replaces it.
@@ -113,7 +120,7 @@ func (s RuleSet) Changes(later RuleSet) (changes []RuleChange) {
 			changes = append(changes, c)
 		}
 	}
-	return changes
+	return append(changes, s.weakenedSettings(later)...)
 }
 
 // Rulebook is the rules of the base branch, then those of earlier commits that still hold.
@@ -140,18 +147,27 @@ func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 
 // Changes returns those of all sets, and the commits whose rules hold unless they are approved.
 func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
-	for _, s := range b {
+	for i, s := range b {
 		own := slices.DeleteFunc(s.Changes(later), func(c RuleChange) bool {
-			return slices.ContainsFunc(changes, func(known RuleChange) bool {
-				return hasRule([]Rule{known.Old}, c.Old) && slices.Equal(known.Moved, c.Moved)
+			return b[i+1:].restores(c.Old.Name, s, later) || slices.ContainsFunc(changes, func(known RuleChange) bool {
+				return hasRule([]Rule{known.Old}, c.Old) && slices.Equal(known.Moved, c.Moved) && known.From == c.From
 			})
 		})
-		// An environment that is missing may return with a lower quorum.
-		if changes = append(changes, own...); len(own) > 0 || later.Env == nil && s.Env != nil {
+		// An environment that is missing may return with weaker rules.
+		missing := later.Env == nil && s.Env != nil || later.Declaration == nil && s.Declaration != nil
+		if changes = append(changes, own...); len(own) > 0 || missing {
 			held = append(held, s.Commit)
 		}
 	}
 	return changes, held
+}
+
+// restores reports whether a later set gives up a version of a rule that nobody approved, for one that still holds.
+func (b Rulebook) restores(rule string, unapproved, later RuleSet) bool {
+	named := func(c RuleChange) bool { return c.Old.Name == rule }
+	return slices.ContainsFunc(b, func(s RuleSet) bool {
+		return slices.ContainsFunc(s.Changes(unapproved), named) && !slices.ContainsFunc(s.Changes(later), named)
+	})
 }
 
 // Owners returns everyone whom a rule names.

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -81,7 +79,7 @@ func sameEnv(a, b Env) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// Stricter returns the declaration a green apply decides by: tip's, with every
+// Stricter returns tip's declaration with every
 // rule of identity, security and x-bot at least as strict as base's, the
 // declaration at the base of the applied range. An env the base does not
 // declare only records until a later range starts with it; an env the tip does
@@ -140,34 +138,6 @@ func StricterEnv(other, e Env) Env {
 	}
 	e.AlsoApprovers = also
 	return e
-}
-
-// LostRules names the approval rules of old, under the identity block oldID, that e lacks under id.
-// If there are none, an approval for e is also one under the rules of old.
-func LostRules(old Env, oldID *Identity, e Env, id *Identity) []string {
-	var lost []string
-	add := func(missing bool, rule string) {
-		if missing {
-			lost = append(lost, rule)
-		}
-	}
-	within := func(list, all []string) bool {
-		return !slices.ContainsFunc(list, func(s string) bool { return !slices.Contains(all, s) })
-	}
-	narrower := func(list []string) bool { return list != nil && within(list, old.Approvers) }
-	add(old.Approvers != nil && !narrower(e.Approvers) && !slices.ContainsFunc(e.AlsoApprovers, narrower), "approvers "+strings.Join(old.Approvers, ", "))
-	add(e.MinApprovals < old.MinApprovals, "minApprovals "+strconv.Itoa(old.MinApprovals))
-	for _, r := range old.Rules {
-		add(!hasRule(e.Rules, r), "rule "+r.Name)
-	}
-	add(old.RequireReview && !e.RequireReview, "requireReview")
-	add(e.ApproveOnReview && !old.ApproveOnReview, "approveOnReview false")
-	add(old.WaveGate != "" && e.WaveGate == "", "waveGate "+old.WaveGate)
-	then, now := old.Rule(oldID, old.Gate), e.Rule(id, e.Gate)
-	add(then.Identified() && !now.Identified(), "identity.attribution identified")
-	add(then.Signed() && (!now.Signed() || !within(then.Classes, now.Classes) || !reflect.DeepEqual(commonSigners(oldID.Signers, id.Signers), id.Signers)),
-		"identity.gates."+old.Gate+" with its signers")
-	return lost
 }
 
 // stricterIdentity joins two identity blocks. A signer needs both classes of a gate, and a key

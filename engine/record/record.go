@@ -65,8 +65,10 @@ type Merge struct {
 	// Provisional reports that a plan failed for a reason that may be temporary. The record is
 	// replaced if a later try succeeds.
 	Provisional bool `json:"provisional,omitempty"`
-	// HeldRules are earlier commits whose policies, owners and quorum still hold, because a change was not approved.
+	// HeldRules are earlier commits whose rules still hold, because a change was not approved.
 	HeldRules []string `json:"heldRules,omitempty"`
+	// RulesWaivedBy are the administrators who let a change to the rules take effect without an approval.
+	RulesWaivedBy []string `json:"rulesWaivedBy,omitempty"`
 }
 
 // Direct reports that no pull request is known to have added the commit.
@@ -116,6 +118,8 @@ type Apply struct {
 	// The first release wrote neither.
 	Sources string `json:"sources,omitempty"`
 	Gates   []Gate `json:"gates,omitempty"`
+	// Rules is the tip of the branch, whose approval rules held, if that was not Commit.
+	Rules string `json:"rules,omitempty"`
 	// Correction numbers the drift corrections of Commit, from 1. Their Base is Commit too.
 	Correction int `json:"correction,omitempty"`
 	// Ahead has the members that are up to date at a newer commit than Commit; see Roots.

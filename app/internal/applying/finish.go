@@ -136,6 +136,9 @@ func (a *Apply) applyRecord(via string, now time.Time) record.Apply {
 		Env: a.Policy.Env.Name, Commit: a.Report.Head, Base: a.Report.Base, Digest: a.Report.Digest,
 		ApprovedBy: a.approvers(), Via: via, Timestamp: gate.Timestamp(now),
 	}
+	if tip := a.Policy.Env.DeclaredAt; tip != done.Commit {
+		done.Rules = tip
+	}
 	if approved := a.Report.Approval.Approved; approved != nil && via == record.ViaGate {
 		done.Digest = *approved
 	}

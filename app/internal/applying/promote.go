@@ -118,16 +118,12 @@ func newRelease(st *stage.Stage, in PromoteInput, t *Target) (*Apply, error) {
 }
 
 // openRelease loads what the gates need, and prints the release.
-func openRelease(ctx context.Context, st *stage.Stage, in PromoteInput, t Target, a *Apply, session *planning.Session) error {
-	binds, err := trustedDeclaration(ctx, in.Site, in.Branch, t.base)
-	if err != nil {
-		return err
-	}
+func openRelease(ctx context.Context, st *stage.Stage, in PromoteInput, t Target, a *Apply, session *planning.Session) (err error) {
 	names := a.Set.Selection.Order()
 	if err := session.CheckRunnable(names); err != nil {
 		return err
 	}
-	a.Release.gates = gating.ManualGates{Stage: st, Site: in.Site, Member: in.Member, Policy: t.Policy, Binds: binds}
+	a.Release.gates = gating.ManualGates{Stage: st, Site: in.Site, Member: in.Member, Policy: t.Policy, Binds: &project.Declaration{Identity: t.Policy.Identity}}
 	a.Release.components = session.Input().Project.Components
 	if a.Release.Sources, err = session.ComponentSources(ctx, names); err != nil {
 		return err

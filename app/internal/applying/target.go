@@ -3,15 +3,19 @@ package applying
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -32,6 +36,8 @@ type Target struct {
 	tried []string
 	// ahead has the members that have applied a newer commit than base.
 	ahead map[string]string
+	// earlier are the environments that apply first.
+	earlier []string
 	// records are the environment's, as they were when the target was found.
 	records rootstate.Env
 	// correction is set if the commit is applied again to correct drift.
@@ -71,7 +77,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	if !counting.Green[t.Commit] {
 		t.Refusal = notGreen(t.Commit, in.Branch, counting)
 		t.base = t.Commit
-		return t, t.bind(in, st.DefaultEnv, declaration, nil)
+		return t, t.bind(in, st.DefaultEnv, declaration)
 	}
 	return t, measure(ctx, st, in, &t, declaration, counting)
 }
@@ -100,11 +106,10 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}
 	t.Done = env.IsApplied(t.Commit)
-	atBase, err := in.Site.Declaration(ctx, t.base)
-	if err != nil && failure.ForUser(err) == nil {
+	if err := t.bind(in, st.DefaultEnv, declaration); err != nil {
 		return err
 	}
-	if err := t.bind(in, st.DefaultEnv, declaration, atBase); err != nil {
+	if err := t.holdRules(ctx, in, snap, declaration); err != nil {
 		return err
 	}
 	var declared bool
@@ -134,42 +139,48 @@ func recheckGreen(ctx context.Context, site *repository.Site, commit string, d *
 	return "", nil
 }
 
-// bind reads the env's rules from the branch tip and the base of the applied
-// range, the stricter of the two.
-func (t *Target) bind(in ApplyInput, defaultEnv string, tip, base *project.Declaration) error {
-	d := tip
-	if base != nil {
-		d = project.Stricter(base, tip)
+// bind reads the environment's rules from the branch's tip.
+func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration) error {
+	envs := tip.EnvsOf(in.Branch, defaultEnv)
+	i := slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == in.Env })
+	if i < 0 {
+		return failure.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
 	}
-	for _, env := range d.EnvsOf(in.Branch, defaultEnv) {
-		if env.Name != in.Env {
-			continue
-		}
-		if base != nil && !tip.HasEnvs() { // the default environment has taken the name of a deleted one
-			for _, old := range base.Envs(defaultEnv) {
-				if old.Name == env.Name {
-					env = project.StricterEnv(old, env)
-				}
-			}
-		}
-		if in.Gate != "" {
-			env.Gate = in.Gate
-		}
-		switch {
-		case in.WaveGate == "" || in.WaveGate == env.WaveGate:
-		case env.WaveGate != "":
-			return failure.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
-		default:
-			env.WaveGate = in.WaveGate
-		}
-		if in.Wave > 0 && env.WaveGate == "" {
-			return failure.Refusef("env %s has no wave gate, which --wave needs; declare waveGate or pass --wave-gate", env.Name)
-		}
-		t.Policy = gating.PolicyOf(d, env)
-		t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
-		return nil
+	env := envs[i]
+	if env.WaveGate != "" && cmp.Or(in.WaveGate, env.WaveGate) != env.WaveGate {
+		return failure.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
 	}
-	return failure.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
+	env.Gate, env.WaveGate = cmp.Or(in.Gate, env.Gate), cmp.Or(in.WaveGate, env.WaveGate)
+	t.Policy = gating.PolicyOf(tip, env)
+	t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
+	return nil
+}
+
+// holdRules adds the earlier rules whose change nobody has approved. An environment applies on merge only
+// from a base at which it did too.
+func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
+	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Member)
+	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), in.Env, tip.Commit)
+	if err := errors.Join(heldErr, recordErr); err != nil {
+		return err
+	}
+	if base, err := in.Site.Declaration(ctx, t.base); err == nil {
+		applied := func(env project.Env) bool { return env.Name == in.Env && env.ApplyOnMerge }
+		t.Policy.Env.ApplyOnMerge = t.Policy.Env.ApplyOnMerge && slices.ContainsFunc(base.Envs(in.Env), applied)
+		if recorded == nil && len(held) == 0 && t.records.Applied == nil { // the ledger knows no earlier rules
+			held = append(held, base)
+		}
+	} else if failure.ForUser(err) == nil {
+		return err
+	}
+	t.Policy = gating.Beside(t.Policy, held...)
+	for _, d := range append([]*project.Declaration{tip}, held...) {
+		t.earlier = lists.Union(t.earlier, d.Earlier(in.Env))
+	}
+	if in.Wave > 0 && t.Policy.Env.WaveGate == "" {
+		return failure.Refusef("env %s has no wave gate, which --wave needs; declare waveGate or pass --wave-gate", in.Env)
+	}
+	return nil
 }
 
 // PolicyNow returns the policy for an approval given now, which may differ from the one that the
@@ -179,16 +190,19 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 	if err != nil {
 		return gating.Policy{}, err
 	}
-	d, err := site.Declaration(ctx, tip)
+	d, declarationErr := site.Declaration(ctx, tip)
+	snap, snapErr := site.Snapshot(ctx)
+	if err := errors.Join(declarationErr, snapErr); err != nil {
+		return gating.Policy{}, err
+	}
+	t, in := Target{base: a.Report.Base}, ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
+	if t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env); err == nil {
+		err = t.bind(in, st.DefaultEnv, d)
+	}
+	if err == nil {
+		err = t.holdRules(ctx, in, snap, d)
+	}
 	if err != nil {
-		return gating.Policy{}, err
-	}
-	atBase, err := site.Declaration(ctx, a.Report.Base)
-	if err != nil && failure.ForUser(err) == nil {
-		return gating.Policy{}, err
-	}
-	var t Target
-	if err := t.bind(ApplyInput{Branch: a.Branch, Env: a.Policy.Env.Name}, st.DefaultEnv, d, atBase); err != nil {
 		return gating.Policy{}, err
 	}
 	p, _, err := gating.WithContents(ctx, site, t.Policy, a.Report.Head)
@@ -200,25 +214,4 @@ func notGreen(commit, branch string, counting green.Counting) string {
 		return fmt.Sprintf("%s is not green: %s", project.Short(commit), p)
 	}
 	return fmt.Sprintf("%s has no valid ci/green tag on %s, or was revoked", project.Short(commit), branch)
-}
-
-// trustedDeclaration returns the stricter of the declarations at the tip and at the last release.
-// An invalid old one is ignored.
-func trustedDeclaration(ctx context.Context, s *repository.Site, branch, base string) (*project.Declaration, error) {
-	tip, _, err := s.History(ctx, branch)
-	if err != nil {
-		return nil, err
-	}
-	binds, err := s.Declaration(ctx, tip)
-	if err != nil {
-		return nil, err
-	}
-	before, err := s.Declaration(ctx, base)
-	switch {
-	case err == nil:
-		return project.Stricter(before, binds), nil
-	case failure.ForUser(err) != nil:
-		return binds, nil //nolint:nilerr // an invalid old declaration is ignored
-	}
-	return nil, err
 }

@@ -42,6 +42,8 @@ type HandApproval struct {
 	// Sign returns the armored SSH signature of a payload, given the fingerprints of the approver's
 	// listed keys. It is nil for an unsigned approval.
 	Sign func(ctx context.Context, payload []byte, listed []string) (string, error)
+
+	inForce *gating.Policy
 }
 
 // HandApproved is an approval that was written.
@@ -100,7 +102,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		out.Withheld = !out.WithDocument && (plan.document != nil || plan.waited)
 		out.Holes, out.Members = planning.HolesOf(in.Document)
 		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
-		in.Declaration = in.declarationFor(ctx, snap, approval)
+		in.inForce = in.policyInForce(ctx, snap, approval)
 		if err := allowed(ctx, st, in, approval, gating.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
 			return nil, err
 		}
@@ -182,6 +184,7 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		if e.Name != a.Env {
 			continue
 		}
+		e := in.policy(a).Env
 		if names := e.Unsupported(); len(names) > 0 {
 			return &failure.Refusal{Message: report.NotEnforcedMessage(names)}
 		}

@@ -34,7 +34,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	case project.RepairOf(a.Op) > 0:
 		return in.repairRule(ctx, a)
 	case ofPull:
-		return in.pullRule(ctx, env, number)
+		return in.pullRule(ctx, in.policy(a), number)
 	case ofGreen && env.RequireReview:
 		return greenRuleOf(ctx, st, in, env, a)
 	}
@@ -55,7 +55,7 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 }
 
 // pullRule returns the review rule of a pull request, which must be open.
-func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int) (*gate.ReviewRule, error) {
+func (in HandApproval) pullRule(ctx context.Context, p gating.Policy, number int) (*gate.ReviewRule, error) {
 	site := in.Site
 	change, err := site.Forge.Change(ctx, site.Repo, number)
 	switch {
@@ -67,7 +67,7 @@ func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int
 		return nil, failure.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Member))
 	case change.State != engine.Open:
 		return nil, failure.Refusef("pull request #%d is closed; reopen it before you approve its plan", number)
-	case !env.RequireReview:
+	case !p.ReviewRules:
 		return nil, nil
 	}
 	tip, err := site.TipOf(ctx, change.BaseBranch)
@@ -81,7 +81,7 @@ func (in HandApproval) pullRule(ctx context.Context, env project.Env, number int
 	if err != nil {
 		return nil, err
 	}
-	q := recording.PullQuestion{Site: site, Policy: gating.PolicyOf(in.Declaration, env), Member: in.Member, Number: number}
+	q := recording.PullQuestion{Site: site, Policy: p, Member: in.Member, Number: number}
 	if in.Document != nil && gating.BindsDocument(in.Document, in.Approval.Digest) {
 		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -15,6 +14,9 @@ import (
 
 // policy returns the policy of an approval's environment.
 func (in HandApproval) policy(a gate.Approval) gating.Policy {
+	if in.inForce != nil {
+		return *in.inForce
+	}
 	for _, e := range in.Declaration.Envs(a.Env) {
 		if e.Name == a.Env {
 			return gating.PolicyOf(in.Declaration, e)
@@ -23,21 +25,10 @@ func (in HandApproval) policy(a gate.Approval) gating.Policy {
 	return gating.Policy{Env: project.Env{Name: a.Env}, Identity: in.Declaration.Identity}
 }
 
-// declarationFor adds the rules of the last applied commit at a green commit's gates, as the apply
-// does. If the clone cannot read them, the gate still checks them.
-func (in HandApproval) declarationFor(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *project.Declaration {
-	if !strings.HasPrefix(a.Op, "green-") {
-		return in.Declaration
-	}
-	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Member), a.Env)
-	if err != nil || env.Applied == nil {
-		return in.Declaration
-	}
-	base, err := in.Site.Declaration(ctx, env.Applied.Commit)
-	if err != nil {
-		return in.Declaration
-	}
-	return project.Stricter(base, in.Declaration)
+// policyInForce adds the earlier rules that still hold. If the clone cannot read them, the gate still checks them.
+func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *gating.Policy {
+	p, _ := gating.InForce(ctx, in.Site, snap, in.policy(a), in.Member)
+	return &p
 }
 
 // checkSignable refuses to sign values that came from the ledger, because signatures exist to

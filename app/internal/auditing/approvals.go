@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/signing"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // clockSkew is how far an approver's clock may be ahead of the one that stamped the apply.
@@ -130,6 +131,15 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 		}
 		if *list = append(*list, a); a.Key == "" && r.Signature() != "" {
 			t.fail(string(gate.CodeBadSignature), r.Op+" "+r.Gate+": the signature of "+r.ResolvedBy+" is not valid for that approval")
+		}
+	}
+}
+
+// listWaivedRules lists the administrators who let changes to the rules take effect without an approval.
+func (t *tracer) listWaivedRules(merges []record.Merge) {
+	for _, m := range merges {
+		for _, who := range m.RulesWaivedBy {
+			t.waivers = append(t.waivers, Approval{Op: m.Op, Gate: m.Gate, Digest: m.Digest, Approver: who, Waived: project.RulesMember + ": the approval of its changes", Assumed: true})
 		}
 	}
 }

@@ -60,9 +60,13 @@ func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 	return err
 }
 
-// policyOf returns the stricter of the policies at an apply's commit and at its base.
+// policyOf returns the policy that was in force for an apply.
 func (e *environment) policyOf(ctx context.Context, r record.Apply) (gating.Policy, error) {
-	d, err := e.site.Declaration(ctx, r.Commit)
+	tip := r.Commit
+	if at, known := e.index[r.Rules]; known && at < e.index[r.Commit] {
+		tip = r.Rules
+	}
+	d, err := e.site.Declaration(ctx, tip)
 	if problem := failure.ForUser(err); problem != nil {
 		e.gap(r.Commit, codeUnreadable, "its declaration is not valid: "+problem.Error())
 		d, err = e.current, nil
@@ -70,17 +74,21 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (gating.Poli
 	if err != nil {
 		return gating.Policy{}, err
 	}
-	if base, err := e.site.Declaration(ctx, r.Base); err == nil {
-		d = project.Stricter(base, d)
-	} else if failure.ForUser(err) == nil {
-		return gating.Policy{}, err
+	envs := slices.Concat(d.Envs(e.name), e.current.Envs(e.name), []project.Env{{Name: e.name, Gate: project.DefaultGate}})
+	p := gating.PolicyOf(d, envs[slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == e.name })])
+	m, err := repository.ReadMerge(e.snap, e.prefix, e.name, tip)
+	held := []string{r.Base} // where merges are not recorded
+	if err == nil && m != nil {
+		held = m.HeldRules
 	}
-	for _, env := range slices.Concat(d.Envs(e.name), e.current.Envs(e.name)) {
-		if env.Name == e.name {
-			return gating.PolicyOf(d, env), nil
+	for _, commit := range held {
+		if earlier, err := e.site.Declaration(ctx, commit); err == nil {
+			p = gating.Beside(p, earlier)
+		} else if failure.ForUser(err) == nil {
+			return p, err
 		}
 	}
-	return gating.PolicyOf(d, project.Env{Name: e.name, Gate: project.DefaultGate}), nil
+	return p, nil
 }
 
 func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, message) }
@@ -88,6 +96,7 @@ func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, messa
 func (t *tracer) check() error {
 	gaps := len(t.report.Gaps)
 	all := t.readMerges()
+	t.listWaivedRules(all)
 	merges := all
 	if len(t.members) > 0 && (isPart(t.record) || len(t.ahead) > 0) {
 		merges = t.carried(all, t.members)

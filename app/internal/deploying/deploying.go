@@ -60,6 +60,15 @@ func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Depl
 	if err != nil {
 		return nil, err
 	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err == nil {
+		policy, err = gating.InForce(ctx, in.Site, snap, policy, in.Member)
+	}
+	if err != nil {
+		return nil, err
+	}
+	in.Binds = new(*in.Binds)
+	in.Binds.Identity = policy.Identity
 	checkout, err := in.Site.Checkout(ctx, in.Commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
 		return nil, err

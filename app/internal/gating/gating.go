@@ -71,6 +71,21 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 	}
 }
 
+// InForce returns a policy with the earlier rules that hold beside it, because nobody approved their change.
+func InForce(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, p Policy, member string) (Policy, error) {
+	held, err := repository.HeldDeclarations(ctx, site, snap, p.Env, member)
+	return Beside(p, held...), err
+}
+
+// Beside returns a policy under which the rules of some earlier declarations hold too.
+func Beside(p Policy, earlier ...*project.Declaration) Policy {
+	for _, d := range earlier {
+		p.Env, p.Identity = p.Env.Beside(p.Identity, d)
+		p.ReviewRules = p.ReviewRules || p.Env.RequireReview
+	}
+	return p
+}
+
 // Query returns the query for a digest at an environment's gate.
 func Query(st *stage.Stage, p Policy, op string, d digest.Digest) gate.Query {
 	return gate.Query{

@@ -45,7 +45,7 @@ var environments = []mutant{
 		old: "env = project.StricterEnv(old, env)", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{
-		name: "environment: any list of approvers is as strict", function: "LostRules",
+		name: "environment: any list of approvers is as strict", function: "widerApprovers",
 		old: "list != nil && within(list, old.Approvers)", new: "list != nil", killers: "./engine/project", run: "TestLostRules",
 	},
 	{

@@ -150,6 +150,11 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 }
 
 func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gating.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
+	if snap, err := in.Site.Snapshot(ctx); err == nil { // without it, the record and the apply still check
+		if p, err = gating.InForce(ctx, in.Site, snap, p, proj.Member); err != nil {
+			return PullPlan{}, err
+		}
+	}
 	plan := PullPlan{Policy: p, Member: proj.Member}
 	started := st.Now()
 	set, err := PlanMembers(ctx, st, PlanInput{

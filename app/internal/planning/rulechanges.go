@@ -31,7 +31,9 @@ func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 			e.Address += fmt.Sprintf("[%d]", seen[c.Old.Name])
 		}
 		part.Entries, keys = append(part.Entries, e), append(keys, key)
-		evidence.Objections = append(evidence.Objections, terraform.Objection{Rule: c.Old.Name, Message: "the change to it", Owners: c.Old.Approvers, Count: c.Old.MinApprovals, Change: true})
+		if !c.ByMerge {
+			evidence.Objections = append(evidence.Objections, terraform.Objection{Rule: c.Old.Name, Message: "the change to it", Owners: c.Old.Approvers, Count: c.Old.MinApprovals, Change: true})
+		}
 	}
 	d, err := digest.Of("rule-changes", textList(keys))
 	if err != nil {
@@ -49,6 +51,10 @@ func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 
 func ruleEntry(c project.RuleChange) (e changeset.Entry, key string) {
 	e = changeset.Entry{Member: project.RulesMember, Lexicon: "chant", Planner: "chant", Type: "rule", Address: "rule." + c.Old.Name, Action: changeset.Update}
+	if c.From != "" {
+		e.Attributes = []changeset.Attribute{{Path: "value", Before: digest.StringOf(c.From), After: digest.StringOf(c.To)}}
+		return e, fmt.Sprintf("%s %q %q", c.Old.Key(), c.From, c.To)
+	}
 	if c.New == nil { // not a delete, which readers would count as a destroyed resource
 		e.Attributes = []changeset.Attribute{{Path: "state", Before: digest.StringOf("in force"), After: digest.StringOf("removed")}}
 		return e, c.Old.Key()

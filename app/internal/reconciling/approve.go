@@ -52,7 +52,14 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		Op: g.line.Op, Gate: g.line.Gate, Given: q.cmd.Digest, Now: g.line.Digest, Sources: g.line.Sources, RunURL: g.pageURL,
 		Names: g.policy.Refuse, Forge: q.client.Repo.Instance,
 	}
-	kind, err := note.Kind(why), error(nil)
+	needs, err := q.findings(ctx, g)
+	if g.needs = needs; err != nil {
+		return answer{}, err
+	}
+	if why == reconcile.NeedsSignature && repository.IsRuleChange(q.cmd.Finding, needs) {
+		why = "" // the merge's record checks the comment on the forge
+	}
+	kind := note.Kind(why)
 	switch why {
 	case "":
 		kind, err = q.record(ctx, g, ledgerNote, &offer)
@@ -73,6 +80,18 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	return a, q.raiseAffected(ctx)
 }
 
+// findings returns the needs of a gate's plan, which a waiver looks up if the note does not have them.
+func (q *request) findings(ctx context.Context, g openGate) ([]gate.Need, error) {
+	if q.cmd.Finding == "" || g.needs != nil {
+		return g.needs, nil
+	}
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return gating.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown), nil
+}
+
 // record checks the approver and writes the approval. It adds the details of a refusal to offer.
 func (q *request) record(ctx context.Context, g openGate, ledgerNote string, offer *note.Refused) (note.Kind, error) {
 	rule, err := g.rule(ctx)
@@ -81,13 +100,6 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	}
 	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name), Digest: g.line.Digest, Sources: q.cmd.Sources, Waives: q.cmd.Finding}
 	act.Note, act.Fingerprints = ledgerNote, gate.Fingerprints(g.needs)
-	if act.Waives != "" && g.needs == nil {
-		snap, err := q.client.Snapshot(ctx)
-		if err != nil {
-			return "", err
-		}
-		g.needs = gating.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown)
-	}
 	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
 		if offer.Names = reason.Names; reason.Code == gate.CodeDenied {
 			offer.Detail = reason.Message

@@ -94,6 +94,9 @@ func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
 	}
 	for _, plan := range plans {
 		if policy, ok := q.storedPolicy(b.Declaration, q.branch, plan.Env); ok && !plan.Report.Digest.IsZero() {
+			if policy, err = inForce(ctx, q.client, policy, plan.Member); err != nil {
+				return nil, err
+			}
 			gates = append(gates, q.pullGate(policy, plan))
 		}
 	}
@@ -141,7 +144,11 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 		if valid, err = q.validShown(ctx, shown); !valid {
 			continue
 		}
-		g := q.pullGate(gating.PolicyOf(q.base.Declaration, at.Env), Plan{
+		var policy gating.Policy
+		if policy, err = inForce(ctx, q.client, gating.PolicyOf(q.base.Declaration, at.Env), at.Member); err != nil {
+			continue
+		}
+		g := q.pullGate(policy, Plan{
 			StoredPlan: recording.StoredPlan{Shown: gating.Shown{Origin: &gating.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
 			Report: report.Report{Op: project.OpPull(q.change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
 		})
@@ -245,6 +252,14 @@ func pendingGates(snap *ledger.Snapshot, member string, policy gating.Policy, li
 func greenLines(ctx context.Context, client *repository.Client, at place, commit string) ([]gate.Record, error) {
 	lines, err := gateLines(ctx, client, at.Member, project.OpGreen(commit, at.Member))
 	return slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return l.Environment != "" && l.Environment != at.Env.Name }), err
+}
+
+func inForce(ctx context.Context, client *repository.Client, p gating.Policy, member string) (gating.Policy, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return p, err
+	}
+	return gating.InForce(ctx, client, snap, p, member)
 }
 
 func gateLines(ctx context.Context, client *repository.Client, member, op string) ([]gate.Record, error) {

@@ -199,7 +199,11 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 	if err != nil || len(all) == 0 || all[len(all)-1].Head != change.Head {
 		return err // a plan job is about to replace the note
 	}
-	shown, policy := all[len(all)-1], gating.PolicyOf(b.Declaration, at.Env)
+	shown := all[len(all)-1]
+	policy, err := inForce(ctx, client, gating.PolicyOf(b.Declaration, at.Env), at.Member)
+	if err != nil {
+		return err
+	}
 	in := r.planNote(client.Repo, change, policy, Plan{BaseTip: shown.Base, Report: report.Report{
 		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
 		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,

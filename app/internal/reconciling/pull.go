@@ -98,7 +98,11 @@ func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, c
 		}
 		at := place{Env: policy.Env, Member: plan.Member, WithEnv: withEnv}
 		shown[at.Context(project.StagePlan)] = true
-		in, err := r.approvalNote(ctx, client, change, policy, snap, plan)
+		var in note.Input
+		policy, err := gating.InForce(ctx, client, snap, policy, plan.Member)
+		if err == nil {
+			in, err = r.approvalNote(ctx, client, change, policy, snap, plan)
+		}
 		if err == nil {
 			err = r.addAge(ctx, snap, plan.question(client, change, policy, nil), plan, tip, &in)
 		}

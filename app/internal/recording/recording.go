@@ -140,22 +140,24 @@ func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repositor
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
 // it merged.
 func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, l landing) (*recording, error) {
-	if p.ReviewRules && in.Site.Forge == nil {
-		return nil, repository.ErrNoReviews // a record that names no author would let them approve
+	r := &recording{Stage: st, in: in, landing: l}
+	merged, err := r.policyAtBase(ctx, b, p)
+	if err == nil {
+		r.policy, _, err = gating.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
 	}
-	p, _, err := gating.WithContents(ctx, in.Site, p, l.commit.SHA) // as its apply will
 	if err != nil {
 		return nil, err
 	}
-	r := &recording{Stage: st, in: in, policy: p, landing: l}
-	r.policy.Env.DeclaredAt = r.base() // a commit is not checked by its own rules
-	err = r.readPeople(ctx)
+	reviewed, err := r.underReview(ctx, b)
+	if err == nil {
+		err = r.readPeople(ctx, reviewed || p.ReviewRules)
+	}
 	if err == nil {
 		r.drafts, err = r.plan(ctx, b, span{r.base(), r.commit.SHA})
 	}
 	for i := 0; i < len(r.drafts) && err == nil; i++ {
 		if in.Comments != nil && r.merged {
-			err = in.Comments.ReadPull(ctx, st, in, p.Env, r.drafts[i].member, r.change)
+			err = in.Comments.ReadPull(ctx, st, in, r.policy.Env, r.drafts[i].member, r.change)
 		}
 		if err == nil {
 			err = r.approveByMerge(ctx, r.drafts[i])
@@ -170,10 +172,14 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	return r, err
 }
 
-func (r *recording) readPeople(ctx context.Context) (err error) {
+// readPeople reads the authors, and the reviewers if the review rule holds before or after the commit.
+func (r *recording) readPeople(ctx context.Context, reviewed bool) (err error) {
 	site := r.in.Site
+	if reviewed && site.Forge == nil {
+		return repository.ErrNoReviews // a record that names no author would let them approve
+	}
 	if !r.merged {
-		if r.policy.ReviewRules {
+		if reviewed {
 			r.authors, err = site.CommitAuthors(ctx, r.commit.SHA)
 		}
 		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
@@ -183,7 +189,7 @@ func (r *recording) readPeople(ctx context.Context) (err error) {
 		}
 		return err
 	}
-	if r.authors, err = site.Authors(ctx, r.change, r.base()); err == nil && r.policy.ReviewRules {
+	if r.authors, err = site.Authors(ctx, r.change, r.base()); err == nil && reviewed {
 		r.rule, err = site.ReviewRule(ctx, r.change, r.base())
 	}
 	return err

@@ -62,9 +62,13 @@ func (r *recording) files(m record.Merge) []ledger.File {
 func (r *recording) provisional(d draftRecord) bool { return d.uncertain && !r.in.LastTry }
 
 func (r *recording) question(d draftRecord) PullQuestion {
+	rule := r.rule
+	if !r.policy.ReviewRules {
+		rule = nil
+	}
 	return PullQuestion{
 		Site: r.in.Site, Policy: r.policy, Member: d.member, Number: r.change.Number,
-		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, r.rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
+		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
 	}
 }
 
@@ -89,7 +93,10 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	if d.plan.Document == nil {
 		return m, nil, nil
 	}
-	q := r.question(d)
+	q, err := r.questionInForce(ctx, snap, d)
+	if err != nil {
+		return m, nil, err
+	}
 	if earlier != nil {
 		q.mergedAt = earlier.Timestamp
 	}
@@ -101,6 +108,11 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	at, _ := gate.Stamp(v.facts.Lines, r.Now())
 	if m.Timestamp = gate.Timestamp(at); earlier != nil {
 		m.Timestamp = earlier.Timestamp
+	}
+	if !v.Open || v.facts.Pull.Sources[project.RulesMember] == "" {
+		if m.RulesWaivedBy, err = r.rulesWaivedBy(ctx, v); err != nil {
+			return m, nil, err
+		}
 	}
 	if m.Uncovered = v.uncovered; !v.Open {
 		if v.ByDigest.Mismatch != nil {

@@ -74,5 +74,14 @@ func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approva
 	}) {
 		return refusal, err
 	}
-	return a.rules.ForOwner(act.Waives != "").Check(act.By), nil
+	rules := a.rules.ForOwner(act.Waives != "")
+	if IsRuleChange(act.Waives, needs) { // the administrator may be its author
+		rules.Review = nil
+	}
+	return rules.Check(act.By), nil
+}
+
+// IsRuleChange reports whether a finding is that of a change to a rule.
+func IsRuleChange(finding string, needs []gate.Need) bool {
+	return finding != "" && slices.ContainsFunc(needs, func(n gate.Need) bool { return n.Finding == finding && !n.Denied })
 }

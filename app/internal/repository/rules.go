@@ -38,6 +38,22 @@ func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env projec
 	return r, err
 }
 
+// HeldDeclarations returns the earlier declarations whose rules still hold at the commit that declared env.
+func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (held []*project.Declaration, _ error) {
+	if env.DeclaredAt == "" {
+		return nil, nil
+	}
+	commits, err := Rules{site: s, env: env.Name, member: member}.held(ctx, snap, env.DeclaredAt)
+	for _, commit := range lists.Without(commits, []string{env.DeclaredAt}) {
+		if d, err := s.Declaration(ctx, commit); err == nil {
+			held = append(held, d)
+		} else if failure.ForUser(err) == nil {
+			return nil, err
+		}
+	}
+	return held, err
+}
+
 // held returns the newest recorded commit, and those that its record names. Without records, it is the last applied one.
 func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (fallback []string, _ error) {
 	prefix := project.LedgerPrefix(r.member)
@@ -68,7 +84,7 @@ func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (
 
 // at reads a commit's rules. An invalid declaration has none, so the earlier ones hold.
 func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
-	set := project.RuleSet{Commit: commit}
+	set := project.RuleSet{Commit: commit, EnvName: r.env}
 	d, err := r.site.Declaration(ctx, commit)
 	if failure.ForUser(err) != nil {
 		return set, nil //nolint:nilerr // see above
@@ -80,7 +96,7 @@ func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 			set.Env = &e
 		}
 	}
-	set.Rules = d.RulesOf(r.env)
+	set.Rules, set.Declaration = d.RulesOf(r.env), d
 	for i := range set.Rules {
 		if check := &set.Rules[i].Check; set.Rules[i].IsPolicy() {
 			check.Commit = commit

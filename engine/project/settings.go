@@ -1,0 +1,198 @@
+package project
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// approvalSettings is what a declaration says about who must approve in an environment, and when.
+type approvalSettings struct {
+	Env
+	id *Identity
+	// earlier are the environments that apply first. shared are the signed gates that no environment owns.
+	earlier, shared []string
+}
+
+// settingsOf returns those of an environment, and whether the declaration has it. d may be nil.
+func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
+	if d == nil {
+		return approvalSettings{}, false
+	}
+	envs := d.Envs(env)
+	i := slices.IndexFunc(envs, func(e Env) bool { return e.Name == env })
+	if i < 0 {
+		return approvalSettings{}, false
+	}
+	s := approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env)}
+	for _, gate := range slices.Sorted(maps.Keys(cmp.Or(d.Identity, &Identity{}).Gates)) {
+		if !slices.ContainsFunc(envs, func(e Env) bool { return e.owns(gate) }) {
+			s.shared = append(s.shared, gate)
+		}
+	}
+	return s, true
+}
+
+// Earlier returns the environments that apply each change before one does, nearest first.
+func (d *Declaration) Earlier(env string) (names []string) {
+	after := map[string]string{}
+	for _, e := range d.Envs(env) {
+		after[e.Name] = e.After
+	}
+	for name := after[env]; name != "" && !slices.Contains(names, name); name = after[name] {
+		names = append(names, name)
+	}
+	return names
+}
+
+// setting is one of approvalSettings.
+type setting struct {
+	name   string
+	show   func(approvalSettings) string
+	weaker func(old, now approvalSettings) bool
+}
+
+// whoApproves are the settings that stay with a state when it moves to another environment. The quorum is one
+// too, but has the form of a Rule; see lostQuorum.
+var whoApproves = []setting{
+	{"approvers", func(s approvalSettings) string { return cmp.Or(strings.Join(s.Approvers, ", "), "anyone") }, widerApprovers},
+	{
+		"requireReview", func(s approvalSettings) string { return strconv.FormatBool(s.RequireReview) },
+		func(old, now approvalSettings) bool { return old.RequireReview && !now.RequireReview },
+	},
+	{
+		"approveOnReview", func(s approvalSettings) string { return strconv.FormatBool(s.ApproveOnReview) },
+		func(old, now approvalSettings) bool { return !old.ApproveOnReview && now.ApproveOnReview },
+	},
+	{
+		"approval by merge", func(s approvalSettings) string { return strconv.FormatBool(s.MergeApproves) },
+		func(old, now approvalSettings) bool { return !old.MergeApproves && now.MergeApproves },
+	},
+	{
+		"waveGate", func(s approvalSettings) string { return cmp.Or(s.WaveGate, "none") },
+		func(old, now approvalSettings) bool { return old.WaveGate != "" && now.WaveGate == "" },
+	},
+	{
+		"identity.attribution", func(s approvalSettings) string { return cmp.Or(cmp.Or(s.id, &Identity{}).Attribution, "any") },
+		func(old, now approvalSettings) bool {
+			return old.Rule(old.id).Identified() && !now.Rule(now.id).Identified()
+		},
+	},
+	{"identity.gates", showSigned, fewerSigned},
+	{"signers", showSigners, moreSigners},
+}
+
+// whenApplies are the settings that order environments.
+var whenApplies = []setting{
+	{
+		"after", func(s approvalSettings) string { return cmp.Or(strings.Join(s.earlier, ", "), "none") },
+		func(old, now approvalSettings) bool { return !within(old.earlier, now.earlier) },
+	},
+	{
+		"wait", func(s approvalSettings) string { return s.Wait.String() },
+		func(old, now approvalSettings) bool { return now.Wait < old.Wait },
+	},
+}
+
+func within(list, all []string) bool {
+	return !slices.ContainsFunc(list, func(s string) bool { return !slices.Contains(all, s) })
+}
+
+func widerApprovers(old, now approvalSettings) bool {
+	narrower := func(list []string) bool { return list != nil && within(list, old.Approvers) }
+	return old.Approvers != nil && !narrower(now.Approvers) && !slices.ContainsFunc(now.AlsoApprovers, narrower)
+}
+
+// signed returns the environment's own gate and the shared ones, if they need signatures.
+func (s approvalSettings) signed() []string {
+	return slices.DeleteFunc(append([]string{s.Gate}, s.shared...), func(gate string) bool { return !s.Rule(s.id, gate).Signed() })
+}
+
+func showSigned(s approvalSettings) string {
+	var gates []string
+	for _, gate := range s.signed() {
+		gates = append(gates, strings.Join(append([]string{gate}, s.Rule(s.id, gate).Classes...), " "))
+	}
+	return cmp.Or(strings.Join(gates, ", "), "none")
+}
+
+func fewerSigned(old, now approvalSettings) bool {
+	return slices.ContainsFunc(old.signed(), func(gate string) bool {
+		then := old.Rule(old.id, gate)
+		if gate == old.Gate {
+			gate = now.Gate
+		}
+		rule := now.Rule(now.id, gate)
+		return !rule.Signed() || !within(then.Classes, rule.Classes)
+	})
+}
+
+func showSigners(s approvalSettings) string {
+	var signers []string
+	for _, signer := range cmp.Or(s.id, &Identity{}).Signers {
+		signers = append(signers, strings.Join(append([]string{signer.Principal, signer.Key}, signer.Classes...), " "))
+	}
+	return cmp.Or(strings.Join(signers, ", "), "none")
+}
+
+// moreSigners lets the first signers be added, because nobody could sign for that.
+func moreSigners(old, now approvalSettings) bool {
+	if len(old.signed()) == 0 || len(old.id.Signers) == 0 || now.id == nil {
+		return false
+	}
+	return !reflect.DeepEqual(commonSigners(old.id.Signers, now.id.Signers), now.id.Signers)
+}
+
+// LostRules names the approval rules of old, under the identity block oldID, that e lacks under id.
+// If there are none, an approval for e is also one under the rules of old.
+func LostRules(old Env, oldID *Identity, e Env, id *Identity) (lost []string) {
+	then, now := approvalSettings{Env: old, id: oldID}, approvalSettings{Env: e, id: id}
+	for _, s := range whoApproves {
+		if s.weaker(then, now) {
+			lost = append(lost, s.name+" "+s.show(then))
+		}
+	}
+	if e.MinApprovals < old.MinApprovals {
+		lost = append(lost, "minApprovals "+strconv.Itoa(old.MinApprovals))
+	}
+	for _, r := range old.Rules {
+		if !hasRule(e.Rules, r) {
+			lost = append(lost, "rule "+r.Name)
+		}
+	}
+	return lost
+}
+
+// weakenedSettings returns the settings that a later set weakens, as changes to rules of the environment's approvers.
+func (s RuleSet) weakenedSettings(later RuleSet) (changes []RuleChange) {
+	old, had := s.Declaration.settingsOf(s.EnvName)
+	now, has := later.Declaration.settingsOf(s.EnvName)
+	for _, setting := range slices.Concat(whoApproves, whenApplies) {
+		if had && has && setting.weaker(old, now) {
+			rule := Rule{Name: setting.name, Approvers: old.Approvers, MinApprovals: old.MinApprovals}
+			changes = append(changes, RuleChange{Old: rule, From: setting.show(old), To: setting.show(now), ByMerge: old.MergeApproves})
+		}
+	}
+	return changes
+}
+
+// Beside returns an environment and its identity block with the approval rules of an earlier declaration
+// holding too. An approver or a key then counts only if both have it.
+func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
+	old, had := earlier.settingsOf(e.Name)
+	if !had {
+		return e, id
+	}
+	if rule := old.Rule(old.id, old.Gate); rule.Signed() && !e.owns(old.Gate) { // the gate has a new name
+		old.id = new(*old.id)
+		old.id.Gates = maps.Clone(old.id.Gates)
+		old.id.Gates[e.Gate] = GateRule{Class: strings.Join(rule.Classes, bothClasses)}
+	}
+	both := StricterEnv(old.Env, e)
+	both.ApplyOnMerge, both.BlockMerge = e.ApplyOnMerge, e.BlockMerge
+	both.After, both.Wait = cmp.Or(e.After, old.After), max(e.Wait, old.Wait)
+	return both, stricterIdentity(old.id, id)
+}
