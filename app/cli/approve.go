@@ -32,7 +32,7 @@ type ActOptions struct {
 	Approver string `placeholder:"WHO" help:"Your account, such as github:alice. Default: the job's actor, or else USER."`
 	Actor    string `placeholder:"WHO" help:"Alias of --approver, which takes precedence."`
 	URL      string `name:"url" placeholder:"URL" help:"Link to store in the ledger. Default: the job's pull request."`
-	Note     string `placeholder:"TEXT" help:"Text to store in the ledger."`
+	Note     string `aliases:"reason" placeholder:"TEXT" help:"Text to store in the ledger. A hotfix needs one; --reason is the same flag."`
 }
 
 // act is the part of a gate's line both acts share.

@@ -100,10 +100,15 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 		switch {
 		case approval.Approver == gate.Nobody:
 			approval.Approver, signature = "nobody approved", "merged with minApprovals 0"
+		case approval.Waived != "" && approval.Rule == "":
+			approval.Approver += fmt.Sprintf(" waived %q", approval.Waived)
 		case approval.Waived != "":
 			approval.Approver += fmt.Sprintf(" waived %q of rule %s", approval.Waived, approval.Rule)
 		case approval.Rule != "":
 			approval.Approver += " for rule " + approval.Rule
+		}
+		if approval.Hotfix != "" {
+			approval.Approver += fmt.Sprintf(" as a hotfix (%q)", approval.Hotfix)
 		}
 		if approval.Assumed {
 			approval.Approver += " (if they had its team or role, which was not checked)"

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -161,6 +162,9 @@ func (h *Host) summary(out outcome, dir string) {
 	h.sayf("%s", said)
 	if r.Resumed != nil { // before a message that nothing of this plan was applied
 		h.sayf("applied before this plan was made: %s", strings.Join(r.Resumed.Applied, ", "))
+	}
+	for _, hotfix := range cmp.Or(r.Green, &report.Green{}).Hotfixes {
+		h.sayf("only if %s is a hotfix that cannot wait: %s", hotfix.Component, hotfix.Command(r.Env))
 	}
 	if message != "" {
 		h.sayf("%s", message)

@@ -91,6 +91,9 @@ func newEstate(t *testing.T, letters ...string) *estate {
 	for _, name := range letters {
 		files["roots/"+name+"/main.tf"], e.planner.state[name] = []byte("# "+name+" = 1\n"), "1"
 	}
+	for _, name := range append(letters, "app") {
+		files["roots/"+name+"/text.tf"] = []byte(`locals { text = file("main.tf") }` + "\n") // its comments are its code
+	}
 	files["scripts/run.sh"] = []byte("reviewed\n")
 	files["chant.workspace.json"], files["README.md"] = []byte(estateDeclaration), []byte("text\n")
 	files[estateTF] = []byte("# x = 1\n#\n#\n# y = 1\n#\n#\n# z = 1\n#\n#\n# runs reviewed\n")

@@ -52,7 +52,7 @@ type Command struct {
 	Mark    string // unlock <mark>, that of a group's apply; else ""
 	Line    int    // 1-based line of the body
 	Raw     string // the line as typed, without surrounding space and HTML comments
-	// Env is set by the commands about an environment, and Reason by a freeze or unfreeze.
+	// Env is set by the commands about an environment, and Reason by a freeze, an unfreeze or an approval.
 	Env, Reason string
 	// Root is the one to replace resources in, or whose state lock has LockID.
 	Root, LockID string
@@ -216,11 +216,11 @@ func (c *Command) read(args []string) (why string) {
 	}
 }
 
-// readPlan takes --plan and --sources out of args. A missing or malformed digest is no error
+// readPlan takes --plan, --sources and a final --reason out of args. A missing or malformed digest is no error
 // here: the answer to it needs the current digest.
 func (c *Command) readPlan(args []string) (rest []string, why string) {
 	values := map[string]string{}
-	for i := 0; i < len(args); i++ {
+	for i := 0; i < len(args) && !c.readReason(args[i:]); i++ {
 		name, value, inline := strings.Cut(args[i], "=")
 		if name != "--plan" && name != "--sources" {
 			rest = append(rest, args[i])

@@ -11,16 +11,25 @@ func (c Command) Names() []string {
 	return strings.FieldsFunc(c.Args, func(r rune) bool { return r == '\n' })
 }
 
+// readReason reads --reason TEXT, if args start with that flag.
+func (c *Command) readReason(args []string) (found bool) {
+	name, first, _ := strings.Cut(args[0], "=")
+	if name != "--reason" {
+		return false
+	}
+	c.Reason = strings.TrimSpace(first + " " + strings.Join(args[1:], " "))
+	if strings.Count(c.Reason, `"`) == 2 && c.Reason[0] == '"' && strings.HasSuffix(c.Reason, `"`) {
+		c.Reason = strings.Trim(c.Reason, `"`)
+	}
+	return true
+}
+
 // readFreeze reads ENV [ROOT...] --reason TEXT. The reason is the rest of the line.
 func (c *Command) readFreeze(args []string) (why string) {
 	if i := slices.IndexFunc(args, isFlag); i >= 0 {
-		name, first, _ := strings.Cut(args[i], "=")
-		if name != "--reason" {
+		if !c.readReason(args[i:]) {
+			name, _, _ := strings.Cut(args[i], "=")
 			return quote(name) + " is not known here; the only flag is --reason"
-		}
-		c.Reason = strings.TrimSpace(first + " " + strings.Join(args[i+1:], " "))
-		if strings.Count(c.Reason, `"`) == 2 && c.Reason[0] == '"' && strings.HasSuffix(c.Reason, `"`) {
-			c.Reason = strings.Trim(c.Reason, `"`)
 		}
 		args = args[:i]
 	}

@@ -49,7 +49,24 @@ func stopsBlock(in Input) string {
 	for _, words := range stops.words {
 		lines = append(lines, capital(subjects(stops.names[words]))+words+".")
 	}
-	return bullets(lines)
+	return bullets(lines) + hotfixBlock(in.Report)
+}
+
+// hotfixBlock offers the lines that end a wait for earlier environments.
+func hotfixBlock(r report.Report) string {
+	if r.Green == nil || len(r.Green.Hotfixes) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("<details><summary>Apply a hotfix without waiting</summary>\n\nEach line needs a reason, and the same approvers as the gate.\n\n")
+	for _, h := range r.Green.Hotfixes {
+		line := h.Comment()
+		if h.Sign {
+			line = h.Command(r.Env)
+		}
+		b.WriteString("Only " + Inline(h.Component) + ":\n\n" + Fence("", line) + "\n")
+	}
+	return b.String() + "</details>\n\n"
 }
 
 func waitsOutside(c record.Cause) bool {

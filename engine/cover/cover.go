@@ -39,6 +39,8 @@ type Merge struct {
 	Includes  []Included
 	Approvers []string
 	Quorum    int
+	// Reviewers count for a Deployed merge; see gate.Verdict.
+	Reviewers []string
 	// Timestamp is the approval's, and OnTopOf has the commits whose changes the plan shows too.
 	Timestamp string
 	OnTopOf   []string
@@ -50,12 +52,14 @@ type Merge struct {
 	older []*Merge // the plans that add up with this one
 }
 
-// Included is an unapplied merge that is part of a later plan.
+// Included is a merge whose code has not run, and that is part of a later plan.
 type Included struct {
 	Name    string // such as #20
 	Commit  string
 	Authors []string
 	Members []string // those whose inputs it changed; nil means any
+	// Deployed reports that it had nothing to apply, and that its members have passed it.
+	Deployed bool
 }
 
 // Changed reports whether the merge changed a member.
@@ -177,7 +181,11 @@ func (m *Merge) objection(member string) Verdict {
 		return refuse(CodeNoOwner, m.Lacks[member])
 	}
 	for _, other := range m.Includes {
-		if other.Changed(member) && !other.ApprovedBy(m.Approvers, m.Quorum) {
+		switch {
+		case !other.Changed(member):
+		case other.Deployed && !other.ApprovedBy(m.Reviewers, m.Quorum):
+			return refuse(CodeAuthor, fmt.Sprintf("the plan runs the unapproved code of %s, so it also needs an approval from someone who did not write that: not %s; the author of this change may give it", other.Name, strings.Join(other.Authors, ", ")))
+		case !other.Deployed && !other.ApprovedBy(m.Approvers, m.Quorum):
 			return refuse(CodeAuthor, fmt.Sprintf("the plan includes %s, which has no valid approval and needs one from someone who did not write it: not %s", other.Name, strings.Join(other.Authors, ", ")))
 		}
 	}

@@ -32,7 +32,7 @@ type Query struct {
 	Exclude func(Record) string
 	Related Related
 
-	merges []cover.Included // of the review rule
+	merges, deployed []cover.Included // of the review rule
 }
 
 // Refusal is an approval of the plan asked about that was not counted.

@@ -33,17 +33,32 @@ func supporters(r Record, ballots []ballot) []Record {
 
 // lacksQuorum reports whether too few people approved what an eligible approval did.
 func (q Query) lacksQuorum(b ballot, ballots []ballot) bool {
-	if b.problem.Code != "" || q.Rule.MinApprovals <= 1 && len(q.merges) == 0 {
+	if b.problem.Code != "" || q.Rule.MinApprovals <= 1 && len(q.merges)+len(q.deployed) == 0 {
 		return false
 	}
 	all := supporters(*b.Record, ballots)
-	return len(all) < q.Rule.MinApprovals || len(q.unreviewed(all)) > 0
+	return len(all) < q.Rule.MinApprovals || len(q.unreviewed(all, ballots)) > 0
 }
 
-// unreviewed names the merges that too few of the approvers did not write.
-func (q Query) unreviewed(approvals []Record) (names []string) {
-	for _, m := range q.merges {
-		if !m.ApprovedBy(Names(approvals), q.Rule.MinApprovals) {
+// reviewers is supporters with the people who are refused only as an author, or for lack of a review.
+func (q Query) reviewers(r Record, ballots []ballot) []string {
+	ballots = slices.Clone(ballots)
+	for i, b := range ballots {
+		if _, _, byReview := b.Review(); reviewsOthers(b.problem.Code) && !byReview && (q.Exclude == nil || q.Exclude(*b.Record) == "") {
+			ballots[i].problem = Reason{}
+		}
+	}
+	return Names(supporters(r, ballots))
+}
+
+// unreviewed names the merges that too few of the approvers did not write. There must be an approval.
+func (q Query) unreviewed(approvals []Record, ballots []ballot) (names []string) {
+	for _, m := range slices.Concat(q.merges, q.deployed) {
+		approvers := Names(approvals)
+		if m.Deployed {
+			approvers = q.reviewers(approvals[0], ballots)
+		}
+		if !m.ApprovedBy(approvers, q.Rule.MinApprovals) {
 			names = append(names, m.Name+" (by "+strings.Join(m.Authors, ", ")+")")
 		}
 	}
@@ -67,14 +82,14 @@ func (q Query) partial(f Facts, ballots []ballot) []Record {
 }
 
 // tooFew also says why the newest ineligible approval of the plan does not count, if there is one.
-func (q Query) tooFew(partial []Record, refused Reason) Reason {
+func (q Query) tooFew(partial []Record, ballots []ballot, refused Reason) Reason {
 	if len(partial) == 0 {
 		return Reason{}
 	}
 	names := Names(partial)
 	reason := reasonf(CodeTooFew, "%d of %d approvals, by %s", len(partial), q.Rule.MinApprovals, strings.Join(names, ", ")).about(names...)
 	if len(partial) >= q.Rule.MinApprovals {
-		reason.Message = "approvals by " + strings.Join(names, ", ") + ", and needs another by someone who did not write " + strings.Join(q.unreviewed(partial), ", ")
+		reason.Message = "approvals by " + strings.Join(names, ", ") + ", and needs another by someone who did not write " + strings.Join(q.unreviewed(partial, ballots), ", ")
 	}
 	if refused.Code != "" {
 		reason.Message += "; not counted: " + refused.Message

@@ -59,7 +59,17 @@ type ReviewRule struct {
 	Unrecorded []string
 	// Merges each need a quorum of approvers who did not write them. An author of one may approve the others.
 	Merges []cover.Included
+	// Unreviewed are deployed merges that nobody approved. Each needs a quorum of [Verdict.Reviewers] who did not write it.
+	Unreviewed []cover.Included
 }
+
+// MayReview reports whether an approval that the rule refuses for a reason would still count for an unreviewed merge.
+func (r ReviewRule) MayReview(principal string, refused Code) bool {
+	return reviewsOthers(refused) && slices.ContainsFunc(r.Unreviewed, func(m cover.Included) bool { return m.ApprovedBy([]string{principal}, 1) })
+}
+
+// reviewsOthers reports whether a person who is refused for a reason may still review what others have written.
+func reviewsOthers(refused Code) bool { return refused == CodeAuthor || refused == CodeNoReview }
 
 // Refuse returns why the rule rejects an approver, or "".
 func (r ReviewRule) Refuse(principal string) string { return r.check(principal).Message }

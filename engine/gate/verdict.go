@@ -48,6 +48,8 @@ type Verdict struct {
 	Open bool
 	// Counted has one approval per person, newest first. All are for the same digest and sources.
 	Counted []Record
+	// Reviewers adds to their names those who approved the same as an author, or without a review.
+	Reviewers []string
 	// Partial has the approvals of the plan at a closed gate that needs more of them.
 	Partial []Record
 	// Rejected has the gate's approvals that do not count.
@@ -85,7 +87,7 @@ func (v Verdict) ApprovedBy() []string {
 // people approved the same.
 func Decide(q Query, f Facts) Verdict {
 	if f.Approvers.Review != nil {
-		q.merges = f.Approvers.Review.Merges
+		q.merges, q.deployed = f.Approvers.Review.Merges, f.Approvers.Review.Unreviewed
 	}
 	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint || len(q.merges) > 1}
 	var eligible []*Record
@@ -112,7 +114,7 @@ func Decide(q Query, f Facts) Verdict {
 	v.ByDigest = d
 	mismatch := v.compare(q, f)
 	if v.Open = v.Basis != nil && mismatch.Code == ""; v.Open {
-		v.Counted = supporters(*v.Basis, ballots)
+		v.Counted, v.Reviewers = supporters(*v.Basis, ballots), q.reviewers(*v.Basis, ballots)
 	} else if v.Partial = q.partial(f, ballots); len(v.Partial) > 0 {
 		v.ByDigest.NeedsPending = false // a new pending record would void them
 	}
@@ -125,9 +127,9 @@ func Decide(q Query, f Facts) Verdict {
 	case len(d.Unenforced) > 0:
 		v.Reason = mismatch
 	case d.Satisfied:
-		v.Reason = firstReason(q.tooFew(v.Partial, refused), mismatch)
+		v.Reason = firstReason(q.tooFew(v.Partial, ballots, refused), mismatch)
 	default:
-		v.Reason = firstReason(unrecorded(f.Approvers.Review), q.tooFew(v.Partial, refused), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
+		v.Reason = firstReason(unrecorded(f.Approvers.Review), q.tooFew(v.Partial, ballots, refused), refused, mismatch, revoked, reasonf(CodeNotApproved, "not approved yet"))
 	}
 	v.checkNeeds(q, f, ballots)
 	return v

@@ -104,7 +104,17 @@ func RootGate(gate, member string) string {
 	return fmt.Sprintf("%s-root-%.30s.%.3x", gate, notInRootGate.ReplaceAllString(member, "_"), sha256.Sum256([]byte(member)))
 }
 
-const rootSuffix = `-root-[A-Za-z0-9_]+\.[0-9a-f]{6}`
+// HotfixGate is the gate at which a component's plan is approved ahead of the earlier environments. It counts as a root's gate.
+func HotfixGate(gate, component string) string {
+	return gate + "-hotfix-" + strings.TrimPrefix(RootGate("", component), "-root-")
+}
+
+var hotfixGate = regexp.MustCompile(`-hotfix-[A-Za-z0-9_]+\.[0-9a-f]{6}$`)
+
+// IsHotfixGate reports whether a name is that of a HotfixGate.
+func IsHotfixGate(name string) bool { return hotfixGate.MatchString(name) }
+
+const rootSuffix = `-(?:root|hotfix)-[A-Za-z0-9_]+\.[0-9a-f]{6}`
 
 var rootGate = regexp.MustCompile(`^` + rootSuffix + `$`)
 

@@ -69,6 +69,16 @@ type Merge struct {
 	HeldRules []string `json:"heldRules,omitempty"`
 	// RulesWaivedBy are the administrators who let a change to the rules take effect without an approval.
 	RulesWaivedBy []string `json:"rulesWaivedBy,omitempty"`
+	// SameCode has the unapproved members in which the commit changed only comments and spacing.
+	SameCode map[string]SameCode `json:"sameCode,omitempty"`
+	// Reviewed are the unapproved members with nothing to apply whose code has enough approving reviews.
+	Reviewed []string `json:"reviewed,omitempty"`
+}
+
+// SameCode is a member's sources before and after a commit.
+type SameCode struct {
+	Before string `json:"before"`
+	After  string `json:"after"`
 }
 
 // Direct reports that no pull request is known to have added the commit.

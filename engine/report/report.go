@@ -194,6 +194,8 @@ type Green struct {
 	Merges  []Merge `json:"merges"` // newest first
 	Cover   []Cover `json:"cover"`  // sorted by member
 	Approve string  `json:"approve,omitempty"`
+	// Hotfixes are offered for some of the components that wait for an earlier environment.
+	Hotfixes []Hotfix `json:"hotfixes,omitempty"`
 }
 
 // Merge is one first-parent commit of the applied range.

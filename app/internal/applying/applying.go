@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/gate"
@@ -142,7 +143,10 @@ type Apply struct {
 	// These last only while it runs. decided has every member that may not start, also if the apply is a whole.
 	components map[string]*project.Component
 	identities []rootstate.Identity
-	earlierEnv rootstate.Earlier
+	chain      rootstate.Chain
+	histories  map[string]rootstate.History
+	revoked    map[string]rootstate.Revocation
+	hotfixes   map[string]*cover.Merge
 	decided    rootstate.Stops
 }
 
@@ -239,7 +243,7 @@ func planAndDecide(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	if err := readApplyComments(ctx, st, in, t); err != nil {
 		return nil, nil, err
 	}
-	if err := decideCover(ctx, st, in, t, a); err != nil {
+	if err := decideCover(ctx, session, in, t, a); err != nil {
 		return nil, nil, err
 	}
 	return a, session, nil
@@ -268,6 +272,10 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	a.Tried, a.Range, a.Ahead, a.Holds, a.StartedAt = t.tried, Range(t), t.ahead, t.records.Holds, gate.Timestamp(st.Now())
 	if a.Correction == nil {
 		a.States = &t.records.States
+	}
+	var err error
+	if _, a.Merges, err = MergesOf(t.snap, t); err != nil {
+		return nil, err
 	}
 	session, err := planAll(ctx, st, in, a)
 	if err != nil {

@@ -45,6 +45,9 @@ func approvedPlans(ctx context.Context, st *stage.Stage, site *repository.Site, 
 
 func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {
 	var unapproved []cover.Included
+	if r.apply.Policy.ReviewRules {
+		unapproved = r.apply.unreviewed(nil)
+	}
 	for i, row := range slices.Backward(r.apply.Report.Green.Merges) {
 		if m := r.apply.mergeAt(row.Commit); m != nil {
 			valid := m.Approved != nil
@@ -60,13 +63,11 @@ func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {
 				unapproved = append(unapproved, recording.Unapproved(*m, valid)...)
 			}
 		}
-		if i >= r.apply.firstEarlier() {
-			atGates, err := r.atGates(ctx, i)
-			if err != nil {
-				return nil, err
-			}
-			plans = append(plans, atGates...)
+		atGates, err := r.atGates(ctx, i)
+		if err != nil {
+			return nil, err
 		}
+		plans = append(plans, atGates...)
 	}
 	slices.Reverse(plans)
 	return plans, nil
@@ -96,7 +97,7 @@ func (r approvals) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, er
 func (r approvals) complete(plan *cover.Merge, v gate.Verdict) {
 	a := r.apply
 	plan.Revoked, plan.Invalid, plan.Lacks = !v.Open, v.Message, v.Lacks
-	plan.Approvers, plan.Quorum = gate.Names(v.Counted), a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
+	plan.Approvers, plan.Reviewers, plan.Quorum = gate.Names(v.Counted), v.Reviewers, a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
 	if !v.Open {
 		return
 	}
@@ -110,30 +111,25 @@ func (r approvals) complete(plan *cover.Merge, v gate.Verdict) {
 	}
 }
 
-// firstEarlier returns the position of the newest commit whose gates count as approved plans. In an
-// apply as a whole, the commit's own gates are decided by their digests instead.
-func (a *Apply) firstEarlier() int {
-	if a.byRoot() {
-		return 0
-	}
-	return 1
-}
-
 // earlierLines returns the approvals of the commit at a position that count as approved plans: those at
-// its main gate, its rounds and its roots, and those at the apply's own waves.
+// its main gate, its rounds and its roots, and those at the apply's own waves. In an apply as a whole, the
+// commit's own gates are decided by their digests instead, except for hotfixes.
 func (a *Apply) earlierLines(snap *ledger.Snapshot, position int) ([]gate.Record, error) {
 	env := a.Policy.Env
 	lines, err := gating.GateLines(snap, a.Prefix, project.OpGreen(a.Report.Green.Merges[position].Commit, a.Member))
 	return slices.DeleteFunc(lines, func(l gate.Record) bool {
 		ofWave := position == 0 && a.gated() && strings.HasPrefix(l.Gate, env.WaveGate+"-wave-")
 		counts := l.Gate == env.Gate || project.RoundOf(env.Gate, l.Gate) > 0 || project.IsRootGate(env.Gate, l.Gate) || ofWave
+		if position == 0 && !a.byRoot() {
+			counts = project.IsHotfixGate(l.Gate)
+		}
 		return !l.IsResolution() || l.PlanDigest.IsZero() || l.Environment != env.Name || !counts
 	}), err
 }
 
 // countEarlier counts the approvals at the gates of earlier green commits, to notice a new one.
 func (a *Apply) countEarlier(snap *ledger.Snapshot) (n int, err error) {
-	for i := a.firstEarlier(); i < len(a.Report.Green.Merges); i++ {
+	for i := range a.Report.Green.Merges {
 		lines, err := a.earlierLines(snap, i)
 		if err != nil {
 			return 0, err
@@ -209,7 +205,7 @@ func (r approvals) revokedAfter(position int, approval gate.Record, doc *changes
 			ops = append(ops, project.OpGreen(row.Commit, a.Member))
 		}
 		m := a.mergeAt(row.Commit)
-		leftOut := a.byRoot() && m != nil && doc != nil && !included.Carries(*m, membersOf(doc)...)
+		leftOut := a.byRoot() && m != nil && doc != nil && !included.Carries(*m, gating.MembersOf(doc)...)
 		if i >= position && row.PR != nil && !leftOut {
 			ops = append(ops, project.OpPull(*row.PR, a.Member))
 		}

@@ -30,7 +30,7 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	}
 	a.Round = max(1, a.Round)
 	covered := a.cover(merges, a.Set)
-	if a.Report.Green.Cover = coverRows(covered); len(covered.Members) == 0 || allNothing(covered) && !a.endsAtGate() {
+	if a.Report.Green.Cover = coverRows(covered); a.hasNothingLeft(covered, st.Now()) {
 		return nothingToApply(ctx, st, in, t, a)
 	}
 	if err := askRoots(ctx, st, in, a, covered); err != nil {

@@ -29,6 +29,8 @@ type Correction struct {
 	Components []string `json:"components"`
 	// LeftOut are the frozen members and their dependents.
 	LeftOut []string `json:"leftOut,omitempty"`
+	// Idle is that of the environment's states.
+	Idle map[string]record.Idle `json:"idle,omitempty"`
 	// Repair is set instead for a replacement, which is never stored as a run.
 	Repair *record.Repair `json:"-"`
 

@@ -2,10 +2,14 @@ package applying
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -14,25 +18,39 @@ import (
 )
 
 // decideCover finds the approvals of the plan, and stops the members that may not start.
-func decideCover(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
+func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, t Target, a *Apply) error {
+	st := session.Stage
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	var merges []cover.Merge
 	if a.Release == nil { // otherwise merge approvals do not count
-		if merges, err = readMerges(ctx, st, in, snap, t, a); err != nil {
-			return err
+		merges, err = readMerges(ctx, st, in, snap, t, a)
+	}
+	if err == nil && a.path() == rootstate.GreenApply {
+		err = errors.Join(a.tracePast(ctx, session, snap, t, merges), a.findHotfixes(merges))
+	}
+	switch {
+	case err != nil:
+	case a.byRoot():
+		err = decideRoots(ctx, st, in, t, a, snap, merges)
+	default:
+		if err = approveWhole(ctx, st, in, t, a, snap, merges); err == nil {
+			a.stopMembers(st.Now())
 		}
 	}
-	if a.byRoot() {
-		return decideRoots(ctx, st, in, t, a, snap, merges)
-	}
-	if err := approveWhole(ctx, st, in, t, a, snap, merges); err != nil {
+	if err != nil {
 		return err
 	}
-	a.stopMembers(st.Now())
-	return nil
+	a.relyOnHotfixes()
+	return a.offerHotfixes(ctx, st, in.Site)
+}
+
+// hasNothingLeft reports whether the commit can be recorded as applied at once.
+func (a *Apply) hasNothingLeft(covered cover.Report, now time.Time) bool {
+	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
+	return len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now)
 }
 
 // approveWhole authorises a whole plan by the merges' approvals or the green gate. An empty plan needs neither.
@@ -58,7 +76,7 @@ func approveWhole(ctx context.Context, st *stage.Stage, in ApplyInput, t Target,
 		covered = uncoverMoved(covered, a.moved(nil))
 	}
 	a.Report.Green.Cover = coverRows(covered)
-	if len(covered.Members) == 0 || allNothing(covered) && !a.endsAtGate() {
+	if a.hasNothingLeft(covered, st.Now()) {
 		return nothingToApply(ctx, st, in, t, a)
 	}
 	state, err := a.newState(a.Set, a.Report.Digest)
@@ -88,15 +106,6 @@ func approveWhole(ctx context.Context, st *stage.Stage, in ApplyInput, t Target,
 	}
 	a.allow(record.ViaMerges, a.rely(covered))
 	return nil
-}
-
-func allNothing(r cover.Report) bool {
-	for _, v := range r.Members {
-		if v.Status != cover.NothingToDo {
-			return false
-		}
-	}
-	return true
 }
 
 // coverRows converts coverage verdicts for the report.

@@ -10,7 +10,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
@@ -85,7 +84,7 @@ func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, root
 func (a *Apply) readNews(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
 	env, envErr := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
 	approvals, approvalsErr := a.listApprovals(snap, t, env)
-	earlier, err := repository.ReadEarlier(snap, t.Prefix, t.Policy.Env, t.line, env.Awaited())
+	earlier, err := repository.ReadChain(snap, t.Prefix, t.earlier, t.Policy.Env.Wait, t.line, env.Awaited())
 	return env, env.News(t.Commit, approvals, earlier, now), errors.Join(envErr, approvalsErr, err)
 }
 
@@ -108,24 +107,12 @@ func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env
 			if !l.IsResolution() || cmp.Or(l.Environment, env.Name) != env.Name || project.DriftOf(l.Gate) != 0 {
 				continue
 			}
-			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp}
+			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp, Hotfix: project.IsHotfixGate(l.Gate)}
 			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
-				approval.Roots = membersOf(gating.ApprovedDocument(snap, t.Prefix, l))
+				approval.Roots = gating.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l))
 			}
 			all = append(all, approval)
 		}
 	}
 	return all, nil
-}
-
-// membersOf returns the members of a plan, or nil for a nil plan.
-func membersOf(doc *changeset.Document) []string {
-	if doc == nil {
-		return nil
-	}
-	names := make([]string, len(doc.Members))
-	for i, m := range doc.Members {
-		names[i] = m.Member
-	}
-	return names
 }

@@ -44,7 +44,7 @@ func (a *Apply) path() rootstate.Path {
 func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
-		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.earlierEnv,
+		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories,
 	}
 	if a.Set == nil {
 		return f
@@ -54,7 +54,7 @@ func (a *Apply) facts() rootstate.Apply {
 	for name, m := range a.Set.Members {
 		f.Plans[name] = rootstate.Plan{
 			Empty: nothing[name], Runs: !notRun[name], Failed: m.Error != "", Hole: m.IsHole(), Source: a.Set.Sources[name],
-			Wave: cmp.Or(a.State.Members[name], &run.MemberState{}).Wave, Group: a.Set.WithGroups([]string{name}),
+			Wave: cmp.Or(a.State.Members[name], &run.MemberState{}).Wave, Group: a.Set.WithGroups([]string{name}), Hotfix: a.hotfixes[name] != nil,
 		}
 	}
 	return f
@@ -62,7 +62,16 @@ func (a *Apply) facts() rootstate.Apply {
 
 // cover decides each member of a set by the approved plans since its own commit.
 func (a *Apply) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
-	return a.facts().Cover(approved, set.Side(), set.NotRun())
+	return a.facts().Cover(approved, a.sideOf(set), set.NotRun())
+}
+
+// sideOf returns a fresh plan for comparison. Signed approvals are only for the sources that they name.
+func (a *Apply) sideOf(set *planning.PlanSet) cover.Side {
+	side := set.Side()
+	if !a.Policy.Rule(a.Op, a.Policy.Env.Gate).Signed() {
+		side.SameCode = rootstate.SameCode(a.Merges, side.Sources)
+	}
+	return side
 }
 
 // verdicts returns the coverage as the report has it.
@@ -76,7 +85,17 @@ func (a *Apply) verdicts() (covered cover.Report) {
 // end describes the end of an apply that has started, or that had nothing to apply.
 func (a *Apply) end(now time.Time) rootstate.End {
 	end := rootstate.End{Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: a.stateUses()}
-	end.Results = a.results(a.State.Order)
+	end.Results, end.Idle = a.results(a.State.Order), a.idle()
+	for name, r := range end.Results {
+		if r.Status == run.Applied {
+			end.Ran = append(end.Ran, name)
+		}
+	}
+	for _, p := range a.Before.Plans {
+		if len(p.Entries) > 0 {
+			end.Ran = append(end.Ran, p.Member)
+		}
+	}
 	return end
 }
 

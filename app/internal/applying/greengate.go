@@ -73,7 +73,7 @@ func (a *Apply) greenRule() *gate.ReviewRule {
 func (a *Apply) rootsRule(doc *changeset.Document) *gate.ReviewRule {
 	rule, included := &gate.ReviewRule{}, RangeOf(a)
 	for _, m := range included.Merges {
-		if doc != nil && !included.Carries(m, membersOf(doc)...) {
+		if doc != nil && !included.Carries(m, gating.MembersOf(doc)...) {
 			continue
 		}
 		if m.Status == "" {

@@ -53,9 +53,6 @@ func readMerges(ctx context.Context, st *stage.Stage, in ApplyInput, snap *ledge
 	if err := a.readHolds(snap, in, t, st.Now()); err != nil {
 		return nil, err
 	}
-	if err := a.readEarlierEnv(ctx, in.Site, snap, t); err != nil {
-		return nil, err
-	}
 	plans, err := approvedPlans(ctx, st, in.Site, snap, a)
 	for _, p := range plans {
 		if m := a.mergeAt(p.Commit); p.Revoked && !p.AtGate && p.LostReliance == "" {
@@ -142,8 +139,8 @@ func MergesOf(snap *ledger.Snapshot, t Target) (rows []report.Merge, merges []re
 // FromLedger returns an apply that has its target's merges and no plan. It serves to derive a gate's rule.
 func FromLedger(snap *ledger.Snapshot, t Target) (*Apply, error) {
 	a := &Apply{
-		Policy: t.Policy, Prefix: t.Prefix, Member: t.member, Correction: t.correction, Range: Range(t), Ahead: t.ahead,
-		Upstream: map[string][]string{}, Report: report.Report{Green: &report.Green{}},
+		Op: project.OpGreen(t.Commit, t.member), Policy: t.Policy, Prefix: t.Prefix, Member: t.member, Correction: t.correction, Range: Range(t), Ahead: t.ahead,
+		States: &t.records.States, Upstream: map[string][]string{}, Report: report.Report{Green: &report.Green{}},
 	}
 	for name, stop := range t.records.Holds.Stopped {
 		a.Upstream[name] = stop.Upstream

@@ -119,6 +119,9 @@ func (ex *execution) passes(ctx context.Context) error {
 
 // checkPass returns why an approval of the pass is no longer valid, or "".
 func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (string, error) {
+	if revoked, err := ex.apply.revokedSince(snap, ex.unfinished()); err != nil || revoked != "" {
+		return revoked, err
+	}
 	return checkApprovals(ctx, ex.Stage, ex.in.Site, snap, ex.apply, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
 	})

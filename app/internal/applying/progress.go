@@ -38,7 +38,11 @@ func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *plannin
 			env.Inherit(former)
 		}
 		env.Follow(a.identities)
-		a.Holds.Holds = env.Holds.Holds
+		if a.Holds.Holds = env.Holds.Holds; a.Correction != nil {
+			a.Correction.Idle = env.States.Idle
+		} else {
+			a.States.Idle = env.States.Idle
+		}
 		return nil, nil
 	})
 	snap, err := in.Site.Snapshot(ctx)
@@ -150,6 +154,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		files, err := a.recordFiles(snap, done, *env)
 		changes, changesErr := a.changesFiles(snap, true)
 		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
+			env.Ran(end.Ran)
 			return changes, err
 		}
 		if err := env.Fence(done.Commit, repository.SHAs(line), token); err != nil {

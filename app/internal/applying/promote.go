@@ -1,15 +1,20 @@
 package applying
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -73,7 +78,48 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 	if err := openRelease(ctx, st, in, t, a, session); err != nil || in.DryRun {
 		return a, session, err
 	}
-	return a, session, decideCover(ctx, st, in.ApplyInput, t, a)
+	approved, err := tracePromote(ctx, session, in, a)
+	if err == nil {
+		err = decideCover(ctx, session, in.ApplyInput, t, a)
+	}
+	if err != nil || a.finished() {
+		return a, session, err
+	}
+	return a, session, refuseRevoked(ctx, st, in.Site, a, approved)
+}
+
+// tracePromote is tracePast for a release. It returns the approved plans that a green apply would have.
+func tracePromote(ctx context.Context, session *planning.Session, in PromoteInput, a *Apply) (approved []cover.Merge, _ error) {
+	t, targetErr := GreenTarget(ctx, session.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Member: in.Member, Commit: a.Report.Head, Base: a.Report.Base})
+	snap, snapErr := in.Site.Ledger.Snapshot(ctx)
+	if err := errors.Join(targetErr, snapErr); err != nil {
+		return nil, err
+	}
+	t.earlier, t.Policy.Env.ByRoot = nil, true // so that the commit's own gates count
+	green, err := FromLedger(snap, t)
+	if err == nil && (in.Site.Forge != nil || !t.Policy.ReviewRules && !t.Policy.Rule(green.Op, t.Policy.Env.Gate).Signed()) {
+		approved, err = approvedPlans(ctx, session.Stage, in.Site, snap, green)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return approved, a.tracePast(ctx, session, snap, t, approved)
+}
+
+// refuseRevoked refuses a release with a revoked merge that nobody has approved since.
+func refuseRevoked(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, approved []cover.Merge) error {
+	if a.facts().Revoked(approved, "") == "" {
+		return nil
+	}
+	snap, err := site.Ledger.Snapshot(ctx)
+	var opened gate.Verdict
+	if err == nil && len(a.Gates) > 0 {
+		opened, err = Ask(ctx, st, site, snap, a, a.Gates[0], a.Set)
+	}
+	if why := a.facts().Revoked(approved, cmp.Or(opened.Basis, &gate.Record{}).Timestamp); err == nil && why != "" {
+		return failure.Refusef("%s. Revert that merge, or approve a plan that includes it: at the green commit's gate, or at a gate of this release (--gate)", why)
+	}
+	return err
 }
 
 // planFailure returns the plan failure that blocks the release.

@@ -199,7 +199,7 @@ func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 		a.Unfinished.ApprovedBy = r.Apply().ApprovedBy
 	}
 	a.Report.Green.Cover = coverRows(covered)
-	if allNothing(covered) && !a.endsAtGate() {
+	if a.hasNothingLeft(covered, st.Now()) {
 		return nothingToApply(ctx, st, in, t, a)
 	}
 	if in.Progress != nil {
@@ -224,7 +224,7 @@ func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 // freshPlan returns the new plan for comparison with a resume record.
 func (a *Apply) freshPlan() resume.Plan {
 	p := a.Set
-	plan := resume.Plan{Side: p.Side(), Nothing: p.Nothing(), Component: map[string]string{}, Reads: recordedReads(p), Later: map[string]bool{}}
+	plan := resume.Plan{Side: a.sideOf(p), Nothing: p.Nothing(), Component: map[string]string{}, Reads: recordedReads(p), Later: map[string]bool{}}
 	for name, m := range p.Members {
 		plan.Component[name] = m.Component
 		first := len(p.Selection.Waves) > 0 && slices.Contains(p.Selection.Waves[0], m.Component)

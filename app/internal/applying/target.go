@@ -36,6 +36,8 @@ type Target struct {
 	tried []string
 	// ahead has the members that have applied a newer commit than base.
 	ahead map[string]string
+	// snap is the ledger that records were read from.
+	snap *ledger.Snapshot
 	// earlier are the environments that apply first.
 	earlier []string
 	// records are the environment's, as they were when the target was found.
@@ -89,6 +91,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err != nil {
 		return err
 	}
+	t.snap = snap
 	if t.records, err = repository.ReadEnv(snap, t.Prefix, in.Env); err != nil {
 		return err
 	}

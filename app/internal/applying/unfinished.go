@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -14,6 +15,14 @@ func (a *Apply) unfinishedMembers() (names []string) {
 	for name, stop := range a.Holds.Stopped {
 		if stop.Started != "" && a.Correction == nil {
 			names = append(names, name)
+		}
+	}
+	applied := rootstate.Range{Commits: a.Range, Ahead: a.Ahead}
+	for _, m := range a.Merges { // another command may have deployed the merge
+		for _, name := range slices.Concat(m.Changed, slices.Collect(maps.Keys(m.Sources))) {
+			if !applied.HasApplied(name, m.Commit) {
+				names = append(names, name)
+			}
 		}
 	}
 	return names

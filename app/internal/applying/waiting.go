@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -139,11 +140,13 @@ func (a *Apply) ruleAt(g Opened) project.ApprovalRule {
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	rule, main := a.greenRule(), a.Policy.Env.Gate
 	if rule != nil && a.byRoot() {
-		if rule = a.rootsRule(doc); project.IsRootGate(main, gateName) || project.RoundOf(main, gateName) > 0 {
-			return rule, nil
-		}
+		rule = a.rootsRule(doc)
 	}
-	if rule == nil || gateName == main {
+	if unreviewed := a.unreviewed(a.running(doc)); a.Policy.ReviewRules && len(unreviewed) > 0 {
+		rule = cmp.Or(rule, &gate.ReviewRule{})
+		rule.Unreviewed = unreviewed
+	}
+	if rule == nil || a.Correction != nil || gateName == main || project.IsRootGate(main, gateName) || a.byRoot() && project.RoundOf(main, gateName) > 0 {
 		return rule, nil
 	}
 	if site.Forge == nil {
@@ -157,6 +160,15 @@ func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName strin
 		rule.NeedReview, rule.Reviewers = true, append(rule.Reviewers, reviewers...)
 	}
 	return rule, nil
+}
+
+// running returns the members of a plan that may have changes, or nil for a nil plan.
+func (a *Apply) running(doc *changeset.Document) []string {
+	var notRun map[string]bool
+	if a.Set != nil {
+		notRun = a.Set.NotRun()
+	}
+	return slices.DeleteFunc(gating.MembersOf(doc), func(name string) bool { return notRun[name] && cover.Nothing(doc, name, true) })
 }
 
 // reviewedPulls returns the approved pull requests that planned a member of doc, or all if doc is nil.

@@ -161,7 +161,7 @@ func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *
 		return false, nil
 	}
 	covered := cover.Decide(nil, a.Set.Side(), a.Set.NotRun())
-	if allNothing(covered) {
+	if covered.Complete() { // nothing has changes
 		return false, nil
 	}
 	reason, err := checkMainPass(ctx, st, in.Site, snap, a)

@@ -90,7 +90,7 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 	if !slices.ContainsFunc(in.Declaration.Envs(a.Env), func(e project.Env) bool { return e.Name == a.Env }) {
 		return a, failure.Refusef("%s declares no environment %s; correct --env", in.Declaration.File, a.Env)
 	}
-	if len(p.files) > 0 {
+	if len(p.files) > 0 || p.waited && project.IsHotfixGate(a.Gate) {
 		return a, nil
 	}
 	d := gate.Evaluate(lines, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})

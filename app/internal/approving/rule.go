@@ -51,7 +51,7 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 	if r == nil {
 		return nil, err
 	}
-	return repository.AuthorsRule([]string{r.By}), nil
+	return recording.RepairRule(snap, in.Member, *r)
 }
 
 // pullRule returns the review rule of a pull request, which must be open.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -14,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // entry is a checked approval that is about to be written.
@@ -38,6 +40,9 @@ func write(ctx context.Context, st *stage.Stage, client *repository.Client, memb
 		if err != nil || e == nil {
 			return nil, err
 		}
+		if err := checkReason(e.approval); err != nil {
+			return nil, err
+		}
 		line, err := gate.NewResolution(e.approval, e.lines, st.Now())
 		if err != nil && e.finish != nil {
 			err = &failure.Refusal{Message: err.Error()}
@@ -50,6 +55,17 @@ func write(ctx context.Context, st *stage.Stage, client *repository.Client, memb
 		return append(e.files, ledger.File{Path: gate.Path(project.LedgerPrefix(member), line.Op), Content: line.Line(), Append: true}), nil
 	})
 }
+
+// checkReason refuses a hotfix without one.
+func checkReason(a gate.Approval) error {
+	if reason := strings.TrimSpace(a.Note); project.IsHotfixGate(a.Gate) && a.Waives == "" && (reason == "" || reason == report.ReasonPlaceholder) {
+		return ErrNoReason
+	}
+	return nil
+}
+
+// ErrNoReason refuses the approval of a hotfix that does not say why it cannot wait.
+var ErrNoReason = failure.Refusef("not recorded: a hotfix needs a reason; add --reason, and say why it cannot wait")
 
 // ForgeApproval is an approval by a comment or a review.
 type ForgeApproval struct {

@@ -122,6 +122,9 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 			continue // the apply of that member lists it
 		}
 		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: signing.Verify(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
+		if project.IsHotfixGate(r.Gate) {
+			a.Hotfix = r.Note
+		}
 		list := &t.approvals
 		if a.Assumed = r.NeedsForge(); r.Waives != "" {
 			list, a.Waived = &t.waivers, r.Need.Member+": "+r.Need.Message

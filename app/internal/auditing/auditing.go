@@ -59,6 +59,8 @@ type Approval struct {
 	// Rule names the rule that asked for this person, and Waived what they waived instead of approving.
 	Rule   string `json:"rule,omitempty"`
 	Waived string `json:"waived,omitempty"`
+	// Hotfix is the reason for an approval ahead of the earlier environments.
+	Hotfix string `json:"hotfix,omitempty"`
 	// Assumed reports that the rule asks for a team or an administrator, which the audit cannot check.
 	Assumed bool `json:"assumed,omitempty"`
 }

@@ -63,7 +63,7 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 		return run, err
 	}
 	origins, err := e.originsOf(r)
-	for _, name := range membersOf(plan.Doc) {
+	for _, name := range gating.MembersOf(plan.Doc) {
 		if isPart(r) && !slices.Contains(r.Members, name) {
 			continue
 		}

@@ -33,16 +33,7 @@ func (t *tracer) finished() ([]string, error) {
 		return t.record.Members, nil
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
-	return membersOf(plan.Doc), err
-}
-
-func membersOf(doc *changeset.Document) (names []string) {
-	if doc != nil {
-		for _, m := range doc.Members {
-			names = append(names, m.Member)
-		}
-	}
-	return names
+	return gating.MembersOf(plan.Doc), err
 }
 
 // hasApplied reports whether a partial apply had brought a member to a commit or past it.
@@ -72,7 +63,7 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
 	rule := &gate.ReviewRule{}
-	for _, m := range t.carried(merges, membersOf(plan.Doc)) {
+	for _, m := range t.carried(merges, gating.MembersOf(plan.Doc)) {
 		rule.Merges = append(rule.Merges, recording.AsIncluded(m))
 	}
 	return rule, err

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -364,6 +365,9 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 		for _, m := range slices.Backward(approved) {
 			plan.Sources = plan.WithSources(m.Sources).Sources
 		}
+	}
+	if !t.policy.Rule(project.OpGreen(t.record.Commit, t.member), t.policy.Env.Gate).Signed() {
+		plan.SameCode = rootstate.SameCode(merges, plan.Sources)
 	}
 	approved = slices.Concat(t.earlier, approved)
 	slices.SortStableFunc(approved, func(a, b cover.Merge) int { return t.index[a.Commit] - t.index[b.Commit] })

@@ -107,8 +107,16 @@ func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) 
 // ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
 // who accepts every approver. A failed read is an error, never a verdict. For known, see WithNeeds.
 func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
+	if f.Lines, err = GateLines(snap, prefix, q.Op); err != nil {
+		return gate.Facts{}, err
+	}
+	return ReadPeople(ctx, snap, prefix, q, who, f, known...)
+}
+
+// ReadPeople is ReadFacts for the lines that f already has.
+func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, project.MemberOfPrefix(prefix)) }
-	if f.Lines, err = GateLines(snap, prefix, q.Op); err == nil && who != nil {
+	if who != nil {
 		f, err = readOwners(ctx, snap, prefix, q, who, f, known)
 	}
 	if err == nil && who != nil {

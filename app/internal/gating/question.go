@@ -122,6 +122,23 @@ func DecideAllOrWait(ctx context.Context, questions []Question) ([]Outcome, erro
 	return outcomes, err
 }
 
+// Offer stores the plans of gates of one repository, so that they can be approved, without asking for that.
+func Offer(ctx context.Context, questions []Question) error {
+	if len(questions) == 0 {
+		return nil
+	}
+	return repository.Pushed(questions[0].Site.Ledger.Update(ctx, "Offered plans", func(snap *ledger.Snapshot) (all []ledger.File, _ error) {
+		for _, q := range questions {
+			files, err := waitingFiles(snap, project.LedgerPrefix(q.Member), q.Query, gate.Verdict{}, q.Plan)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, files...)
+		}
+		return all, nil
+	}))
+}
+
 // decide sets out, and returns the files that record a wait.
 func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcome) ([]ledger.File, error) {
 	prefix := project.LedgerPrefix(q.Member)

@@ -11,15 +11,23 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// due returns the components that changed since their own commits, or have an unfinished member.
+// unfinished returns the enabled components of the members in in.Unfinished.
+func (in PlanInput) unfinished() (names []string) {
+	for _, c := range in.Project.Components {
+		if !c.Disabled && slices.ContainsFunc(MembersOf(c), func(ref StepRef) bool { return slices.Contains(in.Unfinished, ref.Member()) }) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// due returns the components that changed since their own commits.
 func (in PlanInput) due(ctx context.Context) (names []string, err error) {
 	byBase := map[string][]string{}
 	for _, c := range in.Project.Components {
 		for _, ref := range MembersOf(c) {
 			base := cmp.Or(in.Ahead[ref.Member()], in.Base)
-			if byBase[base] = append(byBase[base], c.Name); slices.Contains(in.Unfinished, ref.Member()) {
-				names = append(names, c.Name)
-			}
+			byBase[base] = append(byBase[base], c.Name)
 		}
 	}
 	for _, base := range slices.Sorted(maps.Keys(byBase)) {

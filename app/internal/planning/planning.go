@@ -3,6 +3,7 @@ package planning
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -40,7 +41,7 @@ type PlanInput struct {
 	// too.
 	Tried []string
 	// Ahead has the members that are compared with a newer commit than Base. Unfinished members are
-	// selected whether or not they changed, because their apply has started.
+	// selected whether or not they differ, because their apply has started or a merge has changed them.
 	Ahead      map[string]string
 	Unfinished []string
 	// Components are selected whether or not they changed.
@@ -143,7 +144,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
 	}
-	return set, p.addRuleChanges(set, members)
+	return set, errors.Join(p.nameUnreviewed(ctx, set), p.addRuleChanges(set, members))
 }
 
 // planner makes the plans of one set.

@@ -105,14 +105,14 @@ func (r *Revisions) add(rev Revision, s *scanned, ref StepRef) error {
 	return err
 }
 
-// Changed lists the files that differ between two commits and affect a member of now.
+// Changed lists the files that differ between two commits and affect a member of now. Comments and spacing do not.
 func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to string) ([]string, error) {
 	all, err := r.in.Site.Clone.ChangedFiles(ctx, from, to)
 	inputs := now.inputs[member]
 	if err != nil || inputs == nil {
 		return all, err
 	}
-	files := inputs.Among(all)
+	files := codeAmong(inputs, all, func(file string) bool { return onlyLayout(ctx, r.in.Site.Clone, file, from, to) })
 	declarations := slices.DeleteFunc(all, func(file string) bool { return !now.declares(file) })
 	if len(declarations) == 0 {
 		return files, nil

@@ -33,11 +33,16 @@ func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []strin
 		return graph.Selection{}, nil, s.held
 	}
 	var due []string
-	if len(in.Ahead)+len(in.Unfinished) > 0 {
+	if len(in.Ahead) > 0 {
 		if due, err = in.due(ctx); err != nil {
 			return graph.Selection{}, nil, err
 		}
 		changes.Components = append(changes.Components, due...)
+	}
+	if reached, _ := s.reach(changes); len(in.Unfinished) > 0 {
+		unfinished := in.unfinished()
+		due = append(due, unfinished...)
+		changes.Components = append(changes.Components, slices.DeleteFunc(unfinished, func(name string) bool { return reached[name] })...)
 	}
 	reached, indirect := s.reach(changes)
 	changes.Components = append(changes.Components, indirect...)

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -99,7 +100,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 		return "", err
 	}
 	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name), Digest: g.line.Digest, Sources: q.cmd.Sources, Waives: q.cmd.Finding}
-	act.Note, act.Fingerprints = ledgerNote, gate.Fingerprints(g.needs)
+	act.Note, act.Fingerprints = cmp.Or(ledgerNote, redact.Text(q.cmd.Reason)), gate.Fingerprints(g.needs)
 	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
 		if offer.Names = reason.Names; reason.Code == gate.CodeDenied {
 			offer.Detail = reason.Message
@@ -112,6 +113,9 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	revoked, isRevoked := errors.AsType[*approving.RevokedError](err)
 	_, several := errors.AsType[*failure.Refusal](err)
 	switch {
+	case errors.Is(err, approving.ErrNoReason):
+		offer.Detail = err.Error()
+		return note.NotDone, nil
 	case isRevoked && revoked.ActedAt == "":
 		offer.Since, _ = revoked.RevokedBefore()
 		return note.RevokedByHand, nil

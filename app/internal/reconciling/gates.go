@@ -55,6 +55,9 @@ func (q *request) gates(ctx context.Context) ([]openGate, error) {
 	if project.RepairOf(q.cmd.Op) > 0 {
 		return q.repairGates(ctx)
 	}
+	if project.IsHotfixGate(q.cmd.Gate) {
+		return q.hotfixGates(ctx)
+	}
 	stored, ofJob := q.runGates, q.ledgerGates
 	if q.aboutPull() {
 		stored, ofJob = q.planGates, q.noteGates
@@ -228,6 +231,30 @@ func (q *request) ledgerGates(ctx context.Context, at place) (gates []openGate, 
 		}
 		return applying.RuleOnLedger(ctx, q.client, snap, t, line)
 	})
+}
+
+// hotfixGates returns the gate that the command names, if an apply has offered it.
+func (q *request) hotfixGates(ctx context.Context) (gates []openGate, _ error) {
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil || q.cmd.Digest.IsZero() {
+		return nil, err
+	}
+	for _, at := range q.places {
+		t, found, err := q.unapplied(ctx, q.client, at)
+		var line report.Line
+		if found {
+			line, err = applying.HotfixLine(snap, t, report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest})
+		}
+		if err != nil {
+			return nil, err
+		}
+		if line.Op != "" {
+			gates = append(gates, openGate{line: line, policy: t.Policy, rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+				return applying.RuleOnLedger(ctx, q.client, snap, t, line)
+			}})
+		}
+	}
+	return gates, nil
 }
 
 // pendingGates returns each gate in an op's records, with its newest plan.

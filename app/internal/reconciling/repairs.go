@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/approving"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/posting"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
@@ -32,7 +33,10 @@ func (q *request) repairGates(ctx context.Context) ([]openGate, error) {
 	if i < 0 {
 		return nil, err
 	}
-	policy := gating.PolicyOf(q.base.Declaration, q.places[i].Env)
+	policy, err := gating.InForce(ctx, q.client, snap, gating.PolicyOf(q.base.Declaration, q.places[i].Env), member)
+	if err != nil {
+		return nil, err
+	}
 	policy.Env.ByRoot = false
 	lines, err := gateLines(ctx, q.client, member, q.cmd.Op)
 	if err != nil {
@@ -42,7 +46,7 @@ func (q *request) repairGates(ctx context.Context) ([]openGate, error) {
 		if !policy.ReviewRules {
 			return nil, nil
 		}
-		return repository.AuthorsRule([]string{repair.By}), nil
+		return recording.RepairRule(snap, member, *repair)
 	})
 }
 

@@ -128,8 +128,11 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 		return tr, nil
 	case t.replayed.Sources[member] != t.Plan.Shown.Sources[member]:
 		files, err := t.revs.Changed(ctx, t.now, member, t.replayedCommit, t.nowCommit)
-		tr.cause = ChangedFiles(files, "in the pull request after the approval", t.approval.Head, planning.OriginOf(t.Plan.Shown).Head)
-		return tr, err
+		onlyLayout := len(files) == 0 && t.replayed.Sources[member] != "" && t.now.Sources[member] == t.Plan.Shown.Sources[member]
+		if err != nil || !onlyLayout {
+			tr.cause = ChangedFiles(files, "in the pull request after the approval", t.approval.Head, planning.OriginOf(t.Plan.Shown).Head)
+			return tr, err
+		}
 	}
 	tr.OwnChangesApproved = true
 	var unapproved []string

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -28,10 +29,10 @@ func AsIncluded(m record.Merge) cover.Included {
 // approval in its record.
 func Unapproved(m record.Merge, valid bool) []cover.Included {
 	in := AsIncluded(m)
-	if valid {
-		in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool { return m.ApprovedSources[member] != "" })
-	}
-	if m.Status == string(report.Nothing) || valid && len(in.Members) == 0 {
+	in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool {
+		return valid && m.ApprovedSources[member] != "" || m.SameCode[member].After != "" || slices.Contains(m.Reviewed, member)
+	})
+	if m.Status == string(report.Nothing) || len(in.Members) == 0 && (valid || len(m.Changed) > 0) {
 		return nil
 	}
 	return []cover.Included{in}
@@ -94,6 +95,16 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 	return rows, unapproved, nil
 }
 
+// unreviewed returns, under the review rule, the deployed merges whose code the question's plan would run first.
+func (q PullQuestion) unreviewed(snap *ledger.Snapshot) ([]cover.Included, error) {
+	if !q.Policy.ReviewRules {
+		return nil, nil
+	}
+	members := gating.MembersOf(q.Plan.Document)
+	members = slices.DeleteFunc(members, func(name string) bool { return planning.OriginOf(q.Plan.Shown).Nothing[name] })
+	return UnreviewedIn(snap, q.prefix(), q.Policy.Env.Name, members)
+}
+
 // RowOf describes an approved merge, given whether its approval is valid and why not.
 func RowOf(m record.Merge, valid bool, why string) report.Merge {
 	if !valid {
@@ -106,12 +117,15 @@ func RowOf(m record.Merge, valid bool, why string) report.Merge {
 // those who wrote every unapproved merge that the plan includes, because their approval cannot help.
 func PullRule(ctx context.Context, change engine.Change, base string, q PullQuestion) (*gate.ReviewRule, error) {
 	rule, err := q.Site.ReviewRule(ctx, change, base)
-	if err != nil || q.Plan.Document == nil {
-		return rule, err
-	}
-	snap, err := q.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
+	}
+	snap, err := q.Site.Snapshot(ctx)
+	if err == nil {
+		rule.Unreviewed, err = q.unreviewed(snap)
+	}
+	if err != nil || q.Plan.Document == nil {
+		return rule, err
 	}
 	_, unapproved, err := q.included(ctx, snap)
 	if err != nil || len(unapproved) == 0 {

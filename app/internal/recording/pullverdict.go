@@ -107,7 +107,12 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 		approval.History[name] = traces[name].History
 	}
+	unreviewed, err := q.unreviewed(snap)
+	if err != nil {
+		return v, err
+	}
 	own := v.ofBasis()
+	approval.Includes, approval.Reviewers = append(approval.Includes, unreviewed...), own.Reviewers
 	approval.Applied = AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)
 	approval.Side, approval.Approvers, approval.Lacks = v.approved, gate.Names(own.Counted), own.Lacks
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {

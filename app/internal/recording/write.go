@@ -2,6 +2,7 @@ package recording
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -34,6 +35,9 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			m, supplied, err := r.record(ctx, snap, d, earlier)
 			if err == nil {
 				m.HeldRules, err = r.heldRules(ctx, snap, m)
+			}
+			if err == nil {
+				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addReviewed(ctx, snap, &m, d))
 			}
 			if err != nil {
 				return nil, err

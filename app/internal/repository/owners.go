@@ -51,6 +51,9 @@ func ReadOwners(ctx context.Context, a *Approvers, principal string, needs []gat
 // people whom a rule names. needs are those of the plan's objections, or nil if they are not known.
 func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approval, needs []gate.Need) (gate.Reason, error) {
 	refusal, err := CheckApprover(ctx, a, act.By)
+	if rule := a.rules.Review; rule != nil && act.Waives == "" && rule.MayReview(act.By, refusal.Code) {
+		return gate.Reason{}, err
+	}
 	if err != nil || act.Waives == "" && refusal.Code != gate.CodeNotListed {
 		return refusal, err
 	}

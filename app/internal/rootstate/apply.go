@@ -23,7 +23,9 @@ type Apply struct {
 	Plans map[string]Plan
 	// OnlyWave is the only wave to apply; 0 means all.
 	OnlyWave int
-	Earlier  Earlier
+	Earlier  Chain
+	// Histories is the result of Trace.
+	Histories map[string]History
 }
 
 // Plan is the facts about one root's plan.
@@ -37,6 +39,8 @@ type Plan struct {
 	Source string
 	Wave   int
 	Group  []string
+	// Hotfix reports that an approval lets this plan go ahead of the earlier environments.
+	Hotfix bool
 }
 
 // Cover decides each root of a plan by the approved plans since that root's own commit. notRun has
@@ -68,6 +72,8 @@ func (a Apply) unused(root string, approved []cover.Merge) (plans []cover.Merge)
 		p.Attempted = started >= 0 && started <= slices.Index(a.Commits, p.Commit)
 		if hold.Cause != "" && p.Timestamp <= hold.Timestamp {
 			p.Held = map[string]string{root: a.describe(hold)}
+		} else if why := a.voided(p, root); why != "" {
+			p.Held = map[string]string{root: why}
 		}
 		plans = append(plans, p)
 	}
@@ -75,7 +81,7 @@ func (a Apply) unused(root string, approved []cover.Merge) (plans []cover.Merge)
 }
 
 func (a Apply) describe(hold record.Hold) string {
-	if a.ByRoot || hold.Cause == record.NotApproved {
+	if a.ByRoot {
 		return "its apply " + hold.Reason
 	}
 	return "its apply " + hold.Reason + "; comment `chant apply`, or approve this plan"

@@ -61,16 +61,19 @@ func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop 
 
 // wait returns the freeze or the earlier environment that a root waits for, or the zero Stop.
 func (a Apply) wait(root string, now time.Time) record.Stop {
-	if !a.Plans[root].Runs {
-		return record.Stop{}
-	}
-	if freeze := a.Holds.Freeze(root); freeze != nil {
+	p, h := a.Plans[root], a.Histories[root]
+	if freeze := a.Holds.Freeze(root); freeze != nil && p.Runs {
 		return record.Stop{Cause: record.Frozen, By: freeze.By}
 	}
-	if a.Path == Promote || a.Earlier.Name == "" {
+	if a.Path != GreenApply || p.Hotfix {
 		return record.Stop{}
 	}
-	return a.Earlier.stop(a.Carried(root), now)
+	return a.Earlier.stop(lists.Union(slices.Clone(h.Awaits), h.Reads), now)
+}
+
+// Waits reports whether any root is frozen or waits for an earlier environment.
+func (a Apply) Waits(now time.Time) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(a.Plans)), func(root string) bool { return a.wait(root, now).Cause != "" })
 }
 
 // stopDependents adds the roots that depend on a stopped one, or share its group.

@@ -18,6 +18,8 @@ type Approval struct {
 	ID, Timestamp string
 	// Roots are the only roots that it can let start. It is nil if that is not known.
 	Roots []string
+	// Hotfix reports that it would end a wait for earlier environments.
+	Hotfix bool
 }
 
 // ShortHash returns the form in which approvals and news are stored.
@@ -34,6 +36,7 @@ type News struct {
 	// approved reports an unread approval that could let a root start. newest is the time of the newest of all.
 	approved bool
 	newest   string
+	hotfix   bool // one of the unread approvals is for a hotfix
 	// released are the roots whose freeze or wait has ended.
 	released []string
 }
@@ -55,13 +58,14 @@ func (e Env) Awaited() (commits []string) {
 }
 
 // News compares the present with what stopped the last apply of a commit. earlier must include Awaited.
-func (e Env) News(commit string, approvals []Approval, earlier Earlier, now time.Time) News {
+func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.Time) News {
 	n := News{commit: commit, known: e.StoppedAt(commit)}
 	isStopped := func(root string) bool { return e.Holds.Stopped[root].Cause != "" }
 	for _, a := range approvals {
 		n.Approvals, n.newest = append(n.Approvals, a.ID), max(n.newest, a.Timestamp)
 		helps := a.Roots == nil || slices.ContainsFunc(a.Roots, isStopped)
 		n.approved = n.approved || !n.known || e.IsUnread(commit, a.ID) && helps
+		n.hotfix = n.hotfix || a.Hotfix && e.IsUnread(commit, a.ID)
 	}
 	if !n.known {
 		return n
@@ -79,7 +83,7 @@ func (e Env) News(commit string, approvals []Approval, earlier Earlier, now time
 func (e Env) releaseOf(name string) string {
 	stop := e.Root(name).Stop
 	if stop.Cause != record.Frozen {
-		return stop.Until.String()
+		return stop.By + stop.Until.String()
 	}
 	for _, act := range slices.Backward(e.Holds.Acts) {
 		if act.Ends && (record.Hold{Members: act.Members}).Has(name) {
@@ -90,10 +94,10 @@ func (e Env) releaseOf(name string) string {
 }
 
 // isReleased reports whether the freeze or the wait that stopped a root has ended, or has a new end.
-func (r Root) isReleased(earlier Earlier, now time.Time) bool {
+func (r Root) isReleased(earlier Chain, now time.Time) bool {
 	if r.Stop.Cause == record.After {
 		stop := earlier.stop(r.Stop.Merges, now)
-		return stop.Cause == "" || !stop.Until.Equal(r.Stop.Until)
+		return stop.By != r.Stop.By || !stop.Until.Equal(r.Stop.Until)
 	}
 	return r.Stop.Cause == record.Frozen && r.Freeze == nil
 }
@@ -107,7 +111,7 @@ func (n News) Repeats() bool { return n.known && !n.unblocks() }
 // Resumes reports whether a server should apply again although no gate of its stored run has opened.
 // By root, that run does not know the gates of earlier runs, so any new approval counts.
 func (n News) Resumes(byRoot bool) bool {
-	return n.known && (len(n.released) > 0 || byRoot && n.approved)
+	return n.known && (len(n.released) > 0 || n.hotfix || byRoot && n.approved)
 }
 
 // Mark returns what a job leaves on the ledger when it runs for the news.

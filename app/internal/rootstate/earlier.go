@@ -1,59 +1,49 @@
 package rootstate
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Earlier is what the environment that applies first has done with some merges. It is zero if there is none.
+// Earlier is what an environment that applies first has done with some merges.
 type Earlier struct {
 	Name string
 	// Wait counts from that environment's apply.
 	Wait time.Duration
-	// Applied has when it applied each merge. The time is zero for a merge that changed nothing there.
+	// Applied has when it finished each merge, with its checks. The time is zero for a merge that changed nothing there.
 	Applied map[string]time.Time
+	// Merges are its records of them.
+	Merges map[string]record.Merge
 }
 
-// stop returns why merges wait for the earlier environment, or the zero Stop.
-func (e Earlier) stop(merges []string, now time.Time) record.Stop {
-	if e.Name == "" {
-		return record.Stop{}
-	}
-	stop := record.Stop{Cause: record.After, By: e.Name, Merges: merges}
-	var last time.Time
-	for _, commit := range merges {
-		at, applied := e.Applied[commit]
-		if !applied {
-			return stop
-		}
-		if at.After(last) {
-			last = at
-		}
-	}
-	if stop.Until = last.Add(e.Wait); e.Wait > 0 && now.Before(stop.Until) {
-		return stop
-	}
-	return record.Stop{}
-}
+// Chain is every environment that applies before one, nearest first.
+type Chain []Earlier
 
-// Untried returns a hold for each root that carries a change which never applied in the earlier
-// environment, because a merge for that environment alone undid it. undoing has those merges by the
-// commit that they undid. The holds ask for a new approval, and are not stored.
-func (a Apply) Untried(undoing map[string]record.Merge) (holds []record.Hold) {
-	for _, m := range slices.Backward(a.Merges) {
-		later, undone := undoing[m.Commit]
-		for _, root := range slices.Sorted(maps.Keys(a.Plans)) {
-			if undone && a.Carries(m, root) && !slices.Contains(a.Carried(root), later.Commit) {
-				holds = append(holds, record.Hold{
-					Cause: record.NotApproved, Members: []string{root}, Timestamp: later.Timestamp,
-					Reason: fmt.Sprintf("would be the first of %s, which %s reverted or changed in %s before it applied there", MergeName(m), MergeName(later), a.Earlier.Name),
-				})
+// stop returns why merges wait for an earlier environment, or the zero Stop. It names the first
+// environment that has not applied them, or else the one whose wait ends last.
+func (c Chain) stop(merges []string, now time.Time) record.Stop {
+	var waiting record.Stop
+	for _, e := range slices.Backward(c) {
+		for _, commit := range merges {
+			at, applied := e.Applied[commit]
+			if !applied {
+				return record.Stop{Cause: record.After, By: e.Name, Merges: merges}
+			}
+			if until := at.Add(e.Wait); e.Wait > 0 && now.Before(until) && until.After(waiting.Until) {
+				waiting = record.Stop{Cause: record.After, By: e.Name, Merges: merges, Until: until}
 			}
 		}
 	}
-	return holds
+	return waiting
+}
+
+// hasYetToChange reports whether an environment has not applied a merge that may change one of some roots there.
+func (c Chain) hasYetToChange(commit string, roots []string) bool {
+	return slices.ContainsFunc(c, func(e Earlier) bool {
+		_, applied := e.Applied[commit]
+		m, recorded := e.Merges[commit]
+		return !applied && slices.ContainsFunc(roots, func(root string) bool { return !recorded || Concerns(m, root, nil) == Direct })
+	})
 }

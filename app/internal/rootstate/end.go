@@ -25,6 +25,9 @@ type End struct {
 	StartedAt, EndedAt string
 	// States is nil if the apply does not track the states of roots.
 	States []StateUse
+	// Ran are the roots that have applied changes at the commit. Idle has the records of the others; see History.
+	Ran  []string
+	Idle map[string]record.Idle
 }
 
 // Result is how far one root got in an apply that started.
@@ -94,10 +97,10 @@ func (a Apply) Left(end End) Stops {
 	return left
 }
 
-// After records the end of an apply. One that has started must own the attempt. A correction changes
-// no record, because its commit counts as applied already.
+// After records the end of an apply. One that has started must own the attempt. A correction advances
+// no root, because its commit counts as applied already.
 func (e *Env) After(a Apply, end End) {
-	if a.Path == Correction {
+	if e.Ran(end.Ran); a.Path == Correction {
 		return
 	}
 	left := a.Left(end)
@@ -108,8 +111,10 @@ func (e *Env) After(a Apply, end End) {
 	switch {
 	case end.Record != nil:
 		e.Applied = end.Record
+		e.recordIdle(a, end, left)
 	case a.ByRoot && end.Results != nil:
 		e.advance(a, left)
+		e.recordIdle(a, end, left)
 	}
 }
 

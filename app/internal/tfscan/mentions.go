@@ -67,7 +67,7 @@ func (in *Inputs) addText(s string, use usage, dir string) {
 // reachOf leaves out documentation if a partly known path ends in another extension.
 func reachOf(pattern string) reach {
 	end := pattern[strings.LastIndexAny(pattern, markers)+1:]
-	if ext := path.Ext(end); ext != "" && !isDoc("README"+ext) {
+	if ext := path.Ext(end); ext != "" && !isDoc("README"+ext) && !HasLayout(end) { // see ReadsAsData
 		return withoutDocs
 	}
 	return withDocs
