@@ -152,7 +152,7 @@ func (in Input) whyNobody() string {
 	if len(a.Unenforced) > 0 {
 		return "Nothing can be approved here, because this version does not enforce: " + nameList(a.Unenforced, 20) + ". Use a version that does, or remove it from the declaration on the base branch."
 	}
-	const addOne = "Add an approver to the declaration on the base branch"
+	const addOne = "Add an approver to the declaration on the base branch (an administrator can waive the approval of that)"
 	only := "No one can approve this: only " + nameList(handles(a.Approvers), 10) + " may approve"
 	if a.MinApprovals > 1 {
 		only += fmt.Sprintf(", %d of them must", a.MinApprovals)

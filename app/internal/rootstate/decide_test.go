@@ -35,7 +35,10 @@ func TestWhichRootsStop(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	dev := func(applied map[string]time.Time) func(*situation) {
-		return func(s *situation) { s.Earlier = Earlier{Name: "dev", Wait: time.Hour, Applied: applied} }
+		return func(s *situation) {
+			s.Earlier = Chain{{Name: "dev", Wait: time.Hour, Applied: applied}}
+			s.Histories = s.Trace(Past{Merges: s.Merges, Code: unrelated})
+		}
 	}
 	const others = "app:not-started dns:not-started "
 	for name, tt := range map[string]struct {

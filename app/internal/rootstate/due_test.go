@@ -11,14 +11,14 @@ func TestWhenAStoppedApplyIsDue(t *testing.T) {
 	t.Parallel()
 	now, seen := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), Approval{ID: "seen"}
 	waiting := record.Stop{Cause: record.After, Merges: []string{"c1"}, Until: now.Add(time.Minute)}
-	dev := func(ago time.Duration) Earlier {
-		return Earlier{Name: "dev", Wait: time.Hour, Applied: map[string]time.Time{"c1": now.Add(-ago)}}
+	dev := func(ago time.Duration) Chain {
+		return Chain{{Name: "dev", Wait: time.Hour, Applied: map[string]time.Time{"c1": now.Add(-ago)}}}
 	}
 	for name, tt := range map[string]struct {
 		stop     record.Stop
 		frozen   bool
 		approval Approval
-		earlier  Earlier
+		earlier  Chain
 		want     bool
 	}{
 		"nothing is new":               {stop: record.Stop{Cause: record.Failed}, approval: seen},
@@ -56,7 +56,7 @@ func TestEachEndOfAStopIsNews(t *testing.T) {
 	for i, cause := range []record.Cause{record.After, record.Frozen, record.Frozen} {
 		now, env.Holds.Stopped = now.Add(time.Minute), Stops{"app": {Cause: cause}}
 		env.Holds.Act(record.FreezeAct{Ends: true, At: now})
-		news := env.News("c1", nil, Earlier{}, now)
+		news := env.News("c1", nil, nil, now)
 		if !env.Due(news, &last).Due() {
 			t.Errorf("no job is due after the end of stop %d", i+1)
 		}

@@ -19,10 +19,11 @@ func TestRandomHistories(t *testing.T) {
 	counts := map[string]int{}
 	for seed := range uint64(10_000) {
 		w := newWorld(seed, counts)
-		for range 40 {
+		for range 50 {
 			w.move()
-			w.judgeRecords(w.dev)
-			w.judgeRecords(w.prod)
+			for _, e := range w.envs {
+				w.judgeRecords(e)
+			}
 		}
 		if w.settle(); len(w.faults) > 0 {
 			t.Fatalf("seed %d: %s\n%s", seed, w.faults[0], strings.Join(w.log, "\n"))
@@ -30,6 +31,7 @@ func TestRandomHistories(t *testing.T) {
 	}
 	for _, event := range []string{
 		"applied", "crash", "not-approved", "frozen", "after", "failed", "cancelled", "dependency", "not-started", "guard green", "guard freezes", "guard approvals",
+		"revert", "unreviewed",
 	} {
 		if counts[event] < 100 {
 			t.Errorf("%q happened only %d times", event, counts[event])
@@ -58,7 +60,7 @@ func (w *world) judgeStep(e *environment, root string, c *commit) {
 		w.fault(root + " starts although it is frozen, or its commit is not green")
 	}
 	for _, file := range inputs[root] {
-		if w.cloud[root][file] != c.files[file] && !slices.ContainsFunc(e.approvals, func(m *cover.Merge) bool { return shows(m, root, file, c.files[file]) }) {
+		if file != "hook" && w.cloud[root][file] != c.files[file] && !slices.ContainsFunc(e.approvals, func(m *cover.Merge) bool { return shows(m, root, file, c.files[file]) }) {
 			w.fault(fmt.Sprintf("%s sets %s to %d without a valid approval", root, file, c.files[file]))
 		}
 	}
@@ -67,16 +69,26 @@ func (w *world) judgeStep(e *environment, root string, c *commit) {
 			w.fault(root + " starts before " + name)
 		}
 	}
-	for _, m := range w.commits[:w.index(c.id)+1] {
-		if _, has := e.reached[root][m.id]; has || e.after == nil || !slices.Contains(inputs[root], m.changed) {
-			continue
+	for _, file := range inputs[root] {
+		if w.cloud[root][file] != c.files[file] && !slices.ContainsFunc(w.commits[:w.index(c.id)+1], func(m *commit) bool { return w.wasTried(e, m, file, c.files[file]) }) {
+			w.fault(fmt.Sprintf("%s runs version %d of %s before it has had its time in every earlier environment", root, c.files[file], file))
 		}
-		for _, first := range e.after.changedBy(m) {
-			if at, has := e.after.reached[first][m.id]; !has || w.now.Before(at.Add(e.wait)) {
-				w.fault(root + " gets " + m.id + " before it has had its time in " + first)
+	}
+}
+
+// wasTried reports whether a commit gave a file a value, and has been in the earlier environments for long enough.
+func (w *world) wasTried(e *environment, m *commit, file string, value int) bool {
+	if m.files[file] != value || m.changed != file && m != w.commits[0] {
+		return false
+	}
+	for _, first := range e.after {
+		for _, root := range first.changedBy(m) {
+			if at, has := first.reached[root][m.id]; !has || w.now.Before(at.Add(e.wait)) {
+				return false
 			}
 		}
 	}
+	return true
 }
 
 func shows(m *cover.Merge, root, file string, value int) bool {
@@ -95,6 +107,19 @@ func (w *world) judgeRecords(e *environment) {
 		if root := e.Root(name); root.Stop.Started == "" && !w.isUpToDate(name, w.commits[w.index(root.Deployed)]) {
 			w.fault(name + " is recorded at " + root.Deployed + ", but has other content")
 		}
+		w.judgeHook(e, name)
+	}
+}
+
+// judgeHook checks that a root's record names a hook that it has deployed, unless someone has approved that version.
+func (w *world) judgeHook(e *environment, root string) {
+	hook := w.commits[w.index(e.Root(root).Deployed)].files["hook"]
+	approved := slices.ContainsFunc(e.approvals, func(m *cover.Merge) bool { return strings.HasPrefix(m.Sources[root], strconv.Itoa(hook)+" ") })
+	if inputs[root][0] != "hook" || hook == 0 || approved {
+		return
+	}
+	if w.counts["unreviewed"]++; len(Range{}.Unreviewed(e.States.Idle, []string{root})) == 0 {
+		w.fault(fmt.Sprintf("%s has deployed version %d of the hook, which nobody approved, and its record does not say so", root, hook))
 	}
 }
 
@@ -104,7 +129,7 @@ func (w *world) settle() {
 	if !w.tip().green {
 		w.merge()
 	}
-	for _, e := range []*environment{w.dev, w.prod} {
+	for _, e := range w.envs {
 		for _, root := range e.roots {
 			w.freeze(e, root, false)
 		}

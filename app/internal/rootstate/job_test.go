@@ -42,19 +42,43 @@ func (w *world) news(e *environment) News {
 	return e.News(w.tip().id, approvals, w.earlier(e), w.now)
 }
 
-func (w *world) earlier(e *environment) Earlier {
-	if e.after == nil {
-		return Earlier{}
+func (w *world) earlier(e *environment) (chain Chain) {
+	for _, first := range e.after {
+		earlier := Earlier{Name: first.Name, Wait: e.wait, Applied: map[string]time.Time{}}
+		for _, c := range w.commits {
+			if at, applied := first.applied[c.id]; len(first.changedBy(c)) == 0 {
+				earlier.Applied[c.id] = time.Time{}
+			} else if applied {
+				earlier.Applied[c.id] = at
+			}
+		}
+		chain = append(chain, earlier)
 	}
-	earlier := Earlier{Name: e.after.Name, Wait: e.wait, Applied: map[string]time.Time{}}
-	for _, c := range w.commits {
-		if at, applied := e.after.applied[c.id]; len(e.after.changedBy(c)) == 0 {
-			earlier.Applied[c.id] = time.Time{}
-		} else if applied {
-			earlier.Applied[c.id] = at
+	return chain
+}
+
+// past has every merge, and calls those recent that an earlier environment holds up.
+func (w *world) past(e *environment, a Apply, approved []cover.Merge) Past {
+	past := Past{Revoked: e.revoked, Idle: e.States.Idle, Approved: approved, Code: w.code()}
+	for _, c := range slices.Backward(w.commits[1:]) {
+		if past.Merges = append(past.Merges, e.recordOf(c)); a.Earlier.stop([]string{c.id}, w.now).Cause != "" {
+			past.Recent = append(past.Recent, c.id)
 		}
 	}
-	return earlier
+	return past
+}
+
+func (e *environment) recordOf(c *commit) record.Merge {
+	merge := record.Merge{Commit: c.id, Status: "planned", Changed: e.changedBy(c), ApprovedSources: map[string]string{}}
+	if len(merge.Changed) == 0 {
+		merge.Status = "nothing"
+	}
+	for _, m := range e.approvals {
+		if m.Commit == c.id && !m.AtGate {
+			merge.ApprovedSources = m.Sources
+		}
+	}
+	return merge
 }
 
 // facts plans the roots that a merge changed since their own commits, those that may have started, and their readers.
@@ -63,11 +87,7 @@ func (w *world) facts(e *environment, c *commit) (Apply, []string) {
 	a.Ahead, a.Upstream, a.Holds = e.Commits().Ahead, upstream, e.Holds
 	a.Unfinished = cmp.Or(e.Unfinished(w.line()), &record.Attempt{}).Commit
 	for _, m := range slices.Backward(w.commits[w.index(a.Base)+1:]) {
-		merge := record.Merge{Commit: m.id, Status: "planned", Changed: e.changedBy(m)}
-		if len(merge.Changed) == 0 {
-			merge.Status = "nothing"
-		}
-		a.Commits, a.Merges = append(a.Commits, m.id), append(a.Merges, merge)
+		a.Commits, a.Merges = append(a.Commits, m.id), append(a.Merges, e.recordOf(m))
 	}
 	selected := slices.DeleteFunc(slices.Clone(e.roots), func(root string) bool { return len(a.Carried(root)) == 0 && a.StartedAt(root) == "" })
 	return a, selected
@@ -89,9 +109,13 @@ func (w *world) apply(e *environment, c *commit) (halted bool) {
 			approved[len(approved)-1].Op = strconv.Itoa(i)
 		}
 	}
+	a.Histories = a.Trace(w.past(e, a, approved))
 	covered := a.Cover(approved, plan, empty)
 	a.Approved = !a.ByRoot && covered.Complete()
-	end := End{Stops: a.Decide(covered, w.now), Seen: w.news(e).Approvals, StartedAt: gate.Timestamp(w.now)}
+	end := End{Stops: a.Decide(covered, w.now), Seen: w.news(e).Approvals, StartedAt: gate.Timestamp(w.now), Idle: map[string]record.Idle{}}
+	for root, h := range a.Histories {
+		end.Idle[root] = record.Idle{Merges: h.Idle}
+	}
 	for _, stop := range end.Stops {
 		w.counts[string(stop.Cause)]++
 	}
@@ -205,6 +229,7 @@ func (x *execution) step(root string) Result {
 		}
 	}
 	x.note(root + " applies")
+	x.end.Ran = append(x.end.Ran, root)
 	x.counts["applied"]++
 	x.reach(x.env, root, x.commit)
 	return Result{Status: run.Applied, Started: true}
@@ -215,6 +240,11 @@ func (x *execution) stepFacts(root string) Step {
 	step := Step{Path: GreenApply, Roots: []string{root}, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Gates: passed}
 	if !x.commit.green {
 		step.Green = Checked("not green")
+	}
+	for commit, r := range x.env.revoked {
+		if r.Timestamp >= x.end.StartedAt && slices.Contains(x.facts.Carried(root), commit) {
+			step.Approvals = Checked("revoked")
+		}
 	}
 	for _, v := range x.covered.Members {
 		for _, used := range append([]*cover.Merge{v.By, v.CodeBy}, x.covered.Also[v.Member]...) {

@@ -15,14 +15,15 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// inputs has the files of each root. A root has one resource for each, with the file's value.
+// inputs has the files of each root. A root has one resource for each, with the file's value, except for the
+// hook. That changes no plan, and the cloud has the version that ran last.
 var inputs = map[string][]string{
-	"dev-app": {"dev-app", "module"}, "dev-db": {"dev-db"},
-	"net": {"net"}, "app": {"app", "module"}, "dns": {"dns"},
+	"dev-app": {"hook", "dev-app", "module"}, "dev-db": {"dev-db"}, "web": {"web"},
+	"net": {"net"}, "app": {"hook", "app", "module"}, "dns": {"dns"},
 }
 
 var (
-	files    = []string{"module", "module", "dev-app", "dev-db", "net", "app", "dns", "readme"}
+	files    = []string{"module", "module", "hook", "hook", "web", "dev-app", "dev-db", "net", "app", "dns", "readme"}
 	upstream = map[string][]string{"app": {"net"}}
 )
 
@@ -37,15 +38,15 @@ type commit struct {
 
 // world is a repository, its cloud and its people.
 type world struct {
-	rand      *rand.Rand
-	now       time.Time
-	commits   []*commit // oldest first
-	cloud     map[string]values
-	dev, prod *environment
-	calm      bool // no faults happen
-	log       []string
-	faults    []string
-	counts    map[string]int
+	rand    *rand.Rand
+	now     time.Time
+	commits []*commit // oldest first
+	cloud   map[string]values
+	envs    []*environment // in order
+	calm    bool           // no faults happen
+	log     []string
+	faults  []string
+	counts  map[string]int
 }
 
 // environment has the real records, and the facts that other code reads from the ledger.
@@ -54,12 +55,13 @@ type environment struct {
 
 	roots  []string // upstream first
 	byRoot bool
-	after  *environment
+	after  []*environment // nearest first
 	wait   time.Duration
 	mark   *record.Mark
 	// approvals are oldest first. applied has when each commit had nothing left to apply.
 	approvals []*cover.Merge
 	applied   map[string]time.Time
+	revoked   map[string]Revocation
 	// frozen and reached are the judge's own knowledge. reached has when each root was seen to be up to date with a commit.
 	frozen  map[string]bool
 	reached map[string]map[string]time.Time
@@ -68,15 +70,16 @@ type environment struct {
 func newWorld(seed uint64, counts map[string]int) *world {
 	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, counts: counts}
 	w.commits = []*commit{{id: "c0", files: values{}, green: true}}
-	w.dev, w.prod = w.newEnvironment("dev", "dev-db", "dev-app"), w.newEnvironment("prod", "net", "dns", "app")
-	w.prod.after, w.prod.wait = w.dev, time.Duration(w.rand.IntN(2))*time.Hour
+	dev, staging, prod := w.newEnvironment("dev", "dev-db", "dev-app"), w.newEnvironment("staging", "web"), w.newEnvironment("prod", "net", "dns", "app")
+	staging.after, prod.after, prod.wait = []*environment{dev}, []*environment{staging, dev}, time.Duration(w.rand.IntN(2))*time.Hour
+	w.envs = []*environment{dev, staging, prod}
 	return w
 }
 
 func (w *world) newEnvironment(name string, roots ...string) *environment {
 	e := &environment{
 		Env: Env{Name: name, Applied: &record.Apply{Commit: "c0"}}, roots: roots, byRoot: w.chance(2),
-		applied: map[string]time.Time{}, frozen: map[string]bool{}, reached: map[string]map[string]time.Time{},
+		applied: map[string]time.Time{}, revoked: map[string]Revocation{}, frozen: map[string]bool{}, reached: map[string]map[string]time.Time{},
 	}
 	for _, root := range roots {
 		w.cloud[root], e.reached[root] = values{}, map[string]time.Time{}
@@ -106,7 +109,7 @@ func (w *world) index(id string) int {
 
 // move is one thing that a person or a job does.
 func (w *world) move() {
-	e := []*environment{w.dev, w.prod}[w.rand.IntN(2)]
+	e := w.envs[[]int{0, 0, 1, 2, 2, 2}[w.rand.IntN(6)]]
 	switch n := w.rand.IntN(20); {
 	case n < 5:
 		w.merge()
@@ -147,7 +150,7 @@ func (w *world) merge() {
 	}
 	c.files[file], shown[file] = value, value
 	w.note(fmt.Sprintf("%s sets %s to %d, planned on c%d", c.id, file, value, on))
-	for _, e := range []*environment{w.dev, w.prod} {
+	for _, e := range w.envs {
 		if roots := e.changedBy(c); len(roots) > 0 && !w.chance(4) {
 			w.approve(e, cover.Merge{PR: len(w.commits), Commit: c.id, OnTopOf: w.line()[len(w.commits)-1-on:], Side: w.plan(shown, roots)})
 		}
@@ -173,7 +176,9 @@ func (w *world) revoke(e *environment) {
 	if n := len(e.approvals); n > 0 {
 		m := e.approvals[n-1-w.rand.IntN(min(n, 3))]
 		m.Revoked = true
-		w.note("revoked in " + e.Name + " at " + m.Commit)
+		if w.note("revoked in " + e.Name + " at " + m.Commit); !m.AtGate {
+			e.revoked[m.Commit] = Revocation{By: "alice", Timestamp: gate.Timestamp(w.now)}
+		}
 	}
 }
 
@@ -196,7 +201,7 @@ func (w *world) plan(files values, roots []string) cover.Side {
 		var effects string
 		for _, file := range inputs[root] {
 			before, after := strconv.Itoa(w.cloud[root][file]), strconv.Itoa(files[file])
-			if side.Sources[root] += after + " "; before == after {
+			if side.Sources[root] += after + " "; before == after || file == "hook" {
 				continue
 			}
 			effects += file + before + ">" + after
@@ -212,5 +217,26 @@ func (w *world) plan(files values, roots []string) cover.Side {
 }
 
 func (w *world) isUpToDate(root string, c *commit) bool {
-	return !slices.ContainsFunc(inputs[root], func(file string) bool { return w.cloud[root][file] != c.files[file] })
+	return !slices.ContainsFunc(inputs[root], func(file string) bool { return file != "hook" && w.cloud[root][file] != c.files[file] })
+}
+
+// code answers from the commits' values.
+func (w *world) code() Code {
+	uses := func(m record.Merge, root string) bool {
+		return slices.Contains(inputs[root], w.commits[w.index(m.Commit)].changed)
+	}
+	return Code{
+		Changes: uses, Uses: uses,
+		Dropped: func(record.Merge, string) Void { return Void{} }, // a merge changes one file, so no part of it is left
+		Reverts: func(later, earlier record.Merge, roots []string) bool {
+			i, j := w.index(earlier.Commit), w.index(later.Commit)
+			file := w.commits[i].changed
+			undoes := w.commits[j].changed == file && w.commits[j-1].files[file] == w.commits[i].files[file] && w.commits[j].files[file] == w.commits[i-1].files[file]
+			reverts := undoes && slices.ContainsFunc(roots, func(root string) bool { return uses(earlier, root) })
+			if reverts {
+				w.counts["revert"]++
+			}
+			return reverts
+		},
+	}
 }
