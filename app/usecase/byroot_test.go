@@ -372,7 +372,7 @@ func TestAChangeThatTheEarlierEnvironmentNeverApplied(t *testing.T) {
 			}
 			if tt.asks {
 				a := e.ends(3, tt.dev+"11")
-				e.contains(a.Report.Message, "which #3 reverted or changed in dev")
+				e.contains(a.Report.Message, "it has the changes of #2, but #3 ")
 				e.due(false)
 				_, err := e.tryApprove(a.Op, a.Report.Digest, HandApproval{})
 				e.check(err)

@@ -64,16 +64,20 @@ type valuePlanner struct {
 	down      string
 	// before runs as a root's apply starts. Its error fails the apply.
 	before func(root string) error
+	// denied is the root that every policy denies.
+	denied string
 	// replaced counts the replacements that have started.
 	replaced int
 }
 
-// memoryForge has comments on pull request 1 only. Everyone but mallory may write.
+// memoryForge has comments on pull request 1 only. Everyone but mallory may write, and root is an administrator.
 type memoryForge struct {
 	forges.Forge
 
 	pulls    map[int]*engine.Change
 	comments []forges.Comment
+	// reviewed is the commit of every review.
+	reviewed string
 }
 
 type noJournal struct{}
@@ -238,7 +242,17 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf(fmt.Sprint(state, next, t.Replace)))
 	code := terraform.RunsCode{Provisioners: []terraform.Provisioner{{Address: "a.x", Type: "local-exec"}}}
 	stored.Empty = stored.Resources == 0
-	return engine.Planned{Part: part, Stored: stored, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}, err
+	planned := engine.Planned{Part: part, Stored: stored, NoChanges: len(part.Entries) == 0, Engine: p.version, Code: code, Evidence: &terraform.Evidence{Downloads: p.downloads}}
+	if t.Instance != "" {
+		planned.State = t.Instance + "/" + t.Member
+	}
+	for _, check := range t.Checks {
+		planned.Details.Findings = append(planned.Details.Findings, terraform.Finding{Policy: check.Name, Level: terraform.Passed})
+		if t.Member == p.denied && !planned.NoChanges {
+			planned.Evidence.Objections = append(planned.Evidence.Objections, terraform.Objection{Rule: check.Name, Message: "no", Count: 1})
+		}
+	}
+	return planned, err
 }
 
 func (p *valuePlanner) Inspect(ctx context.Context, t engine.Target) (engine.Planned, error) {
@@ -262,9 +276,9 @@ func (p *valuePlanner) Apply(_ context.Context, plan engine.Planned, _ engine.Si
 }
 
 // Reviews has an approving review by everyone.
-func (*memoryForge) Reviews(context.Context, engine.Repo, int) (all []forges.ReviewVerdict, _ error) {
+func (f *memoryForge) Reviews(context.Context, engine.Repo, int) (all []forges.ReviewVerdict, _ error) {
 	for _, login := range []string{"alice", "bob", "carol"} {
-		all = append(all, forges.ReviewVerdict{Author: engine.Actor{Login: login}, State: "APPROVED"})
+		all = append(all, forges.ReviewVerdict{Author: engine.Actor{Login: login}, State: "APPROVED", Commit: f.reviewed})
 	}
 	return all, nil
 }
@@ -290,10 +304,7 @@ func (*memoryForge) Repository(_ context.Context, repo engine.Repo) (engine.Repo
 }
 
 func (*memoryForge) Permission(_ context.Context, _ engine.Repo, login string) (forges.Permission, error) {
-	if login == "mallory" {
-		return forges.Read, nil
-	}
-	return forges.Write, nil
+	return cmp.Or(map[string]forges.Permission{"mallory": forges.Read, "root": forges.Admin}[login], forges.Write), nil
 }
 
 func (f *memoryForge) RecentComments(_ context.Context, _ engine.Repo, number int) ([]forges.Comment, error) {

@@ -1,14 +1,17 @@
 package usecase
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/deploying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -53,9 +56,7 @@ func (e *estate) outcome(a *Apply, err error) (bool, *GateAnswer) {
 
 // changeBAndC makes a green commit that changes two roots of one wave. c has a gate of its own.
 func (e *estate) changeBAndC() {
-	e.tip = gittest.Write(e.t, e.remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"c.component.json": []byte(
-		`{"name": "c", "dependsOn": [], "deploy": [{"phase": "Apply", "steps": [{"kind": "gate", "gate": "go"}, {"kind": "terraform-apply", "root": "c"}]}]}`,
-	), rootB: []byte("# b = 2\n"), rootC: []byte("# c = 2\n")}})
+	e.tip = gittest.Write(e.t, e.remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"c.component.json": []byte(gatedComponent), rootB: []byte("# b = 2\n"), rootC: []byte("# c = 2\n")}})
 	e.git("update-ref", "refs/tags/ci/green/"+e.tip, e.tip)
 }
 
@@ -72,24 +73,28 @@ func (e *estate) rollOut(in RolloutInput) attempt {
 		e.check(site.FetchBranch(ctx, "main"))
 		binds, err := site.Declaration(ctx, e.tip)
 		e.check(err)
-		d, err := e.OpenDeployment(ctx, DeployInput{Site: site, Commit: e.tip, Env: "prod", Binds: binds, Dir: e.t.TempDir()})
+		d, err := deploying.OpenDeployment(ctx, e.inner(), DeployInput{Site: site, Commit: e.tip, Env: "prod", Binds: binds, Dir: e.t.TempDir()})
 		e.check(err)
 		selection, err := d.SelectChanged(ctx, base)
 		e.check(err)
-		in.Sources, err = d.Sources(ctx, selection.Order())
-		e.check(err)
-		plan, err := fanout.Derive(d.Components(), selection, in.Sources)
-		e.check(err)
-		in.Run, _ = fanout.NewRun(plan, nil)
-		out, err := d.RollOut(ctx, in)
-		e.check(err)
-		for _, result := range out.Results {
-			if out.Gate == nil {
-				out.Gate = result.Gate
-			}
-		}
-		return out.Status == fanout.OK, out.Gate
+		return e.rollOutOf(d, selection, in)
 	}
+}
+
+func (e *estate) rollOutOf(d *deploying.Deployment, selection graph.Selection, in RolloutInput) (_ bool, waits *GateAnswer) {
+	sources, err := d.Sources(e.t.Context(), selection.Order())
+	e.check(err)
+	plan, err := fanout.Derive(d.Components(), selection, sources)
+	e.check(err)
+	in.Sources = sources
+	in.Run, _ = fanout.NewRun(plan, nil)
+	out, err := d.RollOut(e.t.Context(), in)
+	e.check(err)
+	waits = out.Gate
+	for _, result := range out.Results {
+		waits = cmp.Or(waits, result.Gate)
+	}
+	return out.Status == fanout.OK, waits
 }
 
 // guardedPaths prepare an estate, and return how to apply b and c.
@@ -167,7 +172,8 @@ func (r *guardedRun) revokeAt(act gate.Act) {
 	r.check(err)
 }
 
-func TestAGuardStopsAStepThatWaitsForAWorker(t *testing.T) {
+// After each guard has stopped it, a run goes on from where it was.
+func TestARunResumesWhenItsGuardsOpen(t *testing.T) {
 	t.Parallel()
 	for path, prepare := range guardedPaths {
 		t.Run(path, func(t *testing.T) {

@@ -28,7 +28,7 @@ func (e *estate) declareRoots(number int, roots ...string) {
 	}
 	wanted := maps.Clone(files)
 	for _, name := range existing {
-		if wanted[name] != nil && name != configFile {
+		if wanted[strings.Replace(name, "text.tf", "main.tf", 1)] != nil && name != configFile {
 			delete(files, name)
 		} else if strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".component.json") {
 			files[name] = nil

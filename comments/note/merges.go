@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -22,6 +23,9 @@ func (in Input) includes() []string {
 	a, quorum := in.Report.Approval, in.Ask.MinApprovals
 	merges := a.Includes
 	if len(merges) == 0 {
+		if a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 { // a merge that passed with an empty plan
+			return []string{Inline(a.Uncovered[0].Member) + " is not covered: " + uncoveredReason(a.Uncovered[0])}
+		}
 		return nil
 	}
 	lines := []string{"This plan includes merges that are not applied yet: " + in.mergeList(merges) + "."}

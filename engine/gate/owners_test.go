@@ -139,7 +139,7 @@ func TestAWaiverAtARelatedGate(t *testing.T) {
 		},
 		"in another environment":            func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Environment = "dev" },
 		"of a correction":                   func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Gate = "g-drift-1" },
-		"of a pull request":                 func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Op = "pr-1" },
+		"counts from a pull request":        func(_ *gate.Query, f *gate.Facts) { f.Owners.Related[0].Op = "pr-1" },
 		"for another plan of the same root": func(_ *gate.Query, f *gate.Facts) { f.Owners.Needs[0].Fingerprint = "other" },
 	} {
 		q := gate.Query{Op: "green-2", Gate: "g", Digest: now.Doc.Digest}

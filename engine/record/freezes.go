@@ -37,10 +37,11 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 		if at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) }); at < 0 {
 			at = len(h.Acts)
 		}
-		act.KeepsRoots = act.Ends && len(act.Members) == 0 && h.wasFrozenWhole(at, act.At)
+		act.KeepsRoots = act.Ends && len(act.Members) == 0 && h.frozenWholeAt(act.At)
 		h.Acts = slices.Insert(h.Acts, at, act)
-		for _, a := range h.Acts[at:] {
-			h.apply(a)
+		before := h.Freezes()
+		for _, a := range h.Acts[h.settleUnfreezes(at):] {
+			h.apply(a, before)
 		}
 	}
 	overruled = slices.ContainsFunc(h.Acts[at+1:], func(later FreezeAct) bool {
@@ -50,24 +51,47 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 	return overruled
 }
 
-func (h *Holds) apply(act FreezeAct) {
+// apply may repeat an act, whose hold among before then has what it has learnt about its roots.
+func (h *Holds) apply(act FreezeAct, before []Hold) {
+	hold := Hold{Cause: Frozen, Members: act.Members, By: act.By, Reason: act.Reason, Timestamp: act.At.Format(time.RFC3339)}
+	for _, old := range before {
+		if old.By == hold.By && old.Timestamp == hold.Timestamp && slices.ContainsFunc(old.Members, func(name string) bool { return slices.Contains(act.Members, name) }) {
+			hold.States, hold.Covers = old.States, old.Covers
+		}
+	}
 	switch {
 	case act.KeepsRoots:
 		h.releaseWhole(Frozen)
 	case act.Ends:
 		h.Release(act.Members, Frozen)
 	default:
-		h.Add(Hold{Cause: Frozen, Members: act.Members, By: act.By, Reason: act.Reason, Timestamp: act.At.Format(time.RFC3339)})
+		h.Add(hold)
 	}
 }
 
-// wasFrozenWhole reports whether the environment had a freeze of its own after its first n acts, at a time.
-func (h Holds) wasFrozenWhole(n int, at time.Time) bool {
-	for _, act := range slices.Backward(h.Acts[:n]) {
-		if len(act.Members) == 0 {
-			return !act.Ends
+// settleUnfreezes sets KeepsRoots from the acts before each unfreeze, now that one is new. It returns the first act
+// to apply again, which is the oldest if an unfreeze should not have ended the freezes of roots.
+func (h *Holds) settleUnfreezes(inserted int) (from int) {
+	var last *FreezeAct // about the whole environment
+	from = inserted
+	for i := range h.Acts {
+		act := &h.Acts[i]
+		if len(act.Members) > 0 {
+			continue
 		}
+		if act.Ends && last != nil && i >= inserted {
+			if i > inserted && !act.KeepsRoots && !last.Ends {
+				from = 0
+			}
+			act.KeepsRoots = !last.Ends
+		}
+		last = act
 	}
+	return from
+}
+
+// frozenWholeAt reports whether the environment has had a freeze of its own since a time.
+func (h Holds) frozenWholeAt(at time.Time) bool {
 	return slices.ContainsFunc(h.Freezes(), func(hold Hold) bool {
 		since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
 		return len(hold.Members) == 0 && since.Unix() <= at.Unix()

@@ -12,16 +12,20 @@ func TestFreezesDoNotDependOnHowCommentsAreRead(t *testing.T) {
 	roots := []string{"a", "b", "c"}
 	rapid.Check(t, func(t *rapid.T) {
 		var acts []FreezeAct
-		want := map[string]bool{}
+		own, byEnv, envFrozen := map[string]bool{}, map[string]bool{}, false
 		for i := range rapid.IntRange(1, 6).Draw(t, "acts") {
 			act := FreezeAct{
 				Members: rapid.SliceOfDistinct(rapid.SampledFrom(roots), rapid.ID).Draw(t, "members"),
 				Ends:    rapid.Bool().Draw(t, "ends"), Comment: fmt.Sprint(i), At: time.Unix(int64(i), 0),
 			}
-			for _, root := range roots {
-				if (Hold{Members: act.Members}).Has(root) {
-					want[root] = !act.Ends
+			for _, root := range act.Members {
+				own[root], byEnv[root] = !act.Ends, false
+			}
+			if len(act.Members) == 0 {
+				for _, root := range roots {
+					own[root], byEnv[root] = own[root] && (envFrozen || !act.Ends), !act.Ends
 				}
+				envFrozen = !act.Ends
 			}
 			acts = append(acts, act, act)
 		}
@@ -34,7 +38,7 @@ func TestFreezesDoNotDependOnHowCommentsAreRead(t *testing.T) {
 			}
 		}
 		for _, root := range roots {
-			if got := h.Freeze(root) != nil; got != want[root] {
+			if got := h.Freeze(root) != nil; got != (own[root] || byEnv[root]) {
 				t.Fatalf("%s frozen: %v; holds: %s", root, got, h.JSON())
 			}
 		}

@@ -50,7 +50,7 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 func TestIdentityRuleOutlastsAGateFlag(t *testing.T) {
 	t.Parallel()
 	var target Target
-	stagetest.Must(t, target.bind(ApplyInput{Branch: "main", Env: "prod", Gate: "other"}, "", stagetest.Identified("pr-apply"), nil))
+	stagetest.Must(t, target.bind(ApplyInput{Branch: "main", Env: "prod", Gate: "other"}, "", stagetest.Identified("pr-apply")))
 	if !target.Policy.Rule("green-1", "other").Signed() {
 		t.Error("--gate removed the need for a signature")
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/cover"
@@ -94,7 +95,14 @@ func (a *Apply) unreviewed(members []string) []cover.Included {
 // readRecent returns the commits up to the target that an earlier environment may hold up.
 func (r *pastReader) readRecent(now time.Time) (recent []string, _ error) {
 	t := r.target
-	for _, env := range t.earlier {
+	for _, name := range t.earlier {
+		env, err := repository.ReadDeployed(r.snap, t.Prefix, name)
+		if err == nil && env.Base() == "" { // it has yet to apply every recorded merge
+			env.First, err = recording.RecordedFrom(r.snap, t.Prefix, name, t.line)
+		}
+		if err != nil {
+			return nil, err
+		}
 		commits, err := repository.Recent(r.snap, t.Prefix, env, t.line, now.Add(-t.Policy.Env.Wait))
 		if err != nil {
 			return nil, err

@@ -159,22 +159,28 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 	return nil
 }
 
-// holdRules adds the earlier rules whose change nobody has approved. An environment applies on merge only
-// from a base at which it did too.
+// holdRules reads the earlier rules whose change nobody has approved.
 func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
 	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Member)
 	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), in.Env, tip.Commit)
-	if err := errors.Join(heldErr, recordErr); err != nil {
+	base, baseErr := in.Site.Declaration(ctx, t.base)
+	if failure.ForUser(baseErr) != nil { // an invalid one has no rules
+		baseErr = nil
+	}
+	if err := errors.Join(heldErr, recordErr, baseErr); err != nil {
 		return err
 	}
-	if base, err := in.Site.Declaration(ctx, t.base); err == nil {
-		applied := func(env project.Env) bool { return env.Name == in.Env && env.ApplyOnMerge }
-		t.Policy.Env.ApplyOnMerge = t.Policy.Env.ApplyOnMerge && slices.ContainsFunc(base.Envs(in.Env), applied)
-		if recorded == nil && len(held) == 0 && t.records.Applied == nil { // the ledger knows no earlier rules
-			held = append(held, base)
-		}
-	} else if failure.ForUser(err) == nil {
-		return err
+	if base != nil && recorded == nil && len(held) == 0 && t.records.Applied == nil { // the ledger knows no earlier rules
+		held = append(held, base)
+	}
+	return t.hold(in, tip, base, held...)
+}
+
+// hold adds the rules of earlier declarations. An environment applies on merge only from a base at which it did too.
+// base may be nil.
+func (t *Target) hold(in ApplyInput, tip, base *project.Declaration, held ...*project.Declaration) error {
+	if base != nil && !slices.ContainsFunc(base.Envs(in.Env), func(env project.Env) bool { return env.Name == in.Env && env.ApplyOnMerge }) {
+		t.Policy.Env.ApplyOnMerge = false
 	}
 	t.Policy = gating.Beside(t.Policy, held...)
 	for _, d := range append([]*project.Declaration{tip}, held...) {

@@ -1,13 +1,14 @@
 package applying
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // Either end of the range may have the weaker rules.
-func TestTheStricterOfBaseAndTipBindsAnApply(t *testing.T) {
+func TestAHeldRuleBindsAnApplyBesideTheTip(t *testing.T) {
 	t.Parallel()
 	declaring := func(approvers ...string) *project.Declaration {
 		return &project.Declaration{Bot: &project.Bot{Envs: []project.Env{{Name: "prod", Branch: "main", Gate: "pr-apply", ApplyOnMerge: true, Approvers: approvers}}}}
@@ -20,7 +21,8 @@ func TestTheStricterOfBaseAndTipBindsAnApply(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var got Target
-			if err := got.bind(ApplyInput{Branch: "main", Env: "prod"}, "prod", tt.tip, tt.base); err != nil {
+			in := ApplyInput{Branch: "main", Env: "prod"}
+			if err := errors.Join(got.bind(in, "prod", tt.tip), got.hold(in, tt.tip, tt.base, tt.base)); err != nil {
 				t.Fatal(err)
 			}
 			if who := got.Policy.Env.Approvers; len(who) != 1 || who[0] != "github:alice" {

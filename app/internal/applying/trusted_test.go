@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -40,7 +41,8 @@ func TestAPolicyIsReadAtTheBaseAndAtTheTip(t *testing.T) {
 			t.Run(name+" "+where, func(t *testing.T) {
 				t.Parallel()
 				var got Target
-				if err := got.bind(ApplyInput{Branch: "main", Env: "prod"}, "prod", at[1], at[0]); err != nil {
+				in := ApplyInput{Branch: "main", Env: "prod"}
+				if err := errors.Join(got.bind(in, "prod", at[1]), got.hold(in, at[1], at[0], at[0])); err != nil {
 					t.Fatal(err)
 				}
 				env := got.Policy.Env

@@ -36,6 +36,7 @@ func (e *environment) listFreezes(ctx context.Context) error {
 			e.gap("", codeUnreadable, path+" at "+c.SHA+": "+err.Error())
 		}
 		for _, act := range holds.Acts {
+			act.KeepsRoots = false // a comment that is read late can change it
 			if key := fmt.Sprint(act); !seen[key] {
 				seen[key], e.report.Freezes = true, append(e.report.Freezes, Freeze{Env: e.name, Member: e.member, FreezeAct: act})
 			}

@@ -237,7 +237,7 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Appro
 	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
 		return a
 	case v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
-		a.Partial = gate.Names(v.ofBasis().Counted)
+		a.Partial, a.Uncovered = gate.Names(v.ofBasis().Counted), v.uncoveredRows(ctx, q)
 		return a
 	case v.Open:
 		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
@@ -256,12 +256,17 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Appro
 		a.Code = gate.CodeOtherSources
 		a = a.ChangedSince(&v.Partial[0])
 	}
+	a.Uncovered = v.uncoveredRows(ctx, q)
+	return a
+}
+
+func (v *pullVerdict) uncoveredRows(ctx context.Context, q PullQuestion) (rows []report.Cover) {
 	links := DiffLinks{Site: q.Site}
 	for _, name := range slices.Sorted(maps.Keys(v.uncovered)) {
 		u := v.uncovered[name]
-		a.Uncovered = append(a.Uncovered, report.Cover{Member: name, Status: report.Uncovered, Code: v.codeOf(name), Reason: u.Reason, Diff: links.To(ctx, u)})
+		rows = append(rows, report.Cover{Member: name, Status: report.Uncovered, Code: v.codeOf(name), Reason: u.Reason, Diff: links.To(ctx, u)})
 	}
-	return a
+	return rows
 }
 
 func (v *pullVerdict) codeOf(member string) cover.Code {

@@ -140,6 +140,9 @@ func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repositor
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
 // it merged.
 func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, l landing) (*recording, error) {
+	if p.ReviewRules && in.Site.Forge == nil {
+		return nil, repository.ErrNoReviews // a record that names no author would let them approve
+	}
 	r := &recording{Stage: st, in: in, landing: l}
 	merged, err := r.policyAtBase(ctx, b, p)
 	if err == nil {
@@ -176,7 +179,7 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 func (r *recording) readPeople(ctx context.Context, reviewed bool) (err error) {
 	site := r.in.Site
 	if reviewed && site.Forge == nil {
-		return repository.ErrNoReviews // a record that names no author would let them approve
+		return repository.ErrNoReviews
 	}
 	if !r.merged {
 		if reviewed {

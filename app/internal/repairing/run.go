@@ -38,11 +38,13 @@ func Due(ctx context.Context, client *repository.Client, member, env string, now
 			return nil, err
 		}
 		approvals := slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return !l.IsResolution() })
-		holds := records.Holds
-		if len(approvals) == 0 {
-			holds = record.Holds{} // it cannot be waiting for an unfreeze yet
+		var frozen [][]string
+		for _, hold := range records.Holds.Freezes() {
+			if len(approvals) > 0 { // otherwise it cannot be waiting for an unfreeze yet
+				frozen = append(frozen, slices.Concat(hold.Members, hold.Except, []string{hold.Timestamp}))
+			}
 		}
-		if seen := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, r.Number, r.Status, len(approvals), holds.Freezes(), r.Expired(now)))); seen != r.Seen {
+		if seen := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, r.Number, r.Status, len(approvals), frozen, r.Expired(now)))); seen != r.Seen {
 			r.Seen = seen
 			return &r, nil
 		}

@@ -85,12 +85,11 @@ func addEarlier(snap *ledger.Snapshot, prefix string, earlier rootstate.Earlier,
 
 // Recent returns the start of a line, down to the newest commit that an environment had applied completely
 // by a time. It returns nothing if the environment has no base yet.
-func Recent(snap *ledger.Snapshot, prefix, env string, line []git.Commit, by time.Time) ([]git.Commit, error) {
-	records, err := ReadDeployed(snap, prefix, env)
-	commit := records.Base()
-	for applied := records.Applied; err == nil && applied != nil && applied.Timestamp > gate.Timestamp(by); {
+func Recent(snap *ledger.Snapshot, prefix string, env rootstate.Env, line []git.Commit, by time.Time) (_ []git.Commit, err error) {
+	commit := env.Base()
+	for applied := env.Applied; err == nil && applied != nil && applied.Timestamp > gate.Timestamp(by); {
 		commit = applied.Base
-		if applied, err = ReadApply(snap, prefix, env, commit); applied != nil && applied.Base == commit {
+		if applied, err = ReadApply(snap, prefix, env.Name, commit); applied != nil && applied.Base == commit {
 			break
 		}
 	}

@@ -82,7 +82,7 @@ func TestWhichRootsStop(t *testing.T) {
 	} {
 		for byRoot, want := range map[bool]string{true: tt.byRoot, false: tt.whole} {
 			s := &situation{net: cover.Verdict{Member: "net", Status: cover.Covered}, Apply: Apply{
-				Range: Range{Merges: []record.Merge{merge("c1", 1, "net")}, Upstream: map[string][]string{"app": {"net"}}},
+				Range: Range{Commits: []string{"c1"}, Merges: []record.Merge{merge("c1", 1, "net")}, Upstream: map[string][]string{"app": {"net"}}},
 				Path:  GreenApply, ByRoot: byRoot, Plans: map[string]Plan{"net": {Runs: true}, "app": {Runs: true}, "dns": {Runs: true}},
 			}}
 			tt.edit(s)

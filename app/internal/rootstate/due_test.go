@@ -10,7 +10,7 @@ import (
 func TestWhenAStoppedApplyIsDue(t *testing.T) {
 	t.Parallel()
 	now, seen := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), Approval{ID: "seen"}
-	waiting := record.Stop{Cause: record.After, Merges: []string{"c1"}, Until: now.Add(time.Minute)}
+	waiting := record.Stop{Cause: record.After, By: "dev", Merges: []string{"c1"}, Until: now.Add(time.Minute)}
 	dev := func(ago time.Duration) Chain {
 		return Chain{{Name: "dev", Wait: time.Hour, Applied: map[string]time.Time{"c1": now.Add(-ago)}}}
 	}
@@ -29,7 +29,7 @@ func TestWhenAStoppedApplyIsDue(t *testing.T) {
 		"no longer frozen":             {stop: record.Stop{Cause: record.Frozen}, approval: seen, want: true},
 		"still waiting":                {stop: waiting, approval: seen, earlier: dev(59 * time.Minute)},
 		"the wait has ended":           {stop: waiting, approval: seen, earlier: dev(time.Hour), want: true},
-		"the wait has begun":           {stop: record.Stop{Cause: record.After, Merges: []string{"c1"}}, approval: seen, earlier: dev(0), want: true},
+		"the wait has begun":           {stop: record.Stop{Cause: record.After, By: "dev", Merges: []string{"c1"}}, approval: seen, earlier: dev(0), want: true},
 		"after was removed":            {stop: waiting, approval: seen, want: true},
 	} {
 		env := Env{Attempt: &record.Attempt{Commit: "c1"}, Holds: record.Holds{Commit: "c1", Seen: []string{seen.ID}, Stopped: Stops{"app": tt.stop}}}

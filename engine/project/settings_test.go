@@ -1,0 +1,106 @@
+package project
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// weakenings has, for each field that is a rule, an edit of the strict declaration that weakens it.
+var weakenings = map[string]func(d *Declaration, prod *Env){
+	"Declaration.ReviewRules": func(d *Declaration, _ *Env) { d.ReviewRules = false },
+	"Bot.Rules":               func(d *Declaration, _ *Env) { d.Bot.Rules = nil },
+	"Identity.Attribution":    func(d *Declaration, _ *Env) { d.Identity.Attribution = "any" },
+	"Identity.Gates":          func(d *Declaration, _ *Env) { delete(d.Identity.Gates, "release") },
+	"Identity.Signers":        func(d *Declaration, _ *Env) { d.Identity.Signers[0].Key = "other" },
+	"Env.Gate":                func(_ *Declaration, e *Env) { e.Gate = "unsigned" },
+	"Env.WaveGate":            func(_ *Declaration, e *Env) { e.WaveGate = "" },
+	"Env.RequireReview":       func(d *Declaration, e *Env) { d.ReviewRules, e.RequireReview = false, false },
+	"Env.ApproveOnReview":     func(_ *Declaration, e *Env) { e.ApproveOnReview = true },
+	"Env.Approvers":           func(_ *Declaration, e *Env) { e.Approvers = []string{"a", "b", "c"} },
+	"Env.MinApprovals":        func(_ *Declaration, e *Env) { e.MinApprovals = 1 },
+	"Env.MergeApproves":       func(_ *Declaration, e *Env) { e.MergeApproves = true },
+	"Env.After":               func(d *Declaration, _ *Env) { d.Bot.Envs[1].After = "" },
+	"Env.Wait":                func(_ *Declaration, e *Env) { e.Wait = time.Minute },
+}
+
+// notRules says why the other fields are none.
+var notRules = map[string]string{
+	"describes the workspace or its file": "Declaration.Name Declaration.Schema Declaration.MinReader Declaration.Members Declaration.File " +
+		"Declaration.DefaultBranch Declaration.Commit Env.Line Env.DeclaredAt Identity.SignersFile",
+	"has only other fields":               "Declaration.Identity Declaration.Bot Bot.Envs",
+	"follows from other fields":           "Env.Rules Env.AlsoApprovers Identity.Named",
+	"says what is applied":                "Bot.Components Env.Components Env.Vars",
+	"moves states, which needs approvals": "Env.Name Env.Branch",
+	"says which commits are green":        "Declaration.Green Bot.Tick Bot.GreenOnMerge Bot.GitLabTagPipelines",
+	"says what runs, and where":           "Bot.Plan Env.ApplyOnMerge Env.Execution Env.ByRoot",
+	"leaves the apply's gate as it is":    "Env.BlockMerge",
+}
+
+func strictDeclaration() *Declaration {
+	return &Declaration{
+		ReviewRules: true,
+		Identity:    &Identity{Attribution: "identified", Gates: map[string]GateRule{"prod": {}, "release": {}}, Signers: []Signer{{Principal: "a", Key: "k"}}},
+		Bot: &Bot{Rules: []Rule{{Name: "owners"}}, Envs: []Env{
+			{Name: "dev", Gate: "dev"},
+			{Name: "staging", Gate: "staging", After: "dev"},
+			{Name: "prod", Gate: "prod", WaveGate: "waves", Approvers: []string{"a", "b"}, MinApprovals: 2, After: "staging", Wait: time.Hour},
+		}},
+	}
+}
+
+func prodRules(commit string, edit func(*Declaration, *Env)) RuleSet {
+	d := strictDeclaration()
+	if edit != nil {
+		edit(d, &d.Bot.Envs[2])
+	}
+	return RuleSet{Commit: commit, Declaration: d, EnvName: "prod", Env: &d.Bot.Envs[2], Rules: d.RulesOf("prod")}
+}
+
+func TestEveryFieldOfTheDeclarationIsClassified(t *testing.T) {
+	t.Parallel()
+	var others []string
+	for _, fields := range notRules {
+		others = append(others, strings.Fields(fields)...)
+	}
+	for _, kind := range []reflect.Type{reflect.TypeFor[Declaration](), reflect.TypeFor[Bot](), reflect.TypeFor[Identity](), reflect.TypeFor[Env]()} {
+		for field := range kind.Fields() {
+			if name := kind.Name() + "." + field.Name; (weakenings[name] != nil) == slices.Contains(others, name) {
+				t.Errorf("%s must be in either weakenings or notRules", name)
+			}
+		}
+	}
+}
+
+func TestAWeakerRuleHoldsUntilItIsReverted(t *testing.T) {
+	t.Parallel()
+	for name, weaken := range weakenings {
+		strict, weak := prodRules("strict", nil), prodRules("weak", weaken)
+		if changes, held := (Rulebook{strict}).Changes(weak); len(changes) == 0 || !slices.Equal(held, []string{"strict"}) {
+			t.Errorf("%s: weakening it has the changes %+v, and holds %v", name, changes, held)
+		}
+		if changes, held := (Rulebook{weak, strict}).Changes(strict); len(changes)+len(held) > 0 {
+			t.Errorf("%s: the revert has the changes %+v, and holds %v", name, changes, held)
+		}
+		old := strict.Declaration.Envs("")[2]
+		both, id := weak.Declaration.Envs("")[2].Beside(weak.Declaration.Identity, strict.Declaration)
+		both.Rules = old.Rules // a Rulebook holds those
+		if lost := LostRules(old, strict.Declaration.Identity, both, id); len(lost) > 0 || both.Wait != old.Wait {
+			t.Errorf("%s: beside the old declaration, it lacks %v and waits %s", name, lost, both.Wait)
+		}
+	}
+}
+
+func TestAStricterRuleIsNoChangeAndCannotBeUndoneAsARevert(t *testing.T) {
+	t.Parallel()
+	old := prodRules("old", nil)
+	stricter := prodRules("stricter", func(_ *Declaration, e *Env) { e.Approvers, e.Wait = []string{"a"}, 0 })
+	if changes, _ := (Rulebook{old}).Changes(stricter); len(changes) != 1 || changes[0].Old.Name != "wait" {
+		t.Errorf("changes: %+v", changes)
+	}
+	if changes, _ := (Rulebook{stricter, old}).Changes(old); len(changes) != 1 || changes[0].Old.Name != "approvers" {
+		t.Errorf("adding an approver back has the changes %+v", changes)
+	}
+}
