@@ -1,10 +1,11 @@
 package changes
 
 import (
+	"strings"
+
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
-	"strings"
 )
 
 // Partials adds their known parts to the values that a document calls unknown. The zero value adds none.

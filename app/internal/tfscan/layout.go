@@ -5,9 +5,10 @@ import (
 	"path"
 	"slices"
 
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // HasLayout reports whether a file is in Terraform's own syntax, where comments and spacing mean nothing.
