@@ -14,6 +14,7 @@ import (
 const (
 	configFile = "chant.config.json"
 	backendOfB = "terraform {\n  backend \"gcs\" { bucket = \"b\" }\n}\n# b"
+	readsB     = "data terraform_remote_state b {\n  backend = \"gcs\"\n  config = { bucket = \"b\" }\n}\n"
 )
 
 // declareRoots opens a pull request after which the roots are app and those named. A new one has the value n.
@@ -229,10 +230,20 @@ var removalHistories = map[string]func(*estate){
 	},
 	"a root that is still read": func(e *estate) {
 		e.edit(1, rootB, "# b", backendOfB)
-		e.mergeUnapproved(1, rootC, "# c", "data terraform_remote_state b {\n  backend = \"gcs\"\n  config = { bucket = \"b\" }\n}\n# c")
+		e.mergeUnapproved(1, rootC, "# c", readsB+"# c")
 		e.has(0, "1,1,")
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "still read by c")
+	},
+	"a root that deployed code reads goes after that reader's change": func(e *estate) {
+		e.edit(1, rootB, "# b", backendOfB)
+		e.mergeUnapproved(1, rootC, "# c", readsB+"# c")
+		e.has(0, "1,1,")
+		e.declareRoots(2, "c")
+		e.edit(2, rootC, readsB+"# c = 1", "# c = 2")
+		e.approveAndMerge(2)
+		e.failRoot("c")
+		e.contains(fmt.Sprint(e.has(1, "1,1,").Report.Selection.Waves), "[[c] [b]]")
 	},
 	"its environment is removed too": func(e *estate) {
 		e.declareRoots(1, "c")

@@ -58,7 +58,7 @@ func hotfixBlock(r report.Report) string {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString("<details><summary>Apply a hotfix without waiting</summary>\n\nEach line needs a reason, and the same approvers as the gate.\n\n")
+	b.WriteString("<details><summary>Apply a hotfix without waiting</summary>\n\nReplace `WHY` with the reason. Each line needs the same approvers as the gate.\n\n")
 	for _, h := range r.Green.Hotfixes {
 		line := h.Comment()
 		if h.Sign {

@@ -16,7 +16,7 @@ type Hotfix struct {
 }
 
 // ReasonPlaceholder stands for the reason in a hotfix's line. It is not accepted as one.
-const ReasonPlaceholder = "<why>"
+const ReasonPlaceholder = "WHY"
 
 // Comment returns the comment that approves the hotfix.
 func (h Hotfix) Comment() string {

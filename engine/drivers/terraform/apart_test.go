@@ -54,6 +54,8 @@ func TestAPullRequestsWorkspaceLeavesTheDeclaredStateAsItIs(t *testing.T) {
 	}
 	if out := s.apply(d, p); text(out.Outputs["where"].Value) != `"pr-12"` {
 		t.Errorf("it ran in %s", text(out.Outputs["where"].Value))
+	} else if out.Created["terraform_data.net"] == "" {
+		t.Errorf("it created %v", out.Created)
 	}
 	s.target.Destroy = true
 	end := s.replan(d)

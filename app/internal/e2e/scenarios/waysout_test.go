@@ -1,0 +1,61 @@
+package scenarios_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/report"
+)
+
+func TestAHotfixByComment(t *testing.T) {
+	onHosts(t, "server job", func(t *testing.T, host string) {
+		t.Helper()
+		w := newWorld(t, host, []string{`"dev"`, `"prod"`}, func(_ *world, files map[string]string) {
+			files["chant.workspace.json"] = `{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true, "envs": [
+				{"name": "dev", "gate": "dev", "components": ["a"], "branch": "main", "applyOnMerge": true},
+				{"name": "prod", "after": "dev", "components": ["b"], "branch": "main", "applyOnMerge": true}]}}`
+		})
+		w.react = hosts[host](w)
+		p := w.proposeBoth()
+		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
+		w.merge(p)
+		offered := regexp.MustCompile(`(?m)^chant approve .*-hotfix-.*`).FindString(w.noted(p, "prod", "Apply a hotfix"))
+		line := strings.Replace(offered, report.ReasonPlaceholder, "the shop is down", 1)
+		w.say(p, remark{"alice", offered, refused("needs a reason")}, remark{"reader", line, refused("")})
+		w.holds("b", "first")
+
+		w.say(p, remark{"alice", line, counted("")})
+		w.noted(p, "prod", "applied")
+		w.holds("b", "second")
+		w.holds("a", "first")
+		w.audited(`as a hotfix ("the shop is down")`)
+	})
+}
+
+func TestAnAdministratorWaivesTheLastKey(t *testing.T) {
+	const identity = `"minReader": "0.108.0", "identity": {"gates": {"pr-apply": {}}}, `
+	onHosts(t, "server", func(t *testing.T, host string) {
+		t.Helper()
+		var unsigned string
+		w := newWorld(t, host, []string{`"prod"`}, func(_ *world, files map[string]string) {
+			unsigned = files["chant.workspace.json"]
+			files["chant.workspace.json"] = strings.Replace(unsigned, `"x-bot"`, identity+`"x-bot"`, 1)
+			files[".chant/allowed_signers"] = "github:alice ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\n"
+		})
+		w.react = hosts[host](w)
+		p := w.open(w.forge.User("robot-admin"), "unsign", map[string]string{"chant.workspace.json": unsigned})
+		w.repo.SetPermission(w.forge.User("robot-admin"), "admin") // open has reset it
+		note := w.noted(p, "prod", "an administrator")
+		finding := regexp.MustCompile("`waive (\\w+)`").FindStringSubmatch(note)[1]
+		waiver := "chant waive " + finding + regexp.MustCompile(` pr-1 pr-apply --plan \S+ --sources \S+`).FindString(note)
+		w.say(p, remark{"alice", waiver, refused("administrator")}, remark{"robot-admin", waiver, counted("")})
+		w.merge(p)
+
+		next := w.propose("a", "second")
+		w.say(next, remark{"alice", w.line(next, "prod", "pr-2"), counted("")})
+		w.merge(next)
+		w.status(next, "chant/apply", "success", "applied")
+		w.audited(`robot-admin waived "(rules)`)
+	})
+}
