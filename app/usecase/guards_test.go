@@ -172,7 +172,7 @@ func (r *guardedRun) revokeAt(act gate.Act) {
 	r.check(err)
 }
 
-// After each guard has stopped it, a run goes on from where it was.
+// After each guard has stopped it, a run resumes where it was.
 func TestARunResumesWhenItsGuardsOpen(t *testing.T) {
 	t.Parallel()
 	for path, prepare := range guardedPaths {

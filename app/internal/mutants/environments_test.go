@@ -10,7 +10,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a merge is recorded with the tip's contents", function: "planCommit",
-		old: "in.Site, p, l.commit.SHA)", new: "in.Site, p, in.Tip)", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
+		old: "in.Site, merged, l.commit.SHA)", new: "in.Site, merged, in.Tip)", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: it applies a commit that does not declare it", function: "measure",
@@ -41,8 +41,8 @@ var environments = []mutant{
 		old: "len(gained) > 0 && c.Disabled:", new: "len(gained) < 0:", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{
-		name: "environment: the default one drops the rules of its name", function: "bind",
-		old: "env = project.StricterEnv(old, env)", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		name: "environment: the default one drops the rules of its name", function: "hold",
+		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: any list of approvers is as strict", function: "widerApprovers",

@@ -249,8 +249,8 @@ var coverage = []mutant{
 		old: "(!half || approved.path == \"\")", new: "approved.path == \"\"", killers: "./engine/cover",
 	},
 	{
-		name: "clause 8: a new action", function: "newSideEffect",
-		old: "if !known[key{s.Address, s.Type, s.Trigger, s.Event}] {", new: "if false {", killers: "./engine/cover",
+		name: "clause 8: a new action", function: "otherAction",
+		old: "return s.Address == effect.Address &&", new: "return true || s.Address == effect.Address &&", killers: "./engine/cover",
 	},
 	{
 		name: "a merge that was revoked hides nothing", function: "objection",
@@ -289,16 +289,16 @@ var fences = []mutant{
 		old: "case t.Commit == named && onLine[named]:", new: "case t.Commit == named:", killers: "./engine/green",
 	},
 	{
-		name: "the policy is read at the tip only", function: "bind",
-		old: "d = project.Stricter(base, tip)", new: "_ = project.Stricter", killers: "./app/internal/applying", run: "TestTheStricterOfBaseAndTipBindsAnApply",
+		name: "the policy is read at the tip only", function: "hold",
+		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/internal/applying", run: "TestAHeldRuleBindsAnApply",
 	},
 	{
 		name: "the stricter of two policies does not ask for more approvals", function: "StricterEnv",
 		old: "e.MinApprovals = max(other.MinApprovals, e.MinApprovals)", new: "_ = other", killers: "./engine/project",
 	},
 	{
-		name: "the policy is read at the base only", function: "bind",
-		old: "d = project.Stricter(base, tip)", new: "d = base", killers: "./app/internal/applying", run: "TestTheStricterOfBaseAndTipBindsAnApply",
+		name: "the policy is read at the base only", function: "Beside",
+		old: "StricterEnv(old.Env, e)", new: "old.Env", killers: "./app/internal/applying", run: "TestAHeldRuleBindsAnApply",
 	},
 	{
 		name: "a step whose end nobody saw starts again", function: "Recover",

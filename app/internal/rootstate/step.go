@@ -93,7 +93,7 @@ type Refusal struct {
 func (e Env) MayStart(s Step) Refusal {
 	for _, r := range rulesOf(s.Path) {
 		if c := e.check(r.guard, s); !c.passed {
-			return Refusal{Guard: r.guard, Effect: r.effect, Message: cmp.Or(c.reason, fmt.Sprintf("the guard %q was not checked", r.guard))}
+			return Refusal{Guard: r.guard, Effect: r.effect, Message: cmp.Or(c.reason, fmt.Sprintf("the guard %q was not checked; this is a fault in chant, so please report it", r.guard))}
 		}
 	}
 	return Refusal{}
