@@ -66,10 +66,7 @@ func (s *Session) Edits() *Edits {
 	return e
 }
 
-func (e *Edits) failed(err error) bool {
-	e.Err = cmp.Or(e.Err, err)
-	return err != nil
-}
+func (e *Edits) note(err error) { e.Err = cmp.Or(e.Err, err) }
 
 // Between returns the files that differ between two commits.
 func (e *Edits) Between(ctx context.Context, from, to string) []string {
@@ -77,7 +74,7 @@ func (e *Edits) Between(ctx context.Context, from, to string) []string {
 	if !known {
 		var err error
 		files, err = e.clone.ChangedFiles(ctx, from, to)
-		e.failed(err)
+		e.note(err)
 		e.changed[[2]string{from, to}] = files
 	}
 	return slices.Clone(files)
@@ -151,7 +148,7 @@ func (e *Edits) replay(ctx context.Context, from, to, onto string) string {
 	if !known {
 		var err error
 		commit, err = e.clone.Replay(ctx, from, to, onto)
-		e.failed(err)
+		e.note(err)
 		e.replays[[3]string{from, to, onto}] = commit
 	}
 	return commit
@@ -206,7 +203,7 @@ func (e *Edits) scan(ctx context.Context, commit string) *scanned {
 		return in.scope.scanned
 	}
 	s, err := in.scanAt(ctx, commit)
-	e.failed(err)
+	e.note(err)
 	return s
 }
 

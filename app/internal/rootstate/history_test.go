@@ -34,7 +34,7 @@ func newTraced(passed, carried string) *traced {
 	t.past.Code.Reverts = func(later, earlier record.Merge, _ []string) bool {
 		return later.Commit[0] != earlier.Commit[0] && strings.EqualFold(later.Commit[:1], earlier.Commit[:1])
 	}
-	for _, name := range strings.Fields(passed + " " + carried) {
+	for name := range strings.FieldsSeq(passed + " " + carried) {
 		m := record.Merge{Commit: name, Status: "planned", Changed: []string{"app"}}
 		t.past.Merges, t.past.Recent = slices.Insert(t.past.Merges, 0, m), append(t.past.Recent, name)
 		if slices.Contains(strings.Fields(carried), name) {
