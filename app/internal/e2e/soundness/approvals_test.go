@@ -231,10 +231,17 @@ func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 	w.holds("app", "")
 	must(w.Forge.As(w.Alice).Comment(pr, w.line(pr, "green-"+merge[:12])))(t)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-	// From here on what the pull request changed counts.
-	second := w.propose("three", tf("app", plain("three")))
-	must(w.Forge.As(w.Bob).Comment(second, w.line(second, opOf(second))))(t)
-	w.awaitNote(second, "Approved by")
+
+	// The new approver counts only after the earlier one has approved that change.
+	accept := w.propose("accept", map[string]string{"chant.workspace.json": changes["chant.workspace.json"] + "\n"})
+	line = w.line(accept, opOf(accept))
+	w.awaitReaction(must(w.Forge.As(w.Bob).Comment(accept, line))(t), "confused")
+	w.awaitReaction(must(w.Forge.As(w.Alice).Comment(accept, line))(t), "+1")
+	w.green(w.merged(accept, "merge"))
+	w.awaitStatus(accept.Head(), "chant/apply", "success", "")
+	next := w.propose("three", tf("app", plain("three")))
+	must(w.Forge.As(w.Bob).Comment(next, w.line(next, opOf(next))))(t)
+	w.awaitNote(next, "Approved by")
 }
 
 // principal is how the ledger names an account of this world's forge.
