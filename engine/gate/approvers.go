@@ -45,6 +45,19 @@ func (a Approvers) Lists() [][]string {
 	return slices.DeleteFunc(append([][]string{a.Env.Approvers}, a.Env.AlsoApprovers...), func(list []string) bool { return list == nil })
 }
 
+// Common returns the approvers to show, without the people whom another list certainly excludes. If that
+// leaves no one it returns them all, because an empty list means anyone.
+func (a Approvers) Common() []string {
+	common := slices.Clone(a.Env.Approvers)
+	for _, list := range a.Env.AlsoApprovers {
+		common = slices.DeleteFunc(common, func(who string) bool { return !hasTeam(append([]string{who}, list...)) && !slices.Contains(list, who) })
+	}
+	if len(common) == 0 {
+		return a.Env.Approvers
+	}
+	return common
+}
+
 // Check returns why a principal may not approve, or the zero Reason.
 func (a Approvers) Check(principal string) Reason {
 	var account Account
@@ -57,11 +70,9 @@ func (a Approvers) Check(principal string) Reason {
 			return reasonf(CodeNoPermission, "%s has no write permission on %s", principal, f.Repo)
 		}
 	}
-	lists := a.Lists()
-	for _, list := range lists {
+	for _, list := range a.Lists() {
 		if !account.Listed(principal, list) {
-			all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
-			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(list, ", ")).about(all...)
+			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(list, ", ")).about(slices.Sorted(slices.Values(list))...)
 		}
 	}
 	if a.Review != nil {

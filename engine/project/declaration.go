@@ -109,8 +109,7 @@ type Env struct {
 	// Approvers is who may approve: principals ("github:alice") and teams
 	// ("github:@org/team"), lower-case. Nil is anyone with write permission.
 	Approvers []string `json:"approvers"`
-	// AlsoApprovers are further lists an approver must be on as well; only
-	// Stricter fills it.
+	// AlsoApprovers are further lists an approver must be on as well, while earlier rules hold.
 	AlsoApprovers [][]string              `json:"alsoApprovers"`
 	MinApprovals  int                     `json:"minApprovals"`
 	Vars          map[string]digest.Value `json:"vars"` // what $env.<name> reads

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
@@ -168,7 +169,7 @@ func (r *Reconciler) planNote(repo engine.Repo, change engine.Change, policy gat
 		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt, Forge: repo.Instance,
 		RunURL: r.pageURL("plans", plan.ID), LogURL: r.logURL(steplog.OfPlan(repo, change.Number, plan.Head)),
 		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated, ApplyOnMerge: env.ApplyOnMerge,
-		Ask: note.Ask{MinApprovals: env.MinApprovals, Approvers: env.Approvers, Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
+		Ask: note.Ask{MinApprovals: env.MinApprovals, Approvers: gate.Approvers{Env: env}.Common(), Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
 	}
 	in.Report.Sources = plan.Shown.Hash() // a report of an earlier release lacks it
 	switch {

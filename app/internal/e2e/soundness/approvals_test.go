@@ -235,6 +235,7 @@ func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 	// The new approver counts only after the earlier one has approved that change.
 	accept := w.propose("accept", map[string]string{"chant.workspace.json": changes["chant.workspace.json"] + "\n"})
 	line = w.line(accept, opOf(accept))
+	w.awaitNote(accept, "Needs 1 of `@alice`.")
 	w.awaitReaction(must(w.Forge.As(w.Bob).Comment(accept, line))(t), "confused")
 	w.awaitReaction(must(w.Forge.As(w.Alice).Comment(accept, line))(t), "+1")
 	w.green(w.merged(accept, "merge"))
