@@ -45,17 +45,23 @@ func (a Approvers) Lists() [][]string {
 	return slices.DeleteFunc(append([][]string{a.Env.Approvers}, a.Env.AlsoApprovers...), func(list []string) bool { return list == nil })
 }
 
-// Common returns the approvers to show, without the people whom another list certainly excludes. If that
-// leaves no one it returns them all, because an empty list means anyone.
-func (a Approvers) Common() []string {
-	common := slices.Clone(a.Env.Approvers)
-	for _, list := range a.Env.AlsoApprovers {
-		common = slices.DeleteFunc(common, func(who string) bool { return !hasTeam(append([]string{who}, list...)) && !slices.Contains(list, who) })
+// Common returns the environment's approvers to show.
+func (a Approvers) Common() []string { return a.narrowed(a.Env.Approvers) }
+
+// narrowed returns a list without the people whom another list certainly excludes. If that
+// leaves no one it returns them all, because an empty list is shown as anyone.
+func (a Approvers) narrowed(list []string) []string {
+	left := slices.Clone(list)
+	for _, other := range a.Lists() {
+		if hasTeam(other) {
+			continue // anyone may be a member
+		}
+		left = slices.DeleteFunc(left, func(who string) bool { return !hasTeam([]string{who}) && !slices.Contains(other, who) })
 	}
-	if len(common) == 0 {
-		return a.Env.Approvers
+	if len(left) == 0 {
+		return list
 	}
-	return common
+	return left
 }
 
 // Check returns why a principal may not approve, or the zero Reason.
@@ -72,7 +78,8 @@ func (a Approvers) Check(principal string) Reason {
 	}
 	for _, list := range a.Lists() {
 		if !account.Listed(principal, list) {
-			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(list, ", ")).about(slices.Sorted(slices.Values(list))...)
+			names := a.narrowed(list)
+			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(names, ", ")).about(slices.Sorted(slices.Values(names))...)
 		}
 	}
 	if a.Review != nil {

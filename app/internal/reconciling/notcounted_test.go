@@ -14,14 +14,20 @@ func TestARefusalNamesTheRightPeople(t *testing.T) {
 	t.Parallel()
 	forge := engine.Instance{Kind: engine.Forgejo, Host: "git.example.org"}
 	bob := forge.Principal("Bob")
-	listed := project.Env{Approvers: []string{forge.Principal("alice")}, AlsoApprovers: [][]string{{"forgejo@git.example.org:@acme/ops", forge.Principal("alice")}}}
+	alice := forge.Principal("alice")
+	team := project.Env{Approvers: []string{alice, "forgejo@git.example.org:@acme/ops"}}
+	// An approver must be on every list, so only alice can approve in these two.
+	listed := project.Env{Approvers: []string{alice}, AlsoApprovers: [][]string{team.Approvers}}
+	added := project.Env{Approvers: []string{alice, forge.Principal("carol")}, AlsoApprovers: [][]string{{alice}}}
 	for name, tt := range map[string]struct {
 		env  project.Env
 		rule *gate.ReviewRule
 		kind note.Kind
 		says string
 	}{
-		"not on the lists":  {listed, nil, note.NotAnApprover, "approved by `@acme/ops`, `@alice`. You are not among them"},
+		"not on the lists":  {listed, nil, note.NotAnApprover, "approved by `@alice`. You are not among them"},
+		"another was added": {added, nil, note.NotAnApprover, "approved by `@alice`. You are not among them"},
+		"a team approves":   {team, nil, note.NotAnApprover, "approved by `@acme/ops`, `@alice`. You are not among them"},
 		"lost write":        {project.Env{}, nil, note.NoPermission, "requires write permission"},
 		"wrote it":          {project.Env{}, &gate.ReviewRule{NeedReview: true, Authors: []string{bob}, Unresolved: []string{"x@example.com"}}, note.WroteChange, "`@bob` wrote part of this change"},
 		"authors unknown":   {project.Env{}, &gate.ReviewRule{Unresolved: []string{"x@example.com"}}, note.AuthorsUnknown, "cannot identify the author for `x@example.com`"},
