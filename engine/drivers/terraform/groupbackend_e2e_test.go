@@ -66,11 +66,11 @@ func TestRootsMeetInANewDatabase(t *testing.T) {
 	for i := range roots {
 		files[fmt.Sprintf("roots/r%d/main.tf", i)] = "terraform {\n  backend \"pg\" {}\n}\n" + `resource "terraform_data" "it" {}` + "\n"
 	}
-	s := newSite(t, files)
-	d := s.driver()
+	d := newSite(t, nil).driver()
 	planned := make(chan error, roots)
 	for i := range roots {
-		target := s.member(fmt.Sprintf("r%d", i), `{}`).Target
+		// Each root has its own worktree, as in a run: a plan lists every file in it.
+		target := newSite(t, files).member(fmt.Sprintf("r%d", i), `{}`).Target
 		target.Root.BackendConfig = map[string]string{"conn_str": server, "schema_name": target.Root.Name}
 		target.RunDir = shortDir(t)
 		go func() {
