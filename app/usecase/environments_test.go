@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -53,6 +55,14 @@ func (e *estate) approveAs(login string, a *Apply) (err error) {
 		_, err = e.ApproveByHand(e.t.Context(), in)
 	}
 	return err
+}
+
+// changeApprover edits the stored approvals of an op, to get one that the approve command would refuse.
+func (e *estate) changeApprover(op, from, to string) {
+	e.check(repository.Pushed(e.site().Ledger.Update(e.t.Context(), "Edit", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		data, _, err := snap.Read(gate.Path("", op))
+		return []ledger.File{{Path: gate.Path("", op), Content: []byte(strings.ReplaceAll(string(data), "github:"+from, "github:"+to))}}, err
+	})))
 }
 
 func TestContentsComeFromTheAppliedCommit(t *testing.T) {

@@ -99,7 +99,10 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.DefaultEnv = "prod"
 			e.declare()
 			e.push(estateTF, "x = 1", "x = 2")
-			_ = e.approveAs("alice", e.applyIn("prod", report.Refused)) // the gate decides
+			waiting := e.applyIn("prod", report.Refused)
+			e.contains(fmt.Sprint(e.approveAs("alice", waiting)), "not among the approvers")
+			e.check(e.approveAs("boss", waiting))
+			e.changeApprover(waiting.Op, "boss", "alice") // the gate must refuse her too
 			e.check(e.approveAs("boss", e.applyIn("prod", report.Refused)))
 			e.applyIn("prod", report.Applied)
 		},
