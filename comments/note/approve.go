@@ -100,8 +100,11 @@ const exactly = "exactly this plan"
 
 // toApprove is the line to copy, who may and what follows; nothing where nobody can.
 func (in Input) toApprove(what string, line report.Line) string {
-	if in.Progress != "" || in.whyNobody() != "" {
+	if in.Progress != "" {
 		return ""
+	}
+	if in.whyNobody() != "" {
+		return in.waiveRules(line)
 	}
 	then := ""
 	if in.Then != "" {
@@ -146,11 +149,27 @@ func (in Input) placeholder() string {
 	return in.Forge.Principal("<you>")
 }
 
+const deadlock = "No one can approve: `approvers` was changed without an approval, and too few people are on both the old and the new list. " +
+	"Revert that change, or have an administrator waive it in a pull request with any edit to the declaration."
+
+// waiveRules returns the lines with which an administrator ends a deadlock, if the plan has the change to the rules.
+func (in Input) waiveRules(line report.Line) (lines string) {
+	for _, n := range in.unmet() {
+		if in.Ask.Deadlock && n.Finding != "" && !n.Denied {
+			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + Fence("", strings.Replace(line.Comment(), "approve", "waive "+n.Finding, 1)) + "\n"
+		}
+	}
+	return lines
+}
+
 // whyNobody says why no approval can open the gate, and what to do; "" if someone can approve.
 func (in Input) whyNobody() string {
 	a := in.Ask
 	if len(a.Unenforced) > 0 {
 		return "Nothing can be approved here, because this version does not enforce: " + nameList(a.Unenforced, 20) + ". Use a version that does, or remove it from the declaration on the base branch."
+	}
+	if a.Deadlock {
+		return deadlock
 	}
 	const addOne = "Add an approver to the declaration on the base branch (an administrator can waive the approval of that)"
 	only := "No one can approve this: only " + nameList(handles(a.Approvers), 10) + " may approve"

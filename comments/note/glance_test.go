@@ -17,6 +17,7 @@ func TestWhatNobodyCanApproveHasNoLineToCopy(t *testing.T) {
 	t.Parallel()
 	for name, shut := range map[string]func(*Ask){
 		"a rule that is not enforced":       func(a *Ask) { a.Unenforced = []string{"identity.gates.pr-apply"} },
+		"lists with no one in common":       func(a *Ask) { a.Deadlock = true },
 		"approvers who all wrote it":        func(a *Ask) { a.Approvers, a.Excluded = []string{"github:dana"}, []string{"github:dana"} },
 		"the same, on a forge of their own": func(a *Ask) { a.Approvers, a.Excluded = []string{"forgejo@git.x:dana"}, []string{"forgejo@git.x:dana"} },
 	} {

@@ -90,6 +90,8 @@ type Ask struct {
 	Unenforced   []string // declared settings this version cannot enforce: nothing is approved under them
 	// SignFlags is report.SignFlags at a gate that counts only signed approvals.
 	SignFlags string
+	// Deadlock reports that an unapproved change of the approvers has left too few of them.
+	Deadlock bool
 	// Missing are the owners and waivers that an apply waits for.
 	Missing []gate.Need
 }

@@ -245,6 +245,9 @@ func (r Refused) explainPerson() (what, next string) {
 	case NotAdministrator:
 		return "Not done: only repository administrators can unlock.", "Ask one of them."
 	case NotAnApprover:
+		if len(r.Names) == 0 {
+			return "Not counted.", deadlock
+		}
 		return "Not counted: this environment is approved by " + nameList(handles(r.Names), 10) + ". You are not among them.", "Ask one of them."
 	case Bot:
 		return "Not counted: bots and apps cannot approve.", "Ask a person to comment."

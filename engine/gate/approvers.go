@@ -45,11 +45,28 @@ func (a Approvers) Lists() [][]string {
 	return slices.DeleteFunc(append([][]string{a.Env.Approvers}, a.Env.AlsoApprovers...), func(list []string) bool { return list == nil })
 }
 
-// Common returns the environment's approvers to show.
-func (a Approvers) Common() []string { return a.narrowed(a.Env.Approvers) }
+// Common returns the environment's approvers to show. It is empty if anyone may approve, or in a Deadlock.
+func (a Approvers) Common() []string {
+	if a.Deadlock() != "" {
+		return nil
+	}
+	return a.narrowed(a.Env.Approvers)
+}
 
-// narrowed returns a list without the people whom another list certainly excludes. If that
-// leaves no one it returns them all, because an empty list is shown as anyone.
+// Deadlock says what to do if too few people are on all lists for a quorum, and is otherwise "".
+func (a Approvers) Deadlock() string {
+	tooFew := func(list []string) bool {
+		left := a.narrowed(list)
+		return !hasTeam(left) && len(left) < max(1, a.Env.MinApprovals)
+	}
+	if lists := a.Lists(); len(lists) < 2 || !slices.ContainsFunc(lists, tooFew) {
+		return ""
+	}
+	return "no one can approve in env " + a.Env.Name + ": its approvers were changed without an approval, and too few are on both the old and the new list. " +
+		"Revert that change, or have an administrator waive it in a pull request with any edit to the declaration"
+}
+
+// narrowed returns a list without the people whom another list certainly excludes.
 func (a Approvers) narrowed(list []string) []string {
 	left := slices.Clone(list)
 	for _, other := range a.Lists() {
@@ -57,9 +74,6 @@ func (a Approvers) narrowed(list []string) []string {
 			continue // anyone may be a member
 		}
 		left = slices.DeleteFunc(left, func(who string) bool { return !hasTeam([]string{who}) && !slices.Contains(other, who) })
-	}
-	if len(left) == 0 {
-		return list
 	}
 	return left
 }
@@ -78,6 +92,9 @@ func (a Approvers) Check(principal string) Reason {
 	}
 	for _, list := range a.Lists() {
 		if !account.Listed(principal, list) {
+			if why := a.Deadlock(); why != "" {
+				return reasonf(CodeNotListed, "%s", why)
+			}
 			names := a.narrowed(list)
 			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(names, ", ")).about(slices.Sorted(slices.Values(names))...)
 		}

@@ -46,7 +46,7 @@ func (n Need) String() string {
 	case n.Denied:
 		return fmt.Sprintf("policy %s denies %s: %s; %s can waive that with `chant waive %s` and the arguments of the approve line", n.Rule, n.Member, n.Message, who, n.Finding)
 	case n.Finding != "":
-		return fmt.Sprintf("the change to rule %s needs the approval of %s", n.Rule, who)
+		return fmt.Sprintf("the change to rule %s needs the approval of %s; if they cannot approve, an administrator can use `chant waive %s` with the arguments of the approve line", n.Rule, who, n.Finding)
 	}
 	return fmt.Sprintf("%s needs the approval of %s, by rule %s", n.Member, who, n.Rule)
 }

@@ -199,7 +199,7 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Member, a, needs)
 		if err != nil {
 			return err
-		} else if reason.Code == gate.CodeDenied {
+		} else if reason.Code == gate.CodeDenied || reason.Code == gate.CodeNotListed && len(reason.Names) == 0 {
 			return failure.Refusef("not recorded: %s", reason.Message)
 		}
 		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {

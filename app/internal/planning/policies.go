@@ -83,6 +83,9 @@ func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, 
 	if len(changes) == 0 {
 		return nil
 	}
+	if why := (gate.Approvers{Env: in.Env}).Deadlock(); why != "" {
+		r.warnings = append(r.warnings, why)
+	}
 	file := in.Checkout.Workspace.Declaration.File
 	if in.Onto != "" {
 		files, err := in.Site.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
@@ -93,7 +96,7 @@ func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, 
 	}
 	changes, _ = book[1:].Changes(planned)
 	for _, c := range changes {
-		r.warnings = append(r.warnings, fmt.Sprintf("rule %s was changed without the approval of its owners, so its earlier version holds too; to end that, have them approve a pull request with any edit to %s", c.Old.Name, file))
+		r.warnings = append(r.warnings, fmt.Sprintf("rule %s was changed without the approval of its owners, so its earlier version holds too; to end that, revert the change, or have it approved or waived in a pull request with any edit to %s", c.Old.Name, file))
 	}
 	return nil
 }

@@ -148,9 +148,6 @@ func acceptedReply(kind engine.CommentKind, g openGate) string {
 
 // replyTo returns the reply to a rejected approver.
 func replyTo(reason gate.Reason) note.Kind {
-	if reason.Code == gate.CodeNotListed && len(reason.Names) == 0 {
-		return note.NoPermission // there is no approver to name
-	}
 	return cmp.Or(map[gate.Code]note.Kind{
 		gate.CodeNotListed:     note.NotAnApprover,
 		gate.CodeAuthor:        note.WroteChange,

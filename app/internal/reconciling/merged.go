@@ -256,7 +256,11 @@ func (m *merge) storedRunView(ctx context.Context) (view, error) {
 	if commit := m.run.Apply.Report.Head; retrying {
 		return m.planningView(commit, retryDescription(commit)), err
 	}
-	v := m.runView(m.client.Repo, m.at, m.policy, m.run)
+	policy := m.policy
+	if err == nil && m.run.stopped() {
+		policy, err = gating.InForce(ctx, m.client, m.snap, policy, m.at.Member)
+	}
+	v := m.runView(m.client.Repo, m.at, policy, m.run)
 	if err == nil && m.run.stopped() {
 		var now gate.Verdict
 		now, err = applying.VerdictNow(ctx, m.Stage, m.client, m.snap, m.run.Apply)

@@ -27,6 +27,7 @@ func TestARefusalNamesTheRightPeople(t *testing.T) {
 	}{
 		"not on the lists":  {listed, nil, note.NotAnApprover, "approved by `@alice`. You are not among them"},
 		"another was added": {added, nil, note.NotAnApprover, "approved by `@alice`. You are not among them"},
+		"no one is on both": {project.Env{Approvers: []string{bob}, AlsoApprovers: [][]string{{alice}}}, nil, note.NotAnApprover, "Revert that change"},
 		"a team approves":   {team, nil, note.NotAnApprover, "approved by `@acme/ops`, `@alice`. You are not among them"},
 		"lost write":        {project.Env{}, nil, note.NoPermission, "requires write permission"},
 		"wrote it":          {project.Env{}, &gate.ReviewRule{NeedReview: true, Authors: []string{bob}, Unresolved: []string{"x@example.com"}}, note.WroteChange, "`@bob` wrote part of this change"},

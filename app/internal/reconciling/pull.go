@@ -164,12 +164,12 @@ func (v view) withReplanHint(change engine.Change) view {
 
 // planNote is the note of a plan before its gate is read.
 func (r *Reconciler) planNote(repo engine.Repo, change engine.Change, policy gating.Policy, plan Plan) note.Input {
-	env := policy.Env
+	env, approvers := policy.Env, gate.Approvers{Env: policy.Env}
 	in := note.Input{
 		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt, Forge: repo.Instance,
 		RunURL: r.pageURL("plans", plan.ID), LogURL: r.logURL(steplog.OfPlan(repo, change.Number, plan.Head)),
 		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated, ApplyOnMerge: env.ApplyOnMerge,
-		Ask: note.Ask{MinApprovals: env.MinApprovals, Approvers: gate.Approvers{Env: env}.Common(), Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
+		Ask: note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
 	}
 	in.Report.Sources = plan.Shown.Hash() // a report of an earlier release lacks it
 	switch {

@@ -120,6 +120,24 @@ var ruleScenarios = []struct {
 		w.merge(accept)
 		w.noted(w.propose("b", "public"), "prod", ": merging approves this plan")
 	}},
+	{"approvers replaced without an approval", "server", `"approvers": ["FORGE:alice"]`, "", func(w *world) {
+		replaced := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), ":alice", ":dba", 1)
+		w.merge(w.open(w.forge.User("bob"), "replace", map[string]string{"chant.workspace.json": replaced}))
+		p := w.propose("a", "second")
+		w.noted(p, "prod", "No one can approve: `approvers` was changed")
+		w.merge(p)
+		w.status(p, "chant/apply", "pending", "")
+		w.noted(p, "prod", "No one can approve: `approvers` was changed")
+
+		accept := w.open(w.forge.User("bob"), "accept", map[string]string{"chant.workspace.json": replaced + "\n"})
+		waive := regexp.MustCompile(`(?m)^chant waive .*`).FindString(w.noted(accept, "prod", "\nchant waive "))
+		approve := regexp.MustCompile(`waive \w+`).ReplaceAllString(waive, "approve")
+		w.say(accept, remark{"alice", approve, refused("Revert that change")}, remark{"dba", approve, refused("Revert that change")}, remark{"robot-admin", waive, counted("")})
+		w.merge(accept)
+		w.say(p, remark{"dba", w.line(p, "prod", "green-"), counted("")})
+		w.status(p, "chant/apply", "success", "applied")
+		w.holds("a", "second")
+	}},
 }
 
 func TestRules(t *testing.T) {
