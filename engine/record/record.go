@@ -62,6 +62,8 @@ type Merge struct {
 	Downloads map[string][]terraform.Download `json:"downloads,omitempty"`
 	// Changed lists the members whose inputs the commit changed. It is empty if that is not known.
 	Changed []string `json:"changed,omitempty"`
+	// Renamed has the new name of each root or command that the commit renamed.
+	Renamed map[string]string `json:"renamed,omitempty"`
 	// Provisional reports that a plan failed for a reason that may be temporary. The record is
 	// replaced if a later try succeeds.
 	Provisional bool `json:"provisional,omitempty"`

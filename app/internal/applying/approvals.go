@@ -48,8 +48,8 @@ func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {
 	if r.apply.Policy.ReviewRules {
 		unapproved = r.apply.unreviewed(nil)
 	}
-	for i, row := range slices.Backward(r.apply.Report.Green.Merges) {
-		if m := r.apply.mergeAt(row.Commit); m != nil {
+	for i, named := range slices.Backward(RangeOf(r.apply).Merges) {
+		if m := r.apply.mergeAt(named.Commit); m != nil {
 			valid := m.Approved != nil
 			if valid && (r.only == nil || r.only(m.Commit)) {
 				plan, err := r.ofMerge(ctx, *m)
@@ -60,7 +60,7 @@ func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {
 				plans = append(plans, plan)
 			}
 			if r.apply.Policy.ReviewRules {
-				unapproved = append(unapproved, recording.Unapproved(*m, valid)...)
+				unapproved = append(unapproved, recording.Unapproved(named, valid)...)
 			}
 		}
 		atGates, err := r.atGates(ctx, i)

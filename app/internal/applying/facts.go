@@ -27,6 +27,7 @@ func RangeOf(a *Apply) rootstate.Range {
 	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
 		r.Merges = append(r.Merges, *cmp.Or(recorded[row.Commit], &record.Merge{Commit: row.Commit}))
 	}
+	r.Merges = rootstate.WithNewNames(r.Merges, nil, r.HasApplied)
 	return r
 }
 

@@ -44,8 +44,9 @@ func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *l
 	if err := errors.Join(recentErr, revokedErr, r.readMerges(past.Recent)); err != nil {
 		return err
 	}
-	past.Merges, past.Revoked = r.merges, a.revoked
-	a.histories = a.facts().Trace(past)
+	facts := a.facts()
+	past.Merges, past.Revoked = rootstate.WithNewNames(r.merges, nil, facts.HasApplied), a.revoked
+	a.histories = facts.Trace(past)
 	a.noteHistories()
 	return errors.Join(r.err, r.edits.Err)
 }
@@ -162,7 +163,7 @@ func (a *Apply) readRevoked(snap *ledger.Snapshot) (map[string]rootstate.Revocat
 func (a *Apply) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
 	revoked, err := a.readRevoked(snap)
 	included := RangeOf(a)
-	for _, m := range a.Merges {
+	for _, m := range included.Merges {
 		if r := revoked[m.Commit]; r != a.revoked[m.Commit] && r.By != "" && included.Carries(m, members...) {
 			return fmt.Sprintf("the approval of %s is no longer valid", rootstate.MergeName(m)), nil
 		}

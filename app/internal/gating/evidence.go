@@ -109,6 +109,8 @@ type Origin struct {
 	Nothing map[string]bool   `json:"nothing"`
 	// Changed lists the members whose own inputs changed.
 	Changed []string `json:"changed,omitempty"`
+	// Renamed has the new name of each root or command that Head renames.
+	Renamed map[string]string `json:"renamed,omitempty"`
 	// Rules is the key of the policies and owners that checked the plan.
 	Rules string `json:"rules,omitempty"`
 }

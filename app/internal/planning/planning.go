@@ -237,6 +237,7 @@ func (p *planner) fail(ctx context.Context, m *member, err error) {
 // compose makes a set of planned members, without their sources.
 func (p *planner) compose(members []*member) (*PlanSet, error) {
 	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
+	set.renamed = p.in.scope.renamed
 	parts := make([]changeset.Part, 0, len(members))
 	for _, m := range members {
 		unit := m.Unit()

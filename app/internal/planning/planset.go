@@ -50,9 +50,10 @@ type PlanSet struct {
 	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
 	Trees string `json:"trees"`
 
-	origin *gating.Origin
-	rules  string // see gating.Origin
-	dir    string // has the saved plans; in a stored set, that is the run directory
+	origin  *gating.Origin
+	renamed map[string]string // see gating.Origin
+	rules   string            // see gating.Origin
+	dir     string            // has the saved plans; in a stored set, that is the run directory
 }
 
 // PlannedMember is one member of a PlanSet, JSON-serialisable so that an apply

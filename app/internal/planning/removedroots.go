@@ -59,8 +59,11 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 	in, now := s.in, s.in.scope
 	var onto *scanned
 	if in.Onto != "" {
-		if onto, err = in.scanIf(ctx, in.Onto, now.declares); onto == nil || len(now.dropped(onto)) == 0 {
+		if onto, err = in.scanIf(ctx, in.Onto, now.declares); onto == nil {
 			return err
+		}
+		if now.renamed = now.renamedSince(onto); len(now.dropped(onto)) == 0 {
+			return nil
 		}
 	}
 	past, err := in.progress(ctx)

@@ -19,7 +19,7 @@ import (
 
 // SetOrigin records the commits and the time of a pull request's plan.
 func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
-	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Rules: p.rules}
+	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Renamed: p.renamed, Rules: p.rules}
 	for name, m := range p.Members {
 		if p.origin.Engines[name] = m.Planned.Engine; slices.Contains(p.Selection.Changed, m.Component) || name == project.RulesMember {
 			p.origin.Changed = append(p.origin.Changed, name)

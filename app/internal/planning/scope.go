@@ -137,6 +137,8 @@ type scope struct {
 	// removals are by root. notices describe the removed roots that are not destroyed.
 	removals map[string]*removal
 	notices  []string
+	// renamed has the new names of the roots that a pull request or a merge renames.
+	renamed map[string]string
 	// earlier and sessions cache other commits.
 	earlier  map[string]*scanned
 	sessions map[string]*Session

@@ -71,23 +71,28 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 			return in.Changed(m.Member) && !origin.Nothing[m.Member] && !roots.Has(m.Member, in.Commit, commits)
 		})
 	}
+	var merges []record.Merge
 	for _, c := range line {
-		m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, c.SHA)
-		if err != nil {
+		if m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, c.SHA); err != nil {
 			return nil, nil, err
+		} else if m != nil {
+			merges = append(merges, *m)
 		}
-		if m == nil || !slices.ContainsFunc(Unapproved(*m, false), planned) {
+	}
+	for i, named := range rootstate.WithNewNames(merges, origin.Renamed, func(root, commit string) bool { return roots.Has(root, commit, commits) }) {
+		m := merges[i]
+		if !slices.ContainsFunc(Unapproved(named, false), planned) {
 			continue
 		}
 		row := report.Merge{Commit: m.Commit, PR: m.PR}
 		if m.Approved != nil {
-			v, err := CheckMerge(ctx, q.Site, snap, q.prefix(), q.Policy, *m)
+			v, err := CheckMerge(ctx, q.Site, snap, q.prefix(), q.Policy, m)
 			if err != nil && !errors.Is(err, errNoForge) {
 				return nil, nil, err
 			}
-			row = RowOf(*m, v.Open || err != nil, v.Message)
+			row = RowOf(m, v.Open || err != nil, v.Message)
 		}
-		if in := Unapproved(*m, row.Approved != nil); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
+		if in := Unapproved(named, row.Approved != nil); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
 			unapproved, row.Authors = append(unapproved, in...), in[0].Authors
 		}
 		rows = append(rows, row)

@@ -82,7 +82,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.member,
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
-		Changed: planning.OriginOf(d.plan.Shown).Changed, Provisional: r.provisional(d),
+		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
 	}
 	if d.plan.Document != nil {
 		m.Digest = d.plan.Document.Digest

@@ -1,0 +1,63 @@
+package rootstate
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// WithNewNames returns merges, newest first, in which each root has the name that later merges and then
+// pending gave it. So a new name does not hide what a root carries. A root keeps its name in a merge
+// that it has applied under that name.
+//
+// The copies say whom a merge concerns. Approvals must be checked with the stored records.
+func WithNewNames(merges []record.Merge, pending map[string]string, applied func(root, commit string) bool) []record.Merge {
+	merges, present := slices.Clone(merges), pending
+	for i, m := range merges {
+		if len(present) > 0 {
+			merges[i] = renamed(m, func(root string) string {
+				if applied(root, m.Commit) {
+					return root
+				}
+				return cmp.Or(present[root], root)
+			})
+		}
+		if len(m.Renamed) > 0 {
+			present = chained(m.Renamed, present)
+		}
+	}
+	return merges
+}
+
+// chained returns the effect of one set of renames, followed by another.
+func chained(first, then map[string]string) map[string]string {
+	both := map[string]string{}
+	maps.Copy(both, then)
+	for old, name := range first {
+		both[old] = cmp.Or(then[name], name)
+	}
+	return both
+}
+
+func renamed(m record.Merge, name func(string) string) record.Merge {
+	m.Changed, m.Reviewed = renameAll(m.Changed, name), renameAll(m.Reviewed, name)
+	m.Sources, m.ApprovedSources, m.SameCode = renameKeys(m.Sources, name), renameKeys(m.ApprovedSources, name), renameKeys(m.SameCode, name)
+	return m
+}
+
+func renameAll(roots []string, name func(string) string) (names []string) {
+	for _, root := range roots {
+		names = append(names, name(root))
+	}
+	return names
+}
+
+func renameKeys[V string | record.SameCode](byRoot map[string]V, name func(string) string) map[string]V {
+	byName := make(map[string]V, len(byRoot))
+	for root, v := range byRoot {
+		byName[name(root)] = v
+	}
+	return byName
+}
