@@ -36,11 +36,7 @@ func (j *judge) killer(m mutant, overlay string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		var search []string
-		if pkg == "./engine/model" {
-			search = []string{"-rapid.checks=100000"} // some mutants survive the usual number by chance
-		}
-		first := mutated.run(j.t.Context(), m.run, search...)
+		first := mutated.run(j.t.Context(), m.run)
 		if first.err == nil {
 			continue
 		}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
@@ -31,7 +30,7 @@ func TestRandomHistories(t *testing.T) {
 	}
 	for _, event := range []string{
 		"applied", "crash", "not-approved", "frozen", "after", "failed", "cancelled", "dependency", "not-started", "guard green", "guard freezes", "guard approvals",
-		"revert", "unreviewed",
+		"guard attempt", "revert", "unreviewed", "group", "resumed",
 	} {
 		if counts[event] < 100 {
 			t.Errorf("%q happened only %d times", event, counts[event])
@@ -54,14 +53,24 @@ func (w *world) reach(e *environment, root string, c *commit) {
 	}
 }
 
-// judgeStep checks a root that is about to apply a commit.
-func (w *world) judgeStep(e *environment, root string, c *commit) {
+// judgeStep checks a root that is about to apply.
+func (x *execution) judgeStep(root string) {
+	e := x.env
+	if x.started[root] || e.newest != x {
+		x.fault(root + " starts its plan again, or after another job has taken over")
+	}
+	x.started[root], e.started = true, x.index(x.commit.id)
+	x.judgeChange(e, root, x.commit)
+}
+
+func (w *world) judgeChange(e *environment, root string, c *commit) {
 	if e.frozen[root] || !c.green {
 		w.fault(root + " starts although it is frozen, or its commit is not green")
 	}
 	for _, file := range inputs[root] {
-		if file != "hook" && w.cloud[root][file] != c.files[file] && !slices.ContainsFunc(e.approvals, func(m *cover.Merge) bool { return shows(m, root, file, c.files[file]) }) {
-			w.fault(fmt.Sprintf("%s sets %s to %d without a valid approval", root, file, c.files[file]))
+		before, after := w.cloud[root][file], c.files[file]
+		if before != after && !slices.ContainsFunc(e.approvals, func(m *approval) bool { return w.shows(m, root, file, before, after) }) {
+			w.fault(fmt.Sprintf("%s changes %s from %d to %d without a valid approval", root, file, before, after))
 		}
 	}
 	for _, name := range upstream[root] {
@@ -91,10 +100,18 @@ func (w *world) wasTried(e *environment, m *commit, file string, value int) bool
 	return true
 }
 
-func shows(m *cover.Merge, root, file string, value int) bool {
-	return !m.Revoked && slices.ContainsFunc(m.Doc.EntriesOf(root), func(e changeset.Entry) bool {
-		return e.Address == file && e.Attributes[0].After.Equal(digest.StringOf(strconv.Itoa(value)))
+func (w *world) shows(m *approval, root, file string, before, after int) bool {
+	if file == "hook" {
+		return m.valid && m.hasHook(root, after)
+	}
+	return m.valid && slices.ContainsFunc(m.Doc.EntriesOf(root), func(e changeset.Entry) bool {
+		value := e.Attributes[0]
+		return e.Address == file && value.Before.Equal(digest.StringOf(strconv.Itoa(before))) && value.After.Equal(digest.StringOf(w.newValue(file, after)))
 	})
+}
+
+func (m *approval) hasHook(root string, version int) bool {
+	return strings.HasPrefix(m.Sources[root], strconv.Itoa(version)+" ")
 }
 
 // judgeRecords checks that a root has the content of its deployed commit, unless its record says that an
@@ -114,7 +131,7 @@ func (w *world) judgeRecords(e *environment) {
 // judgeHook checks that a root's record names a hook that it has deployed, unless someone has approved that version.
 func (w *world) judgeHook(e *environment, root string) {
 	hook := w.commits[w.index(e.Root(root).Deployed)].files["hook"]
-	approved := slices.ContainsFunc(e.approvals, func(m *cover.Merge) bool { return strings.HasPrefix(m.Sources[root], strconv.Itoa(hook)+" ") })
+	approved := slices.ContainsFunc(e.approvals, func(m *approval) bool { return m.hasHook(root, hook) })
 	if inputs[root][0] != "hook" || hook == 0 || approved {
 		return
 	}
@@ -150,7 +167,7 @@ func (w *world) settle() {
 }
 
 func (w *world) help(e *environment) {
-	if e.Unfinished(w.line()) != nil && !e.StoppedAt(w.tip().id) { // its job died
+	if e.newest != nil && e.newest.died {
 		w.request(e)
 	}
 	for _, root := range e.roots {

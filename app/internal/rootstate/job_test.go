@@ -2,14 +2,15 @@ package rootstate
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/run"
 )
 
 // This file stands in for package applying. It reads facts from the world and acts on it, and leaves
@@ -26,11 +27,29 @@ func (w *world) job(e *environment) bool {
 		return false
 	}
 	e.mark = new(news.Mark())
-	for halted := true; halted && c.green; { // a halted apply is planned again
-		halted = w.apply(e, c)
-	}
+	w.applyTip(e)
 	return true
 }
+
+func (w *world) applyTip(e *environment) {
+	c := w.tip()
+	for range 20 {
+		if !c.green || c != w.tip() || e.IsApplied(c.id) || !w.apply(e, c) {
+			return
+		}
+	}
+	w.fault("the apply of " + e.Name + " is planned again without end")
+}
+
+// oldJob asks whether the job of an earlier commit could start again.
+func (w *world) oldJob(e *environment) {
+	i, records := w.rand.IntN(len(w.commits)), e.Env
+	if records.Claim(GreenApply, record.Attempt{Commit: w.commits[i].id, Token: "old"}, e.token(), w.line()) == nil && i < e.started {
+		w.fault(fmt.Sprintf("%s could apply c%d after c%d", e.Name, i, e.started))
+	}
+}
+
+func (e *environment) token() string { return cmp.Or(e.Attempt, &record.Attempt{}).Token }
 
 func (w *world) news(e *environment) News {
 	var approvals []Approval
@@ -93,8 +112,8 @@ func (w *world) facts(e *environment, c *commit) (Apply, []string) {
 	return a, selected
 }
 
-// apply reports whether a guard halted it.
-func (w *world) apply(e *environment, c *commit) (halted bool) {
+// apply reports whether the commit must be planned again, because a guard halted it or a step's result was lost.
+func (w *world) apply(e *environment, c *commit) (again bool) {
 	w.note("apply " + c.id + " in " + e.Name)
 	a, selected := w.facts(e, c)
 	plan, empty := w.plan(c.files, selected), map[string]bool{}
@@ -102,11 +121,17 @@ func (w *world) apply(e *environment, c *commit) (halted bool) {
 		empty[root] = w.isUpToDate(root, c)
 		a.Plans[root] = Plan{Empty: empty[root], Runs: !empty[root], Source: plan.Sources[root]}
 	}
+	if !empty["net"] && !empty["app"] && len(lists.Among(group, selected)) == len(group) && w.chance(2) {
+		for _, root := range group {
+			p := a.Plans[root]
+			p.Group = group
+			a.Plans[root] = p
+		}
+	}
 	var approved []cover.Merge
-	for i, m := range slices.Backward(e.approvals) {
+	for _, m := range slices.Backward(e.approvals) {
 		if slices.Contains(a.Commits, m.Commit) {
-			approved = append(approved, *m)
-			approved[len(approved)-1].Op = strconv.Itoa(i)
+			approved = append(approved, m.Merge)
 		}
 	}
 	a.Histories = a.Trace(w.past(e, a, approved))
@@ -125,136 +150,4 @@ func (w *world) apply(e *environment, c *commit) (halted bool) {
 	}
 	x := &execution{world: w, env: e, facts: a, commit: c, covered: covered, end: end, token: strconv.Itoa(len(w.log))}
 	return x.run(selected)
-}
-
-type execution struct {
-	*world
-
-	env     *environment
-	facts   Apply
-	commit  *commit
-	covered cover.Report
-	end     End
-	token   string
-	halted  bool
-}
-
-func (x *execution) run(roots []string) (halted bool) {
-	e, a := x.env, x.facts
-	if err := e.Claim(GreenApply, record.Attempt{Commit: a.Commit, Base: a.Base, Token: x.token}, cmp.Or(e.Attempt, &record.Attempt{}).Token, x.line()); err != nil {
-		x.fault("the attempt was refused: " + err.Error())
-		return false
-	}
-	x.end.Results = map[string]Result{}
-	for _, root := range roots {
-		x.interfere(root)
-		x.end.Results[root] = x.step(root)
-		if x.end.Results[root].Started && x.unlucky(12) {
-			x.note("the job dies")
-			x.counts["crash"]++
-			return false
-		}
-	}
-	x.note("the apply ends")
-	x.end.EndedAt = gate.Timestamp(x.now)
-	left := a.Left(x.end)
-	if len(left) == 0 {
-		x.end.Record = &record.Apply{Commit: a.Commit}
-	}
-	e.After(a, x.end)
-	x.logApplied(left)
-	return x.halted
-}
-
-// logApplied notes the commits of which no root has anything left.
-func (x *execution) logApplied(left Stops) {
-	var behind []string
-	for root := range left {
-		behind = append(behind, root)
-	}
-	pending := x.facts.Carried(behind...)
-	for _, id := range x.facts.Commits {
-		if _, known := x.env.applied[id]; !known && !slices.Contains(pending, id) && (x.facts.ByRoot || len(left) == 0) {
-			x.env.applied[id] = x.now
-		}
-	}
-}
-
-func (w *world) unlucky(oneIn int) bool { return !w.calm && w.chance(oneIn) }
-
-// interfere is what people do between two steps.
-func (x *execution) interfere(root string) {
-	if x.calm {
-		return
-	}
-	switch x.rand.IntN(30) {
-	case 0, 1:
-		x.freeze(x.env, root, true)
-	case 2, 3:
-		x.revoke(x.env)
-	case 4:
-		x.commit.green = false
-		x.note("the commit is no longer green")
-	case 5:
-		x.end.Cancelled = "cancelled by carol"
-		x.note(x.end.Cancelled)
-	}
-}
-
-func (x *execution) step(root string) Result {
-	for _, name := range upstream[root] {
-		if r, planned := x.end.Results[name]; planned && r.Status != run.Applied && r.Status != run.NoChanges {
-			return Result{Status: run.Blocked, BlockedBy: name}
-		}
-	}
-	switch {
-	case x.end.Stops[root].Cause != "":
-		return Result{Status: run.Held}
-	case x.halted || x.end.Cancelled != "":
-		return Result{Status: run.Pending}
-	case x.facts.Plans[root].Empty:
-		x.reach(x.env, root, x.commit)
-		return Result{Status: run.NoChanges}
-	}
-	if refusal := x.env.MayStart(x.stepFacts(root)); refusal.Effect != 0 {
-		x.halted = true
-		x.counts["guard "+string(refusal.Guard)]++
-		return Result{Status: run.Pending}
-	}
-	x.judgeStep(x.env, root, x.commit)
-	for _, file := range inputs[root] {
-		if x.cloud[root][file] = x.commit.files[file]; x.unlucky(12) {
-			x.note(root + " fails")
-			return Result{Status: run.Failed, Started: true}
-		}
-	}
-	x.note(root + " applies")
-	x.end.Ran = append(x.end.Ran, root)
-	x.counts["applied"]++
-	x.reach(x.env, root, x.commit)
-	return Result{Status: run.Applied, Started: true}
-}
-
-func (x *execution) stepFacts(root string) Step {
-	passed := Checked("")
-	step := Step{Path: GreenApply, Roots: []string{root}, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Gates: passed}
-	if !x.commit.green {
-		step.Green = Checked("not green")
-	}
-	for commit, r := range x.env.revoked {
-		if r.Timestamp >= x.end.StartedAt && slices.Contains(x.facts.Carried(root), commit) {
-			step.Approvals = Checked("revoked")
-		}
-	}
-	for _, v := range x.covered.Members {
-		for _, used := range append([]*cover.Merge{v.By, v.CodeBy}, x.covered.Also[v.Member]...) {
-			if v.Member != root || used == nil {
-				continue
-			}
-			if i, _ := strconv.Atoi(used.Op); x.env.approvals[i].Revoked {
-				step.Approvals = Checked("revoked")
-			}
-		}
-	}
-	return step
 }

@@ -25,6 +25,7 @@ var inputs = map[string][]string{
 var (
 	files    = []string{"module", "module", "hook", "hook", "web", "dev-app", "dev-db", "net", "app", "dns", "readme"}
 	upstream = map[string][]string{"app": {"net"}}
+	group    = []string{"net", "app"} // sometimes
 )
 
 type values map[string]int
@@ -42,8 +43,10 @@ type world struct {
 	now     time.Time
 	commits []*commit // oldest first
 	cloud   map[string]values
-	envs    []*environment // in order
-	calm    bool           // no faults happen
+	envs    []*environment           // in order
+	lines   map[string][]gate.Record // of each op's gate, in all environments
+	lookup  int                      // what a data source of dns returns; no commit has it
+	calm    bool                     // no faults happen
 	log     []string
 	faults  []string
 	counts  map[string]int
@@ -59,16 +62,19 @@ type environment struct {
 	wait   time.Duration
 	mark   *record.Mark
 	// approvals are oldest first. applied has when each commit had nothing left to apply.
-	approvals []*cover.Merge
+	approvals []*approval
 	applied   map[string]time.Time
 	revoked   map[string]Revocation
 	// frozen and reached are the judge's own knowledge. reached has when each root was seen to be up to date with a commit.
 	frozen  map[string]bool
 	reached map[string]map[string]time.Time
+	// newest is the last attempt, and started the newest commit at which a root has started.
+	newest  *execution
+	started int
 }
 
 func newWorld(seed uint64, counts map[string]int) *world {
-	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, counts: counts}
+	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, lines: map[string][]gate.Record{}, counts: counts}
 	w.commits = []*commit{{id: "c0", files: values{}, green: true}}
 	dev, staging, prod := w.newEnvironment("dev", "dev-db", "dev-app"), w.newEnvironment("staging", "web"), w.newEnvironment("prod", "net", "dns", "app")
 	staging.after, prod.after, prod.wait = []*environment{dev}, []*environment{staging, dev}, time.Duration(w.rand.IntN(2))*time.Hour
@@ -115,6 +121,7 @@ func (w *world) move() {
 		w.merge()
 	case n < 12:
 		w.job(e)
+		w.oldJob(e)
 	case n < 14:
 		w.approveGate(e, w.pick(e.roots))
 	case n == 14:
@@ -125,6 +132,7 @@ func (w *world) move() {
 		w.request(e)
 	case n == 17:
 		w.now = w.now.Add(40 * time.Minute)
+		w.lookup++
 	case n == 18:
 		e.byRoot = !e.byRoot
 		w.note(fmt.Sprint(e.Name, " applies by root: ", e.byRoot))
@@ -150,9 +158,17 @@ func (w *world) merge() {
 	}
 	c.files[file], shown[file] = value, value
 	w.note(fmt.Sprintf("%s sets %s to %d, planned on c%d", c.id, file, value, on))
+	var approving []*environment
 	for _, e := range w.envs {
-		if roots := e.changedBy(c); len(roots) > 0 && !w.chance(4) {
-			w.approve(e, cover.Merge{PR: len(w.commits), Commit: c.id, OnTopOf: w.line()[len(w.commits)-1-on:], Side: w.plan(shown, roots)})
+		if len(e.changedBy(c)) > 0 && !w.chance(4) {
+			approving = append(approving, e)
+			w.writeApproval(e, c.id)
+		}
+	}
+	for _, e := range w.envs {
+		if roots := e.changedBy(c); len(roots) > 0 && w.isOpen(e, c.id) {
+			m := cover.Merge{PR: len(w.commits), Op: c.id, Commit: c.id, OnTopOf: w.line()[len(w.commits)-1-on:], Side: w.plan(shown, roots)}
+			w.addApproval(e, m, slices.Contains(approving, e))
 		}
 	}
 	w.commits = append(w.commits, c)
@@ -160,26 +176,6 @@ func (w *world) merge() {
 
 func (e *environment) changedBy(c *commit) []string {
 	return slices.DeleteFunc(slices.Clone(e.roots), func(root string) bool { return !slices.Contains(inputs[root], c.changed) })
-}
-
-func (w *world) approve(e *environment, m cover.Merge) {
-	w.note(fmt.Sprintf("approved in %s at %s: %v", e.Name, m.Commit, m.Sources))
-	m.Timestamp = gate.Timestamp(w.now)
-	e.approvals = append(e.approvals, &m)
-}
-
-func (w *world) approveGate(e *environment, roots ...string) {
-	w.approve(e, cover.Merge{AtGate: true, Commit: w.tip().id, OnTopOf: w.line(), Side: w.plan(w.tip().files, roots)})
-}
-
-func (w *world) revoke(e *environment) {
-	if n := len(e.approvals); n > 0 {
-		m := e.approvals[n-1-w.rand.IntN(min(n, 3))]
-		m.Revoked = true
-		if w.note("revoked in " + e.Name + " at " + m.Commit); !m.AtGate {
-			e.revoked[m.Commit] = Revocation{By: "alice", Timestamp: gate.Timestamp(w.now)}
-		}
-	}
 }
 
 func (w *world) freeze(e *environment, root string, frozen bool) {
@@ -204,6 +200,7 @@ func (w *world) plan(files values, roots []string) cover.Side {
 			if side.Sources[root] += after + " "; before == after || file == "hook" {
 				continue
 			}
+			after = w.newValue(file, files[file])
 			effects += file + before + ">" + after
 			side.Doc.Entries = append(side.Doc.Entries, changeset.Entry{
 				Member: root, Address: file, Action: changeset.Update,
@@ -214,6 +211,14 @@ func (w *world) plan(files values, roots []string) cover.Side {
 		side.Doc.Members = append(side.Doc.Members, changeset.Member{Member: root, Status: changeset.Planned, PlanDigest: &d})
 	}
 	return side
+}
+
+// newValue is what a plan shows for a version of a file.
+func (w *world) newValue(file string, version int) string {
+	if file == "dns" {
+		return fmt.Sprint(version, " at ", w.lookup)
+	}
+	return strconv.Itoa(version)
 }
 
 func (w *world) isUpToDate(root string, c *commit) bool {

@@ -64,10 +64,10 @@ func TestSuites(t *testing.T) {
 
 func TestRaceRunsEachPackageOnce(t *testing.T) {
 	t.Setenv("RACE", "1")
-	const engine = "github.com/chant-bot/chant/engine/"
-	runs, err := plan(t.Context(), "test", []string{engine + "gate", engine + "model"})
+	const engine, pure = "github.com/chant-bot/chant/engine/", "github.com/chant-bot/chant/app/internal/rootstate"
+	runs, err := plan(t.Context(), "test", []string{engine + "gate", pure})
 	if err != nil || len(runs) != 2 || !slices.Contains(runs[0].flags, "-race") ||
-		!slices.Equal(runs[0].packages.paths(), []string{engine + "gate"}) || !slices.Equal(runs[1].packages.paths(), []string{engine + "model"}) {
+		!slices.Equal(runs[0].packages.paths(), []string{engine + "gate"}) || !slices.Equal(runs[1].packages.paths(), []string{pure}) {
 		t.Errorf("got %v, %v", runs, err)
 	}
 }

@@ -14,7 +14,7 @@ var (
 	// integration packages start git, Terraform or a server in most tests. They run in e2e.
 	integration = regexp.MustCompile(`/(app|app/cli|app/usecase|app/internal/e2e/\w+|cmd/chant|engine/drivers/terraform)$`)
 	// unraced packages spend their time in other processes or on one goroutine.
-	unraced = regexp.MustCompile(`/(app/demo|app/internal/(bench|mutants|rootstate)|engine/model)$`)
+	unraced = regexp.MustCompile(`/(app/demo|app/internal/(bench|mutants|rootstate))$`)
 	// scenarios run every host in the test's own process, so they find its data races.
 	scenarios = regexp.MustCompile(`/app/internal/e2e/scenarios$`)
 	// hosts are raced with their own tests only in the soak.

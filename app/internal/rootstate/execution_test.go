@@ -1,0 +1,222 @@
+package rootstate
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// execution is an apply that has started. The real state machine says which root is next.
+type execution struct {
+	*world
+
+	env     *environment
+	facts   Apply
+	commit  *commit
+	covered cover.Report
+	end     End
+	token   string
+	state   run.State
+	// started and died are the judge's own knowledge.
+	started map[string]bool
+	died    bool
+}
+
+// run reports whether the commit must be planned again.
+func (x *execution) run(roots []string) (again bool) {
+	e, a := x.env, x.facts
+	if err := e.Claim(GreenApply, record.Attempt{Commit: a.Commit, Base: a.Base, Token: x.token}, e.token(), x.line()); err != nil {
+		x.fault("the attempt was refused: " + err.Error())
+		return false
+	}
+	e.newest, x.started = x, map[string]bool{}
+	x.schedule(roots)
+	for next := x.state.Next(); len(next) > 0 && x.end.Cancelled == ""; next = x.state.Next() {
+		root := x.pick(next)
+		if x.interfere(root); x.end.Cancelled == "" && !x.step(root) {
+			return false
+		}
+	}
+	if !e.Owns(x.token) {
+		return false
+	}
+	x.end.Results = map[string]Result{}
+	for root, m := range x.state.Members {
+		x.end.Results[root] = Result{Status: m.Status, Started: m.Started > 0 && m.Status != run.NoChanges, BlockedBy: m.BlockedBy}
+		again = again || m.Status == run.Unknown
+	}
+	x.note("the apply ends")
+	x.end.EndedAt = gate.Timestamp(x.now)
+	left := a.Left(x.end)
+	if len(left) == 0 {
+		x.end.Record = &record.Apply{Commit: a.Commit}
+	}
+	e.After(a, x.end)
+	x.logApplied(left)
+	return again || x.state.Halted != ""
+}
+
+func (x *execution) must(err error) {
+	if err != nil {
+		x.fault(err.Error())
+		x.state.Halt(err.Error())
+	}
+}
+
+func (x *execution) schedule(roots []string) {
+	config := run.Config{Waves: [][]string{nil}, DependsOn: upstream}
+	for _, root := range roots {
+		unit := run.Unit{Member: root, Component: root}
+		if x.facts.Plans[root].Group != nil {
+			unit.Group = "group"
+		} else if len(upstream[root]) > 0 {
+			config.Waves = append(config.Waves, nil)
+		}
+		config.Units = append(config.Units, unit)
+		config.Waves[len(config.Waves)-1] = append(config.Waves[len(config.Waves)-1], root)
+	}
+	config.Waves = slices.DeleteFunc(config.Waves, func(wave []string) bool { return wave == nil })
+	var err error
+	x.state, err = run.New(config)
+	x.must(err)
+	for _, root := range roots {
+		if cause := x.end.Stops[root].Cause; cause != "" && cause != record.Dependency {
+			x.must(x.state.HoldBack(root, nil))
+		}
+	}
+}
+
+// logApplied notes the commits of which no root has anything left.
+func (x *execution) logApplied(left Stops) {
+	var behind []string
+	for root := range left {
+		behind = append(behind, root)
+	}
+	pending := x.facts.Carried(behind...)
+	for _, id := range x.facts.Commits {
+		if _, known := x.env.applied[id]; !known && !slices.Contains(pending, id) && (x.facts.ByRoot || len(left) == 0) {
+			x.env.applied[id] = x.now
+		}
+	}
+}
+
+func (w *world) unlucky(oneIn int) bool { return !w.calm && w.chance(oneIn) }
+
+// interfere is what people do between two steps.
+func (x *execution) interfere(root string) {
+	if x.calm {
+		return
+	}
+	switch x.rand.IntN(30) {
+	case 0, 1:
+		x.freeze(x.env, root, true)
+	case 2, 3:
+		x.revoke(x.env)
+	case 4:
+		x.commit.green = false
+		x.note("the commit is no longer green")
+	case 5:
+		x.end.Cancelled = "cancelled by carol"
+		x.note(x.end.Cancelled)
+	case 6:
+		if x.chance(2) {
+			x.merge()
+		}
+		x.note("another job takes the lease")
+		x.applyTip(x.env)
+	}
+}
+
+// step applies a root with its group, and reports whether the job lives on.
+func (x *execution) step(root string) bool {
+	roots := x.state.Group(root)
+	if x.facts.Plans[root].Empty {
+		x.must(x.state.Start(root))
+		x.must(x.state.Settle(root, run.Outcome{NoChanges: true}))
+		x.reach(x.env, root, x.commit)
+		return true
+	}
+	if refusal := x.env.MayStart(x.stepFacts(roots)); refusal.Effect != 0 {
+		x.state.Halt(refusal.Message)
+		x.counts["guard "+string(refusal.Guard)]++
+		return true
+	}
+	x.must(x.state.Start(root))
+	if len(roots) > 1 {
+		x.counts["group"]++
+	}
+	failure := ""
+	for _, name := range roots {
+		if failure == "" {
+			failure = x.change(name)
+		}
+	}
+	if x.unlucky(12) {
+		return x.crash()
+	}
+	for _, name := range roots {
+		x.must(x.state.Settle(name, run.Outcome{Error: failure}))
+		if failure == "" {
+			x.end.Ran = append(x.end.Ran, name)
+		}
+	}
+	return true
+}
+
+// change is Terraform's part. It returns an error message or "".
+func (x *execution) change(root string) string {
+	x.judgeStep(root)
+	for _, file := range inputs[root] {
+		if x.cloud[root][file] = x.commit.files[file]; x.unlucky(12) {
+			x.note(root + " fails")
+			return root + " failed"
+		}
+	}
+	x.note(root + " applies")
+	x.counts["applied"]++
+	x.reach(x.env, root, x.commit)
+	return ""
+}
+
+// crash loses the result of the running step, and reports whether a server resumes from the stored state.
+func (x *execution) crash() bool {
+	x.note("the job dies")
+	x.counts["crash"]++
+	if x.died = x.chance(2); x.died {
+		return false
+	}
+	stored, err := json.Marshal(x.state)
+	x.must(err)
+	x.state = run.State{}
+	x.must(json.Unmarshal(stored, &x.state))
+	x.state.Recover()
+	x.note("it resumes")
+	x.counts["resumed"]++
+	return true
+}
+
+func (x *execution) stepFacts(roots []string) Step {
+	passed := Checked("")
+	step := Step{Path: GreenApply, Roots: roots, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Gates: passed}
+	if !x.commit.green {
+		step.Green = Checked("not green")
+	}
+	for commit, r := range x.env.revoked {
+		if r.Timestamp >= x.end.StartedAt && slices.Contains(x.facts.Carried(roots...), commit) {
+			step.Approvals = Checked("revoked")
+		}
+	}
+	for _, v := range x.covered.Members {
+		for _, used := range append([]*cover.Merge{v.By, v.CodeBy}, x.covered.Also[v.Member]...) {
+			revoked := func(m *approval) bool { return m.Op == used.Op && m.Revoked }
+			if used != nil && slices.Contains(roots, v.Member) && slices.ContainsFunc(x.env.approvals, revoked) {
+				step.Approvals = Checked("revoked")
+			}
+		}
+	}
+	return step
+}
