@@ -30,24 +30,28 @@ CHECKPOINT_DISABLE=1 GOGC=off exec %q "$@"
 	w.check(os.Chmod(w.path("terraform"), 0o700))
 }
 
-// tagGreen reports whether the tip of main was green already.
-func (w *world) tagGreen() bool {
-	tip := forgetest.Must(w.repo.Head("main"))
-	if slices.Contains(w.greens, tip) {
+// tagGreen reports whether the tip of main was green already for an environment's job.
+func (w *world) tagGreen(e env) bool {
+	tip, p := forgetest.Must(w.repo.Head("main")), &w.pipelines[e]
+	if !w.tagged[tip] {
+		w.check(w.repo.CreateTags(w.forge.User("bot"), tip, "ci/green/"+tip))
+		w.tagged.put(true, tip)
+	}
+	if slices.Contains(p.greens, tip) {
 		return true
 	}
-	w.greens = append(w.greens, tip)
-	w.check(w.repo.CreateTags(w.forge.User("bot"), tip, "ci/green/"+tip))
+	p.greens = append(p.greens, tip)
 	return false
 }
 
 func (w *world) apply(s step) *fault {
-	if len(w.judge.landed) == 0 || w.settled && w.exit == 0 {
+	p := &w.pipelines[s.env]
+	if len(w.judge.landed) == 0 || p.settled && p.exit == 0 {
 		return nil
 	}
-	o := outcome{retry: w.tagGreen(), before: w.states()}
+	o := outcome{env: s.env, retry: w.tagGreen(s.env), before: w.states(), left: map[string]plan{}}
 	report := w.newReport()
-	cmd := w.job("main", "ci", "run", "apply", "--output", report)
+	cmd := w.job("main", "ci", "run", "apply", "--env", s.env.String(), "--output", report)
 	var out string
 	switch s.verb {
 	case applyCanceled:
@@ -69,37 +73,40 @@ func (w *world) apply(s step) *fault {
 	default:
 		out, o.exit = w.run(cmd)
 	}
-	o.after, o.ran, o.left = w.states(), w.lines("ran"), map[string]plan{}
-	o.tried, o.positions, o.tip = w.lines("started"), w.positions(), len(w.greens)
-	for _, name := range []string{"ran", "started", "hold", "fail-" + s.root} {
-		w.check(os.RemoveAll(w.path(name)))
-	}
-	for _, root := range roots {
-		o.left[root] = w.plan(w.main, root)
+	w.observe(&o, o.exit)
+	for _, root := range s.env.roots() {
+		if !w.drifted[root] && !w.main.disables(root) { // no job has to plan those
+			o.left[root] = w.plan(w.main, root)
+		}
 	}
 	f := cmp.Or(w.judge.applied(o), w.explained(o))
-	w.exit, w.settled = o.exit, o.exit == 0
-	gate, alone := w.offered(out, report, w.main)
-	if gate != nil {
-		w.waiting, w.alone, w.settled = gate, alone, o.exit == 0 || o.exit == 3 && o.revokedGate == ""
+	for later := range s.env {
+		w.pipelines[later].settled = false
+	}
+	if p.exit, p.settled = o.exit, o.exit == 0; o.exit == 0 {
+		p.applied = w.main
+	}
+	lines := w.offered(s.env, out, report, w.main)
+	if p.hotfix = lines.hotfix; lines.all != nil {
+		p.waiting, p.alone, p.settled = lines.all, lines.alone, o.exit == 0 || o.exit == 3 && o.revokedGate == ""
 	}
 	if f == nil && w.judge.byRoot {
-		f = missingLine(gate, alone)
+		f = missingLine(lines.all, lines.alone)
 	}
 	return f
 }
 
-// applyOld repeats an overtaken job. Once a root is past its commit, it must change nothing.
+// applyOld repeats an overtaken job of prod. Once a root is past its commit, it must change nothing.
 func (w *world) applyOld() *fault {
-	old := len(w.greens) - 1 // as a position
-	if old < 2 || !slices.ContainsFunc(roots, func(root string) bool { return w.judge.positions[root] > old }) {
+	greens := w.pipelines[prod].greens
+	if len(greens) < 3 || !slices.ContainsFunc(baseRoots, func(root string) bool { return !w.judge.behind[root] }) {
 		return nil
 	}
-	before := w.states()
-	w.run(w.job("main", "ci", "run", "apply", "--head", w.greens[old-1], "--output", w.newReport()))
-	after, positions := w.states(), w.positions()
+	o := outcome{before: w.states()}
+	_, exit := w.run(w.job("main", "ci", "run", "apply", "--env", "prod", "--head", greens[len(greens)-2], "--output", w.newReport()))
+	w.observe(&o, exit)
 	for _, root := range roots {
-		if done := difference(before[root], after[root]); len(done) > 0 || positions[root] < w.judge.positions[root] {
+		if done := difference(o.before[root], o.after[root]); len(done) > 0 {
 			return &fault{backwards, fmt.Sprintf("%s, by an older job: %v", root, done)}
 		}
 	}
@@ -123,7 +130,7 @@ func (w *world) lines(name string) []string {
 
 func (w *world) newestGate() string {
 	for _, a := range slices.Backward(w.judge.approvals) {
-		if !a.revoked && (a.pull == nil || a.pull.landed != 0) {
+		if !a.revoked && a.env == prod && a.path == greenApply && (a.pull == nil || a.pull.landed != 0) {
 			return a.gate
 		}
 	}
@@ -153,39 +160,55 @@ func (w *world) interrupt(cmd *exec.Cmd, act func()) (string, int) {
 	return w.logged(cmd, out.String())
 }
 
-// finish does what chant asks for until the apply is complete. That may take a retry after a
-// failure or a cancel, and an approval for the commit and for each root. If separately is set,
-// it prefers the lines of single roots.
+// finish ends the freezes and the failing check, and then completes each environment's apply.
 func (w *world) finish(separately bool) *fault {
 	if len(w.judge.landed) == 0 {
 		return nil
 	}
-	tries := len(roots) + 3
+	w.operate(step{verb: mendCheck})
+	for _, e := range w.main.envs() {
+		for range 2 { // the environment's freeze, then those of its roots
+			if slices.ContainsFunc(e.roots(), w.judge.isFrozen) {
+				w.freeze(step{verb: unfreeze, env: e})
+			}
+		}
+		if f := w.complete(e, separately); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// complete does what chant asks for until an apply is complete. That may take a retry after a
+// failure or a cancel, and an approval for the commit and for each root. If separately is set,
+// it prefers the lines of single roots.
+func (w *world) complete(e env, separately bool) *fault {
+	p, tries := &w.pipelines[e], len(baseRoots)+3
 	if w.judge.byRoot {
 		tries++ // the job after an approval is not a retry
 	}
 	for range tries {
-		if !w.settled {
-			if f := w.apply(step{verb: apply}); f != nil {
+		if !p.settled {
+			if f := w.apply(step{verb: apply, env: e}); f != nil {
 				return f
 			}
 		}
-		if w.exit == 0 {
+		if p.exit == 0 {
 			return nil
 		}
 		// A job that found only an ineligible approval does not repeat the line.
-		justPrinted, lines := w.settled, []*offer{w.waiting}
-		if separately && len(w.alone) > 0 {
+		justPrinted, lines := p.settled, []*offer{p.waiting}
+		if separately && len(p.alone) > 0 {
 			lines = nil
 			for _, root := range roots {
-				lines = append(lines, w.alone[root])
+				lines = append(lines, p.alone[root])
 			}
 		}
 		for _, line := range lines {
-			if w.exit == 3 && line != nil && !w.approveAll(line, step{who: outsider, withOwner: w.judge.rules, waiver: owner}) && justPrinted {
+			if p.exit == 3 && line != nil && !w.approveAll(line, step{who: outsider, withOwner: w.judge.rules, waiver: owner}) && justPrinted {
 				return &fault{deadEnd, "chant refused the approve line that it printed"}
 			}
 		}
 	}
-	return &fault{deadEnd, "approvals and retries do not complete the apply"}
+	return &fault{deadEnd, "approvals and retries do not complete the apply of " + e.String()}
 }

@@ -11,13 +11,11 @@ var upstream = map[string]string{"app": "net"}
 
 // rootHistory is what the judge needs only if roots advance separately. Its times are the judge's.
 type rootHistory struct {
-	edits        map[string][]int // when the inputs of a root changed on main
-	failed       map[string]int   // when its apply failed
-	positions    map[string]int   // as in the last outcome
-	tip          int              // the same
-	current      map[string]int   // when it was last recorded at the newest commit
-	revokedAt    int
-	gateApproved bool // since the last apply job
+	edits     map[string][]int // when the inputs of a root changed on main
+	failed    map[string]int   // when its apply failed
+	behind    set              // the roots that their last job left with work to do
+	current   map[string]int   // when it last had none
+	revokedAt int
 }
 
 // edit notes that the inputs of roots changed at the current time.
@@ -35,21 +33,17 @@ func (j *judge) separately(o outcome) *fault {
 	if j.failed == nil {
 		j.failed, j.current = map[string]int{}, map[string]int{}
 	}
-	for _, root := range roots {
+	for _, root := range o.env.roots() {
 		left, changed := len(o.left[root]) > 0, len(difference(o.before[root], o.after[root])) > 0
 		failsNow := o.broken && o.failing == root
 		switch {
-		case o.positions[root] < j.positions[root]:
-			return &fault{backwards, fmt.Sprintf("%s from green commit %d to %d", root, j.positions[root], o.positions[root])}
 		case changed && left && !failsNow && !o.canceled:
 			return &fault{backwards, fmt.Sprintf("%s was changed, but not to the newest commit: it still plans %v", root, o.left[root])}
-		case left && o.tip > 0 && o.positions[root] == o.tip:
-			return &fault{notApplied, fmt.Sprintf("%s is recorded as applied, and still plans %v", root, o.left[root])}
 		case j.hasFailed(root) && slices.Contains(o.tried, root):
 			return &fault{retried, root}
 		case j.hasFailed(root) && left && o.exit != 1:
 			return &fault{forgotten, fmt.Sprint(root, ": the job exited with ", o.exit)}
-		case left && !failsNow && !o.canceled && isFree(o, root) && j.isApproved(o, root):
+		case left && !failsNow && !o.canceled && isFree(o, root) && !j.mayWait(root) && j.isApproved(o, root):
 			return &fault{heldBack, root}
 		}
 		if !left || slices.Contains(o.tried, root) {
@@ -58,19 +52,19 @@ func (j *judge) separately(o outcome) *fault {
 		if left && failsNow {
 			j.failed[root] = j.tick()
 		}
-		if o.tip > 0 && o.positions[root] == o.tip {
+		j.behind.put(left || len(o.left[upstream[root]]) > 0 || root == "canary" && j.checkDue, root)
+		if !j.behind[root] && !o.canceled {
 			j.current[root] = j.now
 		}
 	}
-	j.positions, j.tip = o.positions, o.tip
 	return nil
 }
 
 // isAwaited reports whether a plan at an apply's gate has a root that the last job left behind.
 func (j *judge) isAwaited(s showing) bool {
-	return s.pull == nil && slices.ContainsFunc(roots, func(root string) bool {
+	return s.pull == nil && s.path == greenApply && slices.ContainsFunc(roots, func(root string) bool {
 		_, shown := s.plans[root]
-		return shown && (j.tip == 0 || j.positions[root] < j.tip)
+		return shown && (j.jobs[s.env].ran == 0 || j.behind[root])
 	})
 }
 
@@ -98,10 +92,10 @@ func isFree(o outcome, root string) bool {
 func (j *judge) isApproved(o outcome, root string) bool {
 	for _, a := range slices.Backward(j.approvals) {
 		planned, shown := a.plans[root]
-		if !shown || a.pull != nil && a.pull.landed == 0 {
+		if !shown || a.path != greenApply || a.pull != nil && a.pull.landed == 0 {
 			continue
 		}
-		if _, checked := a.plans["net"]; j.rules && (a.by != owner || checked) {
+		if _, checked := a.plans["net"]; j.rules && (a.by != owner || checked) || j.first[approvers] != 0 && a.by != outsider {
 			return false
 		}
 		wrote := slices.ContainsFunc(j.landed, func(p *proposal) bool {

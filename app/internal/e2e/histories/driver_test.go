@@ -28,16 +28,33 @@ type world struct {
 	judge judge
 	log   strings.Builder
 
-	main    tree
-	module  int
-	pulls   map[string]*pull
-	reports int
-	told    int               // changes that chant why has listed
-	greens  []string          // the commits of the apply jobs, oldest first
+	history    history
+	main       tree
+	module     int
+	pulls      map[string]*pull
+	reports    int
+	told       int // changes that chant why has listed
+	tagged     set // the green commits
+	drifted    set // the roots that were changed by hand since their last merge
+	correction *offer
+	pipelines  [len(envs)]pipeline
+}
+
+// A pipeline has what the apply jobs of one environment have left.
+type pipeline struct {
+	greens  []string          // their commits, oldest first
+	applied tree              // the commit of the last one that succeeded
 	exit    int               // of the last one
 	settled bool              // nothing has happened since that job
 	waiting *offer            // the last gate that waited
 	alone   map[string]*offer // the gates of its roots
+	hotfix  *offer
+}
+
+func (w *world) unsettle() {
+	for i := range w.pipelines {
+		w.pipelines[i].settled = false
+	}
 }
 
 type pull struct {
@@ -50,11 +67,12 @@ type pull struct {
 // play returns the first fault of a history, or nil, and what chant printed.
 func (s *suite) play(t *testing.T, h history) (*fault, string) {
 	t.Helper()
-	w := &world{suite: s, machine: machine{t, t.TempDir()}, judge: judge{review: h.review, byRoot: h.byRoot, rules: h.rules}, pulls: map[string]*pull{}}
+	w := &world{suite: s, machine: machine{t, t.TempDir()}, history: h, main: h.first, pulls: map[string]*pull{}}
+	w.judge = judge{review: h.review, byRoot: h.byRoot, rules: h.rules, guardHistory: guardHistory{first: h.first, main: h.first}}
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
-	w.start(h)
+	w.start()
 	for _, step := range h.steps {
 		fmt.Fprintln(&w.log, "#", step)
 		if f := w.do(step); f != nil {
@@ -83,20 +101,22 @@ func (w *world) audit(h history) *fault {
 	return nil
 }
 
-func (w *world) start(h history) {
+func (w *world) start() {
 	w.repo = forgetest.Must(w.forge.CreateRepo("acme", "infra"))
 	for _, who := range append([]string{outsider, owner, "bot"}, authors...) {
 		w.repo.SetPermission(w.forge.User(who), "write")
 	}
 	w.repo.SetPermission(w.forge.User(reader), "read")
 	w.token = w.forge.Token(w.forge.User("bot"))
-	files := w.main.files(w.dir)
-	maps.Copy(files, declaration(w.dir, h))
-	if h.rules {
-		files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, declaredRules(w.account(owner))+`"envs"`, 1)
+	for _, root := range roots {
+		if !w.main.declares(root) {
+			w.check(os.RemoveAll(w.path(stateFile(root))))
+		}
 	}
-	forgetest.Must(w.repo.Commit("main", files, w.forge.User("bot")))
-	w.tagGreen()
+	forgetest.Must(w.repo.Commit("main", w.files(w.main), w.forge.User("bot")))
+	for _, e := range envs {
+		w.tagGreen(e)
+	}
 	w.wrapPlanner()
 	for _, dir := range []string{"job", "laptop"} {
 		w.must(".", "git", "clone", "-q", "--template=", w.repo.Dir(), dir)
@@ -115,60 +135,81 @@ func (w *world) do(s step) *fault {
 		}
 	case revoke:
 		if p != nil {
-			w.revoke(fmt.Sprint("pr-", p.Number, " pr-apply"))
+			w.revoke(fmt.Sprint("pr-", p.Number, " ", s.env.gate()))
 		}
 	case merge, squash:
 		if open {
 			w.merge(s, p)
 		}
 	case pushMain:
-		if w.commit("main", s.who, w.main, s.edit) {
+		if w.main.with(s.edit).isValid() && w.commit("main", s.who, w.main, s.edit) {
 			w.land(&proposal{author: s.who}, w.main.with(s.edit))
 		}
-	case approveGate:
-		if w.waiting != nil {
-			w.approveAll(w.waiting, s)
-		}
-	case approveRoot:
-		for _, root := range append([]string{s.root}, roots...) {
-			if o := w.alone[root]; o != nil {
-				w.waiting = o // for revokeGate
-				w.approveAll(o, s)
-				break
-			}
-		}
-	case revokeGate:
-		if w.waiting != nil {
-			w.revoke(w.waiting.gate)
+	case approveGate, approveRoot, approveHotfix, revokeGate:
+		for _, e := range w.main.envs() {
+			w.atGate(s, &w.pipelines[e])
 		}
 	case moveModule:
-		w.module, w.settled = s.version, false
+		w.module = s.version
+		w.unsettle()
 		w.judge.tick()
 		w.judge.edit("job")
 		w.must("module", "git", "branch", "-f", "main", fmt.Sprint("v", s.version))
 	case record:
-		if out, exit := w.run(w.job("main", "ci", "run", "record")); exit != 0 {
-			return &fault{failed, "the record job: " + out}
+		for _, e := range w.main.envs() {
+			if out, exit := w.run(w.job("main", "ci", "run", "record", "--env", e.String())); exit != 0 {
+				return &fault{failed, "the record job: " + out}
+			}
 		}
 	case applyOld:
 		return w.applyOld()
 	default:
-		return w.apply(s)
+		return w.operate(s)
 	}
 	return nil
 }
 
-// commit reports whether the edit changed anything.
-func (w *world) commit(branch, who string, old, edit tree) bool {
-	files := old.with(edit).files(w.dir)
-	before := old.files(w.dir)
-	maps.DeleteFunc(files, func(path, text string) bool { return before[path] == text })
-	if len(files) > 0 {
-		// Without its own message, the same edit on two branches could be one commit.
-		by := w.forge.User(who)
-		forgetest.Must(w.repo.CommitAs(branch, files, by, by.Person(), by.Person(), "Change "+branch))
+func (w *world) atGate(s step, p *pipeline) {
+	switch {
+	case s.verb == approveHotfix && p.hotfix != nil:
+		w.approveAll(p.hotfix, s)
+	case s.verb == approveGate && p.waiting != nil:
+		w.approveAll(p.waiting, s)
+	case s.verb == revokeGate && p.waiting != nil:
+		w.revoke(p.waiting.gate)
+	case s.verb == approveRoot:
+		for _, root := range append([]string{s.root}, roots...) {
+			if o := p.alone[root]; o != nil {
+				p.waiting = o // for revokeGate
+				w.approveAll(o, s)
+				return
+			}
+		}
 	}
-	return len(files) > 0
+}
+
+// files returns all files of a commit.
+func (w *world) files(t tree) map[string]string {
+	files := t.files(w.dir)
+	maps.Copy(files, t.declaration(w.dir, w.history, w.account))
+	return files
+}
+
+// commit reports whether the edit changed anything. An edit of a root that is removed does not.
+func (w *world) commit(branch, who string, old, edit tree) bool {
+	files, before := w.files(old.with(edit)), w.files(old)
+	removed := slices.DeleteFunc(slices.Collect(maps.Keys(before)), func(path string) bool { return files[path] != "" })
+	maps.DeleteFunc(files, func(path, text string) bool { return before[path] == text })
+	if len(files) == 0 {
+		return false
+	}
+	// Without its own message, the same edit on two branches could be one commit.
+	by := w.forge.User(who)
+	forgetest.Must(w.repo.CommitAs(branch, files, by, by.Person(), by.Person(), "Change "+branch))
+	if len(removed) > 0 {
+		forgetest.Must(w.repo.Remove(branch, by, removed...))
+	}
+	return true
 }
 
 func (w *world) push(s step) {
@@ -186,15 +227,32 @@ func (w *world) push(s step) {
 	}
 }
 
-// merged returns the result of merging a pull request, or nil if there is a conflict.
+// merged returns the result of merging a pull request, or nil if there is a conflict or it is invalid.
 func (w *world) merged(p *pull) tree {
-	edit := p.head.since(p.base)
-	for name, version := range edit {
-		if w.main[name] != p.base[name] && w.main[name] != version {
+	next := w.main.with(p.head.since(p.base))
+	base, ours, theirs := w.files(p.base), w.files(w.main), w.files(p.head)
+	for path := range base {
+		if path != configFile && path != workspaceFile && isConflict(base[path], ours[path], theirs[path]) {
 			return nil
 		}
 	}
-	return w.main.with(edit)
+	for name := range knobs {
+		if isConflict(p.base[name], w.main[name], p.head[name]) {
+			return nil
+		}
+	}
+	// A component's file cannot be renamed or removed on one side, and changed on the other.
+	differ := func(a, b string) bool {
+		return isConflict(p.base[a]+2*p.base[b], w.main[a]+2*w.main[b], p.head[a]+2*p.head[b])
+	}
+	if !next.isValid() || differ(dbRenamed, withoutDB) || differ(canaryRenamed, canaryOff) {
+		return nil
+	}
+	return next
+}
+
+func isConflict[T string | int](base, ours, theirs T) bool {
+	return ours != base && theirs != base && ours != theirs
 }
 
 func (w *world) merge(s step, p *pull) {
@@ -206,27 +264,37 @@ func (w *world) merge(s step, p *pull) {
 }
 
 func (w *world) land(p *proposal, next tree) {
-	names := slices.Collect(maps.Keys(next.since(w.main)))
-	w.judge.land(p, slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
-		return !slices.ContainsFunc(names, func(name string) bool { return next.reads(root, name) })
-	}))
-	if slices.Contains(names, "script") {
-		w.judge.edit("job")
-	}
-	w.main, w.settled = next, false
+	w.judge.land(p, next.since(w.main))
+	w.drifted.put(false, p.roots...)
+	w.main = next
+	w.unsettle()
 }
 
+// approvePull approves in prod, and in each earlier environment whose roots the pull request edits.
 func (w *world) approvePull(s step, p *pull) *fault {
+	edit := p.head.since(p.base)
+	for _, e := range w.main.envs() {
+		if e != prod && !slices.ContainsFunc(e.roots(), func(root string) bool { return len(edit.of(root)) > 0 }) {
+			continue
+		}
+		if f := w.approveIn(e, s, p); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+func (w *world) approveIn(e env, s step, p *pull) *fault {
 	next := w.merged(p)
 	if next == nil {
 		return nil
 	}
 	report := w.newReport()
-	out, exit := w.run(w.job(s.pull, "components", "pr-plan", "--base", "origin/main", "--pr", fmt.Sprint(p.Number), "--output", report))
+	out, exit := w.run(w.job(s.pull, "components", "pr-plan", "--env", e.String(), "--base", "origin/main", "--pr", fmt.Sprint(p.Number), "--output", report))
 	if exit != 0 {
 		return &fault{failed, "the plan job: " + out}
 	}
-	o, _ := w.offered(out, report, next)
+	o := w.offered(e, out, report, next).all
 	if o == nil {
 		return nil
 	}
@@ -250,7 +318,8 @@ var waiveWords = regexp.MustCompile(`waive [0-9a-f]{16}`)
 // approveAll is approve with the step's owner and waiver. The policy has only one finding.
 func (w *world) approveAll(o *offer, s step) bool {
 	if words := strings.Fields(waiveWords.FindString(w.log.String())); s.waiver != "" && len(words) > 0 && w.typed(s.waiver, append(words, o.args[1:]...)...) {
-		w.judge.waivers, w.judge.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver}), w.judge.gateApproved || w.judge.isAwaited(o.showing)
+		job := &w.judge.jobs[o.env]
+		w.judge.waivers, job.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver}), job.gateApproved || w.judge.isAwaited(o.showing)
 	}
 	return w.approve(o, s.who) && (!s.withOwner || w.approve(o, owner))
 }
@@ -278,7 +347,7 @@ func (w *world) revoke(gate string) {
 
 // typed runs a command without --forge, which leaves it to the gate to check the person.
 func (w *world) typed(who string, args ...string) bool {
-	w.settled = false
+	w.unsettle()
 	w.checkout("laptop", "main")
 	_, exit := w.run(w.command("laptop", w.chant, slices.Concat(args, []string{"--approver", w.account(who)})...))
 	return exit == 0

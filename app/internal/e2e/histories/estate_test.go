@@ -7,10 +7,15 @@ import (
 	"strings"
 )
 
-// roots are in dependency order: app reads the state of net.
-var roots = []string{"db", "job", "net", "app"}
+// A root is known by its state, whatever the declaration calls it. app reads the state of net.
+// Every history starts with baseRoots.
+var (
+	baseRoots   = []string{"db", "job", "net", "app"}
+	moduleUsers = []string{"canary", "web", "cache"}
+	roots       = slices.Concat(baseRoots, moduleUsers, []string{"preview"})
+)
 
-// A knob is a file that histories edit. It starts with its first version.
+// A knob is a file that histories edit or, without a path, a setting. It starts with its first version.
 type knob struct {
 	path     string
 	roots    []string // that always read it
@@ -68,7 +73,32 @@ resource "terraform_data" "ssh" {
 	"script": {"scripts/migrate.sh", nil, each("echo script %s >>$WORLD/ran; test ! -e $WORLD/fail-job\n", "0", "1", "2", "3")},
 	"owner":  {"common/owner.txt", []string{"db", "job"}, []string{"ops", "platform", "security"}},
 	"readme": {"README.md", nil, []string{"one\n", "two\n", "three\n", "four\n"}},
+
+	"release":  {"mod/main.tf", moduleUsers, each(resource("release", "%s"), "1", "2", "3")},
+	"trial":    optional("canary", "trial", resource("trial", "%s"), "1"),
+	"banner":   optional("preview", "banner", resource("banner", "%s"), "1"),
+	"replicas": optional("web", "replicas", resource("replicas", "%s"), "1"),
+	"unlinked": {"app/main.tf", []string{"app"}, []string{remoteState + site("data.terraform_remote_state.net.outputs.zone"), site(ownZone)}},
+
+	staged: {}, unordered: {}, approvers: {}, canaryOff: {roots: []string{"canary"}}, withCache: {roots: []string{"cache"}},
+	canaryRenamed: {roots: []string{"canary"}}, dbRenamed: {roots: []string{"db"}}, withoutDB: {roots: []string{"db"}}, withoutNet: {roots: []string{"net"}},
 }
+
+func resource(name, input string) string {
+	return "resource \"terraform_data\" \"" + name + "\" {\n  input = " + input + "\n}\n"
+}
+
+func site(zone string) string { return resource("site", "{ size = local.size, zone = "+zone+" }") }
+
+const (
+	ownZone     = `"own.test"`
+	moduleCall  = "module \"shared\" {\n  source = \"../mod\"\n}\n"
+	remoteState = `data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "$WORLD/state/net.tfstate" }
+}
+`
+)
 
 // moduleVersions differ only in what they run, which no plan shows.
 var moduleVersions = each(`variable "world" {}
@@ -111,14 +141,8 @@ output "zone" {
   value = local.zone
 }
 `,
-	"app/main.tf": `data "terraform_remote_state" "net" {
-  backend = "local"
-  config  = { path = "$WORLD/state/net.tfstate" }
-}
-resource "terraform_data" "site" {
-  input = { size = local.size, zone = data.terraform_remote_state.net.outputs.zone }
-}
-`,
+	"canary/main.tf": moduleCall, "web/main.tf": moduleCall, "cache/main.tf": moduleCall,
+	"preview/main.tf": resource("page", "1"),
 }
 
 // A tree gives the version of each knob in a commit, or of those that an edit sets.
@@ -147,31 +171,33 @@ func (t tree) reads(root, name string) bool {
 	return slices.Contains(knobs[name].roots, root) || name == "script" && root == "job" && t["migrate"] != 0
 }
 
-// files returns the whole Terraform configuration, without backends.
+// of returns the part of an edit that is always an input of a root.
+func (t tree) of(root string) tree {
+	part := maps.Clone(t)
+	maps.DeleteFunc(part, func(name string, _ int) bool { return !slices.Contains(knobs[name].roots, root) })
+	return part
+}
+
+// within returns the part of an edit whose knobs another one sets too.
+func (t tree) within(other tree) tree {
+	part := maps.Clone(t)
+	maps.DeleteFunc(part, func(name string, _ int) bool { _, set := other[name]; return !set })
+	return part
+}
+
+// files returns the Terraform configuration of the declared roots, without backends.
 func (t tree) files(world string) map[string]string {
 	files := maps.Clone(fixedFiles)
 	for name, k := range knobs {
-		files[k.path] = k.versions[t[name]]
+		if k.path != "" {
+			files[k.path] = k.versions[t[name]]
+		}
 	}
 	for path, text := range files {
 		files[path] = strings.ReplaceAll(text, "$WORLD", world)
+		if dir, _, _ := strings.Cut(path, "/"); !t.declares(dir) {
+			delete(files, path)
+		}
 	}
 	return files
 }
-
-// declaration returns the files that only chant needs.
-func declaration(world string, h history) map[string]string {
-	applyBy := map[bool]string{true: `, "applyBy": "root"`}[h.byRoot]
-	files := map[string]string{"chant.workspace.json": fmt.Sprintf(`{"name": "infra", "schema": 1, "minReader": "0.108.0",
-"ci": {"green": {"branch": "main", "window": "24h", "phases": {"check": ["lint"]}, "require": ["check"]}},
-"x-bot": {"tick": false, "envs": [{"name": "prod", "branch": "main", "applyOnMerge": true, "requireReview": %t%s}]}}`, h.review, applyBy)}
-	for _, root := range roots {
-		files[root+"/backend.tf"] = fmt.Sprintf("terraform {\nbackend \"local\" {\npath = %q\n}\n}\n", world+"/"+stateFile(root))
-		files[root+".component.json"] = fmt.Sprintf(`{"name": %[1]q, "dependsOn": [],
-"deploy": [{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": %[1]q}]}]}`, root)
-	}
-	files["chant.config.json"] = `{"terraform": {"roots": {` + strings.Join(each(`%[1]q: {"dir": %[1]q}`, roots...), ", ") + `}}}`
-	return files
-}
-
-func stateFile(root string) string { return "state/" + root + ".tfstate" }

@@ -46,8 +46,11 @@ func parseState(text []byte) (state, error) {
 			}
 		}
 	}
-	err := json.Unmarshal(text, &file)
 	s := state{}
+	if len(text) == 0 {
+		return s, nil
+	}
+	err := json.Unmarshal(text, &file)
 	for name, output := range file.Outputs {
 		s[outputPrefix+name] = leaves{}.add("", output.Value)
 	}

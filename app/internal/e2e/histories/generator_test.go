@@ -39,6 +39,9 @@ type generator struct {
 func appliesByRoot(seed uint64) bool { return rand.New(rand.NewPCG(seed, 1034)).IntN(2) == 0 }
 
 func generate(seed uint64) history {
+	if hasStories(seed) {
+		return generateStories(seed)
+	}
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), byRoot: appliesByRoot(seed)}
 	g.theme, g.review = pick(g, themes...), g.chance(30)
 	threads := []thread{g.change(g.edit(g.early)), g.change(g.edit(g.late))}
@@ -61,11 +64,12 @@ func generate(seed uint64) history {
 	return h
 }
 
+var plainKnobs = map[string]string{"db": "keep", "job": "label", "net": "zone", "app": "size"}
+
 // elsewhere changes a root outside the theme, which then often waits or fails.
 func (g *generator) elsewhere() thread {
-	plain := map[string]string{"db": "keep", "job": "label", "net": "zone", "app": "size"}
-	root := pick(g, slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return slices.Contains(g.roots, root) })...)
-	edit := g.edit([]string{plain[root]})
+	root := pick(g, slices.DeleteFunc(slices.Clone(baseRoots), func(root string) bool { return slices.Contains(g.roots, root) })...)
+	edit := g.edit([]string{plainKnobs[root]})
 	if g.chance(40) {
 		return g.direct(edit)
 	}
@@ -76,7 +80,9 @@ func (g *generator) elsewhere() thread {
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
-func pick[T string | verb | theme](g *generator, from ...T) T { return from[g.IntN(len(from))] }
+func pick[T string | int | verb | theme | tree](g *generator, from ...T) T {
+	return from[g.IntN(len(from))]
+}
 
 // interleave starts with the first thread and then favours the others, so that its approval often
 // meets a root that has changed. Under the review rule, plans that include a merge matter more.
@@ -191,7 +197,7 @@ func (g *generator) applied(steps []step) thread {
 	if g.chance(25) || g.byRoot && g.chance(35) {
 		gate := []step{{who: pick(g, outsider, g.approver(outsider)), verb: approveGate}}
 		if g.byRoot && g.chance(60) {
-			gate[0].verb, gate[0].root = approveRoot, pick(g, roots...)
+			gate[0].verb, gate[0].root = approveRoot, pick(g, baseRoots...)
 		}
 		if g.chance(25) {
 			gate = append(gate, step{who: outsider, verb: revokeGate})

@@ -31,6 +31,16 @@ const (
 	applyOld    verb = "the apply job of the previous green commit runs again"
 	record      verb = "the record job runs"
 
+	approveHotfix verb = "approves the last hotfix that was offered"
+	freeze        verb = "freeze" // a root or, without one, the environment
+	unfreeze      verb = "unfreeze"
+	breakCheck    verb = "the check of canary starts to fail"
+	mendCheck     verb = "the check of canary passes again"
+	tamper        verb = "plain Terraform changes"
+	correctDrift  verb = "chant drift --apply runs"
+	approveDrift  verb = "approves the last correction"
+	deploy        verb = "chant run deploys"
+
 	// These run the apply job for the tip of main. A second run for one commit is a retry. By root, it
 	// is not if it follows a new approval at a gate.
 	apply         verb = "the apply job runs"
@@ -46,6 +56,7 @@ type step struct {
 	pull    string // a branch
 	edit    tree
 	root    string // for approveRoot, the first choice
+	env     env
 	version int
 	// With an approval, the owner may approve too, and someone may waive the denial.
 	withOwner bool
@@ -56,6 +67,9 @@ func (s step) String() string {
 	words := []string{s.who, string(s.verb), s.pull, s.root}
 	for _, name := range slices.Sorted(maps.Keys(s.edit)) {
 		words = append(words, fmt.Sprintf("%s=%d", name, s.edit[name]))
+	}
+	if s.env != prod {
+		words = append(words, "in", s.env.String())
 	}
 	if s.withOwner {
 		words = append(words, "with", owner)
@@ -73,11 +87,12 @@ type history struct {
 	review bool // the review rule is on
 	byRoot bool // "applyBy" is "root"
 	rules  bool // there are owners and a policy
+	first  tree // the first commit
 	steps  []step
 }
 
 func (h history) String() string {
-	lines := []string{fmt.Sprint("review rule: ", h.review, ", by root: ", h.byRoot, ", rules: ", h.rules)}
+	lines := []string{fmt.Sprint("review rule: ", h.review, ", by root: ", h.byRoot, ", rules: ", h.rules, ", first commit: ", h.first)}
 	for i, s := range h.steps {
 		lines = append(lines, fmt.Sprintf("%2d. %s", i+1, s))
 	}

@@ -50,7 +50,22 @@ type proposal struct {
 	pushed int      // the judge's time of its last push
 	landed int      // the judge's time when it reached main, or 0
 	roots  []string // whose inputs it changed and that have not applied it
+
+	before, edit tree           // main before it landed, and what it changed there
+	finished     set            // the roots that were seen to be up to date and checked since
+	dropped      map[string]int // when a root first lost its change
 }
+
+// A path is a way to apply.
+type path int
+
+const (
+	greenApply path = iota
+	correction
+	manualRun
+)
+
+const hotfixGate = "-hotfix-"
 
 // A showing is a plan that chant offered for approval.
 type showing struct {
@@ -60,6 +75,11 @@ type showing struct {
 	plans map[string]plan
 	code  map[string][]string // the versions of scripts and modules, by root
 	bare  bool                // approved without the report
+	env   env
+	path  path
+
+	commit       tree
+	changesRules bool
 }
 
 type approval struct {
@@ -70,18 +90,19 @@ type approval struct {
 	revoked bool
 }
 
-// An outcome is what can be seen of one run of the apply job.
+// An outcome is what can be seen of one run of a job.
 type outcome struct {
+	env           env
+	path          path
 	exit          int
 	retry         bool // the job had run for this commit before
 	before, after map[string]state
 	ran           []string        // versions of scripts and modules, all of which belong to the root job
 	left          map[string]plan // what Terraform still plans for the commit
 
-	tried     []string       // the roots whose apply started
-	failing   string         // the root in which Terraform was made to fail
-	positions map[string]int // of each root on the ledger, as counts of green commits
-	tip       int            // the position of the job's commit
+	tried              []string // the roots whose apply started
+	failing            string   // the root in which Terraform was made to fail
+	checked, unhealthy bool     // the check of canary ran; it would fail
 
 	broken, canceled bool     // the history made Terraform fail, or cancelled the job
 	revokedGate      string   // revoked while the job ran
@@ -92,6 +113,7 @@ type outcome struct {
 // that an approval is enough, so chant may always ask for another.
 type judge struct {
 	rootHistory
+	guardHistory
 
 	review, byRoot bool
 	rules          bool
@@ -99,9 +121,34 @@ type judge struct {
 	now            int
 	landed         []*proposal
 	approvals      []*approval
-	halves         []string       // IDs of objects that an interrupted replacement destroyed
-	held           map[string]int // when the apply of a root was cancelled
-	troubled       bool           // an apply was stopped, and none has completed since
+	halves         []string        // IDs of objects that an interrupted replacement destroyed
+	held           map[string]int  // when the apply of a root was cancelled
+	positions      map[string]tree // the newest commit that Terraform found a root's state to match
+	path           path            // of the job that is being judged
+	jobs           [len(envs)]jobHistory
+}
+
+// jobHistory is about the apply jobs of one environment.
+type jobHistory struct {
+	ran      int  // the time of the last one
+	troubled bool // an apply was stopped, and none has completed since
+	// Since the last job, a waiting root was approved, or a freeze or a wait may have ended.
+	gateApproved, released bool
+}
+
+func (j *judge) position(root string) tree {
+	if t, known := j.positions[root]; known {
+		return t
+	}
+	return j.first
+}
+
+// reach notes that a root's state matches main.
+func (j *judge) reach(root string) {
+	if j.positions == nil {
+		j.positions = map[string]tree{}
+	}
+	j.positions[root] = j.main
 }
 
 func (j *judge) tick() int {
@@ -109,17 +156,37 @@ func (j *judge) tick() int {
 	return j.now
 }
 
-func (j *judge) land(p *proposal, roots []string) {
-	p.landed, p.roots = j.tick(), roots
+// land notes a merge or a push. It concerns the roots that read what it edits.
+func (j *judge) land(p *proposal, edit tree) {
+	for _, a := range j.approvals {
+		if a.pull == p {
+			j.accept(a)
+		}
+	}
+	p.landed, p.before, p.edit, p.dropped = j.tick(), j.main, edit, map[string]int{}
+	j.main = j.main.with(edit)
+	p.roots = slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
+		return !slices.ContainsFunc(slices.Collect(maps.Keys(edit)), func(name string) bool { return j.main.reads(root, name) })
+	})
+	for _, earlier := range j.landed {
+		earlier.drop(edit, j.now)
+	}
 	j.landed = append(j.landed, p)
-	j.edit(roots...)
+	j.edit(p.roots...)
+	if _, edited := edit["script"]; edited {
+		j.edit("job")
+	}
 }
 
 func (j *judge) approve(s showing, by string) {
-	j.gateApproved = j.gateApproved || j.isAwaited(s) && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
+	job := &j.jobs[s.env]
+	job.gateApproved = job.gateApproved || j.isAwaited(s) && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
 		return a.gate == s.gate && a.by == by && !a.revoked && reflect.DeepEqual(a.plans, s.plans)
 	})
 	j.approvals = append(j.approvals, &approval{showing: s, by: by, given: j.tick()})
+	if s.pull == nil {
+		j.accept(j.approvals[len(j.approvals)-1])
+	}
 }
 
 func (j *judge) revoke(gate string) {
@@ -137,11 +204,13 @@ func (s showing) includes(p *proposal) bool { return s.pull == p || p.landed < s
 // void says why an approval does not count for a root.
 func (j *judge) void(a *approval, root string) rule {
 	switch {
+	case a.path != j.path:
+		return notPlanned
 	case a.revoked:
 		return revoked
 	case a.pull != nil && a.pull.landed == 0:
 		return notMerged
-	case a.by == reader, j.review && a.pull != nil && a.pull.author == a.by:
+	case a.by == reader, j.review && a.pull != nil && a.pull.author == a.by, a.env == prod && !j.isListed(a.by):
 		return ineligible
 	}
 	for _, p := range j.landed {
@@ -185,11 +254,15 @@ func unless(ok bool, r rule) rule {
 
 // applied judges a run of the apply job. It returns nil if the promise was kept.
 func (j *judge) applied(o outcome) *fault {
-	o.retry, j.gateApproved = o.retry && (!j.byRoot || !j.gateApproved), false
-	if o.retry {
-		j.held = nil
-		clear(j.failed)
+	job := &j.jobs[o.env]
+	if o.retry = o.retry && (!j.byRoot || !job.gateApproved); o.retry {
+		for _, root := range o.env.roots() {
+			delete(j.held, root)
+			delete(j.failed, root)
+		}
 	}
+	// A job that may only continue after a freeze or a wait can retry, but need not.
+	o.retry, job.gateApproved, job.released, job.ran = o.retry && !job.released, false, false, j.tick()
 	rest := slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return slices.Contains(o.started, root) })
 	if f := j.changes(o, o.started); f != nil {
 		return f
@@ -198,8 +271,11 @@ func (j *judge) applied(o outcome) *fault {
 	if f := j.changes(o, rest); f != nil {
 		return f
 	}
-	stopped := o.broken || o.canceled || o.revokedGate != ""
-	if o.exit != 0 && o.exit != 3 && !stopped && (o.retry || !j.troubled) {
+	if f := j.checks(o); f != nil {
+		return f
+	}
+	stopped := o.broken || o.canceled || o.revokedGate != "" || o.checked && o.unhealthy
+	if o.exit != 0 && o.exit != 3 && !stopped && (o.retry || !job.troubled) {
 		return &fault{failed, fmt.Sprint("the apply job exited with ", o.exit)}
 	}
 	if j.byRoot {
@@ -207,16 +283,27 @@ func (j *judge) applied(o outcome) *fault {
 			return f
 		}
 	}
-	j.troubled = o.exit != 0 && (j.troubled || stopped)
-	if o.canceled {
+	job.troubled = o.exit != 0 && (job.troubled || stopped)
+	for later := range o.env {
+		j.jobs[later].released = true
+	}
+	return j.advance(o)
+}
+
+// advance takes the position of each root from what Terraform still plans for it.
+func (j *judge) advance(o outcome) *fault {
+	if j.held == nil {
 		j.held = map[string]int{}
 	}
-	for _, root := range roots {
+	for _, root := range o.env.roots() {
 		switch {
+		case j.main.disables(root):
 		case len(o.left[root]) == 0:
 			delete(j.held, root)
+			j.reach(root)
 			for _, p := range j.landed {
 				p.roots = slices.DeleteFunc(p.roots, func(r string) bool { return r == root })
+				p.finished.put(p.finished[root] || root != "canary" || !j.checkDue, root)
 			}
 		case o.exit == 0:
 			return &fault{notApplied, fmt.Sprintf("%s still plans %v", root, o.left[root])}
@@ -230,6 +317,9 @@ func (j *judge) applied(o outcome) *fault {
 func (j *judge) changes(o outcome, roots []string) *fault {
 	for _, root := range roots {
 		done := difference(o.before[root], o.after[root])
+		if f := j.guarded(o, root); f != nil && len(done) > 0 {
+			return f
+		}
 		for _, address := range slices.Sorted(maps.Keys(done)) {
 			c := done[address]
 			var r rule
@@ -293,8 +383,5 @@ func (j *judge) isHeld(root string) bool {
 }
 
 func (j *judge) approvedSince(root string, since int) bool {
-	return slices.ContainsFunc(j.approvals, func(a *approval) bool {
-		_, shown := a.plans[root]
-		return shown && j.void(a, root) == "" && (a.given > since || a.pull != nil && a.pull.landed > since)
-	})
+	return j.hasApproval(root, func(a *approval) bool { return a.given > since || a.pull != nil && a.pull.landed > since })
 }

@@ -3,10 +3,10 @@
 package histories
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -23,9 +23,29 @@ func (w *world) states() map[string]state {
 	return states
 }
 
+// observe completes an outcome with what a job has left on the machine, and removes those traces.
+func (w *world) observe(o *outcome, exit int) {
+	o.exit, o.after, o.ran, o.tried = exit, w.states(), w.lines("ran"), w.lines("started")
+	o.checked, o.unhealthy = w.read("checked") != nil, w.read("unhealthy") != nil
+	for _, name := range []string{"ran", "started", "hold", "checked", "fail-" + o.failing} {
+		w.check(os.RemoveAll(w.path(name)))
+	}
+}
+
+// configure writes a tree for plain Terraform, and gets a root's modules. Any version will do, since all plan the same.
+func (m machine) configure(planner string, t tree, root string) {
+	m.write("judge", t.files(m.dir))
+	if root == "job" && t["module"] != 0 || slices.Contains(moduleUsers, root) {
+		m.must("judge/"+root, planner, "get")
+	}
+}
+
 // plan asks Terraform, not chant, what a tree would do to the current state of a root.
 func (w *world) plan(t tree, root string) plan {
 	inputs, states := tree{}, w.states()
+	if !t.declares(root) {
+		return difference(states[root], nil)
+	}
 	for name := range t.since(nil) {
 		if t.reads(root, name) {
 			inputs[name] = t[name]
@@ -42,10 +62,7 @@ func (w *world) plan(t tree, root string) plan {
 		return p
 	}
 	dir := "judge/" + root
-	w.write("judge", t.files(w.dir))
-	if inputs["module"] != 0 {
-		w.must(dir, w.planner, "get") // any version will do, since all plan the same
-	}
+	w.configure(w.planner, t, root)
 	w.must(dir, w.planner, "plan", "-lock=false", "-out=plan", "-state="+w.path(stateFile(root)))
 	p = forgetest.Must(parsePlan(w.must(dir, w.planner, "show", "-json", "plan")))
 	w.mu.Lock()
@@ -63,30 +80,44 @@ type offer struct {
 
 var approveLine = regexp.MustCompile(`chant (approve \S+ \S+ --plan [^;\n]*)`)
 
-var rootGate = regexp.MustCompile(`-root-(\w+)\.`)
-
-// offered returns the last plan that a job's output asks to approve, or nil, and the lines that
-// approve one root each. Of chant's report it uses only the names of the roots.
-func (w *world) offered(out, report string, t tree) (all *offer, alone map[string]*offer) {
-	alone = map[string]*offer{}
-	var args []string
+func approveLines(out string) (lines [][]string) {
 	for _, line := range approveLine.FindAllStringSubmatch(out, -1) {
-		words := strings.Fields(strings.Replace(line[1], "--approver <you>", "", 1))
-		if root := rootGate.FindStringSubmatch(words[2]); root != nil && slices.Contains(roots, root[1]) {
-			alone[root[1]] = w.show(words, t, root[1:])
-		} else {
+		lines = append(lines, strings.Fields(strings.NewReplacer("--approver <you>", "", "WHY", "outage").Replace(line[1])))
+	}
+	return lines
+}
+
+var rootGate = regexp.MustCompile(`-(root|hotfix)-(\w+)\.`)
+
+// offers are the last plan that a job's output asks to approve, those of single roots, and a hotfix.
+type offers struct {
+	all, hotfix *offer
+	alone       map[string]*offer
+}
+
+// offered reads a job's output. Of chant's report it uses only the names of the roots.
+func (w *world) offered(e env, out, report string, t tree) offers {
+	found := offers{alone: map[string]*offer{}}
+	var args []string
+	for _, words := range approveLines(out) {
+		switch gate := rootGate.FindStringSubmatch(words[2]); {
+		case gate == nil || !slices.Contains(roots, rootNamed(gate[2])):
 			args = words
+		case gate[1] == "hotfix":
+			found.hotfix = w.show(e, words, t, gate[2:])
+		default:
+			found.alone[rootNamed(gate[2])] = w.show(e, words, t, gate[2:])
 		}
 	}
 	if args != nil {
-		all = w.show(args, t, w.shownRoots(report, args))
-	} else if len(alone) == 1 { // the only waiting root needs no second line
-		all = slices.Collect(maps.Values(alone))[0]
+		found.all = w.show(e, args, t, w.shownRoots(e, report, args))
+	} else if len(found.alone) == 1 { // the only waiting root needs no second line
+		found.all = slices.Collect(maps.Values(found.alone))[0]
 	}
-	return all, alone
+	return found
 }
 
-func (w *world) shownRoots(report string, args []string) (names []string) {
+func (w *world) shownRoots(e env, report string, args []string) (names []string) {
 	type shown struct {
 		Gate    string
 		Members []struct{ Member string }
@@ -95,7 +126,7 @@ func (w *world) shownRoots(report string, args []string) (names []string) {
 		return w.read(filepath.Join(forgetest.Must(filepath.Rel(w.dir, dir)), name))
 	}
 	var document shown
-	if w.judge.byRoot && strings.HasPrefix(args[1], "green-") && (args[2] == "pr-apply" || rootGate.MatchString(args[2])) { // the gate has only the waiting roots
+	if w.judge.byRoot && strings.HasPrefix(args[1], "green-") && (args[2] == e.gate() || rootGate.MatchString(args[2])) { // the gate has only the waiting roots
 		var apply struct{ Rounds []shown }
 		w.check(json.Unmarshal(read(report, "pr-apply.json"), &apply))
 		if i := slices.IndexFunc(apply.Rounds, func(r shown) bool { return r.Gate == args[2] }); i >= 0 {
@@ -113,9 +144,15 @@ func (w *world) shownRoots(report string, args []string) (names []string) {
 	return names
 }
 
-func (w *world) show(args []string, t tree, shown []string) *offer {
-	s := showing{gate: args[1] + " " + args[2], made: w.judge.tick(), plans: map[string]plan{}, code: map[string][]string{}}
-	for _, root := range shown {
+// show plans the named roots. It ignores the names of commands.
+func (w *world) show(e env, args []string, t tree, names []string) *offer {
+	s := showing{gate: args[1] + " " + args[2], env: e, made: w.judge.tick(), plans: map[string]plan{}, code: map[string][]string{}}
+	s.commit, s.changesRules = t, slices.Contains(names, "(rules)")
+	for _, name := range names {
+		root := rootNamed(name)
+		if !slices.Contains(e.roots(), root) {
+			continue
+		}
 		s.plans[root] = w.plan(t, root)
 		s.code[root] = []string{fmt.Sprint("script ", t["script"])}
 		if t["module"] != 0 {
@@ -123,26 +160,4 @@ func (w *world) show(args []string, t tree, shown []string) *offer {
 		}
 	}
 	return &offer{s, args}
-}
-
-// positions returns each root's commit on the ledger, as a count of green commits. It is 0 for none.
-func (w *world) positions() map[string]int {
-	if !w.judge.byRoot {
-		return nil
-	}
-	var applied struct {
-		Commit string
-		Ahead  map[string]string
-	}
-	for _, file := range []string{"prod.json", "prod.base.json"} {
-		if text, err := w.command(".", "git", "--git-dir", w.repo.Dir(), "show", "chant/lifecycle:_green-applies/"+file).Output(); err == nil {
-			w.check(json.Unmarshal(text, &applied))
-			break
-		}
-	}
-	positions := map[string]int{}
-	for _, root := range roots {
-		positions[root] = 1 + slices.Index(w.greens, cmp.Or(applied.Ahead[root], applied.Commit))
-	}
-	return positions
 }

@@ -4,7 +4,7 @@ package histories
 
 import "testing"
 
-// Each of these seeds found the named fault, most of them in commit ec6d493.
+// Each of these seeds found the named fault, most of them in commit ec6d493 or 7da1af66.
 func TestHistoriesThatFoundFaults(t *testing.T) {
 	t.Parallel()
 	s := newSuite(t)
@@ -23,6 +23,13 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"roots that are approved separately": 26,
 		"root held by its reader's merge":    31,
 		"approval voided by another root":    50,
+		"revert lost after a run":            221,
+		"freeze ended with a wider one":      179,
+		"failure in dev skipped":             182,
+		"root destroyed before its reader":   188,
+		"own change approved with a rename":  230,
+		"approver added without an approval": 263,
+		"drift held by a frozen root":        656,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

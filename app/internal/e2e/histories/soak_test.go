@@ -16,7 +16,7 @@ func TestRandomHistories(t *testing.T) {
 		t.Fatalf("HISTORIES_APPLY_BY is %q, want root or environment", only)
 	}
 	for seed, left := setting("RAPID_SEED", 1), setting("HISTORIES", 200); left > 0; seed++ {
-		if only != "" && appliesByRoot(seed) != (only == "root") {
+		if only != "" && appliesByRoot(seed) != (only == "root") || os.Getenv("HISTORIES_STORIES") != "" && !hasStories(seed) {
 			continue
 		}
 		left--

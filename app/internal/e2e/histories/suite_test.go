@@ -34,9 +34,11 @@ func newSuite(t *testing.T) *suite {
 	}
 	m := machine{t, s.template}
 	m.write(".", map[string]string{".terraformrc": "", ".gitconfig": "[user]\nname = ci\nemail = ci@example.test\n[maintenance]\nauto = false\n"})
-	m.write("judge", tree{}.files(m.dir))
 	for _, root := range roots {
-		m.must("judge/"+root, s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(root)))
+		if first := (tree{staged: 1}); first.declares(root) {
+			m.configure(s.planner, first, root)
+			m.must("judge/"+root, s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(root)))
+		}
 	}
 	m.must(".", "git", "init", "-q", "--template=", "-b", "versions", "module")
 	for i, text := range moduleVersions {

@@ -75,10 +75,10 @@ func TestJudgeFollowsApprovals(t *testing.T) {
 	plans := map[string]plan{"job": difference(before["job"], after["job"])}
 	approved := func(j *judge, author, approver string) *proposal {
 		p := &proposal{author: author}
-		j.approve(showing{"pr", p, j.tick(), plans, map[string][]string{"job": {"script 1"}}, false}, approver)
+		j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: plans, code: map[string][]string{"job": {"script 1"}}}, approver)
 		return p
 	}
-	merged := func(j *judge, author, approver string) { j.land(approved(j, author, approver), []string{"job"}) }
+	merged := func(j *judge, author, approver string) { j.land(approved(j, author, approver), tree{"label": 1}) }
 	cancel := outcome{exit: 1, canceled: true, left: plans}
 	for _, c := range []struct {
 		name string
@@ -118,7 +118,7 @@ func TestJudgeFollowsEachRoot(t *testing.T) {
 	merged := func(j *judge, root string) {
 		p := &proposal{author: "alice"}
 		j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{root: due}}, "bob")
-		j.land(p, []string{root})
+		j.land(p, tree{plainKnobs[root]: 1})
 	}
 	atGate := func(j *judge, root string) {
 		j.approve(showing{gate: root, made: j.tick(), plans: map[string]plan{root: due}}, outsider)
@@ -142,18 +142,19 @@ func TestJudgeFollowsEachRoot(t *testing.T) {
 		{"unapproved", func(*judge) outcome { return waits("db") }, ""},
 		{"behind another root", func(j *judge) outcome { merged(j, "job"); return waits("db", "job") }, heldBack},
 		{"behind its upstream", func(j *judge) outcome { merged(j, "app"); return waits("net", "app") }, ""},
-		{"edited since", func(j *judge) outcome { merged(j, "db"); j.land(&proposal{}, []string{"db"}); return waits("db") }, ""},
+		{"edited since", func(j *judge) outcome { merged(j, "db"); j.land(&proposal{}, tree{"keep": 2}); return waits("db") }, ""},
 		{"approved at its gate", func(j *judge) outcome { atGate(j, "job"); return waits("db", "job") }, heldBack},
 		{"retried by a merge", func(j *judge) outcome { fails(j); merged(j, "job"); return failing }, retried},
-		{"retried by another's approval", func(j *judge) outcome { fails(j); atGate(j, "job"); return again }, retried},
+		{"retried by another's approval", func(j *judge) outcome {
+			fails(j)
+			j.behind.put(true, "job")
+			atGate(j, "job")
+			return again
+		}, retried},
 		{"retried by its approval", func(j *judge) outcome { fails(j); atGate(j, "db"); return again }, ""},
 		{"retried by a person", func(j *judge) outcome { fails(j); return again }, ""},
 		{"retried with new inputs", func(j *judge) outcome { fails(j); merged(j, "db"); return failing }, ""},
 		{"failure hidden", func(j *judge) outcome { fails(j); return waits("db") }, forgotten},
-		{"older record", func(j *judge) outcome { j.positions = map[string]int{"db": 2}; return waits() }, backwards},
-		{"recorded too early", func(*judge) outcome {
-			return outcome{exit: 3, left: failing.left, tip: 2, positions: map[string]int{"db": 2}}
-		}, notApplied},
 		{"older state", func(j *judge) outcome {
 			merged(j, "db")
 			return outcome{exit: 3, left: failing.left, before: map[string]state{"db": before}, after: map[string]state{"db": after}}

@@ -11,17 +11,27 @@ import (
 
 const untold rule = "wrong answer from chant why"
 
-// explained compares what chant why says about the last apply with what happened to the states.
-func (w *world) explained(o outcome) *fault {
-	type listed struct {
-		Root, Address, Action, Outcome string
-		Approvers                      []string
-	}
+type listed struct {
+	Root, Address, Action, Outcome string
+	Approvers                      []string
+}
+
+// newChanges returns the changes that chant why has not listed before.
+func (w *world) newChanges() []listed {
 	var all struct{ Changes []listed }
 	out, _ := w.command("job", w.chant, "why", "--json", "").Output() // it exits with 1 if nothing is listed
 	w.check(json.Unmarshal(out, &all))
 	news := all.Changes[:len(all.Changes)-w.told]
 	w.told = len(all.Changes)
+	for i := range news {
+		news[i].Root = rootNamed(news[i].Root)
+	}
+	return news
+}
+
+// explained compares what chant why says about the last apply with what happened to the states.
+func (w *world) explained(o outcome) *fault {
+	news := w.newChanges()
 	for _, root := range roots {
 		done := difference(o.before[root], o.after[root])
 		for address := range done {
