@@ -30,7 +30,7 @@ var overlapping = []mutant{
 	{name: "a late push rides on the approval", function: "pushedLate", old: "lists.Among(files, differing)", new: "lists.Without(differing, differing)", killers: "./app/usecase", run: overlaps},
 	{name: "a plan vouches for files that it did not read", function: "vouches", old: "if len(files) > 0 {", new: "if false {", killers: "./app/usecase", run: overlaps},
 	{name: "a head alone vouches for unpinned modules", function: "onlyPinned", old: "terraform.OnlyPinned(all)", new: "all", killers: "./app/usecase", run: overlaps},
-	{name: "the apply ignores included merges", function: "read", old: "append(unapproved, recording.Unapproved(*m, valid)...)", new: "append(unapproved, recording.Unapproved(*m, valid)[:0]...)", killers: "./app/usecase", run: overlaps},
+	{name: "the apply ignores included merges", function: "read", old: "append(unapproved, recording.Unapproved(named, valid)...)", new: "append(unapproved, recording.Unapproved(named, valid)[:0]...)", killers: "./app/usecase", run: overlaps},
 	{name: "the record ignores included merges", function: "included", old: "q.Policy.ReviewRules && slices", new: "false && slices", killers: "./app/usecase", run: overlaps},
 	{name: "a revocation misses an overtaken gate", function: "revokedAfter", old: `if l.RevokedBy != "" &&`, new: "if false &&", killers: "./app/usecase", run: overlaps},
 	{name: "approvals are checked once for a wave", function: "ready", old: "ex.ask(ctx, unit)", new: "error(nil)", killers: "./app/usecase", run: overlaps},
