@@ -36,7 +36,7 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.renameB(2)
 			e.merge(2)
 			e.mergeApproved(3, rootB, "2", "3")
-			e.ends(3, "11111")
+			e.contains(e.ends(3, "11111").Report.Message, "#2 renamed it from b")
 		},
 		"a revocation outweighs an earlier approval of the rename": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")

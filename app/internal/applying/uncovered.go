@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
@@ -21,6 +22,7 @@ func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Sit
 		return nil
 	}
 	links, revs := recording.DiffLinks{Site: site}, planning.NewRevisions(st, site, a.Policy.Env, a.Member, a.Set.Shown())
+	included := RangeOf(a)
 	for i, v := range covered.Members {
 		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue
@@ -28,6 +30,9 @@ func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Sit
 		why, err := a.whyUncovered(ctx, revs, v)
 		if err != nil {
 			return err
+		}
+		if old, by := included.FormerName(v.Member); old != "" {
+			why.Reason += fmt.Sprintf("; %s renamed it from %s, and an approval counts only for the name that it showed", rootstate.MergeName(by), old)
 		}
 		row := &a.Report.Green.Cover[i]
 		covered.Members[i].Reason, row.Reason, row.Diff = why.Reason, why.Reason, links.To(ctx, why)

@@ -31,6 +31,18 @@ func WithNewNames(merges []record.Merge, pending map[string]string, applied func
 	return merges
 }
 
+// FormerName returns the name that a root had before a merge that it has yet to apply, or "".
+func (r Range) FormerName(root string) (name string, by record.Merge) {
+	for _, m := range r.Merges {
+		for old, now := range m.Renamed {
+			if now == root && !r.HasApplied(root, m.Commit) {
+				return old, m
+			}
+		}
+	}
+	return "", by
+}
+
 // chained returns the effect of one set of renames, followed by another.
 func chained(first, then map[string]string) map[string]string {
 	both := map[string]string{}
