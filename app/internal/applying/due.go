@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -90,10 +92,20 @@ func (a *Apply) readNews(snap *ledger.Snapshot, t Target, now time.Time) (rootst
 
 // listApprovals returns those of the range's merges, and those at the gates of its commits.
 func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env) (all []rootstate.Approval, _ error) {
-	for _, m := range a.Merges {
-		if m.Approved != nil && !m.Provisional {
-			all = append(all, rootstate.Approval{ID: rootstate.ShortHash(m.Commit)})
+	included := RangeOf(a)
+	// An older commit returns to the range when one of its roots stops again. Its approvals are used by then.
+	unused := func(roots []string, commit string) []string {
+		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && included.HasApplied(root, commit) })
+	}
+	for _, m := range included.Merges {
+		if m.Approved == nil || m.Provisional {
+			continue
 		}
+		approval := rootstate.Approval{ID: rootstate.ShortHash(m.Commit)}
+		if t.Policy.Env.ByRoot {
+			approval.Roots = unused(slices.Collect(maps.Keys(m.Sources)), m.Commit)
+		}
+		all = append(all, approval)
 	}
 	for i, row := range a.Report.Green.Merges {
 		lines, err := a.earlierLines(snap, i)
@@ -109,7 +121,7 @@ func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env
 			}
 			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp, Hotfix: project.IsHotfixGate(l.Gate)}
 			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
-				approval.Roots = gating.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l))
+				approval.Roots = unused(gating.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l)), row.Commit)
 			}
 			all = append(all, approval)
 		}
