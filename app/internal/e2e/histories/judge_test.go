@@ -359,9 +359,23 @@ func (j *judge) resource(root, address string, done change, interrupted bool) ru
 				planned.action, planned.before = "create", nil
 			}
 		}
+		if j.isFollowUp(a, root, address, done) {
+			planned.action, planned.before = done.action, done.before
+		}
 		return mismatch(done, planned)
 	}
 	return cmp.Or(j.uncovered(root, shows), j.ruled(root, done, shows))
+}
+
+// isFollowUp reports whether an update starts from the approved result of a merge that a plan was made on top of.
+func (j *judge) isFollowUp(a *approval, root, address string, done change) bool {
+	planned := a.plans[root][address]
+	inPlace := planned.action == "create" || planned.action == "update" && planned.before[".id"] == done.before[".id"]
+	onTop := slices.ContainsFunc(j.landed, func(p *proposal) bool { return p != a.pull && a.includes(p) && len(p.edit.of(root)) > 0 })
+	return done.action == "update" && inPlace && onTop && slices.ContainsFunc(j.approvals, func(earlier *approval) bool {
+		unapproved := func(path string) bool { return !earlier.plans[root][address].promises(path, done.before[path]) }
+		return earlier != a && !slices.ContainsFunc(differing(done.before, planned.before), unapproved)
+	})
 }
 
 func (j *judge) output(root, address string, done change) rule {

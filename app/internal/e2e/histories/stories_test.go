@@ -23,7 +23,9 @@ func generateStories(seed uint64) history {
 		h.steps = g.shuffle(h.steps, g.tell(h.first))
 	}
 	if h.first[staged] != 0 {
-		h.steps = g.withEarlierJobs(h.steps)
+		// What was green before an environment's first record counts as deployed there.
+		adoption := []step{{who: authors[0], verb: pushMain, edit: tree{"readme": 2}}, {verb: record}}
+		h.steps = slices.Concat(adoption, g.withEarlierJobs(h.steps))
 	}
 	return h
 }

@@ -112,6 +112,21 @@ func TestJudgeFollowsApprovals(t *testing.T) {
 	}
 }
 
+func TestJudgeAcceptsAFollowUp(t *testing.T) {
+	t.Parallel()
+	object := func(input int) state { return state{"x": value(fmt.Sprintf(`{"id": "a", "input": %d}`, input))} }
+	for from, want := range map[int]rule{2: "", 4: otherValue} {
+		var j judge
+		for _, to := range []int{2, 3} {
+			p := &proposal{}
+			j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{"job": difference(object(1), object(to))}}, outsider)
+			j.land(p, tree{"label": to})
+		}
+		o := outcome{before: map[string]state{"job": object(from)}, after: map[string]state{"job": object(3)}}
+		wantRule(t, fmt.Sprint("from ", from), j.applied(o), want)
+	}
+}
+
 func TestJudgeFollowsEachRoot(t *testing.T) {
 	before, after := state{"x": value(`{"id": "a"}`)}, state{"x": value(`{"id": "b"}`)}
 	due := difference(before, after)
