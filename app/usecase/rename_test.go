@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/report"
@@ -37,6 +38,16 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.merge(2)
 			e.mergeApproved(3, rootB, "2", "3")
 			e.contains(e.ends(3, "11111").Report.Message, "#2 renamed it from b")
+		},
+		"the audit finds an author's approval": func(e *estate) {
+			e.mergeByAlice(1)
+			e.renameB(2)
+			e.merge(2)
+			a := e.ends(3, "11111")
+			e.check(e.approveRoot("carol", "", a))
+			e.ends(0, "11121")
+			e.changeApprover(a.Op, "carol", "alice")
+			e.contains(fmt.Sprint(e.audit().Gaps), "did not write #1")
 		},
 		"a revocation outweighs an earlier approval of the rename": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")

@@ -43,12 +43,15 @@ func (t *tracer) hasApplied(member, commit string) bool {
 }
 
 // carried returns the merges that are known to have changed one of the members since its own commit.
-func (t *tracer) carried(merges []record.Merge, members []string) []record.Merge {
-	return slices.DeleteFunc(slices.Clone(merges), func(m record.Merge) bool {
-		return !slices.ContainsFunc(members, func(name string) bool {
+func (t *tracer) carried(merges []record.Merge, members []string) (carried []record.Merge) {
+	for i, m := range rootstate.WithNewNames(merges, nil, t.hasApplied) {
+		if slices.ContainsFunc(members, func(name string) bool {
 			return !t.hasApplied(name, m.Commit) && rootstate.Concerns(m, name, nil) > rootstate.Possible
-		})
-	})
+		}) {
+			carried = append(carried, merges[i])
+		}
+	}
+	return carried
 }
 
 // reviewRule returns the review rule of a gate whose plan includes merges. By root, an author of one
