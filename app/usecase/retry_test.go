@@ -22,9 +22,9 @@ func TestAUsedApprovalDoesNotTakeThePlaceOfARetry(t *testing.T) {
 		},
 		"of a merge that also has one at its gate": func(e *estate) {
 			e.mergeUnapproved(1, rootC, "1", "2")
-			e.mergeUnapproved(2, rootB, "1", "2")
-			e.mergeApproved(3, estateTF, "# runs reviewed", "# runs other")
-			e.check(e.approveRoot("alice", "b", e.ends(3, "11111")))
+			e.mergeApproved(2, rootB, "1", "2")
+			e.planner.state["b"] = "7"
+			e.check(e.approveRoot("alice", "b", e.ends(3, "11171")))
 			e.ends(3, "11121")
 			fails(e)
 		},

@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/gate"
@@ -37,6 +38,8 @@ func TestChangingWhoApproves(t *testing.T) {
 			e.ends(0, "11111")
 			e.mayApprove("alice", false)
 			e.mayApprove("carol", false)
+			e.edit(4, rootB, "1", "2")
+			e.contains(strings.Join(e.plan(4).Report.Warnings, "\n"), "no one can approve in env prod")
 			e.mergeUnapproved(3, workspaceFile, "github:carol", "github:alice")
 			e.mayApprove("alice", true)
 		},
