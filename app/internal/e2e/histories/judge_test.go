@@ -371,10 +371,12 @@ func (j *judge) resource(root, address string, done change, interrupted bool) ru
 func (j *judge) isFollowUp(a *approval, root, address string, done change) bool {
 	planned := a.plans[root][address]
 	inPlace := planned.action == "create" || planned.action == "update" && planned.before[".id"] == done.before[".id"]
-	onTop := slices.ContainsFunc(j.landed, func(p *proposal) bool { return p != a.pull && a.includes(p) && len(p.edit.of(root)) > 0 })
-	return done.action == "update" && inPlace && onTop && slices.ContainsFunc(j.approvals, func(earlier *approval) bool {
+	return done.action == "update" && inPlace && slices.ContainsFunc(j.approvals, func(earlier *approval) bool {
+		isBelow := func(p *proposal) bool {
+			return p != a.pull && a.includes(p) && len(p.edit.of(root)) > 0 && (earlier.pull == p || earlier.pull == nil && earlier.includes(p))
+		}
 		unapproved := func(path string) bool { return !earlier.plans[root][address].promises(path, done.before[path]) }
-		return earlier != a && !slices.ContainsFunc(differing(done.before, planned.before), unapproved)
+		return earlier != a && slices.ContainsFunc(j.landed, isBelow) && !slices.ContainsFunc(differing(done.before, planned.before), unapproved)
 	})
 }
 

@@ -115,12 +115,14 @@ func TestJudgeFollowsApprovals(t *testing.T) {
 func TestJudgeAcceptsAFollowUp(t *testing.T) {
 	t.Parallel()
 	object := func(input int) state { return state{"x": value(fmt.Sprintf(`{"id": "a", "input": %d}`, input))} }
-	for from, want := range map[int]rule{2: "", 4: otherValue} {
+	for from, want := range map[int]rule{2: "", 4: otherValue, 5: otherValue} {
 		var j judge
-		for _, to := range []int{2, 3} {
+		for _, to := range []int{5, 2, 3} {
 			p := &proposal{}
 			j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{"job": difference(object(1), object(to))}}, outsider)
-			j.land(p, tree{"label": to})
+			if to != 5 { // which stays open
+				j.land(p, tree{"label": to})
+			}
 		}
 		o := outcome{before: map[string]state{"job": object(from)}, after: map[string]state{"job": object(3)}}
 		wantRule(t, fmt.Sprint("from ", from), j.applied(o), want)
