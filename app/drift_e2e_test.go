@@ -60,11 +60,14 @@ func (w *world) checkDrift() {
 	w.sweep()
 }
 
+func (w *world) hasDriftedRoots(count string) bool {
+	return regexp.MustCompile(`(?m)^chant_drift_roots\{env="prod",member="",repository="\S+/acme/infra"\} ` + count + `$`).MatchString(w.body("/metrics"))
+}
+
 func (w *world) awaitDriftedRoots(count string) {
 	w.t.Helper()
-	metric := regexp.MustCompile(`(?m)^chant_drift_roots\{env="prod",member="",repository="\S+/acme/infra"\} ` + count + `$`)
 	w.checkDrift()
-	w.await(count+" drifted roots", func() bool { return metric.MatchString(w.body("/metrics")) })
+	w.await(count+" drifted roots", func() bool { return w.hasDriftedRoots(count) })
 }
 
 // awaitCorrection returns the approve line on the page that a commit's status links to.
@@ -130,4 +133,17 @@ func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
 	w.awaitStatus(next.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "service", "answers in 10.0.0.0/16")
 	w.awaitDriftedRoots("0")
+
+	// A requested correction updates the result of the last check.
+	w.editState("app", "answers in", "serves")
+	w.awaitDriftedRoots("1")
+	must(t)(w.Forge.As(w.Alice).Comment(next, "chant correct prod app"))
+	w.await("the plan of the request", func() bool {
+		comments := w.Repo.Comments(next.Number)
+		line = regexp.MustCompile(`(?m)^chant approve green-repair1 .*`).FindString(comments[len(comments)-1].Body)
+		return line != ""
+	})
+	must(t)(w.Forge.As(w.Alice).Comment(next, line))
+	w.await("no drifted roots", func() bool { return w.hasDriftedRoots("0") })
+	w.holds("app", "service", "answers in 10.0.0.0/16")
 }

@@ -68,7 +68,7 @@ func (h *Host) printAudit(report auditing.Report) {
 	for _, r := range report.Repairs {
 		status := string(r.Status)
 		if r.Replaced && r.Status != record.RepairDone {
-			status = "replaced; its dependents: " + status
+			status = "applied; its dependents: " + status
 		}
 		h.sayf("%s: %s asked at %s to %s: %s", place(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
 		h.printApprovals(r.Approvals)

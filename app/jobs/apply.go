@@ -162,7 +162,7 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
 		return nil
 	}
-	if err := w.repair(ctx, in); err != nil {
+	if err := w.repair(ctx, in, a); err != nil {
 		return nil, nil, err
 	}
 	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {

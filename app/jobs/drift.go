@@ -243,7 +243,7 @@ func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applyin
 				d.Roots, d.InSync, d.CorrectedAt = slices.Delete(d.Roots, i, i+1), append(d.InSync, m.Member), w.Stage.Now()
 			}
 		}
-		if d.Due = len(d.Roots) > 0 && done.Correction == nil; d.Due {
+		if d.Due = len(d.Roots) > 0 && (d.Due || done.Correction == nil); d.Due {
 			if _, err := w.client.InsertTx(ctx, tx, driftArgs{RepoKey: a.RepoKey}, nil); err != nil {
 				return err
 			}

@@ -21,18 +21,30 @@ import (
 
 // repair runs the repairs that are due. They are stored on the ledger only, so the newest run stays the
 // one whose gates and status people see.
-func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput) error {
+func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a ApplyArgs) error {
 	for runctl.Cancelled(ctx) == nil {
 		in.Dir = filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
 		result, err := parallel.Catch(func() (*repairing.Result, error) { return repairing.Next(ctx, w.Reconciler.Stage, in) })
 		if dropRun(in.Dir); err != nil || result == nil {
 			return err
 		}
-		if err := w.announceRepair(ctx, in.Site, in.Member, *result); err != nil {
+		if err := errors.Join(w.announceRepair(ctx, in.Site, in.Member, *result), w.clearRepaired(ctx, a, result.Apply)); err != nil {
 			w.Stage.Fault(ctx, fmt.Errorf("announcing repair %d: %w", result.Number, err))
 		}
 	}
 	return nil
+}
+
+// clearRepaired updates the stored drift check, because a repair corrects the drift of its roots. done may be nil.
+func (w *applyWorker) clearRepaired(ctx context.Context, a ApplyArgs, done *applying.Apply) error {
+	if done == nil {
+		return nil
+	}
+	write, err := w.clearDrift(ctx, a, done)
+	if err != nil {
+		return err
+	}
+	return w.DB.InTx(ctx, write)
 }
 
 func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
@@ -42,6 +54,7 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 		for _, e := range repairEvents(r) {
 			if err == nil && len(e.Roots) > 0 {
 				e.Env, e.Member, e.PullRequests, e.Replace, e.URL = r.Env, member, []int{r.PR}, r.Replace, w.Reconciler.Pages+"/"
+				e.Correction = r.Drift
 				err = w.notifyTx(ctx, tx, client.Repo, e)
 			}
 		}
@@ -49,7 +62,7 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 	}))
 }
 
-// repairEvents returns the events of a replacement that was planned now, or had started before.
+// repairEvents returns the events of a repair that was planned now, or had started before.
 func repairEvents(r repairing.Result) []notify.Event {
 	if r.Apply == nil {
 		if n := len(r.Passed); n > 0 {

@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -68,6 +70,76 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 				return nil
 			}))
 			corrects(e, 1, report.Applied)
+		},
+	})
+}
+
+// askToCorrectB asks for a correction of b, and runs it as far as it can go.
+func (e *estate) askToCorrectB(want record.RepairStatus) *repairing.Result {
+	e.t.Helper()
+	e.askFor(record.Repair{Root: "b", Drift: true, By: "github:carol"})
+	return e.repairs(want, 0)
+}
+
+func TestARequestedCorrection(t *testing.T) {
+	t.Parallel()
+	audited := func(e *estate) {
+		e.t.Helper()
+		if gaps := e.audit().Gaps; len(gaps) > 0 {
+			e.t.Errorf("%+v", gaps)
+		}
+	}
+	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
+		"passes a root that waits, and applies no merge": func(e *estate) {
+			e.mergeUnapproved(1, rootC, "1", "2")
+			e.ends(3, "11111")
+			e.planner.state["b"] = "9"
+			r := e.askToCorrectB(record.RepairWaiting)
+			e.contains(r.Apply.Report.Green.Cover[0].Reason, "a drift correction needs its own approval")
+			e.ends(3, "11191")
+			e.check(e.approveRepair("alice", r))
+			e.repairs(record.RepairDone, 0)
+			e.check(e.approveRoot("alice", "", e.ends(3, "11111")))
+			e.ends(0, "11112")
+			audited(e)
+		},
+		"passes a frozen root that has a change": func(e *estate) {
+			e.freeze("c")
+			e.mergeApproved(1, rootC, "1", "2")
+			e.ends(3, "11111")
+			e.planner.state["b"] = "9"
+			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.repairs(record.RepairDone, 0)
+			e.ends(3, "11111")
+		},
+		"leaves out a frozen dependent": func(e *estate) {
+			e.mergeUnapproved(1, "c.component.json", `"dependsOn":[]`, `"dependsOn":["b"]`)
+			e.ends(0, "11111")
+			e.freeze("c")
+			e.planner.state["b"], e.planner.state["c"] = "9", "9"
+			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.contains(fmt.Sprint(e.repairs(record.RepairDone, 0).Apply.AllWarnings()), "leaves it out")
+			e.ends(0, "11119")
+		},
+		"needs a new approval when the drift returns or changes": func(e *estate) {
+			e.planner.state["b"] = "9"
+			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.repairs(record.RepairDone, 0)
+			e.planner.state["b"] = "9"
+			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.planner.state["b"] = "8"
+			e.repairs(record.RepairWaiting, 0)
+			e.ends(0, "11181")
+		},
+		"refuses a root that has a change waiting": func(e *estate) {
+			e.mergeUnapproved(1, rootB, "1", "2")
+			e.ends(3, "11111")
+			e.planner.state["b"] = "9"
+			e.contains(e.askToCorrectB(record.RepairFailed).Problem, "Apply or revert that change first")
+		},
+		"ends if there is no drift": func(e *estate) {
+			e.askToCorrectB(record.RepairDone)
+			audited(e)
 		},
 	})
 }

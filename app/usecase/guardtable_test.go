@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/deploying"
-	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -86,8 +85,16 @@ var applyingPaths = map[string]applyingPath{
 			return c.outcome(c.tryApply(ApplyInput{Env: "prod", Correct: []string{"c"}}))
 		}
 	}},
-	"replacement": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: (*cell).replacement},
-	"fan-out":     {stops: ofEveryPath + ", passed gate", exempt: ofAnyCommit, prepare: func(c *cell) attempt { return c.deployment(RolloutInput{Gate: "ship"}) }},
+	"replacement": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+		c.deployChange()
+		return c.repair(record.Repair{Replace: []string{"a.c"}})
+	}},
+	"requested correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+		c.deployChange()
+		c.planner.state["c"] = "1"
+		return c.repair(record.Repair{Drift: true})
+	}},
+	"fan-out": {stops: ofEveryPath + ", passed gate", exempt: ofAnyCommit, prepare: func(c *cell) attempt { return c.deployment(RolloutInput{Gate: "ship"}) }},
 	"fan-out by wave": {
 		stops: ofEveryPath + ", passed gate", exempt: ofAnyCommit, prepare: func(c *cell) attempt { return c.deployment(RolloutInput{WaveGate: "ship"}) },
 	},
@@ -184,11 +191,9 @@ func (c *cell) promote() (bool, *GateAnswer) {
 	return c.outcome(c.Promote(c.t.Context(), PromoteInput{ApplyInput: in, Head: c.tip}))
 }
 
-func (c *cell) replacement() attempt {
-	c.deployChange()
-	env, err := repairing.Find(c.t.Context(), c.inner(), c.site(), "main", "prod")
-	c.check(err)
-	c.check(env.Request(c.t.Context(), "", record.Repair{Root: "c", Replace: []string{"a.c"}, By: "github:bob", PR: 1, Comment: "1", At: c.Now()}))
+func (c *cell) repair(request record.Repair) attempt {
+	request.Root, request.By = "c", "github:bob"
+	c.askFor(request)
 	return func() (bool, *GateAnswer) {
 		r, err := c.nextRepair()
 		if c.check(err); r.Apply == nil {

@@ -16,9 +16,14 @@ import (
 // askToReplace requests a replacement in b as carol.
 func (e *estate) askToReplace(address string) {
 	e.t.Helper()
+	e.askFor(record.Repair{Root: "b", Replace: []string{address}, By: "github:carol"})
+}
+
+func (e *estate) askFor(r record.Repair) {
+	e.t.Helper()
 	env, err := repairing.Find(e.t.Context(), e.inner(), e.site(), "main", "prod")
 	e.check(err)
-	r := record.Repair{Root: "b", Replace: []string{address}, By: "github:carol", PR: 1, Comment: e.NewID(), At: e.Now()}
+	r.PR, r.Comment, r.At = 1, e.NewID(), e.Now()
 	e.check(env.Request(e.t.Context(), "", r))
 	e.check(env.Request(e.t.Context(), "", r)) // a comment may be read twice
 }

@@ -28,11 +28,12 @@ const (
 	Freeze   Verb = "freeze"
 	Unfreeze Verb = "unfreeze"
 	Replace  Verb = "replace"
+	Correct  Verb = "correct"
 	Waive    Verb = "waive"
 	Grant    Verb = "grant"
 )
 
-var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace, Waive, Grant}
+var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, Freeze, Unfreeze, Replace, Correct, Waive, Grant}
 
 // Command is one line that asks for something.
 type Command struct {
@@ -54,7 +55,7 @@ type Command struct {
 	Raw     string // the line as typed, without surrounding space and HTML comments
 	// Env is set by the commands about an environment, and Reason by a freeze, an unfreeze or an approval.
 	Env, Reason string
-	// Root is the one to replace resources in, or whose state lock has LockID.
+	// Root is the one to correct or to replace resources in, or whose state lock has LockID.
 	Root, LockID string
 	// Args has the Names, one a line, so that a Command stays comparable.
 	Args string
@@ -209,6 +210,8 @@ func (c *Command) read(args []string) (why string) {
 		return c.readGrant(args)
 	case Replace:
 		return c.readReplace(args)
+	case Correct:
+		return c.readCorrect(args)
 	case Freeze, Unfreeze:
 		return c.readFreeze(args)
 	default:

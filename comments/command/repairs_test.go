@@ -6,6 +6,7 @@ func TestEnvironmentCommands(t *testing.T) {
 	for line, want := range map[string]Command{
 		"chant freeze prod --reason incident 12, see --help":  {Verb: Freeze, Env: "prod", Reason: "incident 12, see --help"},
 		`chant freeze prod a b --reason="the audit"`:          {Verb: Freeze, Env: "prod", Args: "a\nb", Reason: "the audit"},
+		"chant correct prod a --member team":                  {Verb: Correct, Env: "prod", Root: "a", Member: "team"},
 		"chant unfreeze prod a":                               {Verb: Unfreeze, Env: "prod", Args: "a"},
 		"chant unlock prod a --lock-id=acme/prod --member .":  {Verb: Unlock, Env: "prod", Root: "a", LockID: "acme/prod", Member: "."},
 		`chant replace prod a module.m[0].a_b.c_d["x y"] e.f`: {Verb: Replace, Env: "prod", Root: "a", Args: `module.m[0].a_b.c_d["x y"]` + "\ne.f"},
@@ -18,6 +19,7 @@ func TestEnvironmentCommands(t *testing.T) {
 	for _, line := range []string{
 		"chant freeze prod", "chant freeze prod --reason", `chant freeze prod --reason ""`, "chant freeze --reason x", "chant unfreeze", "chant unfreeze prod —reason x",
 		"chant replace prod a", "chant replace prod a -destroy", "chant replace prod a data.e.f", "chant replace prod a e.f[x]", "chant apply -replace=e.f",
+		"chant correct prod", "chant correct prod a b", "chant correct prod --member",
 		"chant unlock prod a", "chant unlock prod a --lock-id", "chant unlock prod a --lock-id -help",
 	} {
 		if got := Parse(line, ""); len(got.Commands) > 0 || len(got.Near) != 1 {

@@ -233,7 +233,7 @@ func (r Refused) explainPerson() (what, next string) {
 		return "Not counted: this gate requires your current approving review on the pull request.", "Submit an approving review, with this line in its text:"
 	case WroteChange:
 		if project.RepairOf(r.Op) > 0 {
-			return "Not counted: " + nameList(handles(r.Names), 5) + " asked for this replacement, and so cannot approve it.", "Ask another approver."
+			return "Not counted: " + nameList(handles(r.Names), 5) + " asked for this repair, and so cannot approve it.", "Ask another approver."
 		}
 		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change, and authors cannot approve it.", "Ask another approver."
 	case AuthorsUnknown:

@@ -30,9 +30,13 @@ func Repair(in Input, r RepairResult, limit int) string {
 		}
 	case r.Status == record.RepairDone && r.LockID != "":
 		outcome += " Comment " + Inline("chant apply") + " to retry an apply that failed."
+	case r.Status == record.RepairDone && r.Drift && len(r.Passed) == 0:
+		outcome = "has ended, because there is no drift."
 	case r.Status == record.RepairDone:
+	case r.Replaced && r.Drift:
+		outcome = "is done, but the roots that depend on it were not updated. Ask again to update them."
 	case r.Replaced:
-		outcome = "is done, but the roots that depend on it were not updated. Update them with a drift correction or a pull request; a new request would replace again."
+		outcome = "is done, but the roots that depend on it were not updated. Update them with " + Inline("chant correct "+r.Env+" "+r.Root) + "; a new request would replace again."
 	case r.Status == record.RepairExpired:
 		outcome = "has expired. Ask again if it is still needed."
 	case len(r.Passed) > 0:

@@ -8,15 +8,16 @@ import (
 	"time"
 )
 
-// Repair is a request to replace resources of a root, or to release its state lock, and what became of it.
+// Repair is a request to replace resources of a root, correct its drift or release its state lock, and what became of it.
 type Repair struct {
 	Version int `json:"version"`
 	// Number counts the repairs of a project, from 1.
 	Number int    `json:"number"`
 	Env    string `json:"env"`
 	Root   string `json:"root"`
-	// Either Replace has addresses, or LockID is set.
+	// Either Replace has addresses, or Drift or LockID is set.
 	Replace []string `json:"replace,omitempty"`
+	Drift   bool     `json:"drift,omitempty"`
 	LockID  string   `json:"lockId,omitempty"`
 	By      string   `json:"by"`
 	// PR has the request and gets the results. Comment identifies the request's line.
@@ -64,6 +65,9 @@ func (r Repair) Describe(quote func(string) string) string {
 	if r.LockID != "" {
 		return "release the state lock " + quote(r.LockID) + " of " + quote(r.Root)
 	}
+	if r.Drift {
+		return "correct the drift of " + quote(r.Root)
+	}
 	addresses := make([]string, len(r.Replace))
 	for i, address := range r.Replace {
 		addresses[i] = quote(address)
@@ -86,8 +90,10 @@ func ParseRepair(data []byte) (Repair, error) {
 	err := decode(data, &r)
 	if err == nil {
 		err = errors.Join(version(r.Version), named("env", r.Env), named("root", r.Root), named("by", r.By),
-			named("replace or lockId", strings.Join(r.Replace, "")+r.LockID),
 			oneOf("status", string(r.Status), string(RepairWaiting), string(RepairRunning), string(RepairDone), string(RepairFailed), string(RepairExpired)))
+	}
+	if err == nil && !r.Drift {
+		err = named("replace, drift or lockId", strings.Join(r.Replace, "")+r.LockID)
 	}
 	for _, g := range r.Passed {
 		err = errors.Join(err, sha("passed.commit", g.Commit))

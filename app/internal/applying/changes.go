@@ -36,7 +36,7 @@ func (a *Apply) changesFiles(snap *ledger.Snapshot, ended bool) ([]ledger.File, 
 
 func (a *Apply) cause() string {
 	switch {
-	case a.Correction.repair() != nil:
+	case a.Correction.repair() != nil && !a.Correction.Repair.Drift:
 		return record.ForReplacement
 	case a.Correction != nil:
 		return record.ForDrift

@@ -31,7 +31,7 @@ type Correction struct {
 	LeftOut []string `json:"leftOut,omitempty"`
 	// Idle is that of the environment's states.
 	Idle map[string]record.Idle `json:"idle,omitempty"`
-	// Repair is set instead for a replacement, which is never stored as a run.
+	// Repair is set instead if a comment asked for it. Such a correction is never stored as a run.
 	Repair *record.Repair `json:"-"`
 
 	roots record.Roots
@@ -93,7 +93,7 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 
 // leaveOutFrozen takes the frozen roots and their dependents out of the plan of a drift correction.
 func (a *Apply) leaveOutFrozen() error {
-	if a.Correction == nil || a.Correction.Repair != nil {
+	if a.cause() != record.ForDrift {
 		return nil
 	}
 	stops := a.facts().Frozen()
@@ -112,13 +112,9 @@ func (a *Apply) leaveOutFrozen() error {
 
 // explainDrift replaces the reasons that would speak of merges.
 func (a *Apply) explainDrift(covered cover.Report) {
-	what := "a drift correction"
-	if a.Correction.Repair != nil {
-		what = "a replacement"
-	}
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
-			covered.Members[i].Reason = what + " needs its own approval"
+			covered.Members[i].Reason = "a " + a.cause() + " needs its own approval"
 		}
 	}
 	a.Report.Green.Cover = coverRows(covered)

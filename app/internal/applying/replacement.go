@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Replace is Run for a replacement, which is a correction with its own op. The caller holds the lease
+// Replace is Run for a repair, which is a correction with its own op. The caller holds the lease
 // and records the result. starting is called once the plan is authorised.
 func Replace(ctx context.Context, st *stage.Stage, in ApplyInput, r record.Repair, held *lease.Lease, starting func(*Apply) error) (*Apply, error) {
 	in.repair = &r

@@ -260,7 +260,7 @@ func (a *Apply) title() string {
 		return "the release of " + project.Short(a.Report.Head)
 	}
 	if r := a.Correction.repair(); r != nil {
-		return "the replacement that " + r.By + " asked for"
+		return "the repair that " + r.By + " asked for"
 	}
 	if a.Correction != nil {
 		return "the drift correction of " + project.Short(a.Report.Head)

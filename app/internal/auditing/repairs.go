@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Repair is a requested replacement or release of a state lock, with the approvals that it used.
+// Repair is a requested replacement, drift correction or release of a state lock, with the approvals that it used.
 type Repair struct {
 	record.Repair
 
@@ -34,7 +34,8 @@ func (e *environment) checkRepairs(ctx context.Context) error {
 				return err
 			}
 		}
-		if r.LockID == "" && len(r.Passed) == 0 && (r.Replaced || r.Status == record.RepairDone || r.Status == record.RepairRunning) {
+		replaced := len(r.Replace) > 0 && r.Status == record.RepairDone // a correction may find nothing to do
+		if len(r.Passed) == 0 && (replaced || r.Replaced || r.Status == record.RepairRunning) {
 			e.gap("", string(gate.CodeNotApproved), fmt.Sprintf("repair %d started without an approval", r.Number))
 		}
 		e.report.Repairs = append(e.report.Repairs, Repair{Repair: r, Member: e.member, Approvals: t.approvals})

@@ -78,8 +78,8 @@ func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error)
 	return answer{rule: string(q.cmd.Verb) + " of " + env.Name, reply: strings.Join(lines, "\n\n") + "\n"}, err
 }
 
-// replace asks for a replacement, for an approver.
-func (q *request) replace(ctx context.Context, env repairing.Env) (answer, error) {
+// repairForApprover asks for a replacement or a drift correction.
+func (q *request) repairForApprover(ctx context.Context, env repairing.Env) (answer, error) {
 	if a, err := q.unlessApprover(ctx, env); err != nil || a.refused != nil {
 		return a, err
 	}
@@ -99,7 +99,7 @@ func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error)
 		return answer{elsewhere: true}, err
 	}
 	r := record.Repair{
-		Root: q.cmd.Root, Replace: q.cmd.Names(), LockID: q.cmd.LockID,
+		Root: q.cmd.Root, Replace: q.cmd.Names(), Drift: q.cmd.Verb == command.Correct, LockID: q.cmd.LockID,
 		By: q.principal(), PR: q.change.Number, Comment: q.commentLine(), At: repository.CommentTime(q.comment).UTC(),
 	}
 	if err := env.Request(ctx, member, r); err != nil {

@@ -76,7 +76,7 @@ func TestRepairComments(t *testing.T) {
 			{"alice", "chant replace prod a terraform_data.service", counted("Queued")},
 		}...)
 		line := w.repaired(p, 1, "1 to replace")
-		w.say(p, remark{"alice", line, refused("asked for this replacement")}, remark{"bob", "chant revoke", counted("")})
+		w.say(p, remark{"alice", line, refused("asked for this repair")}, remark{"bob", "chant revoke", counted("")})
 		w.revoked("green-repair1")
 		w.say(p, remark{"bob", line, counted("")})
 		w.repaired(p, 1, "is done.")

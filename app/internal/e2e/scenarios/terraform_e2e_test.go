@@ -108,5 +108,7 @@ func TestRepairsWithTerraform(t *testing.T) {
 	if w.repaired(p, 6, "is done.\n\n**Not updated:** `b`"); a.output() == second || b.output() != second {
 		t.Fatalf("a has %s and b has %s; only b should have %s", a.output(), b.output(), second)
 	}
+	w.say(p, remark{"reader", "chant correct prod a", refused("write permission")}, remark{"bob", "chant correct prod a", counted("Queued")})
+	w.repaired(p, 7, "there is no drift")
 	w.check(cli.Audit(t.Context(), newCheckout(w).cliHost(), cli.AuditOptions{}))
 }
