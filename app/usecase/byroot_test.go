@@ -116,7 +116,9 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 				}
 			}
 			e.mergeDocs(5)
-			e.ends(3, "11114")
+			if a := e.ends(3, "11114"); len(a.Set.Members) != 1 {
+				e.t.Fatalf("a merge of documents planned %d roots", len(a.Set.Members))
+			}
 			e.due(false)
 			e.check(e.approveRoot("alice", "", first))
 			e.due(true)
@@ -137,6 +139,15 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.ends(3, "11111")
 			e.mergeUnapproved(4, rootC, "1", "2")
 			e.ends(3, "11111")
+		},
+		"so is a revert whose merge has no record": func(e *estate) {
+			e.mergeUnapproved(1, rootB, "1", "2")
+			e.mergeApproved(2, rootC, "1", "2")
+			e.ends(3, "11112")
+			e.push(rootC, "2", "1")
+			if a := e.ends(3, "11112"); a.Stops["c"].Cause != record.NotApproved {
+				e.t.Errorf("stopped: %+v", a.Stops)
+			}
 		},
 		"switching back loses nothing": func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
