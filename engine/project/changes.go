@@ -45,7 +45,9 @@ func (p Project) Claims() map[string]string {
 func (p Project) RootsChangedSince(before Project) []string {
 	claims, claimsBefore := p.Claims(), before.Claims()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.Roots)), func(name string) bool {
-		return claims[name] == claimsBefore[name] && reflect.DeepEqual(p.effective(name), before.effective(name))
+		now, _ := p.Roots[name].Vars.ToValue() // a root with an invalid number does not load
+		then, _ := before.Roots[name].Vars.ToValue()
+		return claims[name] == claimsBefore[name] && now.String() == then.String() && reflect.DeepEqual(p.effective(name), before.effective(name))
 	})
 }
 
@@ -53,6 +55,7 @@ func (p Project) RootsChangedSince(before Project) []string {
 func (p Project) effective(name string) Root {
 	root := p.Roots[name]
 	root.Dir, root.File, root.Line = path.Join(p.Dir, root.Dir), "", 0
+	root.Vars, root.Origin = nil, Origin{}
 	if root.Binary == "" && p.Config != nil && p.Config.Terraform != nil {
 		root.Binary = p.Config.Terraform.Binary
 	}
@@ -62,7 +65,7 @@ func (p Project) effective(name string) Root {
 // ChangedByEnv reports whether an edit of an environment added the component to it, or
 // changed a variable that the component reads.
 func (c *Component) ChangedByEnv(before, now Env) bool {
-	return now.Has(c.Name) && (!before.Has(c.Name) || slices.ContainsFunc(c.refs, func(r Read) bool {
+	return now.Deploys(c) && (!before.Deploys(c) || slices.ContainsFunc(c.refs, func(r Read) bool {
 		return r.Source == FromEnv && !digest.Equal(lookup(before.Vars, r.Output), lookup(now.Vars, r.Output))
 	}))
 }

@@ -21,6 +21,8 @@ type Component struct {
 	Excluded string
 	// Plain says that the component is implied by a root. File is then the config.
 	Plain bool
+	// Env is that of its roots, or "".
+	Env string
 
 	refs []Read
 }

@@ -17,6 +17,12 @@ type Terraform struct {
 	PlainRoots bool
 	// Abandon lists removed roots whose resources stay in place.
 	Abandon []string
+	// Exclude has globs of paths that are no roots.
+	Exclude []string
+	// Rules add to Roots when they are expanded.
+	Rules []RootRule
+	// Expansion is nil until they are.
+	Expansion *Expansion
 }
 
 // Root is one terraform root. Dir is relative to the project; var files are
@@ -48,4 +54,13 @@ type Root struct {
 	Hooks Hooks `json:"hooks,omitzero"`
 	// Plain says that the root's component is implied by PlainRoots.
 	Plain bool `json:"plain,omitempty"`
+	// Env is the root's only environment. If it is empty, the environments' components decide.
+	Env string `json:"env,omitempty"`
+	// Vars is the object of a plain root's Terraform variables, or nil.
+	Vars *Node `json:"-"`
+	// EnvVars are set for each of the root's programs. They are not secret.
+	EnvVars map[string]string `json:"envVars,omitempty"`
+	// Guess lists the settings that nobody has confirmed.
+	Guess  []string `json:"guess,omitempty"`
+	Origin Origin   `json:"origin,omitzero"`
 }

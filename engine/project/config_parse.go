@@ -39,7 +39,7 @@ func (r *reader) terraform(n *Node) *Terraform {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "terraform", false, "binary", "callModuleType", "compose", "plainRoots", "roots", "abandon")
+	o, ok := r.object(n, "terraform", false, "binary", "callModuleType", "compose", "plainRoots", "roots", "abandon", "rules", "exclude")
 	if !ok {
 		return nil
 	}
@@ -54,6 +54,12 @@ func (r *reader) terraform(n *Node) *Terraform {
 	} else {
 		t.CallModuleType = o.oneOf("callModuleType", "local", "none")
 	}
+	t.Exclude = o.words("exclude", badGlob)
+	for i, item := range o.fewer("rules", maxRootRules) {
+		if rule, ok := r.rootRule(item, fmt.Sprintf("terraform.rules[%d]", i)); ok {
+			t.Rules = append(t.Rules, rule)
+		}
+	}
 	roots := n.Get("roots")
 	t.Abandon = o.words("abandon", func(name string) string {
 		if roots != nil && roots.Get(name) != nil {
@@ -65,20 +71,25 @@ func (r *reader) terraform(n *Node) *Terraform {
 		return t
 	}
 	for _, f := range roots.Fields {
-		if root, ok := r.root(f, t.Binary); ok {
+		if root, ok := r.root(f, "terraform.roots."+f.Name, t.Binary); ok {
 			t.Roots[f.Name] = root
 		}
 	}
 	return t
 }
 
-func (r *reader) root(f Field, binary string) (Root, bool) {
-	field := "terraform.roots." + f.Name
+const maxRootRules = 200
+
+var rootFields = []string{
+	"dir", "workspace", "varFiles", "backendConfig", "delete", "estate", "binary", "version", "watch", "volatile",
+	"backendFiles", "dependsOn", "hooks", "env", "vars", "envVars", "guess",
+}
+
+func (r *reader) root(f Field, field, binary string) (Root, bool) {
 	if next := badRootName(f.Name); next != "" || f.Name == "" {
 		r.fail(f.Line, field, next, "root name %q is not allowed", f.Name)
 	}
-	o, ok := r.object(f.Value, field, false, "dir", "workspace", "varFiles", "backendConfig", "delete", "estate",
-		"binary", "version", "watch", "volatile", "backendFiles", "dependsOn", "hooks")
+	o, ok := r.object(f.Value, field, false, rootFields...)
 	if !ok {
 		return Root{}, false
 	}
@@ -94,7 +105,11 @@ func (r *reader) root(f Field, binary string) (Root, bool) {
 	root.VarFiles = o.words("varFiles", badRootFile)
 	root.BackendFiles = o.words("backendFiles", badRootFile)
 	root.DependsOn = o.words("dependsOn", badDependency(f.Name))
-	root.BackendConfig = r.backendConfig(o)
+	root.BackendConfig = r.settings(o, "backendConfig")
+	root.Env, root.EnvVars, root.Guess = o.name("env", envPattern, envWords), r.envVars(o), o.words("guess", badGuess)
+	if vars := f.Value.Get("vars"); r.is(vars, Object, o.field("vars")) {
+		root.Vars = vars
+	}
 	if o.has("binary") {
 		root.Binary = o.oneOf("binary", "terraform", "tofu", "choudoufu")
 	}
@@ -138,9 +153,10 @@ func badVolatile(pattern string) string {
 	return ""
 }
 
-func (r *reader) backendConfig(o object) map[string]string {
-	n := o.node.Get("backendConfig")
-	if n == nil || !r.is(n, Object, o.field("backendConfig")) {
+// settings reads an optional object of scalars.
+func (r *reader) settings(o object, name string) map[string]string {
+	n := o.node.Get(name)
+	if n == nil || !r.is(n, Object, o.field(name)) {
 		return nil
 	}
 	config := make(map[string]string, len(n.Fields))
@@ -151,7 +167,7 @@ func (r *reader) backendConfig(o object) map[string]string {
 		case Bool:
 			config[f.Name] = fmt.Sprint(f.Value.Bool)
 		default:
-			r.fail(f.Line, o.field("backendConfig")+"."+f.Name, "", "must be a string, a number or a boolean, not %s", f.Value.Kind)
+			r.fail(f.Line, o.field(name)+"."+f.Name, "", "must be a string, a number or a boolean, not %s", f.Value.Kind)
 		}
 	}
 	return config

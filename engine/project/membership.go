@@ -10,7 +10,15 @@ func (e Env) Lists(component string) bool {
 	return slices.ContainsFunc(e.Components, func(glob string) bool { return MatchGlob(glob, component) })
 }
 
-// Has reports whether a component belongs to the environment.
+// Deploys reports whether a component belongs to the environment. One with an empty list of components has none.
+func (e Env) Deploys(c *Component) bool {
+	if c.Env == "" {
+		return e.Has(c.Name)
+	}
+	return c.Env == e.Name && (e.Components == nil || len(e.Components) > 0)
+}
+
+// Has is Deploys for a component whose roots name no environment.
 func (e Env) Has(component string) bool { return e.Components == nil || e.Lists(component) }
 
 func badComponentGlob(glob string) string {

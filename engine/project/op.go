@@ -110,7 +110,9 @@ func (w *Workspace) WithOp(p Project, op *Op) (Project, error) {
 		case named[s.Member] != nil:
 			o.fail("root", "rename one of them, or give the root a component", "root %q has the name of a component that does not apply it", s.Member)
 		default:
-			p.Components = append(slices.Clip(p.Components), rootComponent(s))
+			c := rootComponent(s)
+			c.Env = p.Roots[s.Member].Env
+			p.Components = append(slices.Clip(p.Components), c)
 		}
 	}
 	return p, r.problems.Err()

@@ -1,20 +1,22 @@
 package project
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"slices"
+	"strings"
 )
 
-// addPlainComponents gives each root that no step names a component of its own.
+// isPlain reports whether a root that no step names gets a component of its own.
+func (p Project) isPlain(root Root) bool { return p.terraform().PlainRoots || root.Origin.Rule != "" }
+
 func (p *Project) addPlainComponents() {
 	claims := p.Claims()
-	p.Components = slices.Clip(p.Components)
 	for _, name := range slices.Sorted(maps.Keys(p.Roots)) {
-		if root := p.Roots[name]; claims[name] == "" {
-			// A name that does not fit a component is reported by plainProblems.
-			if c, err := ParseComponent(plainComponent(root)); err == nil {
+		if root := p.Roots[name]; claims[name] == "" && p.isPlain(root) {
+			if c, err := ParseComponent(plainComponent(root)); err == nil { // plainProblems reports the error
 				c.Plain, root.Plain = true, true
 				p.Components, p.Roots[name] = append(p.Components, c), root
 			}
@@ -35,29 +37,45 @@ func plainComponent(root Root) *Node {
 		dependsOn.Items = append(dependsOn.Items, text(name))
 	}
 	step := object(field("kind", text(TerraformApply)), field("root", text(root.Name)))
+	if root.Vars != nil {
+		step.Fields = append(step.Fields, field("vars", root.Vars))
+	}
 	phase := object(field("phase", text("Apply")), field("steps", list(step)))
 	return object(field("name", text(root.Name)), field("dependsOn", dependsOn), field("deploy", list(phase)))
 }
 
-// plainProblems refuses a root that cannot be plain, and a dependsOn that would have no effect.
+// plainProblems refuses a root that cannot be plain, and settings that would have no effect.
 func (p Project) plainProblems() (ps Problems) {
-	if p.Config == nil || p.Config.Terraform == nil {
-		return nil
-	}
 	claims := p.Claims()
 	for name, root := range p.Roots {
-		problem := Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: "terraform.roots." + name}
-		switch {
-		case root.Plain || ps.Full():
+		if root.Plain || ps.Full() {
 			continue
-		case claims[name] == "" && p.Config.Terraform.PlainRoots:
+		}
+		problem := Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: root.Field()}
+		setting := "dependsOn"
+		if root.Vars != nil {
+			setting = "vars"
+		}
+		switch {
+		case claims[name] == "" && p.isPlain(root) && componentPattern.MatchString(name):
+			_, err := ParseComponent(plainComponent(root))
+			problems, _ := errors.AsType[Problems](err)
+			for _, found := range problems {
+				found.Field = root.Field() + "." + strings.TrimPrefix(found.Field, "deploy[0].steps[0].")
+				ps = append(ps, found)
+			}
+			continue
+		case claims[name] == "" && p.isPlain(root):
 			problem.Message, problem.Next = "a plain root's name is also its component's", "use "+nameWords+", or write a component file"
-		case len(root.DependsOn) == 0:
+		case len(root.DependsOn) == 0 && root.Vars == nil:
 			continue
 		case claims[name] == "":
-			problem.Message, problem.Next = "dependsOn needs a plain root", `set "plainRoots": true in the terraform block`
+			problem.Message, problem.Next = setting+" needs a plain root", `set "plainRoots": true in the terraform block`
 		default:
-			problem.Message, problem.Next = "dependsOn needs a plain root", fmt.Sprintf("move it to component %q", claims[name])
+			problem.Message, problem.Next = setting+" needs a plain root", fmt.Sprintf("move it to component %q", claims[name])
+			if root.Origin.Rule != "" {
+				problem.Next += fmt.Sprintf(", and declare %s in terraform.roots without it", name)
+			}
 		}
 		ps = append(ps, problem)
 	}

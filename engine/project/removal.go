@@ -10,7 +10,7 @@ func (p Project) Abandons(root string) bool {
 // Removal returns a component that destroys a root. All gates of the root's old component, which may
 // be nil, come first.
 func Removal(name string, root Root, old *Component) (*Component, error) {
-	root.DependsOn = nil
+	root.DependsOn, root.Vars = nil, nil
 	node := plainComponent(root)
 	node.Get("name").Text = "removal" // a root's name need not be valid here
 	c, err := ParseComponent(node)

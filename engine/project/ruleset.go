@@ -46,6 +46,9 @@ func Locations(p Project) map[string]Location {
 		for _, key := range slices.SortedFunc(maps.Keys(root.BackendConfig), digest.Compare) {
 			state = append(state, key, root.BackendConfig[key])
 		}
+		for _, key := range slices.Sorted(maps.Keys(root.EnvVars)) {
+			state = append(state, key, root.EnvVars[key])
+		}
 		all[name] = Location{Dir: path.Join(p.Dir, root.Dir), State: strings.Join(state, "\n")}
 	}
 	return all

@@ -29,22 +29,25 @@ type Project struct {
 
 // NewProject gathers a project; config may be nil. Call Validate before use.
 func NewProject(member, dir string, config *Config, components []*Component) Project {
-	p := Project{Member: member, Dir: dir, Config: config, Components: components, Roots: map[string]Root{}}
-	if config != nil && config.Terraform != nil {
-		maps.Copy(p.Roots, config.Terraform.Roots)
-	}
+	p := Project{Member: member, Dir: dir, Config: config, Components: slices.Clone(components), Roots: explicitRoots(config, components)}
+	p.addPlainComponents()
+	p.placeComponents()
+	return p
+}
+
+// explicitRoots returns the roots that a config has so far, and those of inline dir steps.
+func explicitRoots(config *Config, components []*Component) map[string]Root {
+	roots := map[string]Root{}
+	maps.Copy(roots, Project{Config: config}.terraform().Roots)
 	for _, c := range components {
 		for _, s := range c.Steps() {
 			inline, ok := s.inlineRoot()
-			if _, known := p.Roots[inline.Name]; ok && !known {
-				p.Roots[inline.Name] = inline
+			if _, known := roots[inline.Name]; ok && !known {
+				roots[inline.Name] = inline
 			}
 		}
 	}
-	if config != nil && config.Terraform != nil && config.Terraform.PlainRoots {
-		p.addPlainComponents()
-	}
-	return p
+	return roots
 }
 
 // inlineRoot is the root a terraform-apply step declares by dir.
@@ -173,13 +176,13 @@ func (p Project) confine() Problems {
 	for _, root := range p.Roots {
 		dir := path.Join(p.Dir, root.Dir)
 		if escapes(dir) {
-			ps = append(ps, Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: "terraform.roots." + root.Name + ".dir",
+			ps = append(ps, Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: root.Field() + ".dir",
 				Message: fmt.Sprintf("%q leaves the checkout", root.Dir), Next: "move the root into the repository"})
 			continue
 		}
 		for _, f := range root.VarFiles {
 			if escapes(path.Join(dir, f)) {
-				ps = append(ps, Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: "terraform.roots." + root.Name + ".varFiles",
+				ps = append(ps, Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: root.Field() + ".varFiles",
 					Message: fmt.Sprintf("%q leaves the checkout", f), Next: "move the var file into the repository"})
 			}
 		}

@@ -51,7 +51,7 @@ func (l *loader) backendFile(root project.Root, file string) (map[string]string,
 		}
 	}
 	return nil, project.Problems{{
-		Code: project.CodeConfigInvalid, File: root.File, Line: root.Line, Field: "terraform.roots." + root.Name + ".backendFiles",
+		Code: project.CodeConfigInvalid, File: root.File, Line: root.Line, Field: root.Field() + ".backendFiles",
 		Message: fmt.Sprintf("%q is not a file of the checkout", file), Next: "commit it, or correct the path",
 	}}
 }

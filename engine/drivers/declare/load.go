@@ -1,6 +1,7 @@
 package declare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -111,6 +112,21 @@ func LoadKnown(dir string, dirs map[string]map[string]fs.FileMode, files map[str
 	return (&loader{dirs: dirs, files: files}).load(dir, nil)
 }
 
+// Options are the optional inputs of a load.
+type Options struct {
+	// Pending is as for LoadWith, and Dirs and Files as for LoadKnown.
+	Pending map[string][]byte
+	Dirs    map[string]map[string]fs.FileMode
+	Files   map[string][]byte
+	// Stack reads the Terragrunt stack of a directory. Without it, a rule that reaches a stack is an error.
+	Stack func(dir string) (Stack, error)
+}
+
+// Load is the function Load with these options.
+func (o Options) Load(dir string) (*project.Workspace, error) {
+	return (&loader{pending: o.Pending, dirs: o.Dirs, files: o.Files, stack: o.Stack}).load(dir, nil)
+}
+
 func (l *loader) load(dir string, base *project.Declaration) (*project.Workspace, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -137,6 +153,7 @@ type loader struct {
 
 	dirs  map[string]map[string]fs.FileMode // see LoadKnown
 	files map[string][]byte
+	stack func(dir string) (Stack, error)
 }
 
 // read gives a file's content; false when there is none. A link is followed
@@ -246,9 +263,6 @@ func (l *loader) project(w *project.Workspace, m project.WorkspaceMember, globs 
 	if err != nil {
 		return project.Project{}, err
 	}
-	if err := l.mergeBackendFiles(m.Dir, config); err != nil {
-		return project.Project{}, err
-	}
 	files, err := l.componentFiles(w, m.Dir, globs)
 	if err != nil {
 		return project.Project{}, err
@@ -266,6 +280,12 @@ func (l *loader) project(w *project.Workspace, m project.WorkspaceMember, globs 
 			return project.Project{}, err
 		}
 	}
+	if err := l.expandRules(w.Declaration, m.Dir, config, components); err != nil {
+		return project.Project{}, err
+	}
+	if err := l.mergeBackendFiles(m.Dir, config); err != nil {
+		return project.Project{}, err
+	}
 	p := project.NewProject(m.Name, m.Dir, config, components)
 	if len(l.problems) > before {
 		return p, nil // the graph of what could be read would only add noise
@@ -273,6 +293,7 @@ func (l *loader) project(w *project.Workspace, m project.WorkspaceMember, globs 
 	if err := p.Validate(); err != nil {
 		return p, l.note(err, project.CodeProjectInvalid)
 	}
+	l.problems = append(l.problems, p.EnvProblems(w.Declaration)...)
 	l.checkRootDirs(p)
 	return p, nil
 }
@@ -370,8 +391,12 @@ func (l *loader) checkRootDirs(p project.Project) {
 			if !ok || l.problems.Full() || l.isDir(path.Join(p.Dir, root.Dir)) || l.inStack(path.Join(p.Dir, root.Dir)) {
 				continue
 			}
-			l.problems = append(l.problems, project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
-				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir, or delete its entry to remove the root"})
+			problem := project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
+				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir, or delete its entry to remove the root"}
+			if root.Origin.Rule != "" {
+				problem.Field, problem.Next = root.Field()+".dir", "correct it, or exclude or delete "+cmp.Or(root.Origin.Path, "the item of root "+root.Name)
+			}
+			l.problems = append(l.problems, problem)
 		}
 	}
 }

@@ -1,0 +1,406 @@
+package project
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// MaxRoots bounds the roots of a project that has rules.
+const MaxRoots = 20_000
+
+// Tree is what rules are matched against. Its paths are relative to the project.
+type Tree struct {
+	Files map[string]bool
+	// Dirs is true for a directory with Terraform files or a unit, and for one that a stack generates.
+	Dirs map[string]bool
+	// Sources are the files of the workspace that decide what the stacks generate.
+	Sources []string
+	// Parse decodes a file of the workspace. It returns nil if there is none.
+	Parse func(file string) (*Node, error)
+}
+
+// Expansion is what Expand found besides the roots.
+type Expansion struct {
+	tree       Tree
+	sources    map[string]bool
+	passedOver map[string]bool // names of roots that something else replaces
+	warnings   []string
+}
+
+// Reaches reports whether a rule can match at or below a directory of the project.
+func (t *Terraform) Reaches(dir string) bool {
+	names := segmentsOf(dir)
+	return !excludes(t.Exclude, dir) && slices.ContainsFunc(t.Rules, func(r RootRule) bool {
+		return r.match != nil && r.match.reaches(names) && !excludes(r.exclude, dir)
+	})
+}
+
+// expander is the state of one call of Expand.
+type expander struct {
+	*reader
+	*Terraform
+	dir      string
+	explicit map[string][]Root // by directory
+	// owners has the rule of each matched path and directory.
+	owners map[[2]string]string
+	parsed map[string]*Node
+	tried  int
+}
+
+// Expand adds the roots of the rules to c. dir is the project's. components may declare further explicit roots.
+// The error is Problems, or one of tree.Parse.
+func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
+	t := c.Terraform
+	x := &expander{
+		reader: &reader{code: CodeConfigInvalid, file: c.File}, Terraform: t, dir: dir,
+		explicit: map[string][]Root{}, owners: map[[2]string]string{}, parsed: map[string]*Node{},
+	}
+	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, passedOver: map[string]bool{}}
+	for _, file := range tree.Sources {
+		t.Expansion.sources[file] = true
+	}
+	for _, root := range explicitRoots(c, components) {
+		x.explicit[root.Dir] = append(x.explicit[root.Dir], root)
+	}
+	for _, rule := range t.Rules {
+		if err := x.expandRule(rule); err != nil {
+			return err
+		}
+	}
+	return x.problems.Err()
+}
+
+// instance is one match of a rule, with one item of each repetition.
+type instance struct {
+	path, dir string
+	names     []string // of values, in order
+	values    map[string]binding
+}
+
+// binding is the value of a placeholder. An item of an object has its key as text.
+type binding struct {
+	text  string
+	value *Node
+}
+
+func (in instance) with(name string, b binding) instance {
+	in.names, in.values = append(slices.Clip(in.names), name), maps.Clone(in.values)
+	in.values[name] = b
+	return in
+}
+
+func (x *expander) expandRule(rule RootRule) error {
+	tried := x.tried
+	for _, in := range x.matches(rule) {
+		if err := x.repeat(rule, in, rule.each); err != nil || len(x.problems) > 0 {
+			return err // the other matches would repeat the problem
+		}
+	}
+	if x.tried == tried && len(x.problems) == 0 {
+		x.Expansion.warnings = append(x.Expansion.warnings, fmt.Sprintf("%s:%d: %s declares no root; correct its pattern, or delete it", x.file, rule.node.Line, rule.field))
+	}
+	return nil
+}
+
+// matches returns the matches of a rule in path order. Paths that give the parts equal values are one match.
+func (x *expander) matches(rule RootRule) []instance {
+	if rule.match == nil {
+		return []instance{{values: map[string]binding{}}}
+	}
+	var all []instance
+	tree, parts, seen := x.Expansion.tree, rule.match.parts(), map[string]bool{}
+	paths := slices.DeleteFunc(slices.Collect(maps.Keys(tree.Dirs)), func(dir string) bool { return !tree.Dirs[dir] })
+	if rule.match.namesFiles() {
+		paths = slices.AppendSeq(paths, maps.Keys(tree.Files))
+	}
+	slices.Sort(paths)
+	for _, name := range paths {
+		values, ok := rule.match.match(segmentsOf(name))
+		if !ok || excludes(x.Exclude, name) || excludes(rule.exclude, name) {
+			continue
+		}
+		in := instance{path: name, dir: name, names: parts, values: map[string]binding{}}
+		if tree.Files[name] {
+			in.dir = path.Dir(name)
+		}
+		for part, text := range values {
+			in.values[part] = binding{text: text}
+		}
+		if key := keyOf(values) + in.dir; !seen[key] {
+			seen[key], all = true, append(all, in)
+		}
+	}
+	return all
+}
+
+// repeat adds a root for each combination of the remaining repetitions.
+func (x *expander) repeat(rule RootRule, in instance, rest []repetition) error {
+	if len(rest) == 0 {
+		x.add(rule, in)
+		return nil
+	}
+	items, err := x.itemsOf(rule, in, rest[0])
+	for i := 0; i < len(items) && err == nil && len(x.problems) == 0; i++ {
+		err = x.repeat(rule, in.with(rest[0].name, items[i]), rest[1:])
+	}
+	return err
+}
+
+func (x *expander) itemsOf(rule RootRule, in instance, each repetition) (items []binding, err error) {
+	list := each.items
+	if list == nil {
+		if list, err = x.listIn(rule, in, each); list == nil {
+			return nil, err
+		}
+	}
+	for _, item := range list.Items {
+		items = append(items, binding{scalarText(item), item})
+	}
+	for _, f := range list.Fields {
+		items = append(items, binding{f.Name, f.Value})
+	}
+	if len(items) == 0 { // such combinations declare nothing, but take time
+		x.count(rule)
+	}
+	return items, nil
+}
+
+// listIn returns nil after a problem.
+func (x *expander) listIn(rule RootRule, in instance, each repetition) (*Node, error) {
+	field, line := rule.field+".each."+each.name, each.file.Line
+	name := x.fill(rule, in, each.file).Text
+	file := path.Join(x.dir, name)
+	if badDir(name, true) != "" || escapes(file) {
+		x.fail(line, field, "name a committed file, relative to this one", "%q is outside the repository", name)
+		return nil, nil
+	}
+	if x.Expansion.sources[file] = true; x.parsed[file] == nil {
+		n, err := x.Expansion.tree.Parse(file)
+		if problems, invalid := errors.AsType[Problems](err); invalid {
+			x.fail(line, field, "", "%v", problems)
+			return nil, nil
+		} else if err != nil {
+			return nil, err
+		}
+		x.parsed[file] = n
+	}
+	list := x.parsed[file].at(each.field)
+	switch {
+	case x.parsed[file] == nil:
+		x.fail(line, field, "commit it, or correct the path", "%q does not exist", file)
+	case list == nil:
+		x.fail(line, field, `correct "field", or exclude the path`, "%s has no field %q", file, each.field)
+	case list.Kind != Array && list.Kind != Object:
+		x.fail(line, field, `name a list or an object with "field"`, "%s:%d is %s", file, list.Line, list.Kind)
+	default:
+		return list, nil
+	}
+	return nil, nil
+}
+
+// at follows a dot path. n may be nil.
+func (n *Node) at(field string) *Node {
+	for name := range strings.SplitSeq(field, ".") {
+		if name != "" {
+			n = n.Get(name)
+		}
+	}
+	return n
+}
+
+// scalarText is "" for a list, an object or null.
+func scalarText(n *Node) string {
+	if n.Kind == Bool {
+		return fmt.Sprint(n.Bool)
+	}
+	return n.Text
+}
+
+func (x *expander) count(rule RootRule) bool {
+	if x.tried++; x.tried > MaxRoots {
+		x.fail(rule.node.Line, rule.field, "narrow it, or split the repository into workspace members", "brings the project to more than %d roots", MaxRoots)
+	}
+	return x.tried <= MaxRoots
+}
+
+// add declares the root of an instance, unless an earlier rule or an explicit root replaces it.
+func (x *expander) add(rule RootRule, in instance) {
+	entry := x.entry(rule, in)
+	if len(x.problems) > 0 {
+		return
+	}
+	root, _ := x.root(Field{Name: x.name(rule, in, entry), Line: rule.node.Line, Value: entry}, rule.field, x.Binary)
+	root.Origin = Origin{Rule: rule.field, Path: in.path, Text: rule.text}
+	for i := range x.problems {
+		if in.path != "" {
+			x.problems[i].Message += " (for " + clip(in.path) + ")"
+		}
+	}
+	if len(x.problems) > 0 || excludes(x.Exclude, root.Dir) || excludes(rule.exclude, root.Dir) {
+		return
+	}
+	at := [2]string{in.path, root.Dir}
+	if owner := x.owners[at]; in.path != "" && owner != "" && owner != rule.field {
+		x.Expansion.passedOver[root.Name] = true
+		return
+	}
+	x.owners[at] = rule.field
+	switch other, taken := x.Roots[root.Name]; {
+	case !x.count(rule):
+	case slices.ContainsFunc(x.explicit[root.Dir], func(e Root) bool { return e.replaces(root, len(rule.each) > 0) }):
+		x.Expansion.passedOver[root.Name] = true
+	case taken:
+		x.fail(rule.node.Line, rule.field, `use more placeholders in "name", or exclude one path`, "%s and %s are both named %q", other.describe(), root.describe(), root.Name)
+	default:
+		x.Roots[root.Name] = root
+	}
+}
+
+// replaces reports whether an explicit root stands for a rule's root of the same directory.
+func (root Root) replaces(other Root, repeated bool) bool {
+	usesMatch := func(r Root) bool {
+		return slices.ContainsFunc(slices.Concat(r.VarFiles, r.BackendFiles), func(file string) bool { return path.Join(r.Dir, file) == other.Origin.Path })
+	}
+	sameState := root.Workspace == other.Workspace && slices.Equal(root.BackendFiles, other.BackendFiles) &&
+		maps.Equal(root.BackendConfig, other.BackendConfig) && maps.Equal(root.EnvVars, other.EnvVars)
+	switch {
+	case root.Name == other.Name || sameState:
+		return true
+	case repeated:
+		return false
+	case usesMatch(other):
+		return usesMatch(root)
+	}
+	return other.Origin.Path == other.Dir || path.Dir(other.Origin.Path) == other.Dir && configName.MatchString(other.Origin.Path)
+}
+
+// entry is what the root would be in terraform.roots.
+func (x *expander) entry(rule RootRule, in instance) *Node {
+	n := rule.node
+	entry := &Node{File: n.File, Line: n.Line, Kind: Object}
+	if n.Get("dir") == nil {
+		entry.Fields = append(entry.Fields, Field{"dir", n.Line, &Node{File: n.File, Line: n.Line, Kind: String, Text: in.dir}})
+	}
+	for _, f := range n.Fields {
+		switch f.Name {
+		case "match", "each", "exclude", "name":
+			continue
+		case "hooks":
+		case "vars":
+			f.Value = x.fillValues(rule, in, f.Value)
+		default:
+			f.Value = x.fill(rule, in, f.Value)
+		}
+		entry.Fields = append(entry.Fields, f)
+	}
+	for _, files := range []string{"varFiles", "backendFiles"} {
+		entry.Get(files).eachText(func(file *Node) {
+			if fromTop, ok := strings.CutPrefix(file.Text, "/"); ok {
+				file.Text = relativePath(entry.Get("dir").Text, fromTop)
+			}
+		})
+	}
+	return entry
+}
+
+// relativePath leads from a directory to a file. Both start at one place.
+func relativePath(dir, file string) string {
+	from, to := segmentsOf(path.Clean(dir)), segmentsOf(path.Clean(file))
+	for len(from) > 0 && len(to) > 1 && from[0] == to[0] {
+		from, to = from[1:], to[1:]
+	}
+	return strings.Repeat("../", len(from)) + strings.Join(to, "/")
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// name is by default the environment, then the other values in order.
+func (x *expander) name(rule RootRule, in instance, entry *Node) string {
+	var words []string
+	if n := rule.node.Get("name"); n != nil {
+		words = []string{x.fill(rule, in, n).Text}
+	} else {
+		env := cmp.Or(entry.Get("env"), &Node{}).Text
+		words = []string{env}
+		for _, name := range in.names {
+			if b := in.values[name]; b.text != env {
+				words = append(words, b.text)
+			} else if b.text == "" {
+				x.fail(rule.node.Line, rule.field+".name", fmt.Sprintf(`write one such as "{%s.name}"`, name), "is required, because the items of %s are not texts", name)
+			}
+		}
+		if len(in.names) == 0 {
+			words = append(words, entry.Get("dir").Text)
+		}
+	}
+	text := strings.ReplaceAll(strings.Join(words, "-"), StackDir, "")
+	return strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-")
+}
+
+// mapTexts copies n with other nodes in the place of its strings.
+func (n *Node) mapTexts(replace func(*Node) *Node) *Node {
+	if n.Kind == String {
+		return replace(n)
+	}
+	out := *n
+	out.Items, out.Fields = slices.Clone(n.Items), slices.Clone(n.Fields)
+	for i, item := range out.Items {
+		out.Items[i] = item.mapTexts(replace)
+	}
+	for i, f := range out.Fields {
+		out.Fields[i].Value = f.Value.mapTexts(replace)
+	}
+	return &out
+}
+
+// lookup returns the value of a placeholder such as tenant.region. It is zero if the item has no such field.
+func (in instance) lookup(name string) binding {
+	name, field, deeper := strings.Cut(name, ".")
+	if !deeper {
+		return in.values[name]
+	}
+	if n := in.values[name].value.at(field); n != nil {
+		return binding{scalarText(n), n}
+	}
+	return binding{}
+}
+
+// fill replaces the placeholders in the strings of n.
+func (x *expander) fill(rule RootRule, in instance, n *Node) *Node {
+	return n.mapTexts(func(text *Node) *Node {
+		out := *text
+		out.Text = placeholder.ReplaceAllStringFunc(text.Text, func(token string) string {
+			if token[0] == '$' {
+				return token
+			}
+			name := token[1 : len(token)-1]
+			if name[0] == '{' {
+				return name
+			}
+			b := in.lookup(name)
+			if b.text == "" && (b.value == nil || b.value.Kind != String) {
+				first, _, _ := strings.Cut(name, ".")
+				item := cmp.Or(in.values[first].value, text)
+				x.fail(text.Line, rule.field, "give every item that field, as a text or a number", "%s has no text for the item at %s:%d", token, item.File, item.Line)
+			}
+			return b.text
+		})
+		return &out
+	})
+}
+
+// fillValues is fill, except that a string of one placeholder takes the type of its field.
+func (x *expander) fillValues(rule RootRule, in instance, n *Node) *Node {
+	return n.mapTexts(func(text *Node) *Node {
+		if m := placeholder.FindStringSubmatch(text.Text); m != nil && m[0] == text.Text && strings.Contains(m[1], ".") && in.lookup(m[1]).value != nil {
+			return in.lookup(m[1]).value
+		}
+		return x.fill(rule, in, text)
+	})
+}
