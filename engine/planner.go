@@ -81,6 +81,10 @@ type Target struct {
 	CheckoutName string `json:"-"`
 	// Git is set if the root's code runs git. There must be no Base then.
 	Git *Git `json:"-"`
+	// Pinned is set if a unit takes its module from an earlier commit of the repository.
+	Pinned *Pinned `json:"-"`
+	// ListWorkspaces asks Inspect for those of the root's backend.
+	ListWorkspaces bool `json:"-"`
 	// Checks run on each plan with changes. Each adds at least one finding to its details.
 	Checks []Check `json:"-"`
 }
@@ -98,6 +102,9 @@ type Check struct {
 
 // Git is what git answers in a root's checkout. Remote has no credentials.
 type Git struct{ Remote, Branch, Commit string }
+
+// Pinned is a commit, and a directory with a pack of its objects.
+type Pinned struct{ Commit, Pack string }
 
 // RemoteUnit describes what Terragrunt downloads for a unit.
 type RemoteUnit struct {

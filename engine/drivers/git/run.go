@@ -20,6 +20,8 @@ type call struct {
 	args     []string
 	stdin    io.Reader
 	settings []setting // added to the clone's own
+	large    bool      // its output may have a repository's files
+	index    string    // replaces the index file
 	remote   bool      // talks to the remote: credentials and a time limit
 }
 
@@ -36,6 +38,12 @@ func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
 			return exec.Result{}, err
 		}
 		cmd.Env, cmd.Scrub = env, secrets
+	}
+	if k.large {
+		cmd.MaxOutput = 1 << 30
+	}
+	if k.index != "" {
+		cmd.Env = append([]string{"GIT_INDEX_FILE=" + k.index}, cmd.Env...)
 	}
 	if len(k.settings) > 0 {
 		cmd.Env = withSettings(cmd.Env, k.settings)

@@ -3,11 +3,17 @@ package terraform
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"strings"
+
+	"github.com/chant-bot/chant/engine"
 )
 
-// writeGitDir makes the checkout a repository without objects, credentials or hooks. It has a remote
+const sha256Config = "[core]\nrepositoryformatversion = 1\n[extensions]\nobjectformat = sha256\n"
+
+// writeGitDir makes the checkout a repository without history, credentials or hooks. It has a remote
 // and a commit ID only if the target asks, because the ID differs in every plan.
 func (w *workdir) writeGitDir() error {
 	if _, err := w.tree.Lstat(".git"); err == nil {
@@ -17,10 +23,15 @@ func (w *workdir) writeGitDir() error {
 	if g := w.t.Git; g != nil {
 		files[".git/HEAD"], files[".git/refs/heads/"+g.Branch] = "ref: refs/heads/"+g.Branch+"\n", g.Commit+"\n"
 		if len(g.Commit) == 64 {
-			files[".git/config"] = "[core]\nrepositoryformatversion = 1\n[extensions]\nobjectformat = sha256\n"
+			files[".git/config"] = sha256Config
 		}
 		if g.Remote != "" {
 			files[".git/config"] += fmt.Sprintf("[remote \"origin\"]\nurl = \"%s\"\n", strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(g.Remote))
+		}
+	}
+	if w.t.Pinned != nil {
+		if err := addPinned(files, *w.t.Pinned); err != nil {
+			return err
 		}
 	}
 	err := errors.Join(w.tree.MkdirAll(".git/objects", 0o755), w.tree.MkdirAll(".git/refs", 0o755))
@@ -28,4 +39,20 @@ func (w *workdir) writeGitDir() error {
 		err = errors.Join(err, w.tree.MkdirAll(path.Dir(name), 0o755), w.tree.WriteFile(name, []byte(text), 0o644))
 	}
 	return errors.Join(err, ownAsAround(w.tree, ".git"))
+}
+
+// addPinned makes one commit available to git clone.
+func addPinned(files map[string]string, pinned engine.Pinned) error {
+	files[".git/shallow"], files[".git/refs/heads/chant-pinned"] = pinned.Commit+"\n", pinned.Commit+"\n"
+	if len(pinned.Commit) == 64 && files[".git/config"] == "" {
+		files[".git/config"] = sha256Config
+	}
+	for _, name := range []string{"pack-" + pinned.Commit + ".pack", "pack-" + pinned.Commit + ".idx"} {
+		data, err := os.ReadFile(filepath.Join(pinned.Pack, name))
+		if err != nil {
+			return err
+		}
+		files[".git/objects/pack/"+name] = string(data)
+	}
+	return nil
 }

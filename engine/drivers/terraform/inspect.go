@@ -2,9 +2,11 @@ package terraform
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"io"
 	"regexp"
+	"slices"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -30,8 +32,11 @@ func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned
 	if err = w.unpushed(ctx); err == nil && !w.newWorkspace {
 		state, err = w.pull(ctx)
 	}
-	if err == nil {
-		p.Stored = plans.StoredIn(state)
+	if err != nil {
+		return p, err
+	}
+	if p.Stored = plans.StoredIn(state); t.ListWorkspaces && slices.Contains(workspaceBackends, cmp.Or(w.config.Backend, "local")) {
+		p.Stored.Workspaces, err = w.workspaces(ctx)
 	}
 	return p, err
 }

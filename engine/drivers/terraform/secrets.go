@@ -46,7 +46,7 @@ func secretValues(pairs []string, shortest int, public func(key, value string) b
 }
 
 var (
-	publicName = regexp.MustCompile(`(?i)_(REGION|PROFILE|PROJECT|PROJECT_ID|ZONE|LOCATION|ENV|ENVIRONMENT|HOST|USER|USERNAME|EMAIL|ACCOUNT|` +
+	publicName = regexp.MustCompile(`(?i)_(REGION|PROFILE|PROFILE_ROLES|PROJECT|PROJECT_ID|ZONE|LOCATION|ENV|ENVIRONMENT|HOST|USER|USERNAME|EMAIL|ACCOUNT|` +
 		`ACCOUNT_ID|TENANT_ID|SUBSCRIPTION_ID|CLIENT_ID|ROLE_ARN|SESSION_NAME|OWNER|ORGANIZATION|NAMESPACE|DEFAULT_OUTPUT|RETRY_MODE)$`)
 	addressName = regexp.MustCompile(`_(URL|ENDPOINT|ADDR|HOST)$`)
 	plainValue  = regexp.MustCompile(`^[\w.@:/+, -]{1,200}$`)

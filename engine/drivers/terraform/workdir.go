@@ -155,6 +155,9 @@ func (w *workdir) prepare(ctx context.Context, p engine.Planned, sink engine.Sin
 	if err := w.addEnv(slices.Concat(w.d.cfg.Env, w.t.Credentials)); err != nil {
 		return err
 	}
+	if err := cmp.Or(w.addRootEnv(), w.writeProfiles()); err != nil {
+		return err
+	}
 	unit := w.t.Root.File != composeDir && (w.t.Stack != "" || isUnit(w.base.FS(), filepath.ToSlash(w.rel)))
 	if unit || w.t.Git != nil { // get_repo_root needs a repository
 		if err := w.writeGitDir(); err != nil {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/engine"
 )
@@ -39,16 +39,29 @@ func (w *workdir) initWorkspace(ctx context.Context, c call) error {
 	if err != nil || string(selected) == name || w.config.Backend == "local" {
 		return err
 	}
-	res, err := w.succeed(ctx, call{args: []string{"workspace", "list", "-no-color"}, noWorkspace: true, exact: true})
+	existing, err := w.workspaces(ctx)
 	if err != nil {
 		return err
 	}
-	w.newWorkspace = !slices.Contains(strings.Fields(string(res.Stdout)), name)
+	w.newWorkspace = !slices.Contains(existing, name)
 	if w.newWorkspace && w.grouped {
 		return engine.Tell(fmt.Errorf("its workspace %q does not exist yet", name))
 	}
 	return nil
 }
+
+// workspaces lists those of the initialised backend.
+func (w *workdir) workspaces(ctx context.Context) ([]string, error) {
+	res, err := w.succeed(ctx, call{args: []string{"workspace", "list", "-no-color"}, noWorkspace: true, exact: true})
+	var names []string
+	for _, m := range listedWorkspace.FindAllSubmatch(res.Stdout, -1) {
+		names = append(names, string(m[1]))
+	}
+	return names, err
+}
+
+// listedWorkspace leaves out the warnings around the list.
+var listedWorkspace = regexp.MustCompile(`(?m)^[* ] (\S+)\s*$`)
 
 // emptyBackendFile sorts last, so that it overrides other overrides.
 const emptyBackendFile = "zzzz_chant_override.tf"

@@ -21,6 +21,9 @@ type Stored struct {
 	// Created is engine.Outcome.Created, once the plan has applied.
 	Created map[string]string `json:"created,omitempty"`
 
+	// Workspaces are those of the backend, if they were asked for.
+	Workspaces []string `json:"-"`
+
 	// creates and deletes are those of the plan's resource changes that a Twin can be among.
 	creates, deletes []digest.Value
 }
