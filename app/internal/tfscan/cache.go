@@ -115,7 +115,7 @@ func (t *Tree) slotOf(req Request) (s slot, ok bool) {
 
 // cachedScan returns nil if the cache cannot be used.
 func (t *Tree) cachedScan(req Request) *Root {
-	if t.cache == nil {
+	if t.cache == nil || req.Environ != nil {
 		return nil
 	}
 	at, ok := t.slotOf(req)

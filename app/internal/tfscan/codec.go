@@ -38,9 +38,9 @@ func (c *codec) entry(e *entry) {
 		c.text(&r.name)
 	})
 	c.text(&e.fingerprint, &r.BackendFile, &r.backendTarget, &in.rootDir)
-	c.flag(&r.Empty, &r.UsesGit, &r.UsesName, &r.SelectsWorkspace, &r.computedState, &in.runsPrograms)
+	c.flag(&r.Empty, &r.UsesGit, &r.UsesName, &r.SelectsWorkspace, &r.computedState, &in.runsPrograms, &in.ownVarFiles)
 	c.location(&r.State)
-	for _, list := range []*[]string{&r.Outputs, &r.Sensitive, &in.globs} {
+	for _, list := range []*[]string{&r.Outputs, &r.Sensitive, &r.Uses, &in.globs} {
 		codeList(c, list, func(s *string) { c.text(s) })
 	}
 	c.set(&in.files)

@@ -78,7 +78,11 @@ func (c *unitConfig) describe(name string, args map[string]value) (d Dependency,
 	d = Dependency{Address: "dependency." + name, HasMocks: args["mock_outputs"] != nil, OrderOnly: is("skip_outputs", "false") == "true"}
 	d.Outputs, d.All = c.dependency(name)[0].state.Outputs()
 	d.All = d.All || c.usesAll
-	if d.HasMocks && (d.All || len(d.Outputs) > 0) && (is("enabled", "true") != "true" || is("skip_outputs", "false") != "false") {
+	switch on, skips := is("enabled", "true"), is("skip_outputs", "false"); {
+	case !d.HasMocks || !d.All && len(d.Outputs) == 0, on == "true" && skips == "false":
+	case on != "false" && skips != "true" && len(c.found.Variables) > 0 && c.req.Environ == nil:
+		c.conditional = true
+	default:
 		c.refuse("%s in %s may be disabled or skip its outputs, so the unit would use mock_outputs and could never be applied; set those inputs directly", d.Address, c.file)
 	}
 	if is("enabled", "true") == "false" {

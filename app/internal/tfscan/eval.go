@@ -88,7 +88,11 @@ func (m *module) eval(b *bindings, expr hclsyntax.Expression) value {
 	case *hclsyntax.BinaryOpExpr:
 		return m.binary(b, e)
 	case *hclsyntax.UnaryOpExpr:
-		return m.opaque(m.eval(b, e.Val))
+		v := m.eval(b, e.Val)
+		if m.knowsEnv() && negate(v) != nil {
+			return negate(v)
+		}
+		return m.opaque(v)
 	case *hclsyntax.TemplateJoinExpr:
 		return m.opaque(m.eval(b, e.Tuple))
 	case *hclsyntax.ForExpr:
@@ -154,6 +158,9 @@ func (m *module) conditional(b *bindings, e *hclsyntax.ConditionalExpr) value {
 func (m *module) binary(b *bindings, e *hclsyntax.BinaryOpExpr) value {
 	operands := m.evalAll(b, e.LHS, e.RHS)
 	left, right := operands[0], operands[1]
+	if v := decide(e, left, right); v != nil && m.knowsEnv() {
+		return v
+	}
 	if isName(left) && isName(right) && (e.Op == hclsyntax.OpEqual || e.Op == hclsyntax.OpNotEqual) {
 		return text(strconv.FormatBool((left[0].text == right[0].text) == (e.Op == hclsyntax.OpEqual)))
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -30,6 +31,8 @@ type Inputs struct {
 	parsed       map[string]bool // evaluated, so not searched as text
 	outside      map[string]bool
 	runsPrograms bool
+	// ownVarFiles leaves out the var and backend files in the root's directory that it does not name.
+	ownVarFiles bool
 }
 
 // reach says which files below a directory are inputs.
@@ -152,7 +155,17 @@ func (in *Inputs) expand() {
 // reaches reports whether file, which is at or below top, is an input because top is.
 func (in *Inputs) reaches(top, file string) bool {
 	r := in.paths[top]
+	if in.ownVarFiles && top == in.rootDir && r == withoutDocs && !in.runsPrograms && isVariantFile(file) {
+		return false
+	}
 	return r != 0 && (top == file || r == withDocs || !project.IsDeclaration(file) && (in.runsPrograms || !isDoc(file)))
+}
+
+// isVariantFile reports whether Terraform reads a file only if a flag names it.
+func isVariantFile(file string) bool {
+	name := path.Base(file)
+	isVars := path.Ext(strings.TrimSuffix(name, ".json")) == ".tfvars"
+	return path.Ext(name) == ".tfbackend" || isVars && !slices.Contains(tffiles.VarFiles([]string{name}), name)
 }
 
 func isDoc(file string) bool {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -20,6 +21,20 @@ const defaultWorkspace = "default"
 
 // ID is equal for equal locations.
 func (l Location) ID() string { return fmt.Sprintf("%q %q %q", l.backend, l.store, l.key) }
+
+var urlSecrets = regexp.MustCompile(`[^/@]*@|\?.*`)
+
+// Shown describes l without the user and the query of an address. What is not known is *.
+func (l Location) Shown() string {
+	store, key := l.store, l.key
+	if l.backend == "http" || l.backend == "consul" {
+		store, key = urlSecrets.ReplaceAllString(store, ""), urlSecrets.ReplaceAllString(key, "")
+	}
+	if l.InCheckout() {
+		return "local (in the checkout)"
+	}
+	return showUnknown.Replace(l.backend + " " + store + "/" + key)
+}
 
 // Exact reports whether l is known in full. Equal exact locations are one state.
 func (l Location) Exact() bool { return l.Resolved() && !strings.Contains(l.store, wild) }
@@ -53,6 +68,7 @@ func (m *module) backend() Location {
 		declared := m.unwrap(m.eval(nil, m.config.backend))
 		kind, s.config = m.keys(declared), m.elements(declared)
 	}
+	s.noteProfile()
 	if found := s.locations(kind, m.workspace()); len(found) == 1 {
 		return found[0]
 	}
@@ -120,6 +136,9 @@ func (s settings) get(name, fallback string) value {
 	}
 	return s.union(found)
 }
+
+// noteProfile records the AWS profile of the root's own backend.
+func (s settings) noteProfile() { s.profiles = append(s.profiles, s.get("profile", "")...) }
 
 func (s settings) locations(kinds, workspaces value) []Location {
 	var all []Location

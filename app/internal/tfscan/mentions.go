@@ -58,10 +58,21 @@ func (in *Inputs) addText(s string, use usage, dir string) {
 	if use == asPath && !strings.Contains(s[len(known):], "../") {
 		return
 	}
-	for _, m := range findMentions(s) {
+	if known == s && likelyPath && !onlyPath.MatchString(s) && in.tree.exists(locate(in.rootDir, s)) {
+		return // one path, which its spaces do not divide
+	}
+	for _, m := range findMentions(in.withoutOwnPath(s)) {
 		m.maybePartial = m.maybePartial || use == asFragment
 		in.addMention(m, in.rootDir, dir)
 	}
+}
+
+// withoutOwnPath makes the root's absolute path relative, if it has a character that ends a mention.
+func (in *Inputs) withoutOwnPath(s string) string {
+	for dir := in.rootDir; !onlyPath.MatchString(dir) && strings.Contains(s, checkoutDir); dir = path.Dir(dir) {
+		s = strings.ReplaceAll(s, checkoutDir+"/"+dir, relative(in.rootDir, dir)+"/.")
+	}
+	return s
 }
 
 // reachOf leaves out documentation if a partly known path ends in another extension.
@@ -81,7 +92,11 @@ type mention struct {
 	partial, maybePartial bool
 }
 
-var pathToken = regexp.MustCompile(`([\pL\pN_.@+/-]+)([^\s"'();,<>|&\]}]?)`)
+var (
+	pathToken = regexp.MustCompile(`([\pL\pN_.@+/-]+)([^\s"'();,<>|&\]}]?)`)
+	onlyPath  = regexp.MustCompile(`^[\pL\pN_.@+/-]*$`)
+	sampleDir = regexp.MustCompile(`/(examples?|samples?|tests?)/`)
+)
 
 func findMentions(s string) []mention {
 	if !strings.Contains(s, "../") && !strings.Contains(s, checkoutDir) {
@@ -117,7 +132,7 @@ func (in *Inputs) addMention(m mention, dirs ...string) {
 // search adds the paths that a script, a template or a data file below top mentions.
 func (in *Inputs) search(top, file string) {
 	// Terraform did not load this file, so only another program could. That includes hidden files.
-	unused := !in.runsPrograms && (tffiles.IsConfig("_"+path.Base(file)) || path.Ext(file) == ".tfvars")
+	unused := !in.runsPrograms && (tffiles.IsConfig("_"+path.Base(file)) || path.Ext(file) == ".tfvars" || isSampleScript(top, file))
 	if in.parsed[file] || top != file && (unused || isDoc(file) || project.IsDeclaration(file)) {
 		return
 	}
@@ -135,6 +150,11 @@ func (in *Inputs) search(top, file string) {
 	for _, m := range in.tree.mentionsIn(file) {
 		in.addMention(m, dir, top, in.rootDir)
 	}
+}
+
+// isSampleScript reports whether a file is a script among the examples or tests below top.
+func isSampleScript(top, file string) bool {
+	return slices.Contains([]string{".sh", ".bash", ".py", ".ps1", ".go", ".js", ".rb"}, path.Ext(file)) && sampleDir.MatchString("/"+relative(top, file))
 }
 
 func (in *Inputs) namedByScript(file string) bool {

@@ -46,11 +46,17 @@ func (s *scan) newModule(dir string) *module {
 func (s *scan) rootModule() *module {
 	m := s.newModule(s.inputs.rootDir)
 	m.given = map[string]value{}
+	for key, v := range s.req.Root.EnvVars {
+		if name, ok := strings.CutPrefix(key, "TF_VAR_"); ok {
+			m.given[name] = text(v)
+		}
+	}
 	for _, name := range append(tffiles.VarFiles(s.tree.names(m.dir)), s.req.Root.VarFiles...) {
 		file := path.Join(m.dir, name)
 		if s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true; !s.tree.exists(file) {
 			continue
 		}
+		s.varFiles = append(s.varFiles, file)
 		body, ok := s.tree.parse(file)
 		if !ok {
 			s.inputs.addUnparsed(file)

@@ -38,9 +38,13 @@ type Outline struct {
 	// Unset are the variables that have neither a default nor a value.
 	Unset []string
 	// UsesWorkspace says that it reads terraform.workspace, and Workspaces are the keys of
-	// the maps that it looks the workspace up in.
+	// the maps that must have the workspace.
 	UsesWorkspace bool
 	Workspaces    []string
+	// Needs is what a plan needs besides.
+	Needs Needs
+
+	unparsedBackend bool
 }
 
 // IsConfig reports whether a file is named like Terraform configuration.
@@ -52,7 +56,8 @@ func (t *Tree) Outline(req Request) (*Outline, error) {
 	defer t.mu.Unlock()
 	root, s := t.scan(req)
 	top := s.modules[0]
-	o := &Outline{Root: root}
+	o := &Outline{Root: root, Needs: s.needs()}
+	o.unparsedBackend = slices.ContainsFunc(top.config.unparsed, func(file string) bool { return MayHaveBackend(t.text(file)) })
 	own := top.config.unparsed
 	if unit := path.Join(top.dir, unitName); root.Unit != nil {
 		own = append([]string{unit}, own...)
@@ -160,7 +165,7 @@ func (o *Outline) addWorkspaces(m *module, n hclsyntax.Node) {
 	case *hclsyntax.IndexExpr:
 		o.addKeys(m, e.Collection, e.Key)
 	case *hclsyntax.FunctionCallExpr:
-		if e.Name == "lookup" && len(e.Args) > 1 {
+		if e.Name == "lookup" && len(e.Args) == 2 { // with a fallback, the map lists only exceptions
 			o.addKeys(m, e.Args[0], e.Args[1])
 		}
 	}

@@ -23,6 +23,8 @@ type Request struct {
 	Vars       map[string]digest.Value
 	// Unknown lists the variables whose value, or a part of it, is known only at plan time.
 	Unknown []string
+	// Environ is the whole environment of a run, or nil if that is not known. A scan with it is not cached.
+	Environ map[string]string
 }
 
 // Root is the result of scanning one root.
@@ -38,6 +40,8 @@ type Root struct {
 	Sensitive []string
 	// RemoteStates are those of the root and its local modules, sorted by address.
 	RemoteStates []*RemoteState
+	// Uses are the other directories whose modules or terragrunt.hcl it evaluates, sorted.
+	Uses []string
 	// Unit is nil unless the root is a Terragrunt unit.
 	Unit *Unit
 	// Empty says that the root certainly declares no resource.
@@ -134,11 +138,30 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 	for _, glob := range req.Root.Watch {
 		in.watch(path.Join(req.ProjectDir, glob))
 	}
+	if matched := req.Root.Origin.Path; matched != "" && root.Unit.generated() == nil {
+		in.add(path.Join(req.ProjectDir, matched), withoutDocs)
+	}
+	// Approvals of explicit roots are bound to hashes that include those files.
+	in.ownVarFiles = req.Root.Origin.Rule != "" && root.Unit == nil
+	root.Uses = s.uses()
 	s.scanHooks(root)
 	in.expand()
 	root.UsesName = s.usesName
 	t.findCommands(root)
 	return root, s
+}
+
+func (s *scan) uses() (dirs []string) {
+	for _, m := range s.modules {
+		dirs = append(dirs, m.dir)
+	}
+	for file := range s.inputs.parsed {
+		if path.Base(file) == unitName {
+			dirs = append(dirs, path.Dir(file))
+		}
+	}
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == s.modules[0].dir })
+	return slices.Compact(slices.Sorted(slices.Values(dirs)))
 }
 
 // budget bounds the work on one root, in bytes of text; a step counts as stepCost. The
@@ -159,6 +182,11 @@ type scan struct {
 	depth    int
 	usesName bool
 	consumed map[consumption]bool
+
+	// These are for needs.
+	found    Needs
+	profiles value
+	varFiles []string
 }
 
 func (s *scan) spend(n int) bool {

@@ -20,6 +20,8 @@ const unitName = "terragrunt.hcl"
 type Unit struct {
 	Dir          string // relative to the checkout, without links
 	Dependencies []Dependency
+	// Includes are the files that its include blocks name.
+	Includes []string
 	// Binary is terraform_binary, if that names terraform or tofu.
 	Binary string
 	// Remote says that the module is not in the checkout, so its outputs are not known.
@@ -38,8 +40,20 @@ type Unit struct {
 	// Stack generates the unit, or is nil. Template says that it needs the values of one and has none.
 	Stack    *Stack
 	Template bool
+	// Pinned is the commit of this repository that its source names, or "".
+	Pinned string
+	// Conditional says that only a scan with Environ can tell whether it would use mock outputs.
+	Conditional bool
 	// Problem is why the unit cannot be planned safely, or "".
 	Problem string
+}
+
+// generated returns the stack of a unit, which may be nil.
+func (u *Unit) generated() *Stack {
+	if u == nil {
+		return nil
+	}
+	return u.Stack
 }
 
 // preparing are the settings that have had their effect when Terragrunt calls init.
@@ -58,6 +72,8 @@ type unitScan struct {
 
 	copied      stackCopy // zero unless a stack generates dir
 	needsValues bool
+	conditional bool
+	included    []string
 }
 
 func (u *unitScan) refuse(format string, args ...any) {
@@ -127,6 +143,7 @@ func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
 	root.State = Location{wild, wild, wild}
 	if state != nil {
 		backend := settings{module: own, config: field(state, "config"), overrides: s.req.Root.BackendConfig}
+		backend.noteProfile()
 		if found := backend.locations(field(state, "backend"), own.workspace()); len(found) == 1 {
 			root.State = found[0]
 		}
@@ -134,6 +151,7 @@ func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
 		root.State = modules[i].backend()
 	}
 	unit.Dependencies = u.dependencies()
+	unit.Conditional, unit.Includes = u.conditional, u.included
 	unit.Problem, unit.Template, root.Unit = u.problem, u.needsValues, unit
 	return modules
 }
@@ -206,6 +224,7 @@ func (u *unitScan) sources(unit *Unit, source value) []*module {
 		case t.kind == nullTerm:
 		case remoteSource.MatchString(t.text):
 			unit.Remote, unit.Source = true, t.text
+			u.pin(unit, t.text)
 		case !t.known():
 			unit.Remote = true
 			known := t.text[:strings.IndexAny(t.text+wild, markers)]

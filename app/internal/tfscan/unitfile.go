@@ -29,6 +29,7 @@ type unitFile struct {
 	*unitConfig
 
 	top       *block
+	included  bool
 	parentDir string // of the included file, where paths "to include" start
 }
 
@@ -50,6 +51,7 @@ func (u *unitScan) load(file string) *unitConfig {
 			u.refuse("chant cannot tell which file an include of %s names; use a path that does not depend on the environment or a command", file)
 			continue
 		}
+		u.included = append(u.included, locate(path.Dir(file), name))
 		included := c.parse(locate(path.Dir(file), name))
 		own.unit.parentDir = included.unit.parentDir
 		if b.name == "" {
@@ -66,7 +68,7 @@ func (u *unitScan) load(file string) *unitConfig {
 
 func (c *unitConfig) parse(file string) *module {
 	m := &module{scan: c.scan, dir: path.Dir(c.file), config: &config{blocks: map[string]*block{}}, values: map[string]value{}}
-	m.unit = &unitFile{unitConfig: c, top: &block{kind: "file"}, parentDir: path.Dir(file)}
+	m.unit = &unitFile{unitConfig: c, top: &block{kind: "file"}, parentDir: path.Dir(file), included: file != c.file}
 	file = c.copied.original(file)
 	c.inputs.parsed[c.inputs.require(file, withoutDocs)] = true
 	body, diags := tffiles.Parse(file, c.tree.text(file))
@@ -161,10 +163,15 @@ func (m *module) unitFunction(name string, args []value) value {
 	}
 	switch name {
 	case "get_env":
-		return m.union(slices.Concat(args[1:]...), text(fromEnv))
+		return m.getEnv(args)
+	case "tobool":
+		if v := negate(negate(args[0])); v != nil && m.knowsEnv() {
+			return v
+		}
 	case "read_terragrunt_config":
 		return m.readConfig(args[0], slices.Concat(args[1:]...))
 	case "run_cmd":
+		m.found.Commands = true
 		m.consume(slices.Concat(args...), asArgument)
 		return unknown()
 	case "file", "templatefile", "sops_decrypt_file", "read_tfvars_file", "mark_as_read":
@@ -173,6 +180,9 @@ func (m *module) unitFunction(name string, args []value) value {
 		}
 		if name == "mark_as_read" {
 			return args[0]
+		}
+		if commit := m.commitIn(args[0]); name == "file" && commit != nil {
+			return commit
 		}
 		return m.opaque(args[1:]...)
 	}
@@ -197,6 +207,10 @@ func textFunction(name string, args []value) value {
 		a = append(a, s)
 	}
 	switch fmt.Sprint(name, len(a)) {
+	case "trimspace1", "chomp1":
+		if commitID.MatchString(a[0]) {
+			return text(strings.TrimSpace(a[0]))
+		}
 	case "trimprefix2":
 		return text(strings.TrimPrefix(a[0], a[1]))
 	case "trimsuffix2":

@@ -126,18 +126,41 @@ func (m *module) union(values ...value) value {
 	return all
 }
 
+// maxText bounds the bytes of all alternatives of a text. A long one has fewer of them.
+const maxText = 256 << 10
+
 // concat joins texts in every combination.
 func (m *module) concat(parts ...value) value {
-	result := text("")
+	size := 1
 	for _, part := range parts {
-		if len(result)*len(part) > maxTerms {
+		for _, t := range part[:min(1, len(part))] {
+			size += len(t.text)
+		}
+	}
+	most, heads := min(maxTerms, max(1, maxText/size)), [][]byte{nil}
+	for _, part := range parts {
+		if len(heads)*len(part) > most {
 			part = m.opaque(part)
 		}
-		var next value
-		for _, head := range result {
-			next = append(next, m.mapText(part, func(tail string) string { return head.text + tail })...)
+		tails := m.mapText(part, func(tail string) string { return tail })
+		var next [][]byte
+		for _, head := range heads {
+			if len(tails) > 1 {
+				head = slices.Clip(head) // each gets a copy; a single tail is appended in place
+			}
+			for _, tail := range tails {
+				if !m.spend(len(tail.text)) {
+					return unknown()
+				}
+				next = append(next, append(head, tail.text...))
+			}
 		}
-		result = next
+		heads = next
+	}
+	var result value
+	for _, head := range heads {
+		m.spend(len(head))
+		result = append(result, &term{text: string(head)})
 	}
 	return m.union(result)
 }
