@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/pipeline"
 	"github.com/chant-bot/chant/app/internal/planning"
+	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -85,7 +86,7 @@ func loadWorkspace(from string) (workingTree, error) {
 	if err != nil {
 		return workingTree{}, err
 	}
-	w, err := declare.Load(dir)
+	w, err := tfscan.Load(dir, declare.Options{})
 	return workingTree{w, dir}, err
 }
 

@@ -110,7 +110,7 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 	if len(r.Files) == 0 {
 		h.sayf("Nothing to add.")
 	} else if !dryRun {
-		h.sayf("Next: open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
+		h.sayf("Next: compare the roots with their backends (chant roots --check), and open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
 	}
 }
 
@@ -138,6 +138,7 @@ func (h *Host) sayRoots(r *scaffold.Result) {
 		if root.Hooks.Any() {
 			note("", "hooks")
 		}
+		note("guessed: ", root.Guess...)
 		note("after ", someOf(slices.Compact(slices.Sorted(slices.Values(slices.Concat(root.DependsOn, root.Follows)))), 5))
 		_, _ = fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", root.Name, root.Env, root.Dir, strings.Join(notes, "; "))
 	}

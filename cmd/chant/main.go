@@ -22,6 +22,7 @@ import (
 // ends with the first signal, and a *cli.Host.
 type commands struct {
 	Init       initCmd       `cmd:"" help:"Scan this repository and write its declaration."`
+	Roots      rootsCmd      `cmd:"" help:"List the declared roots, what a change selects, and what their states hold."`
 	Serve      Serve         `cmd:"" help:"Serve webhooks and pages. Without a forge, print a link to the setup page."`
 	Setup      setupCmd      `cmd:"" help:"Print a new link to the setup page, to add a repository or change the forge."`
 	Doctor     doctorCmd     `cmd:"" help:"Check the server's installation and name each fix."`

@@ -143,6 +143,7 @@ func Render(in Input, limit int) string {
 	}
 	listed += alike.table(unit(in.Report.ChangeSet), budget-length(listed)-length(rows.render(0)), in.RunURL)
 	listed += detailLists(in.Report, min(detailsRoom, budget-length(listed)-length(rows.render(0))), in.RunURL)
+	listed += adoptedRows(in.Report, in.RunURL).render((budget - length(listed) - length(rows.render(0))) / 2)
 	budget -= length(listed)
 	table := rows.render(budget)
 	budget -= length(table)

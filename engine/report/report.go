@@ -95,6 +95,21 @@ type Report struct {
 	Cancelled string `json:"cancelled,omitempty"`
 	// NoState has the roots that were planned against an empty state.
 	NoState []string `json:"noState,omitempty"`
+	// Adopted has the roots that a pull request declares for existing code.
+	Adopted []RootState `json:"adopted,omitempty"`
+}
+
+// RootState is what a root's backend holds.
+type RootState struct {
+	Root  string `json:"root"`
+	State string `json:"state"`
+	// Resources is nil if the state was not read.
+	Resources *int `json:"resources,omitempty"`
+	// Guess lists the settings that choose the state and are not confirmed.
+	Guess []string `json:"guess,omitempty"`
+	// Undeclared are the workspaces of the backend that no root has.
+	Undeclared []string `json:"undeclaredWorkspaces,omitempty"`
+	Problem    string   `json:"problem,omitempty"`
 }
 
 // ApprovalStatus is what the gate said about this report's digest.

@@ -33,6 +33,7 @@ func bars() []bar {
 		{"cover", "which approval covers which member", covered},
 		{"init", "chant init on 100 and 1,000 roots", initRoots},
 		{"scale", "planning 1 changed root among 10 and 1,000", scale},
+		{"rules", "planning 1 changed root among 10 and 2,000 that a rule declares", scaleByRule},
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"roots", "the list of 100 and 1,000 roots, with ten runs for each", rootList},

@@ -43,7 +43,15 @@ output "name" { value = module.c.name }
 
 // scale compares the plan of one changed root in a large and a small repository.
 func scale(ctx context.Context, b *bench) error {
-	few, many := &monorepo{b: b, roots: 10}, &monorepo{b: b, roots: b.of(1000, 50)}
+	return compareSizes(ctx, b, &monorepo{b: b, roots: 10}, &monorepo{b: b, roots: b.of(1000, 50)})
+}
+
+// scaleByRule is scale with roots that one rule declares.
+func scaleByRule(ctx context.Context, b *bench) error {
+	return compareSizes(ctx, b, &monorepo{b: b, roots: 10, ruled: true}, &monorepo{b: b, roots: b.of(2000, 50), ruled: true})
+}
+
+func compareSizes(ctx context.Context, b *bench, few, many *monorepo) error {
 	if err := errors.Join(many.create(ctx), few.create(ctx)); err != nil {
 		return err
 	}
@@ -64,6 +72,7 @@ func scale(ctx context.Context, b *bench) error {
 type monorepo struct {
 	b     *bench
 	roots int
+	ruled bool
 	dir   string
 	cpu   []float64 // seconds, by plan
 }
@@ -87,10 +96,15 @@ func (m *monorepo) create(ctx context.Context) (err error) {
 	for i := range roots {
 		name := rootName(i)
 		file, text := m.root(i, 0)
-		files[file], files[name+".component.json"] = text, fmt.Sprintf(component, name, name)
+		if files[file] = text; !m.ruled {
+			files[name+".component.json"] = fmt.Sprintf(component, name, name)
+		}
 		roots[i] = fmt.Sprintf(`%q: {"dir": "roots/%[1]s", "backendConfig": {"path": %q}}`, name, m.state(i))
 	}
 	files["chant.config.json"] = `{"terraform": {"roots": {` + strings.Join(roots, ",\n") + "}}}"
+	if m.ruled {
+		files["chant.config.json"] = fmt.Sprintf(`{"terraform": {"rules": [{"match": "roots/{name}", "backendConfig": {"path": %q}}]}}`, filepath.Join(m.dir, "state", "{name}.tfstate"))
+	}
 	for name, text := range files {
 		file := filepath.Join(m.dir, "origin", name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -181,7 +182,7 @@ func (r *repository) permissions(ctx context.Context) (out []finding) {
 }
 
 func (r *repository) declaration() finding {
-	w, err := declare.Load(r.checkout)
+	w, err := tfscan.Load(r.checkout, declare.Options{})
 	if errors.Is(err, project.ErrNoDeclaration) {
 		return failed("%s has no chant.workspace.json", r.branch).fixBy("run `chant init` in a checkout, and merge its files; --branch NAME checks them before the merge")
 	}

@@ -215,7 +215,7 @@ func (s *scanned) enabled(env, member string) (_ StepRef, found bool) {
 	declared, _ := s.env(env)
 	for _, c := range s.project.Components {
 		for _, ref := range MembersOf(c) {
-			if ref.Member() == member && !c.Disabled && declared.Name != "" && declared.Has(c.Name) {
+			if ref.Member() == member && !c.Disabled && declared.Name != "" && declared.Deploys(c) {
 				return ref, true
 			}
 		}

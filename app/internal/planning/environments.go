@@ -22,16 +22,22 @@ import (
 // are shared with one or are moving to or from one.
 func (s *scope) assignEnvironments(ctx context.Context, in PlanInput) error {
 	for _, c := range s.project.Components {
-		if s.env.Has(c.Name) {
+		if s.env.Deploys(c) {
 			if c.Disabled {
 				s.skipped[c.Name] = fmt.Sprintf(`%s: component %s is disabled, so this change to it is neither planned nor applied; remove "enabled": false to plan it`, c.File, c.Name)
 			}
 			continue
 		}
 		s.exclude(c, fmt.Sprintf("component %s does not belong to environment %s; see x-bot.envs[].components", c.Name, s.env.Name))
-		if len(envsWith(s.envs, c.Name)) == 0 {
+		if len(envsWith(s.envs, c)) == 0 {
 			s.skipped[c.Name] = fmt.Sprintf("component %s belongs to no environment, so it is neither planned nor applied; add it to x-bot.envs[].components, which takes effect once merged", c.Name)
+			if c.Env != "" {
+				s.skipped[c.Name] = fmt.Sprintf("component %s is not planned yet: its environment %s is new, and takes effect once merged", c.Name, c.Env)
+			}
 		}
+	}
+	if in.survey {
+		return nil
 	}
 	for _, other := range s.envs {
 		if other.Name != s.env.Name {
@@ -52,10 +58,10 @@ func (s *scope) exclude(c *project.Component, why string) {
 	s.components[c.Name] = &excluded
 }
 
-func envsWith(envs []project.Env, component string) []string {
+func envsWith(envs []project.Env, c *project.Component) []string {
 	var names []string
 	for _, env := range envs {
-		if env.Has(component) {
+		if env.Deploys(c) {
 			names = append(names, env.Name)
 		}
 	}
@@ -77,7 +83,7 @@ func (s *scanned) statesIn(env project.Env) map[stateID]*project.Component {
 	states := map[stateID]*project.Component{}
 	for _, c := range s.project.Components {
 		for _, root := range c.Roots() {
-			if env.Has(c.Name) {
+			if env.Deploys(c) {
 				states[s.stateOf(root)] = c
 			}
 		}
@@ -114,7 +120,7 @@ func (s *scope) findConflicts(other project.Env, theirs *scanned) {
 	for _, c := range s.project.Components {
 		for _, root := range c.Roots() {
 			switch with := states[s.stateOf(root)]; {
-			case with == nil, !s.env.Has(c.Name), s.env.Lists(c.Name) && other.Lists(c.Name):
+			case with == nil, !s.env.Deploys(c), s.env.Lists(c.Name) && other.Lists(c.Name):
 			case with.Name == c.Name:
 				s.conflicts[c.Name] = failure.Refusef("environments %s and %s would both apply the state of root %s; list each environment's components in x-bot.envs[].components and merge that first, or list %s in both if they are meant to share it", s.env.Name, other.Name, root, c.Name)
 			default:
@@ -222,12 +228,12 @@ func (s *scope) movesFrom(owner project.Env, before *scanned, components []*proj
 			if old == nil || s.sharesState(c, old.Name, s.stateOf(root)) {
 				continue
 			}
-			now := envsWith(s.envs, c.Name)
-			gained := lists.Without(now, envsWith(then, old.Name))
+			now := envsWith(s.envs, c)
+			gained := lists.Without(now, envsWith(then, old))
 			switch {
 			case owner.Name == s.env.Name && len(gained) > 0 && c.Disabled:
 				s.held = failure.Refusef(`%s: component %s has "enabled": false, so its move from environment %s cannot be planned and approved; enable it until the move has applied, or undo the move`, c.File, c.Name, owner.Name)
-			case owner.Name == s.env.Name && (len(gained) > 0 || !s.env.Has(c.Name)):
+			case owner.Name == s.env.Name && (len(gained) > 0 || !s.env.Deploys(c)):
 				s.move(c, root, owner.Name)
 			case slices.Contains(gained, s.env.Name):
 				s.skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.env.Name, owner.Name)
@@ -239,11 +245,11 @@ func (s *scope) movesFrom(owner project.Env, before *scanned, components []*proj
 
 // move selects a component, so that this environment approves the move of its state.
 func (s *scope) move(c *project.Component, root, from string) {
-	s.components[c.Name], s.moves[c.Name] = c, "["+strings.Join(envsWith(s.envs, c.Name), ", ")+"]"
+	s.components[c.Name], s.moves[c.Name] = c, "["+strings.Join(envsWith(s.envs, c), ", ")+"]"
 	if !c.Disabled {
 		delete(s.skipped, c.Name)
 	}
-	s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and x-bot.envs[].components now gives component %s the environments %s; approving this plan approves the move", root, from, c.Name, s.moves[c.Name]))
+	s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and the declaration now gives component %s the environments %s; approving this plan approves the move", root, from, c.Name, s.moves[c.Name]))
 }
 
 // sharesState reports whether the state's old component still has it. Then c is a copy,

@@ -106,12 +106,8 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 	}
 	for root, component := range s.in.Project.Claims() {
 		in.Credentials[component] = s.entryOf(root).Name
-		if s.in.scope.unitOf(root) != nil {
-			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.UnitsRunAlone}
-		} else if s.in.Project.Roots[root].Hooks.Any() {
-			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: terraform.HooksRunAlone}
-		} else if scan := s.in.scope.roots[root]; scan != nil && scan.UsesName {
-			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: "it reads the name of the checkout"}
+		if why := s.in.runsAlone(root); why != "" {
+			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: why}
 		}
 	}
 	for _, r := range s.in.scope.removals {
@@ -121,6 +117,23 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 		in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "an earlier apply of this commit applied it"}
 	}
 	return in
+}
+
+// runsAlone says why a root joins no group, or returns "".
+func (in PlanInput) runsAlone(name string) string {
+	switch root, scan := in.Project.Roots[name], in.scope.roots[name]; {
+	case in.scope.unitOf(name) != nil:
+		return terraform.UnitsRunAlone
+	case root.Hooks.Any():
+		return terraform.HooksRunAlone
+	case scan != nil && scan.UsesName:
+		return "it reads the name of the checkout"
+	case len(root.EnvVars) > 0:
+		return "it has environment variables of its own"
+	case len(root.StateGuesses()) > 0:
+		return "its state is a guess"
+	}
+	return ""
 }
 
 // composeOff returns the setting that disables groups, or "".

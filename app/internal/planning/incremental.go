@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
@@ -90,7 +91,14 @@ func (inc *Incremental) members(components []string) []*member {
 // CheckStates refuses two roots with one state before any of the components runs. A location
 // that is not known yet is checked when its root is planned.
 func (inc *Incremental) CheckStates(ctx context.Context, components []string) error {
-	seen := map[string]bool{"": true}
+	seen, scope := map[string]bool{"": true}, inc.session.in.scope
+	for _, m := range inc.members(components) {
+		for _, twin := range scope.twinsOf(m.name) {
+			if inc.session.in.instance == nil { // a copy has one workspace for all roots, and deploys only some
+				components = lists.Union(components, []string{scope.claims[twin]})
+			}
+		}
+	}
 	roots := slices.DeleteFunc(inc.members(components), func(m *member) bool {
 		defer func() { seen[m.Step().RootOf()] = true }()
 		return seen[m.Step().RootOf()]

@@ -81,6 +81,7 @@ type PlanInput struct {
 	planOnly  bool   // no apply follows
 	destroy   string // a root
 	unapplied string // see removal
+	survey    bool   // see Survey
 	unnamed   bool   // no checkout has the repository's name
 }
 
@@ -95,7 +96,11 @@ func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, 
 	if err != nil {
 		return nil, err
 	}
-	return s.plan(ctx, selection, warnings)
+	undeclared, err := s.in.checkUndeclared(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.plan(ctx, selection, append(undeclared, warnings...))
 }
 
 func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings []string) (*PlanSet, error) {
@@ -141,6 +146,9 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	}
 	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
 	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, warnings), p.upstream(selection.Order())
+	if set.adopted, err = p.adopted(ctx, members); err != nil {
+		return nil, err
+	}
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
 	}

@@ -51,6 +51,7 @@ type PlanSet struct {
 	Trees string `json:"trees"`
 
 	origin  *gating.Origin
+	adopted []report.RootState
 	renamed map[string]string // see gating.Origin
 	rules   string            // see gating.Origin
 	dir     string            // has the saved plans; in a stored set, that is the run directory

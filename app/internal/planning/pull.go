@@ -247,6 +247,7 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 	}
 	r.Selection, r.Status, r.RunsCode = p.Selection, PlanStatus(p), p.RunsCode()
 	r.Details, r.Warnings, r.StateChanges, r.Sources = p.Details(), p.Warnings, p.StateChanges, p.Side().Hash()
+	r.Adopted = p.adopted
 	for i, row := range r.Members {
 		m := p.Members[row.Member]
 		planned, _ := p.Document.Member(row.Member)

@@ -114,7 +114,7 @@ func (s *scope) readersIn(before *scanned, env string, read *tfscan.Root) (reade
 	for _, c := range before.project.Components {
 		for _, root := range c.Roots() {
 			disabled := slices.ContainsFunc(s.project.Components, func(now *project.Component) bool { return now.Disabled && slices.Contains(now.Roots(), root) })
-			if declared && then.Has(c.Name) && !c.Disabled && !disabled && !s.project.Abandons(root) && readsFrom(before.roots[root], read) {
+			if declared && then.Deploys(c) && !c.Disabled && !disabled && !s.project.Abandons(root) && readsFrom(before.roots[root], read) {
 				readers = append(readers, root)
 			}
 		}

@@ -44,10 +44,25 @@ func (s *scanned) hasState(state stateID) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(s.roots)), func(name string) bool { return s.stateOf(name) == state })
 }
 
+// componentOf returns a component without a name for a root that has none.
+func (s *scanned) componentOf(root string) *project.Component {
+	for _, c := range s.project.Components {
+		if slices.Contains(c.Roots(), root) {
+			return c
+		}
+	}
+	return &project.Component{}
+}
+
 // refuseDropped refuses a removal in a command that cannot destroy.
-func (s *scope) refuseDropped(before *scanned) error {
+func (in PlanInput) refuseDropped(ctx context.Context, before *scanned) error {
+	s := in.scope
 	for _, name := range s.declared.dropped(before) {
-		if root := before.project.Roots[name]; !before.roots[name].Empty && !s.project.Abandons(name) {
+		left, err := in.leftByRules(ctx, before, s.declared, name)
+		if err != nil {
+			return err
+		}
+		if root := before.project.Roots[name]; !left && !before.roots[name].Empty && !s.project.Abandons(name) {
 			return failure.Refusef("%s:%d: root %q is no longer declared, and only an apply or a promote destroys its resources; %s", root.File, root.Line, name, abandonHint(name))
 		}
 	}
@@ -97,7 +112,7 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 	}
 	if onto != nil {
 		for _, name := range now.dropped(onto) {
-			if !found.have(name, onto.stateOf(name)) && in.Env.Has(onto.project.Claims()[name]) {
+			if !found.have(name, onto.stateOf(name)) && in.Env.Deploys(onto.componentOf(name)) {
 				now.notices = append(now.notices, fmt.Sprintf("root %s is removed before environment %s has applied it, so nothing is destroyed", name, in.Env.Name))
 			}
 		}
@@ -138,12 +153,17 @@ func (s *Session) remove(ctx context.Context, before *scanned, t trail, destroye
 	}
 	now, claim := s.in.scope, before.project.Claims()[name]
 	c, r := old.components[claim], &removal{component: claim, old: old, destroyed: destroyed}
-	owners := envsWith(old.in.Envs, claim)
+	owners := envsWith(old.in.Envs, before.componentOf(name))
 	if c != nil && c.Excluded != "" && slices.ContainsFunc(now.envs, func(env project.Env) bool { return slices.Contains(owners, env.Name) }) {
 		return false, nil
 	}
 	if t.abandoned {
 		now.notices = append(now.notices, fmt.Sprintf("root %s is removed and listed in terraform.abandon, so its resources and its state stay in place", t.name))
+		return true, nil
+	}
+	if t.left {
+		now.notices = append(now.notices, fmt.Sprintf("the rules no longer declare root %s and its files remain, so its resources and its state stay in place; to destroy them, restore the root and then delete its files", t.name))
+		now.leftDirs = append(now.leftDirs, t.last.homeOf(t.name))
 		return true, nil
 	}
 	if t.at != before {

@@ -23,6 +23,7 @@ type scanned struct {
 	checkout *repository.Checkout
 	project  project.Project
 	roots    map[string]*tfscan.Root
+	requests map[string]tfscan.Request
 	steps    map[stepID]*stepInputs // of the other kinds
 	tree     *tfscan.Tree
 	watched  map[string][]string // by root; see watchFailures
@@ -36,7 +37,7 @@ func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, e
 			steps[step.RootOf()] = step
 		}
 	}
-	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}, steps: map[stepID]*stepInputs{}, tree: tree}
+	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}, requests: map[string]tfscan.Request{}, steps: map[stepID]*stepInputs{}, tree: tree}
 	if err := s.watchFailures(); err != nil {
 		return nil, err
 	}
@@ -51,6 +52,7 @@ func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, e
 				req.Unknown = append(req.Unknown, read.Path[1])
 			}
 		}
+		s.requests[name] = req
 		if s.roots[name], err = tree.Scan(req); err != nil {
 			return nil, fmt.Errorf("reading root %s: %w", name, err)
 		}
@@ -103,6 +105,9 @@ func (s *scanned) stateOf(name string) stateID {
 		if root.Hooks.Any() && id.location.Backend() == "" { // they write the backend
 			id.settings += fmt.Sprintf(" %q", root.Hooks.BeforeInit)
 		}
+		if len(root.EnvVars) > 0 {
+			id.settings += fmt.Sprintf(" %q", root.EnvVars)
+		}
 	}
 	return id
 }
@@ -137,6 +142,9 @@ type scope struct {
 	// removals are by root. notices describe the removed roots that are not destroyed.
 	removals map[string]*removal
 	notices  []string
+	// leftDirs are the directories of the roots that an edit of the rules leaves in place.
+	leftDirs []string
+	anchors  anchors
 	// renamed has the new names of the roots that a pull request or a merge renames.
 	renamed map[string]string
 	// earlier and sessions cache other commits.
@@ -170,7 +178,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		components: map[string]*project.Component{}, unordered: map[string][]string{}, secretReaders: map[string]bool{},
 		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
-		reachedSince: map[string]map[string]bool{},
+		reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
 	}
 	for _, c := range in.Project.Components {
 		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()

@@ -135,10 +135,10 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 			if !declares {
 				return nil
 			}
-			if s.compare(before, files, &ch); before == nil || in.tracksStates() || in.instance != nil {
+			if s.compare(before, files, &ch); before == nil || in.tracksStates() || in.instance != nil || in.survey {
 				return nil
 			}
-			return s.refuseDropped(before)
+			return in.refuseDropped(ctx, before)
 		}); err != nil {
 			return ch, err
 		}
@@ -149,7 +149,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 }
 
 func (s *scanned) declares(file string) bool {
-	return project.IsDeclaration(file) || s.project.IsBackendFile(file) ||
+	return project.IsDeclaration(file) || s.project.IsBackendFile(file) || s.project.RulesRead(file) ||
 		slices.ContainsFunc(project.Globs(s.checkout.Workspace.Declaration), func(glob string) bool { return project.MatchGlob(glob, file) })
 }
 

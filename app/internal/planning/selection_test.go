@@ -86,6 +86,9 @@ var selectionCases = map[string]struct {
 	"a copied backend":           {base: layout{}.envs(devAndProd), change: layout{}.state("a", "b"), says: "have the same state"},
 	"renamed into dev":           {base: layout{}.envs(devAndProd), change: edits("b").with("b.component.json", "").component("a2", "b", ""), want: "[]", says: "belongs to environment prod until"},
 	"renamed out of prod":        {base: layout{}.envs(devAndProd), change: layout{"b.component.json": ""}.component("a2", "b", ""), env: "prod", want: "[[a2]]", says: "approves the move"},
+	"given another env":          {base: layout{}.envs(devAndProd), change: layout{}.roots(`"a":{"dir":"a"},"b":{"dir":"b","env":"dev"}`), want: "[]", says: "belongs to environment prod until"},
+	"env taken from prod":        {base: layout{}.envs(devAndProd), change: layout{}.roots(`"a":{"dir":"a"},"b":{"dir":"b","env":"dev"}`), env: "prod", want: "[[b]]", says: "approves the move"},
+	"placed by env alone":        {base: layout{}.envs(unlisted).roots(`"a":{"dir":"a","env":"dev"},"b":{"dir":"b","env":"prod"}`), change: edits("a", "b"), want: "[[a]]"},
 	"renamed within prod":        {base: layout{}.envs(devAndProd), change: layout{"b.component.json": ""}.component("b2", "b", ""), env: "prod", want: "[[b2]]"},
 	"backends swapped with prod": {base: layout{}.envs(devAndProd), change: layout{}.state("a", "b").state("b", "a"), want: "[[b]]", says: "a is not planned in environment dev"},
 }

@@ -156,7 +156,9 @@ func (s *Session) bind(ctx context.Context, ref StepRef, values map[string]diges
 		return nil, target, func() {}, err
 	}
 	targets := []engine.Target{target}
-	done, err = s.login(ctx, ref.Member(), targets)
+	if done, err = s.login(ctx, ref.Member(), targets); err == nil {
+		err = s.prepareUnit(ctx, &targets[0])
+	}
 	return driver, targets[0], done, err
 }
 

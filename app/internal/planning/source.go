@@ -88,7 +88,7 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	}
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name], h.stable[m.name] = v2, v2
-	if err != nil || s.in.scope.steps[m.id()] != nil || s.in.scope.unitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile) > 0 || root.Hooks.Any() {
+	if err != nil || s.in.scope.steps[m.id()] != nil || s.in.scope.unitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile)+len(root.EnvVars) > 0 || root.Hooks.Any() {
 		return err
 	}
 
@@ -114,6 +114,9 @@ func sourceV2(settings map[string]digest.Value, root project.Root, files map[str
 	v2["watch"], v2["volatile"] = textList(root.Watch), textList(root.Volatile)
 	if root.Hooks.Any() { // stored approvals have hashes without the field
 		v2["beforeInit"] = textList(root.Hooks.BeforeInit)
+	}
+	if len(root.EnvVars) > 0 {
+		v2["envVars"] = textMap(root.EnvVars)
 	}
 	d, err := digest.Of("member-source-2", digest.ObjectOf(v2))
 	return d.String(), err

@@ -88,6 +88,8 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 		if err = c.checkShared(ctx, m.name); err == nil && before.roots[m.name] != nil {
 			err = c.checkMove(ctx, m.name, before)
 		}
+	} else {
+		err = c.checkTwins(ctx, m.name)
 	}
 	if stored := m.planned.Planned.Stored; err == nil && stored != nil && len(c.notices) == said && last.LeftFor(stored.Lineage, stored.Empty) {
 		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", m.name, resources(last.Resources)))
@@ -116,6 +118,37 @@ func (c *stateCheck) checkShared(ctx context.Context, root string) error {
 		}
 	}
 	return nil
+}
+
+// checkTwins refuses a root that has shared its state since before the change. It asks init, which also knows
+// the settings that a scan leaves out, such as an endpoint.
+func (c *stateCheck) checkTwins(ctx context.Context, root string) error {
+	own := c.found[root].State
+	for _, other := range c.in.scope.twinsOf(root) {
+		theirs := c.stateOf(ctx, other).State
+		if own != "" && own == theirs || (own == "" || theirs == "") && c.in.scope.roots[root].State.Exact() {
+			return sharedState(other, root)
+		}
+	}
+	return nil
+}
+
+// twinsOf returns the other enabled roots whose files give the same state location, sorted.
+func (s *scope) twinsOf(root string) (twins []string) {
+	own := s.roots[root]
+	if own == nil || own.State.InCheckout() {
+		return nil
+	}
+	for other, scan := range s.roots {
+		if other == root || scan.State != own.State || s.claims[other] == "" || s.components[s.claims[other]].Disabled {
+			continue
+		}
+		if own.State.Resolved() || s.stateOf(other) == s.stateOf(root) {
+			twins = append(twins, other)
+		}
+	}
+	slices.Sort(twins)
+	return twins
 }
 
 // checkMove reads the state that a root had before the change.
@@ -182,24 +215,30 @@ func (c *stateCheck) stateOf(ctx context.Context, root string) engine.Planned {
 }
 
 // inspect reads the state of a root of this environment. Stored is nil if that is not possible.
-func (p *planner) inspect(ctx context.Context, root string) (found engine.Planned) {
+func (p *planner) inspect(ctx context.Context, root string) engine.Planned {
+	found, _ := p.read(ctx, root, false)
+	return found
+}
+
+func (p *planner) read(ctx context.Context, root string, listWorkspaces bool) (found engine.Planned, err error) {
 	inspector, can := p.driver.(engine.Inspector)
 	ref, err := p.Root(root)
-	if !can || err != nil || p.in.Open.Of(root) != nil {
-		return found
+	if err := cmp.Or(err, p.in.Open.Of(root)); err != nil || !can {
+		return found, err
 	}
 	p.in.trees.remove(root) // a failed plan may have changed its files
 	defer p.in.trees.remove(root)
 	_, target, done, err := p.bind(ctx, ref, nil)
 	defer done()
-	if err == nil {
-		target.Upstream = p.outputs.ofUnitsAbove(ctx, root)
-		_ = runctl.Read(ctx, func(ctx context.Context) (err error) {
-			found, err = inspector.Inspect(ctx, target)
-			return err
-		})
+	if err != nil {
+		return found, err
 	}
-	return found
+	target.Upstream, target.ListWorkspaces = p.outputs.ofUnitsAbove(ctx, root), listWorkspaces
+	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
+		found, err = inspector.Inspect(ctx, target)
+		return err
+	})
+	return found, err
 }
 
 func resources(n int) string {

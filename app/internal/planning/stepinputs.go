@@ -47,7 +47,7 @@ func (in PlanInput) scanSteps(s *scanned) error {
 				return fmt.Errorf("reading the inputs of %s: %w", ref.Member(), err)
 			}
 			s.steps[ref.id()] = &stepInputs{files, problem, in.linksOf(s, ref)}
-			if ref.IsRollback() || c.Disabled || !in.Env.Has(c.Name) {
+			if ref.IsRollback() || c.Disabled || !in.Env.Deploys(c) {
 				continue
 			}
 			name := ref.Member()

@@ -88,7 +88,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return p.planComposition(m, "")
 	}
 	if err == nil {
-		err = cmp.Or(checkReplaced(planned.Part, target.Replace), p.checkUnnamedState(ctx, target, planned))
+		err = cmp.Or(checkReplaced(planned.Part, target.Replace), p.checkUnnamedState(ctx, target, planned), p.checkGuess(ctx, target, planned))
 	}
 	if err == nil {
 		m.planned.Planned, m.part = planned, planned.Part

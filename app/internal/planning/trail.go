@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 
@@ -27,6 +28,9 @@ type trail struct {
 	files     []string // its inputs that changed
 	gone      bool
 	abandoned bool
+	// last is the newest commit that declares it, and left says that only an edit of the rules ended that.
+	last *scanned
+	left bool
 }
 
 // landing is a merge or a pushed commit.
@@ -64,7 +68,7 @@ func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []lan
 
 // follow traces a root of before through the later landings, by its name or its state.
 func (in PlanInput) follow(ctx context.Context, before *scanned, name string, landings []landing) (trail, error) {
-	t := trail{name: name, state: before.stateOf(name), at: before, names: []string{name}}
+	t := trail{name: name, state: before.stateOf(name), at: before, last: before, names: []string{name}}
 	for _, l := range landings {
 		inputs := t.at.roots[t.name].Inputs
 		files := slices.DeleteFunc(slices.Clone(l.files), func(file string) bool { return !inputs.Touched([]string{file}) })
@@ -74,12 +78,51 @@ func (in PlanInput) follow(ctx context.Context, before *scanned, name string, la
 		at, err := in.scanAt(ctx, l.commit)
 		if err != nil {
 			return t, err
-		} else if at != nil {
-			t.advance(at, files)
+		} else if at == nil {
+			continue
+		}
+		wasGone := t.gone
+		if t.advance(at, files); !t.gone {
+			t.last = at
+		} else if !wasGone {
+			if t.left, err = in.leftByRules(ctx, t.last, at, t.name); err != nil {
+				return t, err
+			}
+		}
+	}
+	if !t.gone { // a pull request removes it
+		var err error
+		if t.left, err = in.leftByRules(ctx, t.last, in.scope.scanned, t.name); err != nil {
+			return t, err
 		}
 	}
 	t.abandoned = t.abandoned || slices.ContainsFunc(t.names, in.scope.project.Abandons)
 	return t, nil
+}
+
+// leftByRules reports whether a root of before that after lacks still has its files, and was dropped by an edit of the rules.
+func (in PlanInput) leftByRules(ctx context.Context, before, after *scanned, name string) (bool, error) {
+	if !after.project.RulesDropped(before.project, name) {
+		return false, nil
+	}
+	paths := []string{before.homeOf(name)}
+	if unit := before.unitOf(name); unit == nil || unit.Stack == nil {
+		paths = lists.Union(paths, []string{anchorOf(before.project, before.project.Roots[name])})
+	}
+	found, err := in.Site.Clone.ObjectIDs(ctx, after.checkout.Commit, paths...)
+	if err != nil || len(found) == len(paths) {
+		return err == nil, err
+	}
+	then, err := in.Site.Clone.ObjectIDs(ctx, before.checkout.Commit, paths...)
+	return len(then) < len(paths), err // git does not list what is in a submodule
+}
+
+// homeOf returns a root's directory, or that of the stack that generates it.
+func (s *scanned) homeOf(name string) string {
+	if unit := s.unitOf(name); unit != nil && unit.Stack != nil {
+		return unit.Stack.Dir
+	}
+	return path.Join(s.project.Dir, s.project.Roots[name].Dir)
 }
 
 func (t *trail) advance(at *scanned, files []string) {

@@ -20,7 +20,8 @@ import (
 // base branch that cannot be planned. It runs no planner.
 //
 // Only baseTip is checked out, so the pull request's submodules and LFS files are not fetched
-// either. That is enough: a root can gain an input only by a change to one that it already has.
+// either. That is enough: a root can gain an input only by a change to one that it already has, and
+// a new root has a path that a rule matches, or a backend.
 func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, change engine.Change, baseTip string) (bool, error) {
 	if change.Fork {
 		return false, nil
@@ -63,7 +64,7 @@ func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch 
 		if err != nil {
 			return false, err
 		}
-		if changed, err := s.in.scope.declarationAmong(files); err != nil || changed {
+		if changed, err := s.in.scope.declarationAmong(files); err != nil || changed || s.in.mayAddRoot(ctx, files) {
 			return false, err
 		}
 		selection, _, err := s.in.selectComponents(ctx)

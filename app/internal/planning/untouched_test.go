@@ -17,6 +17,7 @@ func TestUntouched(t *testing.T) {
 	declared := func(fields string) layout {
 		return layout{"chant.workspace.json": `{"name":"estate","schema":1,` + fields + `}`}
 	}
+	ruled := layout{"chant.config.json": `{"terraform":{"roots":{"a":{"dir":"a"},"b":{"dir":"b"}},"rules":[{"match":"new/{x}"}]}}`}
 	onlyB := declared(`"x-bot":{"plan":{"paths":["b/**"]}}`)
 	member := declared(`"members":[{"name":"top","dir":".","kind":"chant"},{"name":"m","dir":"m","kind":"chant"}]`).state("m/c", "c").
 		with("m/chant.config.json", `{"terraform":{"roots":{"c":{"dir":"c"}}}}`).
@@ -38,6 +39,9 @@ func TestUntouched(t *testing.T) {
 		"a module":                   {base: edits("mod").with("a/m.tf", `module "m" { source = "../mod" }`), change: layout{"mod/more.tf": "# more"}},
 		"a module that main adopted": {base: edits("mod"), change: layout{"mod/more.tf": "# more"}, later: layout{"a/m.tf": `module "m" { source = "../mod" }`}},
 		"a root without a component": {base: layout{"a.component.json": ""}, change: edits("a")},
+		"a root that a rule matches": {base: ruled, change: edits("new/x")},
+		"beside a rule":              {base: ruled, change: edits("example"), want: true},
+		"an undeclared backend":      {change: layout{}.state("lab", "lab")},
 		"the approval rules":         {base: onlyB, change: layout{}.envs(`{"name":"dev"}`)},
 		"a new component":            {change: layout{}.component("a2", "a", "")},
 		"a linked component":         {base: linked, change: layout{"defs/a.json": "{}"}},

@@ -21,7 +21,7 @@ func CountWaves(dir string, p project.Project, env project.Env) (int, error) {
 		components: map[string]*project.Component{}, unordered: map[string][]string{}, warnings: map[string][]string{},
 	}
 	for _, c := range p.Components {
-		if s.components[c.Name] = c; !env.Has(c.Name) {
+		if s.components[c.Name] = c; !env.Deploys(c) {
 			s.exclude(c, "in another environment")
 		}
 	}

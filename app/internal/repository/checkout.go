@@ -30,6 +30,11 @@ func TreeOf(c *Checkout) *tfscan.Tree {
 	return c.tree
 }
 
+// Unpacked returns a Checkout of files that are no commit.
+func Unpacked(dir string, w *project.Workspace) *Checkout {
+	return &Checkout{Dir: dir, Workspace: w, tree: tfscan.NewTree(os.DirFS(dir))}
+}
+
 // FindProject returns the project of a workspace member.
 func FindProject(w *project.Workspace, member string) (project.Project, error) {
 	for _, p := range w.Projects {
@@ -75,7 +80,7 @@ func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 	if err := os.Chmod(dir, 0o700); err != nil { //nolint:gosec // a directory
 		return nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
-	workspace, err := declare.LoadKnown(dir, known.Dirs, known.Files)
+	workspace, err := tfscan.Load(dir, declare.Options{Dirs: known.Dirs, Files: known.Files})
 	if err != nil {
 		return nil, err
 	}
