@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	unitFile        = "terragrunt.hcl"
-	declaresNothing = "declares no resource, module or output"
+	unitFile     = "terragrunt.hcl"
+	sampleReason = "example, template or test"
 )
 
 // directory holds Terraform or Terragrunt configuration.
@@ -24,7 +24,7 @@ type directory struct {
 
 	path string
 	// called says that another directory calls it as a module, sourced that a unit uses it
-	// as its source, and included that a unit below it includes its terragrunt.hcl.
+	// as its source, and included that a unit includes its terragrunt.hcl.
 	called, sourced, included bool
 	copied                    bool // by a stack
 }
@@ -99,7 +99,7 @@ func (s *scanner) markUsed(user *directory) {
 		return
 	}
 	for _, file := range user.Inputs.Files() {
-		if d := s.dirs[path.Dir(file)]; d != nil && d != user && path.Base(file) == unitFile && below(user.path, d.path) {
+		if d := s.dirs[path.Dir(file)]; d != nil && d != user && path.Base(file) == unitFile && (below(user.path, d.path) || slices.Contains(user.Unit.Includes, file)) {
 			d.included = true
 		}
 	}
@@ -132,15 +132,17 @@ func (s *scanner) checkGlobs() error {
 }
 
 func (s *scanner) matchesExclude(dir string) bool {
-	return matchesDir(s.Exclude, dir) || matchesDir(s.existing.exclude, dir) && !matchesDir(s.Include, dir)
+	return matchesDir(s.Exclude, dir) || (matchesDir(s.existing.exclude, dir) || s.existing.byDir[dir] == nil && s.existing.project.Excludes(dir)) && !matchesDir(s.Include, dir)
 }
 
 // keepExcludedAsDeclared adds no root to an excluded directory, and names those that it has already.
 func (s *scanner) keepExcludedAsDeclared() {
-	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return s.drops(r, !r.Declared && s.matchesExclude(r.Dir), "excluded") })
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
+		return s.drops(r, !r.Declared && (s.matchesExclude(r.Dir) || s.matchesExclude(r.anchor())), "excluded")
+	})
 	roots := s.existing.project.Roots
 	for _, name := range slices.Sorted(maps.Keys(roots)) {
-		if s.matchesExclude(roots[name].Dir) {
+		if s.matchesExclude(roots[name].Dir) && roots[name].Origin.Rule == "" {
 			s.warn("still-declared", "These roots match an exclusion but stay declared, so chant still plans and applies them. To drop them, delete their entries from "+s.existing.configFile+".", name)
 		}
 	}
@@ -169,6 +171,11 @@ func (s *scanner) isSample(dir string) bool {
 	return sampleDir.MatchString(dir)
 }
 
+// isAccount recognises an environment that is called "example" or the like.
+func (s *scanner) isAccount(d *directory) bool {
+	return isEnvParent(path.Base(path.Dir(d.path))) && !s.isSample(path.Dir(d.path)) && d.State.Exact() && !d.State.InCheckout()
+}
+
 // deployable reports whether a directory is a root even if it is among modules.
 func (s *scanner) deployable(d *directory) bool {
 	return d.Backend != "" && (d.State.Resolved() || d.Configures) || d.Configures && s.envOfPath(d.path) != ""
@@ -182,8 +189,8 @@ func (s *scanner) notRoot(d *directory) string {
 		return why
 	case slices.Contains(s.Include, d.path), s.existing.byDir[d.path] != nil:
 		return ""
-	case !forced && s.isSample(d.path):
-		return "example, template or test"
+	case !forced && s.isSample(d.path) && !s.isAccount(d):
+		return sampleReason
 	case d.copied, d.Unit != nil && d.Unit.Template:
 		return stackTemplate
 	case d.Unit != nil:
@@ -196,7 +203,7 @@ func (s *scanner) notRoot(d *directory) string {
 	case d.Problem != "":
 		return ""
 	case !d.Declares:
-		return declaresNothing
+		return "declares no resource, module or output"
 	case d.Backend == "" && !d.Configures && len(d.Unset) > 0 && len(s.loose[d.path]) == 0:
 		return "module: it needs variables, and has no backend or provider block"
 	}

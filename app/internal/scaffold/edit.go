@@ -14,7 +14,7 @@ import (
 )
 
 // encode returns JSON on one line, with a space after each comma and colon.
-func encode[T string | []string | map[string]string | Entry | envEntry | policyEntry](v T) string {
+func encode[T string | []string | map[string]string | rootEntry | ruleEntry | envEntry | policyEntry](v T) string {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
@@ -109,9 +109,14 @@ func (d *document) add(find func(top *project.Node) *project.Node, items ...stri
 	}
 }
 
-// addToBlock adds to a block mapping of YAML, after the last line that is indented as part of it.
+// addToBlock adds to a block mapping or list of YAML, after the last line that is indented as part of it.
 func (d *document) addToBlock(n *project.Node, newline string, items []string) {
-	line := n.Fields[len(n.Fields)-1].Line
+	line, dash := 0, ""
+	if n.Kind == project.Array {
+		line, dash = n.Items[len(n.Items)-1].Line, "- "
+	} else {
+		line = n.Fields[len(n.Fields)-1].Line
+	}
 	indent, at := d.indent(line), d.lineStart(line)
 	for rest := at; rest < len(d.text); {
 		text, _, _ := strings.Cut(d.text[rest:], "\n")
@@ -122,7 +127,7 @@ func (d *document) addToBlock(n *project.Node, newline string, items []string) {
 		}
 		rest += len(text) + 1
 	}
-	d.insert(at, newline+indent+strings.Join(items, newline+indent))
+	d.insert(at, newline+indent+dash+strings.Join(items, newline+indent+dash))
 }
 
 func (d *document) insert(at int, text string) { d.text = d.text[:at] + text + d.text[at:] }

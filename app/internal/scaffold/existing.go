@@ -10,11 +10,12 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/looseyaml"
+	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// initField holds init's own settings in chant.workspace.json.
+// initField has the exclusions that earlier releases wrote into chant.workspace.json.
 const initField = "x-init"
 
 // existing is what the checkout declares already.
@@ -50,9 +51,9 @@ func (s *scanner) readExisting() error {
 	if s.Force {
 		return nil
 	}
-	w, err := declare.Load(s.Dir)
+	w, err := tfscan.Load(s.Dir, declare.Options{})
 	if errors.Is(err, project.ErrNoDeclaration) { // roots and components may exist without it
-		w, err = declare.LoadWith(s.Dir, map[string][]byte{e.workspaceFile: []byte(`{"name": "new", "schema": 1}`)})
+		w, err = tfscan.Load(s.Dir, declare.Options{Pending: map[string][]byte{e.workspaceFile: []byte(`{"name": "new", "schema": 1}`)}})
 	} else if err == nil {
 		e.workspace = w
 		n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile) // it has just loaded
@@ -63,6 +64,9 @@ func (s *scanner) readExisting() error {
 	}
 	if i := slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.Dir == "." }); i >= 0 {
 		e.project = w.Projects[i]
+	}
+	if c := e.project.Config; c != nil && c.Terraform != nil {
+		e.exclude = append(e.exclude, c.Terraform.Exclude...)
 	}
 	e.claims = e.project.Claims()
 	for _, name := range slices.Sorted(maps.Keys(e.project.Roots)) {
@@ -107,8 +111,12 @@ func (e *existing) envs() []project.Env {
 
 // envOf returns the first declared environment that has a component.
 func (e *existing) envOf(component string) string {
+	c := &project.Component{Name: component}
+	if i := slices.IndexFunc(e.project.Components, func(c *project.Component) bool { return c.Name == component }); i >= 0 {
+		c = e.project.Components[i]
+	}
 	for _, env := range e.envs() {
-		if env.Has(component) {
+		if env.Deploys(c) {
 			return env.Name
 		}
 	}
@@ -172,10 +180,31 @@ func (s *scanner) placeInEnvs() {
 		default:
 			r.Env = cmp.Or(e.envOf(r.Name), renamed[inferred], inferred, unnamed)
 		}
+		if marked := slices.Contains(r.Guess, "env"); !r.Declared && (marked || inferred == "" && r.Env == unnamed) {
+			s.guessEnv(r, marked || s.namesEnvs || r.tenant)
+		}
 		if !r.Declared && inferred != "" && r.Env != "" && r.Env != cmp.Or(renamed[inferred], inferred) {
 			s.warn("environment", fmt.Sprintf(`These roots look like environment %s, but %s already matches them. Narrow its "components" to separate them.`, inferred, r.Env), r.Name)
 		}
 	}
+}
+
+// guessEnv warns about a root that no name places for certain. A repository's only root is beyond doubt.
+func (s *scanner) guessEnv(r *Root, mark bool) {
+	if mark {
+		r.Guess = sortedSet(append(r.Guess, "env"))
+	}
+	if mark || len(s.result.Roots) > 1 {
+		s.warn("assumed-environment", fmt.Sprintf(`Nothing shows the environment of these directories for certain, so their roots are in %s. The environment decides who approves and which credentials run. Set "env" where it is wrong.`, r.Env), r.Dir)
+	}
+}
+
+// envField is the "env" of a new root. It is not needed while one environment has every root.
+func (s *scanner) envField(r *Root) string {
+	if envs := s.existing.envs(); s.namesEnvs && len(envs) == 0 || len(envs) > 0 && s.existing.envOf(r.Name) != r.Env {
+		return r.Env
+	}
+	return ""
 }
 
 // component returns the name of the component that deploys a root, or "" if none does.

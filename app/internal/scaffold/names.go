@@ -23,6 +23,7 @@ const envWords = `(?:(?:non|pre)[-_]?prod(?:uction)?|production|prod|prd|develop
 var (
 	envName     = regexp.MustCompile(`(?i)^` + envWords + `$`)
 	certainEnv  = regexp.MustCompile(`(?i)^(production|prod|prd|development|dev|staging|stage|stg|qa|uat)$`)
+	production  = regexp.MustCompile(`^(production|prod|prd)\d?$`)
 	envWord     = regexp.MustCompile(`(?i)(?:^|[-_.])(` + envWords + `)(?:[-_.]|$)`)
 	envParent   = regexp.MustCompile(`(?i)^(envs?|environments?|stages|workspaces)$`)
 	container   = regexp.MustCompile(`(?i)^(\.|\.terragrunt-stack|terraform|terragrunt|tf|tofu|opentofu|iac|infra|infrastructure|live|roots|stacks|components|deploy|deployments?|src)$`)
@@ -52,10 +53,15 @@ func asciiSlug(s string, n int) string {
 
 // envOfLabel finds an environment's name among the words of a label, as in "app-prod".
 func envOfLabel(label string) string {
-	if m := envWord.FindStringSubmatch(label); m != nil {
-		return slug(m[1], 40)
+	first := ""
+	for m := envWord.FindStringSubmatchIndex(label); m != nil; m = envWord.FindStringSubmatchIndex(label) {
+		word := slug(label[m[2]:m[3]], 40)
+		if production.MatchString(word) { // as in "dev-tools-prod"
+			return word
+		}
+		first, label = cmp.Or(first, word), label[m[3]:]
 	}
-	return ""
+	return first
 }
 
 // family returns a directory's path without the environment's name in its last part, and that name.
@@ -107,8 +113,11 @@ func (s *scanner) assignEnvs() {
 		if r.Env == "" && r.project != nil && len(named) > 1 {
 			r.Env = envOfLabel(r.project.name)
 		}
-		if r.Env == "" && !regionName.MatchString(r.label) {
+		if r.Env == "" && !regionName.MatchString(r.label) && !r.tenant {
 			r.Env = slug(r.label, 40)
+		}
+		if env := envOfLabel(strings.ReplaceAll(r.Dir, "/", ".")); r.Env == "" && production.MatchString(env) {
+			r.Env, r.Guess = env, append(r.Guess, "env")
 		}
 		if pullEnv.MatchString(r.Env) {
 			r.Env = ""
@@ -117,8 +126,9 @@ func (s *scanner) assignEnvs() {
 	}
 	for _, r := range s.result.Roots {
 		if len(envs) > maxEnvs {
-			r.Env = ""
+			r.Env, r.tenant = "", true
 		}
+		r.namedEnv = r.Env
 		s.namesEnvs = s.namesEnvs || r.Env != ""
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -24,6 +25,13 @@ type envEntry struct {
 	Components      []string `json:"components,omitempty"`
 }
 
+// rootEntry is an item of terraform.roots.
+type rootEntry struct {
+	Entry
+	Env   string   `json:"env,omitempty"`
+	Guess []string `json:"guess,omitempty"`
+}
+
 // render fills in the files, and checks that they load and deploy every new root.
 func (s *scanner) render() error {
 	if err := s.renderWorkspace(); err != nil {
@@ -36,7 +44,7 @@ func (s *scanner) render() error {
 	for _, f := range s.result.Files {
 		pending[f.Name] = []byte(f.Content)
 	}
-	w, err := declare.LoadWith(s.Dir, pending)
+	w, err := tfscan.Load(s.Dir, declare.Options{Pending: pending})
 	if err != nil {
 		return fmt.Errorf("nothing was written, because the inferred declaration does not load\n%w", err)
 	}
@@ -75,13 +83,14 @@ func block(brackets, indent string, items ...string) string {
 
 func member(name, value string) string { return encode(name) + ": " + value }
 
-// newEnvs returns the environments to add. A glob is used where it fits, so that a root that
-// is named in the same way later needs no edit here.
+// newEnvs returns the environments to add. New roots name theirs, so the glob is for later components.
 func (s *scanner) newEnvs() (envs []envEntry) {
 	byEnv := map[string][]string{}
 	for _, r := range s.result.Roots {
-		if name := s.component(r); name != "" && r.Env != "" {
+		if name := s.component(r); name != "" && r.Env != "" && r.Declared {
 			byEnv[r.Env] = append(byEnv[r.Env], name)
+		} else if name != "" && r.Env != "" {
+			byEnv[r.Env] = append(byEnv[r.Env], r.Env+"-*")
 		}
 	}
 	declared := s.existing.envs()
@@ -106,7 +115,7 @@ func (s *scanner) newEnvs() (envs []envEntry) {
 
 func (s *scanner) componentGlobs(env string, components []string) []string {
 	prefixed := func(name string) bool { return strings.HasPrefix(name, env+"-") }
-	if slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Env != env && prefixed(s.component(r)) }) || !slices.ContainsFunc(components, prefixed) {
+	if slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Env != env && r.Declared && prefixed(s.component(r)) }) || !slices.ContainsFunc(components, prefixed) {
 		return sortedSet(components)
 	}
 	return append([]string{env + "-*"}, sortedSet(slices.DeleteFunc(components, prefixed))...)
@@ -140,9 +149,6 @@ func (s *scanner) renderWorkspace() error {
 			member("branch", encode(s.result.Branch)), member("phases", `{"ci": `+encode(s.result.Required)+"}"), member("require", `["ci"]`))))))
 	}
 	top = append(top, member("x-bot", block("{}", "  ", bot...)))
-	if len(s.Exclude) > 0 {
-		top = append(top, member(initField, `{"exclude": `+encode(s.Exclude)+"}"))
-	}
 	s.put(s.existing.workspaceFile, block("{}", "", top...)+"\n")
 	return nil
 }
@@ -150,26 +156,12 @@ func (s *scanner) renderWorkspace() error {
 func (s *scanner) extendWorkspace(policies []string) error {
 	e := s.existing
 	doc := &document{name: e.workspaceFile, text: string(e.present[e.workspaceFile])}
-	for i, env := range e.envs() {
-		var names []string
-		for _, r := range s.added() {
-			if r.Env == env.Name && !env.Has(r.Name) {
-				names = append(names, encode(r.Name))
-			}
-		}
-		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs").Items[i].Get("components") }, names...)
-	}
 	for _, env := range s.newEnvs() {
 		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs") }, encode(env))
 		s.warn("new-environment", `Anyone with write access may approve in these new environments. Set their "approvers" to narrow that.`, env.Name)
 	}
 	if len(policies) > 0 {
 		doc.addAt([]string{"x-bot", "policies"}, "[]", policies...)
-	}
-	for _, glob := range s.Exclude {
-		if !slices.Contains(e.exclude, glob) {
-			doc.addAt([]string{initField, "exclude"}, "[]", encode(glob))
-		}
 	}
 	s.put(doc.name, doc.text)
 	return doc.err
@@ -179,13 +171,13 @@ func (s *scanner) extendWorkspace(policies []string) error {
 // file for each new root, because the setting would also deploy the roots that it leaves unclaimed.
 func (s *scanner) renderRoots() error {
 	config, added := s.existing.project.Config, s.added()
-	if len(added) == 0 {
+	if len(added)+len(s.exclude) == 0 {
 		return nil
 	}
 	plain := config == nil || config.Terraform != nil && config.Terraform.PlainRoots
-	entries := make([]string, len(added))
-	for i, r := range added {
-		entry, vars := r.Entry, ""
+	var entries []string
+	for _, r := range slices.DeleteFunc(added, func(r *Root) bool { return r.Rule != "" }) {
+		entry, vars := rootEntry{r.Entry, s.envField(r), r.Guess}, ""
 		if len(r.vars) > 0 {
 			vars = ", " + member("vars", encode(r.vars))
 		}
@@ -194,15 +186,20 @@ func (s *scanner) renderRoots() error {
 			s.put(r.Name+".component.json", block("{}", "", member("name", encode(r.Name)), member("dependsOn", encode(append([]string{}, r.DependsOn...))),
 				member("deploy", `[{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": `+encode(r.Name)+vars+"}]}]"))+"\n")
 		}
-		entries[i] = member(r.Name, encode(entry))
+		entries = append(entries, member(r.Name, encode(entry)))
 	}
 	name := s.existing.configFile
 	if config == nil {
-		s.put(name, block("{}", "", member("terraform", block("{}", "  ", member("plainRoots", "true"), member("roots", block("{}", "    ", entries...)))))+"\n")
+		s.put(name, s.configText(s.rules, entries))
 		return nil
 	}
 	doc := &document{name: name, text: string(s.existing.present[name])}
-	doc.addAt([]string{"terraform", "roots"}, "{}", entries...)
+	if len(entries) > 0 {
+		doc.addAt([]string{"terraform", "roots"}, "{}", entries...)
+	}
+	for _, glob := range s.exclude {
+		doc.addAt([]string{"terraform", "exclude"}, "[]", encode(glob))
+	}
 	s.put(name, doc.text)
 	return doc.err
 }

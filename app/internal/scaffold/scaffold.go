@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/cifiles"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -62,12 +63,18 @@ type Root struct {
 	Terragrunt bool   `json:"terragrunt"`
 	// Follows lists the roots whose state or Terragrunt outputs it uses.
 	Follows []string `json:"follows,omitempty"`
+	// Rule is the pattern of the new rule that declares it, and Guess lists the settings that are guessed.
+	Rule  string   `json:"rule,omitempty"`
+	Guess []string `json:"guess,omitempty"`
 
 	label   string // tells it from the other roots of its directory
 	project *atlantisProject
 	vars    map[string]string // of its step
 	outline *tfscan.Outline
-	assumed bool // nothing but the need for a state of its own suggests the workspace
+	// labelFile is the file that the label comes from, or "". tenant says that the label names no environment.
+	labelFile string
+	tenant    bool
+	namedEnv  string // what its path or label names, or ""
 }
 
 // Entry is a root as chant.config.json has it.
@@ -117,8 +124,14 @@ type scanner struct {
 	tree     *tfscan.Tree
 	dirs     map[string]*directory
 	loose    map[string][]string // var and backend files, by the directory that may use them
+	settings map[string][]string // see assigned
 	existing *existing
 	policies atlantisPolicies
+
+	// rules and exclude are new entries of the config. unlistedStacks have units that cannot be told.
+	rules          []ruleEntry
+	exclude        []string
+	unlistedStacks []string
 
 	families  map[string]bool // see family
 	namesEnvs bool            // some root's path or files name an environment
@@ -126,7 +139,7 @@ type scanner struct {
 
 // Infer scans a checkout and writes nothing. The files of the result are known to load.
 func Infer(o Options) (*Result, error) {
-	s := &scanner{Options: o, fsys: os.DirFS(o.Dir), result: &Result{
+	s := &scanner{Options: o, fsys: os.DirFS(o.Dir), settings: map[string][]string{}, result: &Result{
 		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{},
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}
@@ -143,9 +156,12 @@ func Infer(o Options) (*Result, error) {
 	s.matchDeclared()
 	s.keepExcludedAsDeclared()
 	s.assignNames()
+	s.exclude = lists.Without(s.Exclude, s.existing.exclude)
+	s.proposeRules()
 	s.link()
 	s.readChecks()
 	s.warnAboutRoots()
+	s.warnAboutUnused()
 	if err := s.render(); err != nil {
 		return nil, err
 	}
@@ -187,10 +203,8 @@ func (s *scanner) findRoots() error {
 		case imported.dirs[d.path]:
 		case why != "":
 			s.skip(d.path, why)
-			for _, file := range s.loose[d.path] {
-				if why == declaresNothing && varFile.MatchString(file) {
-					s.warnUnused(file)
-				}
+			if s.excluded(d.path) == "" && d.Unit == nil && !d.called && d.State.Exact() && d.State.Backend() != "local" {
+				s.warn("skipped-state", "These directories name a state, but look like examples or have no resources, so they are left out. Declare a real one with --include.", d.path)
 			}
 		case !matchesDir(s.Include, d.path) && imported.leavesOut(d.path):
 			s.skip(d.path, "not a project of atlantis.yaml")

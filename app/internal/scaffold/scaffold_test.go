@@ -207,3 +207,16 @@ func TestAnExcludedRootStaysDeclared(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExclusionExtendsAListInYAML(t *testing.T) {
+	t.Parallel()
+	const config = "terraform:\n  exclude:\n    - a\n%s  plainRoots: true\n"
+	dir := t.TempDir()
+	write(t, dir, "b/main.tf", plainCode)
+	write(t, dir, "chant.workspace.json", `{"name": "x", "schema": 1}`)
+	write(t, dir, "chant.config.yaml", fmt.Sprintf(config, ""))
+	_, err := run(t, Options{Dir: dir, Exclude: []string{"b"}})
+	if got, _ := os.ReadFile(filepath.Join(dir, "chant.config.yaml")); err != nil || string(got) != fmt.Sprintf(config, "    - \"b\"\n") {
+		t.Errorf("%v\n%s", err, got)
+	}
+}

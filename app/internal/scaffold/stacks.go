@@ -27,6 +27,9 @@ func (s *scanner) addStackUnits() error {
 		d.copied = slices.Contains(sources, dir)
 	}
 	for _, stack := range stacks {
+		if stack.Problem != "" && !stack.Template {
+			s.unlistedStacks = append(s.unlistedStacks, stack.Dir)
+		}
 		switch {
 		case stack.Template || slices.Contains(sources, stack.Dir):
 			s.skip(stack.Dir, stackTemplate)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
@@ -20,7 +21,7 @@ var (
 	autoFile   = regexp.MustCompile(`(^terraform|\.auto)\.tfvars(\.json)?$`)
 	sampleFile = regexp.MustCompile(`(?i)(^|[-_.])(example|sample|template|dist|tftest|pkr|lock|tflint)([-_.]|$)`)
 	// fillers are the words of a file's path that do not tell one variant from another.
-	fillers       = `(?i:env|envs|environments?|workspaces?|stages|vars?|variables|values|inputs|params|tfvars|json|hcl|conf|cfg|configs?|backends?|tfbackend|terraform|tf|auto|remote|state|s3|gcs|azurerm|common|shared|globals?|defaults?|base|main)`
+	fillers       = `(?i:env|envs|etc|environments?|workspaces?|stages|vars?|variables|values|inputs|params|tfvars|json|hcl|conf|cfg|configs?|backends?|tfbackend|terraform|tf|auto|remote|state|s3|gcs|azurerm|common|shared|globals?|defaults?|base|main)`
 	fillerWords   = regexp.MustCompile(`^(?:` + fillers + `(?:[-_]|$))*(.*?)(?:[-_]` + fillers + `)*$`)
 	regionName    = regexp.MustCompile(`^[a-z]{2,12}-[a-z]+-?\d$|^(east|west|north|south|central)[a-z]+\d?$`)
 	workspaceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
@@ -28,9 +29,17 @@ var (
 
 // indexLooseFiles gives each var or backend file to the nearest configuration directory above
 // it. If there is none, it goes to the directory above its environment's folders, under a key
-// that ends in a slash.
+// that ends in a slash. It never leaves a directory with roots, so no root gets a sibling's files.
 func (s *scanner) indexLooseFiles() {
 	s.loose = map[string][]string{}
+	owns, aboveRoots := map[string]bool{}, map[string]bool{".": true}
+	for dir, d := range s.dirs {
+		owns[dir] = d.Declares || d.Unit != nil || d.Problem != ""
+		for owns[d.path] && dir != "." {
+			dir = path.Dir(dir)
+			aboveRoots[dir] = true
+		}
+	}
 	for _, file := range s.Survey.Files {
 		dir, name := path.Dir(file), path.Base(file)
 		settings := looseFile.MatchString(name) || tfscan.IsConfig(file) && s.dirs[dir] == nil
@@ -39,16 +48,16 @@ func (s *scanner) indexLooseFiles() {
 			continue
 		}
 		owner := dir
-		for s.dirs[owner] == nil && owner != "." {
+		for !owns[owner] && owner != "." {
 			owner = path.Dir(owner)
 		}
-		if s.dirs[owner] != nil {
+		if owns[owner] {
 			if rel := relative(owner, file); !sampleDir.MatchString(rel) && !strings.Contains("/"+rel, "/tests/") {
 				s.loose[owner] = append(s.loose[owner], file)
 			}
 			continue
 		}
-		for owner = dir; owner != "." && (labelOf(path.Base(owner)) == "" || isEnvName(path.Base(owner)) || isEnvParent(path.Base(path.Dir(owner)))); {
+		for owner = dir; !aboveRoots[owner] && (labelOf(path.Base(owner)) == "" || isEnvName(path.Base(owner)) || isEnvParent(path.Base(path.Dir(owner)))); {
 			owner = path.Dir(owner)
 		}
 		s.loose[owner+"/"] = append(s.loose[owner+"/"], file)
@@ -75,10 +84,12 @@ func labelOf(rel string) string {
 type fileSets struct {
 	vars, backends map[string][]string
 	named          map[string]bool // labels that name a variant for certain
+	// folders has, for the label of a file with alternatives, the label of the files that they share.
+	folders map[string]string
 }
 
 func (s *scanner) fileSetsOf(d *directory) fileSets {
-	sets := fileSets{map[string][]string{}, map[string][]string{}, map[string]bool{}}
+	sets := fileSets{map[string][]string{}, map[string][]string{}, map[string]bool{}, map[string]string{}}
 	for _, file := range s.loose[d.path] {
 		s.addFile(sets, d, file, relative(d.path, file), true)
 	}
@@ -91,6 +102,9 @@ func (s *scanner) fileSetsOf(d *directory) fileSets {
 				s.addFile(sets, d, file, relative(dir, file), false)
 			}
 		}
+	}
+	for _, files := range sets.vars { // a file such as common.tfvars comes first, so that the others override it
+		slices.SortStableFunc(files, func(a, b string) int { return min(1, len(labelOf(path.Base(a)))) - min(1, len(labelOf(path.Base(b)))) })
 	}
 	if env := s.envOfPath(d.path); env != "" { // the directory is one environment's
 		other := func(label string, _ []string) bool { return envOfLabel(label) != "" && envOfLabel(label) != env }
@@ -111,19 +125,26 @@ func (s *scanner) isBackendFile(d *directory, file string) bool {
 		return true // addFile reports the error
 	}
 	keys := strings.Fields("bucket key prefix path container_name storage_account_name address conn_str schema_name secret_suffix organization")
-	return slices.ContainsFunc(s.tree.Assigned(file), func(name string) bool { return slices.Contains(keys, name) })
+	return slices.ContainsFunc(s.assigned(file), func(name string) bool { return slices.Contains(keys, name) })
 }
 
 // addFile files one file under its label. rel is its path from the directory that it was found under.
 func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own bool) {
 	label, stem, folder := labelOf(rel), labelOf(path.Base(rel)), labelOf(path.Dir(rel))
-	if folder != "" && envOfLabel(stem) == "" && !regionName.MatchString(stem) {
-		if !own && stem != "" && stem != path.Base(d.path) && s.dirs[path.Join(path.Dir(d.path), stem)] != nil {
-			return // it is named after another root
+	if envOfLabel(stem) == "" && !regionName.MatchString(stem) {
+		switch ofRoot := !own && s.dirs[path.Join(path.Dir(d.path), stem)] != nil && stem != ""; {
+		case ofRoot && folder != "" && stem != path.Base(d.path):
+			return
+		case !ofRoot && stem != "" && s.hasAlternative(file):
+			if envOfLabel(folder) == "" && !regionName.MatchString(folder) {
+				label = stem
+			}
+			sets.folders[label] = folder
+		case folder != "":
+			label = folder // several files of one variant
 		}
-		label = folder // several files of one variant
 	}
-	switch names := s.tree.Assigned(file); {
+	switch names := s.assigned(file); {
 	case s.isBackendFile(d, file):
 		data, err := fs.ReadFile(s.fsys, file)
 		if err == nil {
@@ -137,15 +158,34 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 	case !varFile.MatchString(file):
 		return
 	case !own && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(d.Variables, name) }):
-		if s.tree.SyntaxError(file) != "" {
-			s.warnUnused(file)
-		}
 		return
 	default:
 		sets.vars[label] = append(sets.vars[label], relative(d.path, file))
 	}
+	_, alternative := sets.folders[label]
 	sets.named[label] = sets.named[label] || envOfLabel(label) != "" || regionName.MatchString(label) ||
-		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil
+		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil && !alternative
+}
+
+// hasAlternative reports whether a file beside this one sets most of the same names, so that they cannot be meant together.
+func (s *scanner) hasAlternative(file string) bool {
+	names := s.assigned(file)
+	return slices.ContainsFunc(s.filesIn(path.Dir(file)), func(other string) bool {
+		stem := labelOf(path.Base(other))
+		if other == file || path.Dir(other) != path.Dir(file) || path.Ext(other) != path.Ext(file) || stem == "" || envOfLabel(stem) != "" || sampleFile.MatchString(path.Base(other)) {
+			return false
+		}
+		theirs := s.assigned(other)
+		return 2*len(lists.Among(names, theirs)) > min(len(names), len(theirs))
+	})
+}
+
+// assigned lists the names that a file sets.
+func (s *scanner) assigned(file string) []string {
+	if _, known := s.settings[file]; !known {
+		s.settings[file] = s.tree.Assigned(file)
+	}
+	return s.settings[file]
 }
 
 // labels returns the variants. A file whose name suggests no environment makes one only if the
@@ -153,7 +193,9 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 func (sets fileSets) labels(s *scanner, d *directory) []string {
 	all := slices.Concat(slices.Collect(maps.Keys(sets.vars)), slices.Collect(maps.Keys(sets.backends)))
 	slices.Sort(all)
-	all = slices.DeleteFunc(slices.Compact(all), func(label string) bool { return label == "" })
+	all = slices.DeleteFunc(slices.Compact(all), func(label string) bool {
+		return label == "" || slices.Contains(slices.Collect(maps.Values(sets.folders)), label)
+	})
 	someNamed := slices.ContainsFunc(all, func(label string) bool { return sets.named[label] })
 	return slices.DeleteFunc(slices.Clone(all), func(label string) bool {
 		if sets.vars[label] == nil { // a backend file may serve several var files
@@ -161,27 +203,30 @@ func (sets fileSets) labels(s *scanner, d *directory) []string {
 		}
 		var set []string
 		for _, file := range slices.Concat(sets.vars[""], sets.vars[label]) {
-			set = append(set, s.tree.Assigned(path.Join(d.path, file))...)
+			set = append(set, s.assigned(path.Join(d.path, file))...)
 		}
 		suffices := len(d.Unset) > 0 && !slices.ContainsFunc(d.Unset, func(name string) bool { return !slices.Contains(set, name) })
-		if sets.named[label] || suffices && !someNamed {
-			return false
-		}
-		for _, file := range sets.vars[label] {
-			s.warnUnused(path.Join(d.path, file))
-		}
-		return true
+		_, alternative := sets.folders[label]
+		return !sets.named[label] && (!suffices || someNamed) && (!alternative || len(lists.Among(d.Unset, set)) == 0)
 	})
 }
 
 func (sets fileSets) root(dir, label string) *Root {
-	r := &Root{Entry: Entry{Dir: dir, VarFiles: slices.Clone(sets.vars[""]), BackendFiles: slices.Clone(sets.backends[""])}, label: label}
-	if label != "" {
-		own := sets.backends[label]
-		if env := envOfLabel(label); own == nil && env != "" {
-			own = sets.backends[env]
+	r := &Root{Entry: Entry{Dir: dir}, label: label}
+	shared := lists.Union([]string{""}, []string{sets.folders[label]})
+	for _, key := range lists.Union(shared, []string{label}) {
+		r.VarFiles, r.BackendFiles = append(r.VarFiles, sets.vars[key]...), append(r.BackendFiles, sets.backends[key]...)
+	}
+	if env := envOfLabel(label); sets.backends[label] == nil && !slices.Contains(shared, env) {
+		r.BackendFiles = append(r.BackendFiles, sets.backends[env]...)
+	}
+	if own := slices.Concat(sets.backends[label], sets.vars[label]); label != "" && len(own) > 0 {
+		r.labelFile, r.tenant = own[len(own)-1], !sets.named[label]
+	}
+	for field, files := range map[string][]string{"varFiles": r.VarFiles, "backendFiles": r.BackendFiles} {
+		if slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, "../") }) {
+			r.Guess = sortedSet(append(r.Guess, field))
 		}
-		r.VarFiles, r.BackendFiles = append(r.VarFiles, sets.vars[label]...), append(r.BackendFiles, own...)
 	}
 	return r
 }
@@ -207,11 +252,18 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 		}
 		states[roots[i].state()] = true
 	}
-	if labels[0] == "" || !d.UsesWorkspace && len(states) == len(roots) && len(sets.vars)+len(sets.backends) > 0 {
-		return roots, nil
-	}
+	// Backend files that separate the states leave nothing for workspaces to do.
+	byBackend := !slices.ContainsFunc(labels, func(label string) bool { return sets.backends[label] == nil && sets.backends[envOfLabel(label)] == nil })
+	inDefault := labels[0] == "" || len(states) == len(roots) && len(sets.vars)+len(sets.backends) > 0 && (!d.UsesWorkspace || byBackend && len(sets.backends[""]) < len(roots[0].BackendFiles))
+	unusedVars := labels[0] == "" && slices.ContainsFunc(slices.Collect(maps.Keys(sets.folders)), func(label string) bool { return sets.vars[label] != nil })
 	for _, r := range roots {
-		if r.Workspace, r.assumed = r.label, !d.UsesWorkspace; !workspaceName.MatchString(r.label) {
+		if !inDefault || d.Unit == nil && (d.UsesWorkspace || unusedVars || r.tenant && !byBackend) {
+			r.Guess = append(r.Guess, "workspace")
+		}
+		if inDefault {
+			continue
+		}
+		if r.Workspace = r.label; !workspaceName.MatchString(r.label) {
 			r.Workspace = asciiSlug(r.label, 63)
 		}
 		if err := s.scanRoot(r); err != nil {
@@ -252,9 +304,13 @@ func (s *scanner) scanRoot(r *Root) (err error) {
 }
 
 func (s *scanner) usesTofu(dir string) bool {
-	lock, _ := fs.ReadFile(s.fsys, path.Join(dir, ".terraform.lock.hcl"))
-	return strings.Contains(string(lock), `provider "registry.opentofu.org/`) ||
-		slices.ContainsFunc(s.filesIn(dir), func(file string) bool { return path.Ext(file) == ".tofu" && path.Dir(file) == dir })
+	return slices.ContainsFunc(s.filesIn(dir), func(file string) bool {
+		if path.Dir(file) != dir || !tfscan.IsConfig(file) && path.Base(file) != ".terraform.lock.hcl" {
+			return false
+		}
+		text, _ := fs.ReadFile(s.fsys, file)
+		return path.Ext(file) == ".tofu" || strings.Contains(string(text), `"registry.opentofu.org/`)
+	})
 }
 
 // stateID is equal for roots that chant takes to have one state.

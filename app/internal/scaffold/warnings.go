@@ -21,20 +21,24 @@ func (s *scanner) warnAboutRoots() {
 		switch {
 		case o.State.InCheckout():
 			s.warn("local-state", "These roots store their state in the checkout, which chant discards after each run. Give them a remote backend.", r.Name)
+		case o.State.Backend() == "remote":
 		case first != nil:
 			s.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
 		case r.Terragrunt, r.Hooks.Any() && o.BackendFile == "":
 		case len(o.BackendLacks) > 0:
 			s.warn("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
-		case !o.State.Resolved() && o.Backend != "remote":
+		case !o.State.Resolved():
 			s.warn("partial-backend", partialBackend, r.Name)
 		}
-		if r.assumed {
-			s.warn("assumed-workspace", `These roots share a directory and a backend, so each got a workspace named after its var file. If their states are separated in another way, correct "workspace" and "backendConfig": a wrong one plans against an empty state.`, r.Name)
+		if slices.Contains(r.Guess, "workspace") && r.Workspace != "" {
+			s.warn("assumed-workspace", `The workspaces of these roots are guesses. Compare them with the backends: run chant roots --check. If their states are separated in another way, correct "workspace" and "backendConfig".`, r.Name)
+		} else if slices.Contains(r.Guess, "workspace") {
+			s.warn("workspace", `These roots read terraform.workspace or have var files that may belong to workspaces, and init cannot tell which workspaces exist. They use "default"; chant roots --check lists the others.`, r.Name)
 		}
-		if o.UsesWorkspace && r.Workspace == "" && r.project == nil && !r.Terragrunt {
-			s.warn("workspace", `These roots read terraform.workspace, but no file names their workspaces. They use "default"; declare a root with "workspace" for each other one.`, r.Name)
+		if slices.Contains(r.Guess, "backendFiles") || slices.Contains(r.Guess, "varFiles") {
+			s.warn("assumed-files", "These roots get files from outside their directories. Check that they are the files that you pass today.", r.Name)
 		}
+		s.warnAboutObstacles(r)
 		if len(o.Unset) > 0 && !r.Terragrunt && !r.Hooks.Any() {
 			s.warn("unset-variables", `These variables have no value. Add "varFiles", or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
 		}
@@ -74,8 +78,34 @@ func (s *scanner) warnAboutVersion(r *Root) {
 	}
 }
 
+// warnAboutUnused names the var files that could belong to a new root, and that no root has.
+func (s *scanner) warnAboutUnused() {
+	used, owners := map[string]bool{}, map[string]bool{}
+	for _, r := range s.result.Roots {
+		for _, file := range slices.Concat(r.VarFiles, r.BackendFiles) {
+			used[path.Join(r.Dir, file)] = true
+		}
+		if r.Declared || r.project != nil || r.Terragrunt {
+			continue
+		}
+		owners[r.Dir] = true
+		for dir := r.Dir; dir != "."; dir = path.Dir(dir) {
+			owners[path.Dir(dir)+"/"] = true
+		}
+	}
+	for _, owner := range slices.Sorted(maps.Keys(owners)) {
+		for _, file := range s.loose[owner] {
+			if varFile.MatchString(file) && !used[file] {
+				s.warnUnused(file)
+			}
+		}
+	}
+}
+
 func (s *scanner) warnUnused(file string) {
-	if problem := s.tree.SyntaxError(file); problem != "" {
+	if problem := s.tree.SyntaxError(file); slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.Why == problem }) {
+		return
+	} else if problem != "" {
 		s.warn("unused-var-file", "No root uses these var files, which do not parse. Correct them and run again.", problem)
 		return
 	}
