@@ -28,6 +28,7 @@ type prPlanCmd struct {
 
 // Run implements the command.
 func (c *prPlanCmd) Run(ctx context.Context, h *cli.Host) error {
+	delayFirstCollection()
 	return h.Control(ctx, c.PlanOptions.Run, cli.FollowOptions{}, func(ctx context.Context) error {
 		return cli.PlanPull(ctx, h, c.PlanOptions)
 	})

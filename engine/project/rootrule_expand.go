@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -50,6 +49,7 @@ type expander struct {
 	// owners has the rule of each matched path and directory.
 	owners map[[2]string]string
 	parsed map[string]*Node
+	tokens map[*Node][][]int // where the placeholders of a string are
 	tried  int
 }
 
@@ -59,7 +59,7 @@ func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 	t := c.Terraform
 	x := &expander{
 		reader: &reader{code: CodeConfigInvalid, file: c.File}, Terraform: t, dir: dir,
-		explicit: map[string][]Root{}, owners: map[[2]string]string{}, parsed: map[string]*Node{},
+		explicit: map[string][]Root{}, owners: map[[2]string]string{}, parsed: map[string]*Node{}, tokens: map[*Node][][]int{},
 	}
 	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, passedOver: map[string]bool{}}
 	for _, file := range tree.Sources {
@@ -318,8 +318,6 @@ func relativePath(dir, file string) string {
 	return strings.Repeat("../", len(from)) + strings.Join(to, "/")
 }
 
-var notInName = regexp.MustCompile(`[^a-z0-9]+`)
-
 // name is by default the environment, then the other values in order.
 func (x *expander) name(rule RootRule, in instance, entry *Node) string {
 	var words []string
@@ -340,7 +338,7 @@ func (x *expander) name(rule RootRule, in instance, entry *Node) string {
 		}
 	}
 	text := strings.ReplaceAll(strings.Join(words, "-"), StackDir, "")
-	return strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-")
+	return strings.Join(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }), "-")
 }
 
 // mapTexts copies n with other nodes in the place of its strings.
@@ -374,25 +372,38 @@ func (in instance) lookup(name string) binding {
 // fill replaces the placeholders in the strings of n.
 func (x *expander) fill(rule RootRule, in instance, n *Node) *Node {
 	return n.mapTexts(func(text *Node) *Node {
+		if _, known := x.tokens[text]; !known {
+			x.tokens[text] = placeholder.FindAllStringIndex(text.Text, -1)
+		}
+		var b strings.Builder
+		end := 0
+		for _, at := range x.tokens[text] {
+			b.WriteString(text.Text[end:at[0]])
+			b.WriteString(x.valueOf(rule, in, text.Text[at[0]:at[1]], text))
+			end = at[1]
+		}
 		out := *text
-		out.Text = placeholder.ReplaceAllStringFunc(text.Text, func(token string) string {
-			if token[0] == '$' {
-				return token
-			}
-			name := token[1 : len(token)-1]
-			if name[0] == '{' {
-				return name
-			}
-			b := in.lookup(name)
-			if b.text == "" && (b.value == nil || b.value.Kind != String) {
-				first, _, _ := strings.Cut(name, ".")
-				item := cmp.Or(in.values[first].value, text)
-				x.fail(text.Line, rule.field, "give every item that field, as a text or a number", "%s has no text for the item at %s:%d", token, item.File, item.Line)
-			}
-			return b.text
-		})
+		out.Text = b.String() + text.Text[end:]
 		return &out
 	})
+}
+
+// valueOf returns the text of one token of a string.
+func (x *expander) valueOf(rule RootRule, in instance, token string, text *Node) string {
+	name := token[1 : len(token)-1]
+	switch {
+	case token[0] == '$':
+		return token
+	case name[0] == '{':
+		return name
+	}
+	b := in.lookup(name)
+	if b.text == "" && (b.value == nil || b.value.Kind != String) {
+		first, _, _ := strings.Cut(name, ".")
+		item := cmp.Or(in.values[first].value, text)
+		x.fail(text.Line, rule.field, "give every item that field, as a text or a number", "%s has no text for the item at %s:%d", token, item.File, item.Line)
+	}
+	return b.text
 }
 
 // fillValues is fill, except that a string of one placeholder takes the type of its field.

@@ -31,6 +31,9 @@ func (p *planner) nameUnreviewed(ctx context.Context, set *PlanSet) error {
 		}
 		env.Inherit(records)
 	}
+	if len(env.States.Idle) == 0 {
+		return nil
+	}
 	env.Follow(p.Identities())
 	for _, m := range (rootstate.Range{}).Unreviewed(env.States.Idle, running) {
 		set.Warnings = append(set.Warnings, fmt.Sprintf("%s changed %s with nothing to apply, and nobody approved it; its code runs with this plan, so read commit %s before you approve",

@@ -66,8 +66,11 @@ func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, rele
 	if err != nil {
 		return nil, nil, err
 	}
-	release = func() { _ = files.Release() } // what is left goes with the run's directory
 	scans := s.readScans()
+	release = func() {
+		_ = files.Release() // what is left goes with the run's directory
+		scans.wait()
+	}
 	if c, err = s.load(commit, dir, tfscan.Known{Dirs: files.Dirs, Files: files.Files, Scans: scans.cache}); err != nil {
 		release()
 		return nil, nil, err

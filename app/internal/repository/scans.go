@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/tfscan"
 )
@@ -29,6 +30,8 @@ func identifyBuild() string {
 type scanFile struct {
 	name  string
 	cache *tfscan.Cache
+	// saving is locked while a write is under way.
+	saving *sync.Mutex
 }
 
 func (s *Site) readScans() scanFile {
@@ -40,20 +43,35 @@ func (s *Site) readScans() scanFile {
 	if info, err := os.Stat(name); err == nil && info.Size() <= tfscan.MaxCacheSize {
 		data, _ = os.ReadFile(name)
 	}
-	return scanFile{name, tfscan.NewCache(build, data)}
+	return scanFile{name, tfscan.NewCache(build, data), &sync.Mutex{}}
 }
 
-// SaveScans stores the scans of a checkout for later ones. A failure, or two writers at once, can
-// only cause misses.
+// SaveScans stores the scans of a checkout for later ones, in the background. A failure, or two writers
+// at once, can only cause misses.
 func SaveScans(c *Checkout) {
-	if c.scans.cache == nil {
-		return
+	if f := c.scans; f.cache != nil {
+		f.saving.Lock()
+		go func() {
+			defer f.saving.Unlock()
+			f.write()
+		}()
 	}
-	data, dir := c.scans.cache.Encode(), filepath.Dir(c.scans.name)
+}
+
+func (f scanFile) write() {
+	data, dir := f.cache.Encode(), filepath.Dir(f.name)
 	if data == nil || errors.Join(MakeDir(filepath.Dir(dir)), os.MkdirAll(dir, 0o700)) != nil {
 		return
 	}
-	if next := c.scans.name + ".new"; os.WriteFile(next, data, 0o600) == nil {
-		_ = os.Rename(next, c.scans.name)
+	if next := f.name + ".new"; os.WriteFile(next, data, 0o600) == nil {
+		_ = os.Rename(next, f.name)
+	}
+}
+
+// wait returns once no write is under way.
+func (f scanFile) wait() {
+	if f.cache != nil {
+		f.saving.Lock()
+		defer f.saving.Unlock()
 	}
 }

@@ -56,7 +56,11 @@ func (c *Cache) Encode() []byte {
 	}
 	unused := slices.DeleteFunc(c.order, func(name string) bool { return c.used[name] })
 	c.changed, c.order = false, append(slices.Collect(maps.Keys(c.used)), unused[:min(len(unused), max(minUnused, len(c.used)))]...)
-	out := &codec{}
+	room := len(c.build) + 8
+	for _, name := range c.order {
+		room += len(name) + len(c.entries[name]) + 8
+	}
+	out := &codec{data: make([]byte, 0, min(room, MaxCacheSize))}
 	out.text(&c.build)
 	for _, name := range c.order {
 		sealed, size := c.entries[name], len(out.data)

@@ -176,32 +176,49 @@ func isDoc(file string) bool {
 
 // Touched reports whether any of the changed paths is an input. Paths are relative to
 // the checkout, as git lists them.
-func (in *Inputs) Touched(changed []string) bool { return slices.ContainsFunc(changed, in.matcher()) }
+func (in *Inputs) Touched(changed []string) bool {
+	return slices.ContainsFunc(changed, in.matcher(len(changed)))
+}
 
 // Among returns those of the changed paths that are inputs.
 func (in *Inputs) Among(changed []string) []string {
-	isInput := in.matcher()
+	isInput := in.matcher(len(changed))
 	return slices.DeleteFunc(slices.Clone(changed), func(file string) bool { return !isInput(file) })
 }
 
-func (in *Inputs) matcher() func(file string) bool {
-	// A submodule or a removed link is listed as one path, above the inputs it affects.
-	above := map[string]bool{}
-	for _, p := range slices.Concat(slices.Collect(maps.Keys(in.paths)), slices.Collect(maps.Keys(in.files)), in.globs) {
-		for dir := range ancestors(p) {
-			if above[dir] {
-				break
-			}
-			above[dir] = true
+// above returns a test for whether an input is at or below a path. For a few questions, an index costs more than it saves.
+func (in *Inputs) above(questions int) func(file string) bool {
+	all := slices.AppendSeq(slices.AppendSeq(append(make([]string, 0, len(in.paths)+len(in.files)), in.globs...), maps.Keys(in.paths)), maps.Keys(in.files))
+	if questions < 8 {
+		return func(file string) bool {
+			return slices.ContainsFunc(all, func(p string) bool {
+				rest, ok := strings.CutPrefix(p, file)
+				return ok && (rest == "" || rest[0] == '/')
+			})
 		}
 	}
+	index := map[string]bool{}
+	for _, p := range all {
+		for dir := range ancestors(p) {
+			if index[dir] {
+				break
+			}
+			index[dir] = true
+		}
+	}
+	return func(file string) bool { return index[file] }
+}
+
+func (in *Inputs) matcher(questions int) func(file string) bool {
+	// A submodule or a removed link is listed as one path, above the inputs it affects.
+	above := in.above(questions)
 	return func(file string) bool {
 		for top := range ancestors(file) {
 			if in.reaches(top, file) {
 				return true
 			}
 		}
-		return above[file] || in.namedByScript(file) ||
+		return above(file) || in.namedByScript(file) ||
 			slices.ContainsFunc(in.globs, func(glob string) bool { return project.MatchGlob(glob, file) })
 	}
 }

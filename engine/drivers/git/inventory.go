@@ -4,10 +4,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
@@ -37,13 +39,15 @@ type inspection struct {
 	hash  hashFormat
 	dir   string
 	fresh unix.Stat_t // of a new directory, for the owner and the umask
-	found inventory
 
-	read, held int64
+	read, held atomic.Int64
 }
 
+// wideDir is the number of entries from which several processors read a directory.
+const wideDir = 64
+
 // directory adds the directory at, which is name in parent.
-func (s *inspection) directory(parent int, name, at string) (*item, error) {
+func (s *inspection) directory(found inventory, parent int, name, at string) (*item, error) {
 	fd, stat, err := s.open(parent, name)
 	if err != nil {
 		return nil, err
@@ -55,14 +59,8 @@ func (s *inspection) directory(parent int, name, at string) (*item, error) {
 		return nil, errors.Join(err, errNotExported)
 	}
 	dir := &item{entry: entry{mode: modeTree}, entries: make([]entry, len(listed))}
-	for i, e := range listed {
-		p := join(at, e.Name())
-		it, err := s.entry(fd, e, p)
-		if err != nil {
-			return nil, err
-		}
-		it.name = e.Name()
-		s.found[p], dir.entries[i] = it, it.entry
+	if err := s.entries(found, fd, at, listed, dir.entries); err != nil {
+		return nil, err
 	}
 	slices.SortFunc(dir.entries, func(a, b entry) int { return strings.Compare(a.sortKey(), b.sortKey()) })
 	var raw []byte
@@ -73,12 +71,36 @@ func (s *inspection) directory(parent int, name, at string) (*item, error) {
 	return dir, nil
 }
 
-func (s *inspection) entry(parent int, e fs.DirEntry, at string) (*item, error) {
+// entries fills out with what a directory lists. It reads the halves of a wide one at the same time.
+func (s *inspection) entries(found inventory, fd int, at string, listed []fs.DirEntry, out []entry) error {
+	read := func(found inventory, from, to int) error {
+		for i, e := range listed[from:to] {
+			p := join(at, e.Name())
+			it, err := s.entry(found, fd, e, p)
+			if err != nil {
+				return err
+			}
+			it.name = e.Name()
+			found[p], out[from+i] = it, it.entry
+		}
+		return nil
+	}
+	if len(listed) < wideDir {
+		return read(found, 0, len(listed))
+	}
+	half, second, done := len(listed)/2, inventory{}, make(chan error)
+	go func() { done <- read(second, half, len(listed)) }()
+	err := errors.Join(read(found, 0, half), <-done)
+	maps.Copy(found, second)
+	return err
+}
+
+func (s *inspection) entry(found inventory, parent int, e fs.DirEntry, at string) (*item, error) {
 	switch err := checkName(e.Name()); {
 	case err != nil:
 		return nil, err
 	case e.IsDir():
-		return s.directory(parent, e.Name(), at)
+		return s.directory(found, parent, e.Name(), at)
 	case e.Type().IsRegular():
 		return s.file(parent, e.Name())
 	}
@@ -99,15 +121,15 @@ func (s *inspection) file(parent int, name string) (*item, error) {
 	if stat.Mode&0o100 != 0 {
 		it.mode, mode = modeExec, s.fresh.Mode&0o777
 	}
-	if s.read += stat.Size; stat.Mode != unix.S_IFREG|mode || stat.Nlink != 1 || s.read > maxSpareSize {
+	if stat.Mode != unix.S_IFREG|mode || stat.Nlink != 1 || s.read.Add(stat.Size) > maxSpareSize {
 		return nil, errNotExported
 	}
 	data := make([]byte, stat.Size)
 	if n, err := unix.Read(fd, data); err != nil || n != len(data) {
 		return nil, errors.Join(err, errNotExported)
 	}
-	if it.oid = s.hash.id("blob", data); stat.Size <= maxHeldFile && s.held < maxHeld {
-		it.data, s.held = data, s.held+stat.Size
+	if it.oid = s.hash.id("blob", data); stat.Size <= maxHeldFile && s.held.Add(stat.Size) <= maxHeld {
+		it.data = data
 	}
 	return it, nil
 }

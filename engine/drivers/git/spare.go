@@ -97,7 +97,7 @@ func (b *Borrowed) Release() error {
 
 // takeSpare moves a spare to dir, or else leaves dir empty. Only one process can win a rename.
 func (c *Clone) takeSpare(dir string) (inventory, error) {
-	s := &inspection{hash: c.hash, dir: dir, found: inventory{}}
+	s, found := &inspection{hash: c.hash, dir: dir}, inventory{}
 	if err := os.Mkdir(dir, 0o777); err != nil { //nolint:gosec // it shows the umask
 		return nil, err
 	}
@@ -106,8 +106,8 @@ func (c *Clone) takeSpare(dir string) (inventory, error) {
 		if unix.Rename(c.spare(i), dir) != nil { // os.Rename replaces no directory
 			continue
 		}
-		if s.found[""], err = s.directory(unix.AT_FDCWD, dir, ""); err == nil {
-			return s.found, nil
+		if found[""], err = s.directory(found, unix.AT_FDCWD, dir, ""); err == nil {
+			return found, nil
 		}
 		return nil, errors.Join(RemoveWorktree(dir), os.Mkdir(dir, 0o755)) //nolint:gosec // as in Worktree
 	}
