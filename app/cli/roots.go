@@ -7,10 +7,12 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -41,6 +43,7 @@ type listedRoot struct {
 	Workspace    string            `json:"workspace,omitempty"`
 	VarFiles     []string          `json:"varFiles,omitempty"`
 	BackendFiles []string          `json:"backendFiles,omitempty"`
+	Vars         digest.Value      `json:"vars,omitzero"`
 	EnvVars      map[string]string `json:"envVars,omitempty"`
 	Rule         string            `json:"rule,omitempty"`
 	Match        string            `json:"match,omitempty"`
@@ -114,7 +117,6 @@ func (l *rootsListing) baseOf(ctx context.Context, c *checkout) (string, error) 
 }
 
 func (l *rootsListing) list(ctx context.Context) error {
-	p := l.in.Project
 	envs := slices.DeleteFunc(slices.Clone(l.in.Envs), func(e project.Env) bool { return l.Env != "" && e.Name != l.Env })
 	if len(envs) == 0 {
 		return Misuse("--env %s is not declared in %s", l.Env, l.in.Checkout.Workspace.Declaration.File)
@@ -133,13 +135,13 @@ func (l *rootsListing) list(ctx context.Context) error {
 	if l.Env+l.Base == "" {
 		l.listUnapplied(s)
 	}
-	undeclared, err := s.Undeclared()
+	undeclared, warnings, err := s.Undeclared()
 	if err != nil {
 		return err
 	}
-	l.Undeclared, l.Warnings = append(l.Undeclared, undeclared...), append(l.Warnings, p.RootRuleWarnings()...)
-	shared, err := sharedStateFindings(l.in.Checkout)
-	for _, f := range shared {
+	l.Undeclared, l.Warnings = append(l.Undeclared, undeclared...), append(l.Warnings, warnings...)
+	findings, err := rootFindings(l.in.Checkout)
+	for _, f := range findings {
 		if f.Severity == "error" {
 			l.Errors = append(l.Errors, f.Message)
 		} else {
@@ -203,6 +205,7 @@ func (l *rootsListing) describe(s *planning.Session, name string) listedRoot {
 		Name: name, Dir: path.Join(p.Dir, root.Dir), Workspace: root.Workspace, EnvVars: root.EnvVars,
 		Rule: root.Origin.Rule, Guess: root.Guess, State: s.StateOf(name),
 	}
+	row.Vars, _ = root.Vars.ToValue() // it has loaded
 	for _, file := range root.VarFiles {
 		row.VarFiles = append(row.VarFiles, path.Join(row.Dir, file))
 	}
@@ -215,7 +218,17 @@ func (l *rootsListing) describe(s *planning.Session, name string) listedRoot {
 	return row
 }
 
-func sharedStateFindings(c *repository.Checkout) (findings []finding, err error) {
+// rootFindings are what the files of a workspace show to be wrong with its roots.
+func rootFindings(c *repository.Checkout) (findings []finding, err error) {
+	for _, p := range c.Workspace.Projects {
+		for _, warning := range p.RootRuleWarnings() {
+			findings = append(findings, finding{Check: "roots", Severity: "warning", Path: p.Config.File, Message: warning})
+		}
+	}
+	for _, problem := range planning.MissingVarFiles(c) {
+		file, _, _ := strings.Cut(problem, ":")
+		findings = append(findings, finding{Check: "roots", Severity: "error", Path: file, Message: problem})
+	}
 	shared, err := planning.SharedStates(c)
 	for _, s := range shared {
 		one, other := s.Roots[0], s.Roots[1]
@@ -224,7 +237,7 @@ func sharedStateFindings(c *repository.Checkout) (findings []finding, err error)
 		if !s.Certain {
 			f.Severity, verb = "warning", "share one state, unless their credentials choose different ones"
 		}
-		f.Message = fmt.Sprintf("roots %s in %s and %s in %s %s; give each its own backend key or workspace", one.Name, one.Dir, other.Name, other.Dir, verb)
+		f.Message = fmt.Sprintf("roots %s in %s and %s in %s %s; give each its own backend key or workspace, or the envVars that choose its state", one.Name, one.Dir, other.Name, other.Dir, verb)
 		findings = append(findings, f)
 	}
 	return findings, err

@@ -50,16 +50,11 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "identity", Severity: "warning", Path: w.Declaration.File, Message: warning})
 	}
-	for _, p := range w.Projects {
-		for _, warning := range p.RootRuleWarnings() {
-			c.findings = append(c.findings, finding{Check: "roots", Severity: "warning", Path: p.Config.File, Message: warning})
-		}
-	}
-	shared, err := sharedStateFindings(repository.Unpacked(w.dir, w.Workspace))
+	ofRoots, err := rootFindings(repository.Unpacked(w.dir, w.Workspace))
 	if err != nil {
 		return err
 	}
-	c.findings = append(c.findings, shared...)
+	c.findings = append(c.findings, ofRoots...)
 	for _, env := range w.Declaration.Envs("") {
 		if env.QuorumUnreachable() {
 			message := fmt.Sprintf("env %s has minApprovals %d, but approvers lists only %d, so its gates cannot open; add approvers or lower minApprovals", env.Name, env.MinApprovals, len(env.Approvers))

@@ -87,7 +87,7 @@ var ruleHistories = map[string]func(*estate){
 	},
 	"an exclusion destroys nothing, even after the files go": func(e *estate) {
 		e.write(1, configFile, configWith(`"exclude": ["roots/b"], "rules": [`+ruleOfRoots+`]`))
-		e.contains(e.stateChanges(1), "the rules no longer declare root b and its files remain")
+		e.contains(e.stateChanges(1), "root b was dropped by an edit of the rules")
 		e.merge(1)
 		e.deleteRoot(2, "b")
 		e.merge(2)
@@ -111,12 +111,32 @@ var ruleHistories = map[string]func(*estate){
 		e.approveAndMerge(2)
 		e.has(0, ",1,")
 	},
-	"an item that leaves a file is destroyed": func(e *estate) {
+	"an item that leaves a file is destroyed, even with an edit of its rule": func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"each": {"r": {"file": "roots.json"}}, "dir": "roots/{r}"}]`), "roots.json", `["app", "b", "c"]`)
 		e.merge(1)
-		e.write(2, "roots.json", `["app", "c"]`)
+		e.write(2, "roots.json", `["app", "c"]`, configFile, configWith(`"rules": [{"each": {"root": {"file": "roots.json"}}, "dir": "roots/{root}"}]`))
 		e.approveAndMerge(2)
 		e.has(0, ",1,")
+	},
+	"a directory that moves out of the rules is not destroyed": func(e *estate) {
+		e.deleteRoot(1, "b")
+		e.write(1, "manual/b/main.tf", rootWith("b", 1), configFile, configWith(`"exclude": ["manual"], "rules": [`+ruleOfRoots+`]`))
+		e.contains(e.stateChanges(1), "root b has moved with its state to manual/b")
+		e.merge(1)
+		e.has(0, "1,1,")
+	},
+	"the apply names an approved root that an overlapping edit of the rules left out": func(e *estate) {
+		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{name}/text.tf"}]`))
+		e.write(2, "roots/n/main.tf", rootWith("n", 1))
+		e.check(e.approvePull("alice", 2))
+		e.merge(1)
+		e.merge(2)
+		e.contains(fmt.Sprint(e.has(0, "1,1,").AllWarnings()), "no root is declared for roots/n")
+	},
+	"a var file that no root passes is named": func(e *estate) {
+		e.write(1, configFile, configWith(`"rules": [{"match": "roots/b/{w}.tfvars", "name": "b"}]`), "roots/b/eu.tfvars", "v = 1")
+		e.deleteRoot(1, "c")
+		e.contains(fmt.Sprint(e.plan(1).Report.Warnings), "no root passes roots/b/eu.tfvars")
 	},
 	"a root that no rule matches fails the plan until it is excluded": func(e *estate) {
 		e.write(1, "lab/n/main.tf", rootWith("n", 1), "lab/module/main.tf", "resource a b {}")
@@ -158,6 +178,8 @@ var ruleHistories = map[string]func(*estate){
 		}
 		e.merge(2)
 		e.has(1, "1,1,")
+		e.write(3, "old/n/main.tf", "", "old/renamed/main.tf", rootWith("n", 1))
+		e.refused(3, "root renamed is older than its declaration")
 		e.edit(3, configFile, `"workspace"`, `"env"`)
 		e.approveAndMerge(3)
 		e.has(0, "1,1,1")

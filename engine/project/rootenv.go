@@ -43,7 +43,7 @@ func (r *reader) envVars(o object) map[string]string {
 }
 
 // guessedState are the settings in "guess" that choose a state.
-var guessedState = []string{"workspace", "backendFiles", "backendConfig"}
+var guessedState = []string{"workspace", "backendFiles", "backendConfig", "envVars"}
 
 func badGuess(field string) string {
 	if known := append([]string{"env", "varFiles"}, guessedState...); !slices.Contains(known, field) {

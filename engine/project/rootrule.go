@@ -108,6 +108,8 @@ func (r *reader) checkPlaceholders(o object, rule RootRule) {
 			for _, m := range placeholder.FindAllStringSubmatch(text.Text, -1) {
 				name, _, _ := strings.Cut(m[1], ".")
 				switch {
+				case field != "hooks" && m[0][0] == '$' && slices.Contains(known, m[0][2:len(m[0])-1]):
+					r.fail(text.Line, o.field(field), fmt.Sprintf("write %s, or ${%[1]s} for this very text", m[0][1:]), "%s is not a placeholder", m[0])
 				case name == "":
 				case field == "hooks" && slices.Contains(known, name):
 					r.fail(text.Line, o.field(field), `pass it in "envVars"`, "%s would put a file's name into a shell command", m[0])
@@ -239,4 +241,20 @@ func (p Project) RulesDropped(before Project, root string) bool {
 	default: // excluded, or replaced by another rule or an explicit root
 		return cmp.Or(now.Expansion, &Expansion{}).passedOver[old.Name] || excludes(now.Exclude, old.Dir) || excludes(now.Exclude, old.Origin.Path)
 	}
+}
+
+// LostItem reports whether the rule of a root would no longer declare it with another commit's files for "each".
+// If those do not load, that is not known, and it returns false.
+func (p Project) LostItem(root string, parse func(file string) (*Node, error)) bool {
+	t, origin := p.terraform(), p.Roots[root].Origin
+	i := slices.IndexFunc(t.Rules, func(r RootRule) bool { return r.field == origin.Rule })
+	if i < 0 || len(t.Rules[i].each) == 0 {
+		return false
+	}
+	tree := Tree{Files: map[string]bool{}, Dirs: map[string]bool{origin.Path: t.Expansion.tree.Dirs[origin.Path]}, Parse: parse}
+	if t.Expansion.tree.Files[origin.Path] {
+		tree.Files[origin.Path] = true
+	}
+	again := &Config{File: p.Config.File, Terraform: &Terraform{Binary: t.Binary, Rules: t.Rules[i : i+1], Roots: map[string]Root{}}}
+	return again.Expand(p.Dir, tree, nil) == nil && again.Terraform.Roots[root].Name == ""
 }

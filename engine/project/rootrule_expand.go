@@ -46,11 +46,12 @@ type expander struct {
 	*Terraform
 	dir      string
 	explicit map[string][]Root // by directory
-	// owners has the rule of each matched path and directory.
-	owners map[[2]string]string
-	parsed map[string]*Node
-	tokens map[*Node][][]int // where the placeholders of a string are
-	tried  int
+	// earlier has the roots of each matched path and directory so far.
+	earlier map[[2]string][]Root
+	parsed  map[string]*Node
+	tokens  map[*Node][][]int // where the placeholders of a string are
+	// tried counts the combinations. own and shadowed count the roots of the present rule.
+	tried, own, shadowed int
 }
 
 // Expand adds the roots of the rules to c. dir is the project's. components may declare further explicit roots.
@@ -59,7 +60,7 @@ func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 	t := c.Terraform
 	x := &expander{
 		reader: &reader{code: CodeConfigInvalid, file: c.File}, Terraform: t, dir: dir,
-		explicit: map[string][]Root{}, owners: map[[2]string]string{}, parsed: map[string]*Node{}, tokens: map[*Node][][]int{},
+		explicit: map[string][]Root{}, earlier: map[[2]string][]Root{}, parsed: map[string]*Node{}, tokens: map[*Node][][]int{},
 	}
 	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, passedOver: map[string]bool{}}
 	for _, file := range tree.Sources {
@@ -96,14 +97,18 @@ func (in instance) with(name string, b binding) instance {
 }
 
 func (x *expander) expandRule(rule RootRule) error {
-	tried := x.tried
+	x.own, x.shadowed = 0, 0
 	for _, in := range x.matches(rule) {
 		if err := x.repeat(rule, in, rule.each); err != nil || len(x.problems) > 0 {
 			return err // the other matches would repeat the problem
 		}
 	}
-	if x.tried == tried && len(x.problems) == 0 {
-		x.Expansion.warnings = append(x.Expansion.warnings, fmt.Sprintf("%s:%d: %s declares no root; correct its pattern, or delete it", x.file, rule.node.Line, rule.field))
+	why := "correct its pattern or its lists, or delete it"
+	if x.shadowed > 0 {
+		why = "an earlier rule declares each of its matches; move it before that one, or delete it"
+	}
+	if x.own == 0 && len(x.problems) == 0 {
+		x.Expansion.warnings = append(x.Expansion.warnings, fmt.Sprintf("%s:%d: %s declares no root; %s", x.file, rule.node.Line, rule.field, why))
 	}
 	return nil
 }
@@ -245,15 +250,19 @@ func (x *expander) add(rule RootRule, in instance) {
 	if len(x.problems) > 0 || excludes(x.Exclude, root.Dir) || excludes(rule.exclude, root.Dir) {
 		return
 	}
-	at := [2]string{in.path, root.Dir}
-	if owner := x.owners[at]; in.path != "" && owner != "" && owner != rule.field {
-		x.Expansion.passedOver[root.Name] = true
+	at, repeated := [2]string{in.path, root.Dir}, len(rule.each) > 0
+	others := x.earlier[at]
+	if i := slices.IndexFunc(others, func(r Root) bool { return r.Origin.Rule == rule.field }); i >= 0 {
+		others = others[:i]
+	}
+	if in.path != "" && slices.ContainsFunc(others, func(r Root) bool { return !repeated || r.replaces(root, true) }) {
+		x.Expansion.passedOver[root.Name], x.shadowed = true, x.shadowed+1
 		return
 	}
-	x.owners[at] = rule.field
+	x.earlier[at], x.own = append(x.earlier[at], root), x.own+1
 	switch other, taken := x.Roots[root.Name]; {
 	case !x.count(rule):
-	case slices.ContainsFunc(x.explicit[root.Dir], func(e Root) bool { return e.replaces(root, len(rule.each) > 0) }):
+	case slices.ContainsFunc(x.explicit[root.Dir], func(e Root) bool { return e.replaces(root, repeated) }):
 		x.Expansion.passedOver[root.Name] = true
 	case taken:
 		x.fail(rule.node.Line, rule.field, `use more placeholders in "name", or exclude one path`, "%s and %s are both named %q", other.describe(), root.describe(), root.Name)
@@ -262,7 +271,7 @@ func (x *expander) add(rule RootRule, in instance) {
 	}
 }
 
-// replaces reports whether an explicit root stands for a rule's root of the same directory.
+// replaces reports whether a root stands for a rule's root of the same directory.
 func (root Root) replaces(other Root, repeated bool) bool {
 	usesMatch := func(r Root) bool {
 		return slices.ContainsFunc(slices.Concat(r.VarFiles, r.BackendFiles), func(file string) bool { return path.Join(r.Dir, file) == other.Origin.Path })

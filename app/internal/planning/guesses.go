@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -50,7 +52,7 @@ func (s *Session) unconfirmed(ctx context.Context, root project.Root) (string, e
 		`Correct that setting. If the root was never applied, remove the setting from "guess"`, root.File, root.Line, root.Name, strings.Join(guesses, " and ")), nil
 }
 
-// predatesDeclaration reports whether a path was no root in the commit that added it.
+// predatesDeclaration reports whether a path was no root in the commit that added it, or may have had another name before.
 func (in PlanInput) predatesDeclaration(ctx context.Context, anchor string) (bool, error) {
 	pathspec := anchor
 	if anchor == "." {
@@ -60,7 +62,11 @@ func (in PlanInput) predatesDeclaration(ctx context.Context, anchor string) (boo
 	if err != nil || len(commits) == 0 { // it is in a submodule, or generated
 		return true, err
 	}
-	added, known := commits[len(commits)-1].SHA, &in.scope.anchors
+	first := commits[len(commits)-1]
+	if moved, err := in.mayHaveMovedTo(ctx, first, anchor); err != nil || moved {
+		return true, err
+	}
+	added, known := first.SHA, &in.scope.anchors
 	known.mu.Lock()
 	defer known.mu.Unlock()
 	if known.at[added] == nil {
@@ -69,6 +75,24 @@ func (in PlanInput) predatesDeclaration(ctx context.Context, anchor string) (boo
 		}
 	}
 	return !known.at[added][anchor], nil
+}
+
+// mayHaveMovedTo reports whether a commit deletes a file with the name of one that it adds at a path.
+func (in PlanInput) mayHaveMovedTo(ctx context.Context, c git.Commit, anchor string) (bool, error) {
+	if c.Parent == "" {
+		return false, nil
+	}
+	files, err := in.Site.Clone.ChangedFiles(ctx, c.Parent, c.SHA)
+	if err != nil {
+		return false, err
+	}
+	added := map[string]bool{}
+	for _, file := range files {
+		added[path.Base(file)] = added[path.Base(file)] || strings.HasPrefix(file+"/", anchor+"/")
+	}
+	files = slices.DeleteFunc(files, func(file string) bool { return !added[path.Base(file)] })
+	remaining, err := in.Site.Clone.ObjectIDs(ctx, c.SHA, files...)
+	return len(remaining) < len(files), err
 }
 
 func (in PlanInput) anchorsAt(ctx context.Context, commit string) (map[string]bool, error) {

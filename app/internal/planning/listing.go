@@ -21,13 +21,15 @@ func Survey(ctx context.Context, st *stage.Stage, in PlanInput) (*Session, error
 // StateOf describes where a root's state is, as far as its files tell.
 func (s *Session) StateOf(root string) string { return s.in.scope.roots[root].State.Shown() }
 
-// Undeclared returns every directory of the project that has a backend or a unit, and is neither a root nor excluded.
-func (s *Session) Undeclared() ([]string, error) {
+// Undeclared returns every directory of the project that has a backend or a unit and is neither a root nor
+// excluded, and warnings about the files that no root passes.
+func (s *Session) Undeclared() (dirs, warnings []string, err error) {
 	all, err := s.in.scope.tree.Paths(s.in.Project.Dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return s.in.scope.undeclared(all.Files())
+	dirs, err = s.in.scope.undeclared(all.Files())
+	return dirs, s.in.scope.unpassed(all.Files()), err
 }
 
 // Reason is why a change selects a root: it changes some of its inputs or its declaration, or selects what it depends on.

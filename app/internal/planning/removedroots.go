@@ -161,9 +161,10 @@ func (s *Session) remove(ctx context.Context, before *scanned, t trail, destroye
 		now.notices = append(now.notices, fmt.Sprintf("root %s is removed and listed in terraform.abandon, so its resources and its state stay in place", t.name))
 		return true, nil
 	}
-	if t.left {
-		now.notices = append(now.notices, fmt.Sprintf("the rules no longer declare root %s and its files remain, so its resources and its state stay in place; to destroy them, restore the root and then delete its files", t.name))
-		now.leftDirs = append(now.leftDirs, t.last.homeOf(t.name))
+	if why, err := s.in.whyLeft(ctx, t); err != nil {
+		return false, err
+	} else if why != "" {
+		now.notices = append(now.notices, why)
 		return true, nil
 	}
 	if t.at != before {

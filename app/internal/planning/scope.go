@@ -73,7 +73,7 @@ func (in PlanInput) withCommit(ctx context.Context, commit string, use func(*sca
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	var p project.Project
-	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.BorrowBeside(ctx, in.Site, in.Checkout, commit, filepath.Join(dir, "tree"))
 	if err == nil {
 		defer release()
 		p, err = repository.FindProject(checkout.Workspace, in.Project.Member)

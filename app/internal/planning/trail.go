@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path"
 	"regexp"
 	"slices"
 
@@ -98,31 +97,6 @@ func (in PlanInput) follow(ctx context.Context, before *scanned, name string, la
 	}
 	t.abandoned = t.abandoned || slices.ContainsFunc(t.names, in.scope.project.Abandons)
 	return t, nil
-}
-
-// leftByRules reports whether a root of before that after lacks still has its files, and was dropped by an edit of the rules.
-func (in PlanInput) leftByRules(ctx context.Context, before, after *scanned, name string) (bool, error) {
-	if !after.project.RulesDropped(before.project, name) {
-		return false, nil
-	}
-	paths := []string{before.homeOf(name)}
-	if unit := before.unitOf(name); unit == nil || unit.Stack == nil {
-		paths = lists.Union(paths, []string{anchorOf(before.project, before.project.Roots[name])})
-	}
-	found, err := in.Site.Clone.ObjectIDs(ctx, after.checkout.Commit, paths...)
-	if err != nil || len(found) == len(paths) {
-		return err == nil, err
-	}
-	then, err := in.Site.Clone.ObjectIDs(ctx, before.checkout.Commit, paths...)
-	return len(then) < len(paths), err // git does not list what is in a submodule
-}
-
-// homeOf returns a root's directory, or that of the stack that generates it.
-func (s *scanned) homeOf(name string) string {
-	if unit := s.unitOf(name); unit != nil && unit.Stack != nil {
-		return unit.Stack.Dir
-	}
-	return path.Join(s.project.Dir, s.project.Roots[name].Dir)
 }
 
 func (t *trail) advance(at *scanned, files []string) {

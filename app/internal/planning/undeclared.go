@@ -13,10 +13,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// accountsFor reports whether a directory is a root's, is used by a root, is excluded, or is another project's.
-func (s *scanned) accountsFor() func(dir string) bool {
-	w, used := s.checkout.Workspace, map[string]bool{}
-	for _, p := range w.Projects {
+// usedDirs are those of roots, and those that they use.
+func (s *scanned) usedDirs() map[string]bool {
+	used := map[string]bool{}
+	for _, p := range s.checkout.Workspace.Projects {
 		for _, root := range p.Roots {
 			used[path.Join(p.Dir, root.Dir)] = true
 		}
@@ -26,6 +26,12 @@ func (s *scanned) accountsFor() func(dir string) bool {
 			used[dir] = true
 		}
 	}
+	return used
+}
+
+// accountsFor reports whether a directory is used, is excluded, or is another project's.
+func (s *scanned) accountsFor() func(dir string) bool {
+	w, used := s.checkout.Workspace, s.usedDirs()
 	return func(dir string) bool {
 		member, _ := w.Declaration.MemberOf(dir)
 		inOther := slices.ContainsFunc(w.Others, func(other string) bool { return strings.HasPrefix(dir+"/", other+"/") })
@@ -52,9 +58,10 @@ func (s *scanned) undeclared(files []string) ([]string, error) {
 	return slices.Sorted(maps.Keys(found)), nil
 }
 
-// checkUndeclared names the roots that a pull request changes and the project lacks. With rules, that is an error.
+// checkUndeclared names the roots that a change has and the project lacks. With rules, that fails a pull request.
+// An apply only warns, since the other roots are not at fault.
 func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err error) {
-	if in.Onto == "" {
+	if !in.tracksStates() || in.Only != nil {
 		return nil, nil
 	}
 	files, err := in.Site.Clone.ChangedFiles(ctx, in.Base, in.Head)
@@ -62,11 +69,12 @@ func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err
 		return nil, err
 	}
 	s := in.scope
+	warnings = s.unpassed(files)
 	for _, dir := range s.leftDirs {
 		files = append(files, path.Join(dir, "main.tf"), path.Join(dir, tfscan.StackFile))
 	}
 	dirs, err := s.undeclared(files)
-	if len(dirs) > 0 && s.project.HasRootRules() {
+	if len(dirs) > 0 && s.project.HasRootRules() && in.Onto != "" {
 		return nil, failure.Refusef("%s", undeclaredMessage(s.project, dirs))
 	} else if len(dirs) > 0 {
 		warnings = append(warnings, undeclaredMessage(s.project, dirs))

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -59,6 +60,11 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 // Borrow is Site.Checkout for work that applies nothing. It reuses the files and scans of an earlier checkout.
 // release takes dir away, and must be called unless there is an error.
 func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, release func(), err error) {
+	return BorrowBeside(ctx, s, nil, commit, dir)
+}
+
+// BorrowBeside is Borrow that shares the scans of another checkout in memory, where more of them fit. other may be nil.
+func BorrowBeside(ctx context.Context, s *Site, other *Checkout, commit, dir string) (c *Checkout, release func(), err error) {
 	if err := MakeDir(filepath.Dir(dir)); err != nil {
 		return nil, nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
@@ -66,7 +72,10 @@ func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, rele
 	if err != nil {
 		return nil, nil, err
 	}
-	scans := s.readScans()
+	scans := cmp.Or(other, &Checkout{}).scans
+	if scans.cache == nil {
+		scans = s.readScans()
+	}
 	release = func() {
 		_ = files.Release() // what is left goes with the run's directory
 		scans.wait()

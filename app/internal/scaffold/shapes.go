@@ -162,14 +162,12 @@ func generalize(shapes []shape) candidate {
 	})
 	var pairs []string
 	used := map[string]int{}
-	for _, part := range slices.Backward(placeholder.FindAllString(sh.rule.Match, -1)) {
-		if part == envPart || part == labelPart || slices.Contains(pairs, part) {
-			continue
-		}
+	parts := slices.DeleteFunc(placeholder.FindAllString(sh.rule.Match, -1), func(part string) bool { return part == envPart || part == labelPart })
+	for i, part := range parts {
 		name := "group"
 		if regionName.MatchString(first.values[part]) {
 			name = "region"
-		} else if used["app"] == 0 {
+		} else if i == len(parts)-1 {
 			name = "app"
 		}
 		if used[name]++; used[name] > 1 {

@@ -260,6 +260,9 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 		if !inDefault || d.Unit == nil && (d.UsesWorkspace || unusedVars || r.tenant && !byBackend) {
 			r.Guess = append(r.Guess, "workspace")
 		}
+		if len(r.outline.Needs.Variables) > 0 {
+			r.Guess = append(r.Guess, "envVars")
+		}
 		if inDefault {
 			continue
 		}

@@ -22,6 +22,8 @@ func TestLargeTextsLeaveTheInputsAlone(t *testing.T) {
 func TestNeighboursAreNoInputs(t *testing.T) {
 	t.Parallel()
 	ruled := project.Root{Dir: "north/app", VarFiles: []string{"a.tfvars"}, Origin: project.Origin{Rule: "rule", Path: "apps/app.json"}}
+	inWorkspace, withHook := ruled, project.Root{Dir: "north/app", EnvVars: map[string]string{"STAGE": "prod"}}
+	inWorkspace.Workspace, withHook.Hooks.BeforeInit = "web-prod", []string{"cat ../$STAGE.txt"}
 	const script = `cd "$HERE/../.."`
 	for name, tt := range map[string]struct {
 		root    project.Root
@@ -34,6 +36,8 @@ func TestNeighboursAreNoInputs(t *testing.T) {
 		"an example that runs": {project.Root{Dir: "north/app"}, files{"main.tf": `data "external" "a" {}`, "examples/a/pack.sh": script}, "south/x", ""},
 		"another root's vars":  {ruled, files{"main.tf": uses("1")}, "north/app/a.tfvars north/app/b.auto.tfvars apps/app.json", "north/app/b.tfvars north/app/b.tfbackend"},
 		"vars that are read":   {ruled, files{"main.tf": uses(`file("${path.module}/${var.x}.tfvars")`)}, "north/app/b.tfvars", ""},
+		"the workspace's file": {inWorkspace, files{"main.tf": uses(`file("../${try(regex("^db", terraform.workspace), replace(terraform.workspace, "/-\\w+$/", ""))}.json")`)}, "north/web.json", "north/db.json"},
+		"a hook's own file":    {withHook, files{"main.tf": uses("1")}, "north/prod.txt", "north/dev.txt"},
 		"an explicit root":     {project.Root{Dir: "north/app"}, files{"main.tf": uses("1")}, "north/app/b.tfvars", ""},
 	} {
 		all := files{}

@@ -126,6 +126,13 @@ func (t *Tree) cachedScan(req Request) *Root {
 	if !ok {
 		return nil
 	}
+	if t.scans[at.name] == nil { // each environment asks for every root
+		t.scans[at.name] = t.scanInto(at, req)
+	}
+	return t.scans[at.name]
+}
+
+func (t *Tree) scanInto(at slot, req Request) *Root {
 	if data, err := t.cache.get(at); err == nil {
 		if e := t.decode(data); e.fingerprint == t.fingerprint(e.reads) {
 			return e.root

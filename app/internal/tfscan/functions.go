@@ -21,6 +21,9 @@ func (m *module) function(call *hclsyntax.FunctionCallExpr, args []value) value 
 			return v
 		}
 	}
+	if v := m.exactText(name, args); v != nil && !call.ExpandFinal {
+		return v
+	}
 	switch {
 	case len(args) == 0:
 		return unknown()

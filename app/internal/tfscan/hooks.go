@@ -1,9 +1,13 @@
 package tfscan
 
 import (
+	"cmp"
 	"path"
+	"regexp"
 	"strings"
 )
+
+var shellVariable = regexp.MustCompile(`\$(\w+|\{\w+\})`)
 
 // scanHooks adds the paths that a root's hooks name, and drops what their files could make untrue.
 func (s *scan) scanHooks(root *Root) {
@@ -16,6 +20,9 @@ func (s *scan) scanHooks(root *Root) {
 		root.State, root.computedState = Location{wild, wild, wild}, true
 	}
 	for _, command := range s.req.Root.Hooks.BeforeInit {
+		command = shellVariable.ReplaceAllStringFunc(command, func(reference string) string {
+			return cmp.Or(s.req.Root.EnvVars[strings.Trim(reference, "${}")], reference)
+		})
 		for _, m := range findMentions(command) {
 			in.addMention(m, in.rootDir)
 		}

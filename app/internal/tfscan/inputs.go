@@ -155,14 +155,14 @@ func (in *Inputs) expand() {
 // reaches reports whether file, which is at or below top, is an input because top is.
 func (in *Inputs) reaches(top, file string) bool {
 	r := in.paths[top]
-	if in.ownVarFiles && top == in.rootDir && r == withoutDocs && !in.runsPrograms && isVariantFile(file) {
+	if in.ownVarFiles && top == in.rootDir && r == withoutDocs && !in.runsPrograms && IsVariantFile(file) {
 		return false
 	}
 	return r != 0 && (top == file || r == withDocs || !project.IsDeclaration(file) && (in.runsPrograms || !isDoc(file)))
 }
 
-// isVariantFile reports whether Terraform reads a file only if a flag names it.
-func isVariantFile(file string) bool {
+// IsVariantFile reports whether Terraform reads a file only if a flag names it.
+func IsVariantFile(file string) bool {
 	name := path.Base(file)
 	isVars := path.Ext(strings.TrimSuffix(name, ".json")) == ".tfvars"
 	return path.Ext(name) == ".tfbackend" || isVars && !slices.Contains(tffiles.VarFiles([]string{name}), name)

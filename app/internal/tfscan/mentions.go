@@ -69,7 +69,7 @@ func (in *Inputs) addText(s string, use usage, dir string) {
 
 // withoutOwnPath makes the root's absolute path relative, if it has a character that ends a mention.
 func (in *Inputs) withoutOwnPath(s string) string {
-	for dir := in.rootDir; !onlyPath.MatchString(dir) && strings.Contains(s, checkoutDir); dir = path.Dir(dir) {
+	for dir := in.rootDir; strings.Contains(s, checkoutDir) && !onlyPath.MatchString(dir); dir = path.Dir(dir) {
 		s = strings.ReplaceAll(s, checkoutDir+"/"+dir, relative(in.rootDir, dir)+"/.")
 	}
 	return s

@@ -33,6 +33,7 @@ type Tree struct {
 	commands map[string]commandUse
 	reads    map[read]bool // of the running scan, if it will be cached
 	answers  map[read][sha256.Size]byte
+	scans    map[string]*Root // by slot
 }
 
 // NewTree returns a Tree of the checkout.
@@ -57,6 +58,7 @@ func (k Known) Tree(checkout fs.FS) *Tree {
 	t := NewTree(checkout)
 	maps.Copy(t.dirs, k.Dirs)
 	t.files, t.cache, t.answers = k.Files, k.Scans, map[read][sha256.Size]byte{}
+	t.scans = map[string]*Root{}
 	return t
 }
 

@@ -82,7 +82,7 @@ func TestRulesDeclareRoots(t *testing.T) {
 		`rules: [{match: "envs/dev/{a}", varFiles: [/shared.tfvars, "/envs/dev/{a}.tfvars"]}]`: "app envs/dev/app ../../../shared.tfvars ../app.tfvars",
 
 		`rules: [{match: "api/{e}.tfbackend", name: "API {e}", backendFiles: ["{e}.tfbackend"], envVars: {STAGE: "s-{e}"}}]`: "api-dev api dev s-dev",
-		`rules: [{match: "envs/dev/{a}", vars: {v: "${x} {{a}} {a} {}"}, hooks: {beforeInit: ["echo ${a} {b}"]}}]`:           `app envs/dev/app {"v":"${x} {a} app {}"} echo ${a} {b}`,
+		`rules: [{match: "envs/dev/{a}", vars: {v: "${x} ${{a}} {a} {}"}, hooks: {beforeInit: ["echo ${a} {b}"]}}]`:          `app envs/dev/app {"v":"${x} ${a} app {}"} echo ${a} {b}`,
 
 		`rules: [{dir: api, each: {env: [dev, prod], n: [1]}, env: "{env}", backendConfig: {key: "{env}/{n}"}}]`:                                             "dev-1 api dev dev/1; prod-1 api prod prod/1",
 		`rules: [{dir: api, each: {t: {file: tenants.json, field: all}}, name: "{t.name}", vars: {s: "{t.size}"}}]`:                                          `a api {"s":2}; b api {"s":[3]}`,
@@ -94,8 +94,10 @@ func TestRulesDeclareRoots(t *testing.T) {
 		`roots: {own: {dir: cluster, varFiles: [tenants/birch.tfvars]}}, rules: [` + byTenant + `]`:          "acorn cluster Acorn tenants/Acorn.tfvars; own cluster tenants/birch.tfvars",
 		`roots: {own: {dir: api, workspace: a}}, rules: [{match: api, each: {w: [a, b]}, workspace: "{w}"}]`: "b api b; own api a",
 
-		`rules: [{match: "stacks/{app}"}]`:                           "chant.config.yaml:1: terraform.rules[0] declares no root; correct its pattern, or delete it",
-		`rules: [{match: api}, {match: api, name: again, env: dev}]`: "api api; chant.config.yaml:1: terraform.rules[1] declares no root; correct its pattern, or delete it",
+		`rules: [{match: "stacks/{app}"}]`:                           "chant.config.yaml:1: terraform.rules[0] declares no root; correct its pattern or its lists, or delete it",
+		`rules: [{match: api}, {match: api, name: again, env: dev}]`: "api api; chant.config.yaml:1: terraform.rules[1] declares no root; an earlier rule declares each of its matches; move it before that one, or delete it",
+		`rules: [{dir: api, each: {t: []}}]`:                         "chant.config.yaml:1: terraform.rules[0] declares no root; correct its pattern or its lists, or delete it",
+		`rules: [{match: api, name: own, workspace: a, env: dev}, {match: api, each: {w: [a, b]}, workspace: "{w}"}]`: "b api b; own api dev a",
 	} {
 		p, err := loadRules(t, block)
 		if got := describeRoots(p); err != nil || got != want {
@@ -127,6 +129,7 @@ func TestBadRulesAreRefusedByName(t *testing.T) {
 		`match: "envs/{e}/{a}", workspace: "{e}/{a}"`:         `terraform.rules[0].workspace: "dev/app" is not allowed (for envs/dev/app)`,
 		`match: "envs/{e}/app", hooks: {beforeInit: ["{e}"]}`: "would put a file's name into a shell command",
 		`match: "envs/{e}/app", each: {e: [a]}`:               `{e} is also a part of "match"`,
+		`match: "envs/{e}/app", vars: {v: "${e}"}`:            "${e} is not a placeholder; write {e}, or ${{e}} for this very text",
 		`match: api, guess: [state]`:                          "use one of env, varFiles, workspace",
 
 		`dir: api, each: {t: {file: ../t.json}}`:                                `terraform.rules[0].each.t: "../t.json" is outside the repository`,
