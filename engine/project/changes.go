@@ -20,10 +20,17 @@ func IsDeclaration(file string) bool {
 
 // Roots returns the names of the roots that the component deploys, in order.
 func (c *Component) Roots() []string {
-	var roots []string
-	for _, s := range c.Steps() {
-		if root := s.RootOf(); root != "" {
-			roots = append(roots, root)
+	return appendRoots(nil, c.Deploy...)
+}
+
+func appendRoots(roots []string, phases ...DeployPhase) []string {
+	for _, p := range phases {
+		for _, s := range p.Steps {
+			if s.Phase != nil {
+				roots = appendRoots(roots, *s.Phase)
+			} else if root := s.RootOf(); root != "" {
+				roots = append(roots, root)
+			}
 		}
 	}
 	return roots
@@ -31,9 +38,11 @@ func (c *Component) Roots() []string {
 
 // Claims maps each root that a component deploys to that component's name.
 func (p Project) Claims() map[string]string {
-	claims := map[string]string{}
+	claims := make(map[string]string, len(p.Components))
+	var roots []string
 	for _, c := range p.Components {
-		for _, root := range c.Roots() {
+		roots = appendRoots(roots[:0], c.Deploy...)
+		for _, root := range roots {
 			claims[root] = c.Name
 		}
 	}

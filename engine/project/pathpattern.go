@@ -68,7 +68,7 @@ func parseSegment(name string) (segment, error) {
 			expression += ".*"
 		case token == "?":
 			expression += "."
-		case strings.Contains("{}[]", token):
+		case len(token) == 1 && strings.ContainsAny(token, "{}[]"):
 			return s, errors.New("only *, ?, **, {name} and {name...} are special")
 		case token[0] == '{':
 			expression, s.parts = expression+"(.+)", append(s.parts, strings.Trim(token, "{}"))

@@ -259,7 +259,9 @@ func (x *expander) add(rule RootRule, in instance) {
 		x.Expansion.passedOver[root.Name], x.shadowed = true, x.shadowed+1
 		return
 	}
-	x.earlier[at], x.own = append(x.earlier[at], root), x.own+1
+	if x.own++; rule.field != x.Rules[len(x.Rules)-1].field {
+		x.earlier[at] = append(x.earlier[at], root)
+	}
 	switch other, taken := x.Roots[root.Name]; {
 	case !x.count(rule):
 	case slices.ContainsFunc(x.explicit[root.Dir], func(e Root) bool { return e.replaces(root, repeated) }):

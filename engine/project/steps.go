@@ -26,6 +26,9 @@ func (c *Component) MemberOf(s Step) string {
 
 // WithRollback returns a copy whose Steps are the deploy steps and then the rollback steps.
 func (c *Component) WithRollback() *Component {
+	if len(c.Rollback) == 0 {
+		return c
+	}
 	all := *c
 	all.Deploy, all.Rollback = slices.Concat(c.Deploy, c.Rollback), nil
 	return &all

@@ -100,7 +100,7 @@ func (s *scanned) undeclaredWorkspaces(name string, workspaces []string) (undecl
 		if workspace == "default" { // every backend lists it
 			continue
 		}
-		req := s.requests[name]
+		req := *s.requests[name]
 		req.Root.Workspace = workspace
 		there, err := s.tree.Scan(req)
 		if err != nil {

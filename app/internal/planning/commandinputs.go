@@ -60,6 +60,9 @@ func (s *scanned) failureFiles(c *project.Component) ([]string, error) {
 func (s *scanned) watchFailures() error {
 	s.watched = map[string][]string{}
 	for _, c := range s.project.Components {
+		if c.Plain { // it has no commands
+			continue
+		}
 		files, err := s.failureFiles(c)
 		if err != nil {
 			return err

@@ -62,7 +62,7 @@ func (in PlanInput) whyLeft(ctx context.Context, t trail) (string, error) {
 
 // movedOutOfRules returns a new directory that has the state of a rule's former root, or "".
 func (in PlanInput) movedOutOfRules(ctx context.Context, before *scanned, name string) (string, error) {
-	state, req, now := before.roots[name].State, before.requests[name], in.scope
+	state, req, now := before.roots[name].State, *before.requests[name], in.scope
 	if req.Root.Origin.Rule == "" || !state.Resolved() || state.InCheckout() {
 		return "", nil
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -23,7 +24,7 @@ type scanned struct {
 	checkout *repository.Checkout
 	project  project.Project
 	roots    map[string]*tfscan.Root
-	requests map[string]tfscan.Request
+	requests map[string]*tfscan.Request
 	steps    map[stepID]*stepInputs // of the other kinds
 	tree     *tfscan.Tree
 	watched  map[string][]string // by root; see watchFailures
@@ -31,17 +32,19 @@ type scanned struct {
 
 func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, error) {
 	tree, env := repository.TreeOf(c), in.Env
-	steps := map[string]project.Step{}
+	steps := make(map[string]project.Step, len(p.Roots))
 	for _, component := range p.Components {
 		for _, step := range component.Steps() {
 			steps[step.RootOf()] = step
 		}
 	}
-	s := &scanned{checkout: c, project: p, roots: map[string]*tfscan.Root{}, requests: map[string]tfscan.Request{}, steps: map[stepID]*stepInputs{}, tree: tree}
+	s := &scanned{checkout: c, project: p, steps: map[stepID]*stepInputs{}, tree: tree}
 	if err := s.watchFailures(); err != nil {
 		return nil, err
 	}
-	for name := range p.Roots {
+	names := slices.Sorted(maps.Keys(p.Roots))
+	requests := make([]tfscan.Request, len(names))
+	for i, name := range names {
 		values, unresolved, err := project.Resolve(steps[name], project.Inputs{Env: env.Name, Vars: env.Vars})
 		if err != nil {
 			return nil, err
@@ -52,10 +55,15 @@ func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, e
 				req.Unknown = append(req.Unknown, read.Path[1])
 			}
 		}
-		s.requests[name] = req
-		if s.roots[name], err = tree.Scan(req); err != nil {
-			return nil, fmt.Errorf("reading root %s: %w", name, err)
-		}
+		requests[i] = req
+	}
+	roots, err := tree.ScanAll(requests)
+	if err != nil {
+		return nil, err
+	}
+	s.roots, s.requests = make(map[string]*tfscan.Root, len(names)), make(map[string]*tfscan.Request, len(names))
+	for i, name := range names {
+		s.roots[name], s.requests[name] = roots[i], &requests[i]
 	}
 	repository.SaveScans(c)
 	return s, in.scanSteps(s)

@@ -96,7 +96,7 @@ func (s *Session) Select(ctx context.Context, base, head string, paths []string)
 func (s *Session) Warnings(components []string) []string { return s.in.scope.warningsFor(components) }
 
 func (s *scanned) stepTouched(c *project.Component, files []string) bool {
-	return slices.ContainsFunc(StepsOf(c), func(r StepRef) bool { return s.steps[r.id()] != nil && s.steps[r.id()].files.Touched(files) })
+	return len(s.steps) > 0 && slices.ContainsFunc(StepsOf(c), func(r StepRef) bool { return s.steps[r.id()] != nil && s.steps[r.id()].files.Touched(files) })
 }
 
 // changes finds the roots and components whose inputs differ, in any environment.

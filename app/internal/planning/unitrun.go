@@ -19,7 +19,7 @@ func (s *Session) prepareUnit(ctx context.Context, target *engine.Target) error 
 		return nil
 	}
 	if unit.Conditional {
-		req := s.in.scope.requests[target.Member]
+		req := *s.in.scope.requests[target.Member]
 		req.Environ = map[string]string{}
 		for _, pair := range target.Credentials {
 			name, value, _ := strings.Cut(pair, "=")

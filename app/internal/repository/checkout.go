@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/tfscan"
@@ -68,13 +69,14 @@ func BorrowBeside(ctx context.Context, s *Site, other *Checkout, commit, dir str
 	if err := MakeDir(filepath.Dir(dir)); err != nil {
 		return nil, nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
-	files, err := s.Clone.Borrow(ctx, commit, dir)
-	if err != nil {
-		return nil, nil, err
-	}
 	scans := cmp.Or(other, &Checkout{}).scans
+	var reading sync.WaitGroup
 	if scans.cache == nil {
-		scans = s.readScans()
+		reading.Go(func() { scans = s.readScans() })
+	}
+	files, err := s.Clone.Borrow(ctx, commit, dir)
+	if reading.Wait(); err != nil {
+		return nil, nil, err
 	}
 	release = func() {
 		_ = files.Release() // what is left goes with the run's directory

@@ -111,7 +111,8 @@ func (d *document) add(find func(top *project.Node) *project.Node, items ...stri
 
 // addToBlock adds to a block mapping or list of YAML, after the last line that is indented as part of it.
 func (d *document) addToBlock(n *project.Node, newline string, items []string) {
-	line, dash := 0, ""
+	var line int
+	var dash string
 	if n.Kind == project.Array {
 		line, dash = n.Items[len(n.Items)-1].Line, "- "
 	} else {

@@ -100,27 +100,27 @@ func (s *scanner) ruleTree() project.Tree {
 	return tree
 }
 
-// expand returns the roots that a rule adds to the accepted ones. ok is false if a load would refuse it.
-func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Root, ok bool) {
+// expand returns the roots that a rule adds to the accepted ones. There are none if a load would refuse it.
+func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Root) {
 	n, err := declare.Parse([]byte(s.configText(append(slices.Clip(s.rules), rule), nil)), "chant.config.json")
 	var config *project.Config
 	if err == nil {
 		config, err = project.ParseConfig(n)
 	}
 	if err != nil || config.Expand(".", tree, nil) != nil || slices.ContainsFunc(s.unlistedStacks, config.Terraform.Reaches) {
-		return nil, false
+		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(config.Terraform.Roots)) {
 		if root := config.Terraform.Roots[name]; !slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Rule != "" && r.Name == name }) {
 			roots = append(roots, root)
 		}
 	}
-	return roots, true
+	return roots
 }
 
 // tryRule accepts a rule that declares at least two roots, and needs no more exclusions than that.
 func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
-	roots, _ := s.expand(rule, tree)
+	roots := s.expand(rule, tree)
 	for _, root := range roots {
 		if slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.What == root.Dir }) {
 			return false // an exclusion would outlast the syntax error
@@ -130,7 +130,7 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 		}
 	}
 	if len(rule.Exclude) > 0 {
-		roots, _ = s.expand(rule, tree)
+		roots = s.expand(rule, tree)
 	}
 	covered := map[*Root]string{}
 	for _, root := range roots {

@@ -104,3 +104,18 @@ func TestAShownLocationHasNoPassword(t *testing.T) {
 		}
 	}
 }
+
+func TestManyRootsAreScannedInOrder(t *testing.T) {
+	t.Parallel()
+	f, requests := files{}, make([]Request, manyRoots+1)
+	for i := range requests {
+		requests[i].Root.Dir = fmt.Sprint("r", i)
+		f[fmt.Sprintf("r%d/main.tf", i)] = fmt.Sprintf("output \"o%d\" { value = 1 }", i)
+	}
+	roots, err := Known{Scans: NewCache("build", nil)}.Tree(f.fs()).ScanAll(requests)
+	for i := range requests {
+		if err != nil || fmt.Sprint(roots[i].Outputs) != fmt.Sprintf("[o%d]", i) {
+			t.Fatalf("root %d: %v, %+v", i, err, roots[i])
+		}
+	}
+}

@@ -79,11 +79,11 @@ type slot struct {
 
 func (c *Cache) get(s slot) ([]byte, error) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	sealed, found := c.entries[s.name]
 	if found {
 		c.used[s.name] = true
 	}
+	c.mu.Unlock()
 	data := []byte(sealed)
 	return s.key.Open(data[:0], nil, data, nil)
 }

@@ -7,10 +7,12 @@
 package tfscan
 
 import (
+	"fmt"
 	"maps"
 	"path"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
@@ -86,6 +88,33 @@ func (t *Tree) Scan(req Request) (*Root, error) {
 		root = t.scanRoot(req)
 	}
 	return root, t.err
+}
+
+// manyRoots is the number from which a second processor is worth parsing shared modules twice.
+const manyRoots = 256
+
+// ScanAll is Scan for each request.
+func (t *Tree) ScanAll(requests []Request) ([]*Root, error) {
+	type share struct {
+		tree     *Tree
+		from, to int
+	}
+	shares := []share{{t, 0, len(requests)}}
+	if half := len(requests) / 2; len(requests) >= manyRoots {
+		shares = []share{{t, 0, half}, {t.twin(), half, len(requests)}}
+	}
+	roots := make([]*Root, len(requests))
+	var failures parallel.Errors
+	parallel.Each(len(shares), shares, func(s share) {
+		for i := s.from; i < s.to; i++ {
+			var err error
+			if roots[i], err = s.tree.Scan(requests[i]); err != nil {
+				failures.Add(fmt.Errorf("reading root %s: %w", requests[i].Root.Name, err))
+				return
+			}
+		}
+	})
+	return roots, failures.First()
 }
 
 // scanRoot drops what only a running scan needs.

@@ -34,6 +34,7 @@ type Tree struct {
 	reads    map[read]bool // of the running scan, if it will be cached
 	answers  map[read][sha256.Size]byte
 	scans    map[string]*Root // by slot
+	second   *Tree
 }
 
 // NewTree returns a Tree of the checkout.
@@ -60,6 +61,16 @@ func (k Known) Tree(checkout fs.FS) *Tree {
 	t.files, t.cache, t.answers = k.Files, k.Scans, map[read][sha256.Size]byte{}
 	t.scans = map[string]*Root{}
 	return t
+}
+
+// twin returns another Tree of the checkout, which can scan at the same time.
+func (t *Tree) twin() *Tree {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.second == nil {
+		t.second = Known{Dirs: t.dirs, Files: t.files, Scans: t.cache}.Tree(t.fsys)
+	}
+	return t.second
 }
 
 func (t *Tree) ok(err error) bool {

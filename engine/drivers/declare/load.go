@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -360,9 +359,10 @@ func (l *loader) componentFiles(w *project.Workspace, dir string, globs []string
 func (l *loader) list(dir string) ([]Entry, error) {
 	if types := l.dirs[dir]; types != nil {
 		entries := make([]Entry, 0, len(types))
-		for _, name := range slices.Sorted(maps.Keys(types)) {
-			entries = append(entries, Entry{Name: name, Dir: types[name].IsDir()})
+		for name, mode := range types {
+			entries = append(entries, Entry{Name: name, Dir: mode.IsDir()})
 		}
+		slices.SortFunc(entries, func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
 		return entries, nil
 	}
 	found, err := fs.ReadDir(l.root.FS(), dir)
@@ -386,8 +386,8 @@ func (l *loader) list(dir string) ([]Entry, error) {
 // a link out of it is refused here, before any tool runs in it.
 func (l *loader) checkRootDirs(p project.Project) {
 	for _, c := range p.Components {
-		for _, s := range c.Steps() {
-			root, ok := p.Roots[s.RootOf()]
+		for _, name := range c.Roots() {
+			root, ok := p.Roots[name]
 			if !ok || l.problems.Full() || l.isDir(path.Join(p.Dir, root.Dir)) || l.inStack(path.Join(p.Dir, root.Dir)) {
 				continue
 			}

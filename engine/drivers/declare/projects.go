@@ -79,6 +79,9 @@ func (w *walk) file(name string, siblings []Entry) {
 		w.files = append(w.files, name)
 		return
 	}
+	if !strings.Contains(strings.ToLower(name), ".component.") { // much faster than the expression
+		return
+	}
 	m := componentName.FindStringSubmatch(name)
 	if m == nil {
 		return
