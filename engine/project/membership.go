@@ -10,9 +10,10 @@ func (e Env) Lists(component string) bool {
 	return slices.ContainsFunc(e.Components, func(glob string) bool { return MatchGlob(glob, component) })
 }
 
-// Deploys reports whether a component belongs to the environment. One with an empty list of components has none.
+// Deploys reports whether a component belongs to the environment. One with an empty list of components has none,
+// and a pull request's own environment can copy any.
 func (e Env) Deploys(c *Component) bool {
-	if c.Env == "" {
+	if c.Env == "" || c.Env != e.Name && preEnvPattern.MatchString(e.Name) {
 		return e.Has(c.Name)
 	}
 	return c.Env == e.Name && (e.Components == nil || len(e.Components) > 0)

@@ -218,6 +218,11 @@ func (p Project) RulesRead(file string) bool {
 	if file == ".gitmodules" || t.Expansion.sources[file] || inside && (isSubmodule || path.Base(name) == "terragrunt.stack.hcl") {
 		return true
 	}
+	for source := range t.Expansion.sources {
+		if strings.HasPrefix(source, file+"/") { // a submodule
+			return true
+		}
+	}
 	return inside && !excludes(t.Exclude, name) && slices.ContainsFunc(t.Rules, func(r RootRule) bool {
 		_, matchesFile := r.match.match(segmentsOf(name))
 		_, matchesDir := r.match.match(segmentsOf(path.Dir(name)))

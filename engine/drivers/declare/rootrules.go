@@ -2,6 +2,7 @@ package declare
 
 import (
 	"fmt"
+	"io/fs"
 	"path"
 	"strings"
 
@@ -29,7 +30,7 @@ func (l *loader) expandRules(d *project.Declaration, dir string, config *project
 	if len(config.Terraform.Rules) == 0 {
 		return nil
 	}
-	w := &ruleWalk{loader: l, d: d, config: config, top: dir, tree: project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}, Parse: l.parseIfAny}}
+	w := &ruleWalk{loader: l, d: d, config: config, top: dir, tree: project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}, Parse: l.parseList}}
 	if err := w.visit("."); err != nil {
 		return l.note(err, project.CodeConfigInvalid)
 	}
@@ -56,6 +57,16 @@ func (l *loader) parseIfAny(file string) (*project.Node, error) {
 		return nil, err
 	}
 	return Parse(data, file)
+}
+
+// parseList refuses a link, because a change to its target would not be seen to add or remove a root.
+func (l *loader) parseList(file string) (*project.Node, error) {
+	for name := file; name != "."; name = path.Dir(name) {
+		if info, err := l.root.Lstat(name); err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			return nil, project.Problems{{Code: project.CodePlacement, File: name, Message: "is a symbolic link", Next: "name the file itself"}}
+		}
+	}
+	return l.parseIfAny(file)
 }
 
 // ruleWalk lists what a project's rules can match. It follows no link to a directory.

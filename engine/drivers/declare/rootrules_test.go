@@ -32,6 +32,9 @@ func loadRules(t *testing.T, block string, more ...string) (project.Project, err
 			t.Fatal(err)
 		}
 	}
+	if err := os.Symlink("tenants.json", filepath.Join(dir, "linked.yaml")); err != nil {
+		t.Fatal(err)
+	}
 	w, err := Options{
 		Pending: map[string][]byte{
 			declarationJSON:     []byte(`{"name": "x", "schema": 1, "x-init": {"exclude": ["old"]}, "x-bot": {"envs": [{"name": "dev", "gate": "dev", "components": ["listed"]}, {"name": "prod"}]}}`),
@@ -133,6 +136,7 @@ func TestBadRulesAreRefusedByName(t *testing.T) {
 		`match: api, guess: [state]`:                          "use one of env, varFiles, workspace",
 
 		`dir: api, each: {t: {file: ../t.json}}`:                                `terraform.rules[0].each.t: "../t.json" is outside the repository`,
+		`dir: api, each: {t: {file: linked.yaml}}`:                              "linked.yaml: is a symbolic link",
 		`dir: api, each: {t: {file: t.json}}`:                                   `"t.json" does not exist`,
 		`dir: api, each: {t: {file: broken.json}}`:                              "terraform.rules[0].each.t: broken.json:1:",
 		`dir: api, each: {t: {file: tenants.json, field: none}}`:                `tenants.json has no field "none"`,
