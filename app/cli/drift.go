@@ -74,7 +74,7 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		if code = Refused; o.Apply {
 			code = Failed
 		}
-		h.warnf("drift cannot be corrected from here while some roots have yet to apply a newer commit. To correct a root that has no change waiting, comment `chant correct %s ROOT` on a pull request", where.env)
+		h.warnf("drift cannot be corrected from here while some roots have yet to apply a newer commit. Finish that apply first. To correct a Terraform root that has no change waiting, you can instead comment `chant correct %s ROOT` on a pull request", where.env)
 	case out.Drifted && o.Apply:
 		a, err := h.correct(ctx, c, st, where, result)
 		if err != nil {
