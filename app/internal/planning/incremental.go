@@ -107,6 +107,8 @@ func (inc *Incremental) CheckStates(ctx context.Context, components []string) er
 		return nil
 	}
 	p := inc.planner()
+	// A unit reads its dependencies in their worktrees, which locating their states removes.
+	parallel.Each(p.Parallel(), roots, func(m *member) { inc.outputs.ofUnitsAbove(ctx, m.name) })
 	parallel.Each(p.Parallel(), roots, func(m *member) { _ = p.locateState(ctx, m) })
 	err := ctx.Err()
 	for _, m := range roots {
