@@ -40,7 +40,10 @@ const profileRoles = "AWS_PROFILE_ROLES"
 
 var profileRole = regexp.MustCompile(`^([\w.@+-]+)(?:=(arn:[\w-]+:iam::\d+:role/[\w+=.@/-]+))?$`)
 
-// writeProfiles writes ~/.aws/config if the credentials list profiles.
+// identityKeys would win over a named profile in older versions of Terraform and of the AWS provider.
+var identityKeys = []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"}
+
+// writeProfiles moves the AWS identity to ~/.aws/config if the credentials list profiles.
 func (w *workdir) writeProfiles() error {
 	text, err := awsConfig(func(name string) string { value, _ := w.lookupEnv(name); return value })
 	if err != nil {
@@ -49,6 +52,10 @@ func (w *workdir) writeProfiles() error {
 	if text == "" {
 		return nil
 	}
+	w.env = slices.DeleteFunc(w.env, func(pair string) bool {
+		key, _, _ := strings.Cut(pair, "=")
+		return slices.Contains(identityKeys, key)
+	})
 	return errors.Join(w.private.Mkdir("home/.aws", 0o700), w.private.WriteFile("home/.aws/config", []byte(text), 0o600))
 }
 
@@ -58,8 +65,7 @@ func awsConfig(env func(name string) string) (string, error) {
 	if len(entries) == 0 {
 		return "", nil
 	}
-	const base = "chant-credentials"
-	identity, source := "", "source_profile = "+base+"\n"
+	identity, source := "", "source_profile = default\n"
 	switch {
 	case env("AWS_CONFIG_FILE") != "":
 		return "", errors.New("AWS_CONFIG_FILE is set too; remove one of them")
@@ -79,11 +85,11 @@ func awsConfig(env func(name string) string) (string, error) {
 	if name := env("AWS_ROLE_SESSION_NAME"); name != "" {
 		session = "role_session_name = " + name + "\n"
 	}
-	sections, seen := []string{"[profile " + base + "]\n" + identity}, map[string]bool{base: true}
+	sections, seen := []string{"[default]\n" + identity}, map[string]bool{"default": true}
 	for i, entry := range entries {
 		m := profileRole.FindStringSubmatch(entry)
 		if m == nil || seen[m[1]] {
-			return "", fmt.Errorf("item %d is not valid, or repeats a profile; write NAME or NAME=ROLE_ARN, separated by commas", i+1)
+			return "", fmt.Errorf("item %d is not valid, is default, or repeats a profile; write NAME or NAME=ROLE_ARN, separated by commas", i+1)
 		}
 		settings := identity
 		if seen[m[1]] = true; m[2] != "" {

@@ -37,7 +37,7 @@ func TestProfilesUseTheIdentityOfTheCredentials(t *testing.T) {
 		"AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=key AWS_SESSION_TOKEN=token": "aws_access_key_id = id\naws_secret_access_key = key\naws_session_token = token\n",
 		"AWS_WEB_IDENTITY_TOKEN_FILE=/token AWS_ROLE_ARN=base":                   "role_arn = base\nweb_identity_token_file = /token\n",
 	} {
-		want := "[profile chant-credentials]\n" + identity + "\n[profile own]\n" + identity + "\n[profile shop]\nrole_arn = " + role + "\nsource_profile = chant-credentials\n"
+		want := "[default]\n" + identity + "\n[profile own]\n" + identity + "\n[profile shop]\nrole_arn = " + role + "\nsource_profile = default\n"
 		if got, err := profilesOf(pairs + " AWS_PROFILE_ROLES=own,shop=" + role); err != nil || got != want {
 			t.Errorf("%s: %v\n%s", pairs, err, got)
 		}
