@@ -163,7 +163,7 @@ var impure = []string{
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
 // pureInternal are held to the rules of engine. They are not in it, because its API cannot change.
-var pureInternal = []string{module + "/app/internal/rootstate", module + "/app/internal/lists"}
+var pureInternal = []string{module + "/app/internal/rootstate", module + "/app/internal/story", module + "/app/internal/lists"}
 
 func isPure(path string) bool {
 	from, err := roomOf(path)

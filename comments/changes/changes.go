@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Move is the action that pages give a resource with a new address. No document contains it.
@@ -44,12 +45,7 @@ func Changing(e changeset.Entry) bool {
 }
 
 // Name is the address, with the deposed key where there is one.
-func Name(e changeset.Entry) string {
-	if e.Deposed == "" {
-		return e.Address
-	}
-	return e.Address + " (deposed " + e.Deposed + ")"
-}
+func Name(e changeset.Entry) string { return record.ChangeName(e.Address, e.Deposed) }
 
 // Title is one line for an entry: symbol, name, and what it writes.
 func Title(e changeset.Entry) string {

@@ -75,6 +75,8 @@ type Merge struct {
 	SameCode map[string]SameCode `json:"sameCode,omitempty"`
 	// Reviewed are the unapproved members with nothing to apply whose code has enough approving reviews.
 	Reviewed []string `json:"reviewed,omitempty"`
+	// Own is nil if the merge's changes are not listed.
+	Own OwnChanges `json:"own,omitzero"`
 }
 
 // SameCode is a member's sources before and after a commit.

@@ -3,6 +3,7 @@ package applying
 import (
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/story"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -60,8 +61,12 @@ func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
 }
 
 func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
+	included := RangeOf(a)
 	add := func(c record.ResourceChange, address string) {
 		c.Pulls, c.Approvers = origins.Pulls(member, address), a.approversOfResource(p, member, address, origins)
+		if pulls, listed := story.Pulls(included, story.Part{Root: member, Name: record.ChangeName(address, c.Deposed)}); listed {
+			c.Pulls = pulls
+		}
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {
 			c.Pulls = []int{r.PR}
 		}

@@ -38,15 +38,15 @@ func Unapproved(m record.Merge, valid bool) []cover.Included {
 	return []cover.Included{in}
 }
 
-// included lists the unapplied merges that changed a member which the question's plan changes, newest
-// first. Under the review rule, it also returns those that need an approver who did not write them.
-func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows []report.Merge, unapproved []cover.Included, err error) {
+// base returns the records of the merges below the question's plan since the last full apply, newest first, and
+// the same as a range with the present names of roots.
+func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (merges []record.Merge, r rootstate.Range, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	env, err := repository.ReadDeployed(snap, q.prefix(), q.Policy.Env.Name)
-	applied, roots := env.Applied, env.Commits()
+	applied := env.Applied
 	byMerges := q.Policy.Env.ApplyOnMerge || applied != nil && applied.Via != record.ViaRelease
 	if err != nil || !byMerges || origin.Base == "" || applied != nil && applied.Commit == origin.Base {
-		return nil, nil, err
+		return nil, r, err
 	}
 	walk := git.Walk{Max: FirstContact}
 	if applied != nil {
@@ -54,32 +54,43 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 	}
 	line, err := q.Site.Clone.FirstParents(ctx, origin.Base, walk)
 	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
-		return nil, nil, nil
+		return nil, r, nil
 	} else if err != nil {
-		return nil, nil, err
+		return nil, r, err
 	}
-	commits := repository.SHAs(line)
+	r = rootstate.Range{Commits: repository.SHAs(line), Ahead: env.Commits().Ahead}
 	for _, m := range q.Plan.Document.Members {
-		if at := roots.Ahead[m.Member]; at != "" && !slices.Contains(commits, at) {
+		if at := r.Ahead[m.Member]; at != "" && !slices.Contains(r.Commits, at) {
 			if newer, _ := q.Site.Clone.IsAncestor(ctx, origin.Base, at); newer { // it has applied the plan's whole base
-				commits = slices.Insert(commits, 0, at)
+				r.Commits = slices.Insert(r.Commits, 0, at)
 			}
 		}
 	}
-	planned := func(in cover.Included) bool {
-		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
-			return in.Changed(m.Member) && !origin.Nothing[m.Member] && !roots.Has(m.Member, in.Commit, commits)
-		})
-	}
-	var merges []record.Merge
 	for _, c := range line {
 		if m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, c.SHA); err != nil {
-			return nil, nil, err
+			return nil, r, err
 		} else if m != nil {
 			merges = append(merges, *m)
 		}
 	}
-	for i, named := range rootstate.WithNewNames(merges, origin.Renamed, func(root, commit string) bool { return roots.Has(root, commit, commits) }) {
+	r.Merges = rootstate.WithNewNames(merges, origin.Renamed, r.HasApplied)
+	return merges, r, nil
+}
+
+// included lists the unapplied merges that changed a member which the question's plan changes, newest
+// first. Under the review rule, it also returns those that need an approver who did not write them.
+func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows []report.Merge, unapproved []cover.Included, err error) {
+	merges, base, err := q.base(ctx, snap)
+	if err != nil {
+		return nil, nil, err
+	}
+	origin := planning.OriginOf(q.Plan.Shown)
+	planned := func(in cover.Included) bool {
+		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
+			return in.Changed(m.Member) && !origin.Nothing[m.Member] && !base.HasApplied(m.Member, in.Commit)
+		})
+	}
+	for i, named := range base.Merges {
 		m := merges[i]
 		if !slices.ContainsFunc(Unapproved(named, false), planned) {
 			continue

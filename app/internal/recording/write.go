@@ -37,6 +37,9 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				m.HeldRules, err = r.heldRules(ctx, snap, m)
 			}
 			if err == nil {
+				m.Own, err = r.ownChanges(ctx, snap, d)
+			}
+			if err == nil {
 				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addReviewed(ctx, snap, &m, d))
 			}
 			if err != nil {

@@ -1,0 +1,55 @@
+package report
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/changeset"
+)
+
+// Only returns the part of a report that has some members, and some of their entries. It is for display,
+// because its change set no longer matches its digest.
+func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) bool) Report {
+	all := r.Members
+	r.Members = kept(r.Members, func(m Member) bool { return member(m.Member) })
+	r.Groups = kept(r.Groups, func(g Group) bool { return slices.ContainsFunc(g.Members, member) })
+	r.NoState = kept(r.NoState, member)
+	r.Adopted = kept(r.Adopted, func(s RootState) bool { return member(s.Root) })
+	r.Details, r.RunsCode = maps.Clone(r.Details), maps.Clone(r.RunsCode)
+	maps.DeleteFunc(r.Details, func(name string, _ Details) bool { return !member(name) })
+	maps.DeleteFunc(r.RunsCode, func(name string, _ RunsCode) bool { return !member(name) })
+	wanted := func(warning string) bool {
+		i := slices.IndexFunc(all, func(m Member) bool { return isAbout(warning, m.Member) })
+		return i < 0 || member(all[i].Member)
+	}
+	r.Warnings, r.StateChanges = kept(r.Warnings, wanted), kept(r.StateChanges, wanted)
+	if r.Green != nil {
+		r.Green = new(*r.Green)
+		r.Green.Cover = kept(r.Green.Cover, func(c Cover) bool { return member(c.Member) })
+	}
+	if r.ChangeSet == nil {
+		return r
+	}
+	doc, before := *r.ChangeSet, countEntries(r.ChangeSet)
+	doc.Members = kept(doc.Members, func(m changeset.Member) bool { return member(m.Member) })
+	doc.Entries = kept(doc.Entries, func(e changeset.Entry) bool { return member(e.Member) && entry(e) })
+	doc.SideEffects = kept(doc.SideEffects, func(s changeset.SideEffect) bool { return member(s.Member) })
+	r.ChangeSet = &doc
+	after := countEntries(&doc)
+	for i, m := range r.Members {
+		if after[m.Member] != before[m.Member] {
+			r.Members[i].Counts = after[m.Member]
+		}
+	}
+	return r
+}
+
+// isAbout reports whether a warning has a root as its subject.
+func isAbout(warning, root string) bool {
+	return strings.HasPrefix(warning, root+": ") || strings.Contains(warning, "root "+root+" ")
+}
+
+func kept[T Member | Group | RootState | Cover | changeset.Member | changeset.Entry | changeset.SideEffect | string](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
+}
