@@ -24,6 +24,12 @@ type ApprovingReviews interface {
 	ApprovingReviews(ctx context.Context, repo engine.Repo, number int) ([]Review, error)
 }
 
+// ChangeRequests is a capability of a Forge whose Reviews has only approvals.
+type ChangeRequests interface {
+	// ChangeRequests lists the current requests for changes.
+	ChangeRequests(ctx context.Context, repo engine.Repo, number int) ([]ReviewVerdict, error)
+}
+
 // StillApproving takes all reviews, oldest first, and returns the approvals that no request
 // for changes and no dismissed review of the same person follows.
 func StillApproving(reviews []Review) []Review {

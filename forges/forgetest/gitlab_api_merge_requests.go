@@ -13,6 +13,7 @@ func (d gitlab) mergeRequestRoutes() []route {
 		{method: "GET", path: "/merge_requests/{number}", repo: true, handle: d.getMergeRequest},
 		{method: "GET", path: "/merge_requests/{number}/commits", repo: true, handle: d.mergeRequestCommits},
 		{method: "GET", path: "/merge_requests/{number}/approvals", repo: true, handle: d.approvals},
+		{method: "GET", path: "/merge_requests/{number}/reviewers", repo: true, handle: d.reviewers},
 		{method: "GET", path: "/repository/commits/{sha}/merge_requests", repo: true, handle: d.commitMergeRequests},
 	}
 }
@@ -176,6 +177,22 @@ func (d gitlab) approvals(c *call) (int, any, *APIError) {
 		"id": p.id, "iid": p.Number, "project_id": p.Repo.ID, "approved": true, "approvals_required": 0, "approvals_left": 0,
 		"approved_by": by, "user_has_approved": false, "user_can_approve": true,
 	}, nil
+}
+
+// reviewers has one state for each person, which their last review sets.
+func (d gitlab) reviewers(c *call) (int, any, *APIError) {
+	p, err := c.pull()
+	if err != nil {
+		return 0, nil, err
+	}
+	states := map[string]string{"APPROVED": "approved", "CHANGES_REQUESTED": "requested_changes", "COMMENTED": "reviewed", "DISMISSED": "unapproved", "PENDING": "review_started"}
+	all, seen := []object{}, map[*User]bool{}
+	for _, v := range slices.Backward(p.reviewsOf()) {
+		if !seen[v.author] {
+			seen[v.author], all = true, append(all, object{"user": d.renderUser(v.author), "state": states[v.state], "created_at": stamp(v.submitted)})
+		}
+	}
+	return 200, all, nil
 }
 
 // commitMergeRequests relates a commit to every merge request it is part of or

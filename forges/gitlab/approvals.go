@@ -49,6 +49,24 @@ func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]for
 	return reviews, nil
 }
 
+// ChangeRequests implements forges.ChangeRequests.
+func (c *Conn) ChangeRequests(ctx context.Context, repo engine.Repo, number int) ([]forges.ReviewVerdict, error) {
+	pid, iid, err := c.mergeRequest(ctx, repo, number)
+	if err != nil {
+		return nil, err
+	}
+	what := fmt.Sprintf("reading the reviewers of %s!%d", repo.FullName(), number)
+	reviewers, err := answered[[]*gogitlab.MergeRequestReviewer](what, needsRead)(c.client.MergeRequests.GetMergeRequestReviewers(pid, iid, with(ctx)))
+	var requests []forges.ReviewVerdict
+	for _, r := range reviewers {
+		if r != nil && r.User != nil && r.State == "requested_changes" {
+			c.saw(r.User)
+			requests = append(requests, forges.ReviewVerdict{Author: actor(r.User), State: forges.ChangesRequested})
+		}
+	}
+	return requests, err
+}
+
 func noApprovals(what string) error {
 	return fmt.Errorf("%s: this GitLab has no approvals, so no review rule can be met here: %w", what, forges.ErrNotSupported)
 }

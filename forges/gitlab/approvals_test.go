@@ -46,6 +46,22 @@ func TestOnlyWhoStandsInApprovedByApproved(t *testing.T) {
 	}
 }
 
+func TestChangeRequestsEndWithAnApproval(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	p := w.pull(t, "topic")
+	must(w.As(w.alice).Review(p, "REQUEST_CHANGES", "no"))(t)
+	must(w.As(w.bob).Review(p, "REQUEST_CHANGES", "no"))(t)
+	must(w.As(w.alice).Review(p, "APPROVE", ""))(t)
+	lister, can := forges.Forge(w.forge).(forges.ChangeRequests)
+	if !can {
+		t.Fatal("the adapter lacks the capability")
+	}
+	if got := must(lister.ChangeRequests(t.Context(), w.key, p.Number))(t); len(got) != 1 || got[0].Author.Login != "bob" {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestApprovalsThatAPushTookAwayDoNotStand(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]int{"reset": 0, "kept": 1} {
