@@ -260,10 +260,8 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 	if err := h.keepPass(o.Output, a); err != nil {
 		return errors.Join(failure, err)
 	}
-	pulls, applied := applying.Pulls(a)
 	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
-		r.PublishApplied(ctx, c.site, applied, where.place(a.Policy.Env), a.Report.Head)
-		r.Publish(ctx, c.site, pulls, result)
+		r.Publish(ctx, c.site, slices.Concat(applying.Pulls(a)), result)
 	}
 	err := h.conclude(o.CommonOptions, out)
 	switch {

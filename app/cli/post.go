@@ -29,6 +29,7 @@ func (h *Host) storedPlan(p plannedPull) reconciling.Plan {
 		Report: p.plan.Report, PlannedAt: h.Now(), TrustChanged: p.trust.Changed,
 	}
 	if set := p.plan.Set; set != nil {
+		plan.Document = set.Document
 		plan.Shown, plan.NothingDue, plan.Upstream = set.Shown(), len(set.Members) > 0 && set.NothingDue(), set.Upstream
 	}
 	return plan

@@ -20,7 +20,8 @@ var ownText = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
 	`One command a line`,
 	`\S+, component \S+, is`,
 	`comment or review with:`,
-	`approving review, then comment with:`,
+	`approving review, then comment( with)?:`,
+	`To approve [^:]{1,800}, comment:`,
 	`(is right|you mean|is safe|of them), comment:`,
 }, "|"), " ", `[\s\p{Zs}*]+`))
 

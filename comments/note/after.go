@@ -18,7 +18,7 @@ type After struct {
 
 // afterBlock says whether the change is the one that the earlier environment tries first. It shows no values.
 func afterBlock(in Input) string {
-	first, own, env := in.After.Document, in.Report.ChangeSet, Inline(in.After.Env)
+	first, own, env := in.After.Document, in.wholeReport().ChangeSet, Inline(in.After.Env)
 	if in.After.Env == "" || in.Progress != "" || in.NothingDue || own == nil || len(in.Report.Members) == 0 {
 		return ""
 	}

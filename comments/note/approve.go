@@ -75,9 +75,6 @@ func approveBlock(in Input) string {
 		open, end := in.approvalMarks()
 		b.WriteString(open + approvedLine(r) + approvalLimits(r) + end)
 	}
-	if in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && in.whyNobody() == "" {
-		b.WriteString("\n" + follows(in) + "\n")
-	}
 	if b.Len() > 0 {
 		b.WriteString("\n")
 	}
@@ -116,29 +113,31 @@ func (in Input) toApprove(what string, line report.Line) string {
 	if in.Report.Green != nil && len(in.Ask.Excluded) > 1 {
 		then += " " + report.WithoutOutsider
 	}
-	who := needs(in.Ask)
-	if in.hasQuorum() {
+	ask := in.Ask
+	ask.Review = ask.Review && !in.ByReview // the review is the approval
+	who := needs(ask)
+	if then += notCounted(in.Report, line); in.hasQuorum() {
 		who = "It needs only what is listed below."
 	}
 	if in.Ask.SignFlags != "" {
 		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
 			line.Head, line.Base = r.Head, in.BaseTip
 		}
-		then += notCounted(in.Report)
 		line.Env, line.Sign, line.Approver = in.Report.Env, true, in.placeholder()
 		if _, hash, given := strings.Cut(in.Ask.SignFlags, " --sources "); given {
 			line.Sources = hash
 		}
 		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + who + then + "\n" + in.needsList(line.Command())
 	}
-	if in.ByReview {
-		then += " A new approving review also approves this plan."
-	}
-	how := "comment or review with"
+	how := "comment"
 	if in.Ask.Review && in.Report.Stage == report.Plan {
-		how = "first give an approving review, then comment with"
+		how = "first give an approving review, then comment"
 	}
-	return "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n" + who + then + "\n" + in.needsList(line.Comment())
+	comment := "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n"
+	if in.ByReview {
+		return who + then + "\n" + in.needsList(line.Comment()) + "\n<details><summary>Approve by comment</summary>\n\n" + comment + "</details>\n\n"
+	}
+	return comment + who + then + "\n" + in.needsList(line.Comment())
 }
 
 // placeholder shows the form of an account on the note's forge.
@@ -246,9 +245,9 @@ func CoversNothing(holes []string, members int) string {
 
 func follows(in Input) string {
 	if in.ApplyOnMerge {
-		return "This applies after the merge, once CI passes, if the approval covers what is planned then."
+		return "It applies once CI passes, if the approval still covers it."
 	}
-	return "The merge records this plan and its approval. It applies with a release."
+	return "It applies with a release."
 }
 
 func unclaimed(r report.Report) string {

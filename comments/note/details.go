@@ -94,6 +94,9 @@ func topStateChanges(r report.Report) []string { return r.StateChanges[:min(len(
 
 func stateNotices(r report.Report) (out []string) {
 	for _, change := range topStateChanges(r) {
+		if r.Status == report.Applied { // too late for that advice
+			change, _, _ = strings.Cut(change, "; to leave them in place")
+		}
 		out = append(out, "**State:** "+shortenText(change, 500))
 	}
 	switch {

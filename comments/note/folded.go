@@ -66,21 +66,26 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 }
 
 // foldedParts are the parts of the plans that are not shown unfolded.
-func foldedParts(in Input, alike shared, open diff) []foldedPart {
+func foldedParts(in Input, alike shared, open diff, inherited []foldedPart) []foldedPart {
 	var parts []foldedPart
 	waiting, _ := waitingAt(in.Report)
 	for _, a := range in.Asked { // what is to be decided comes first
 		what, shown := nameOf(in.Report, a.Gate), diff{}
-		if slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Roots && r.Gate == a.Gate }) {
-			continue // a part of the main plan
+		whole, _ := in.wholeAskedAt(a.Gate)
+		plan, ofRoots := in.Story.Own(whole), slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Roots && r.Gate == a.Gate })
+		if a.Gate == waiting.line.Gate || slices.ContainsFunc(offeredRootGates(in.Report), func(r report.Round) bool { return r.Gate == a.Gate }) {
+			_, folded := inheritedBlock(in.inheritedIn(whole), askedRoom, in.RunURL)
+			shown, inherited = diffOf(plan.ChangeSet, plan.Details, askedRoom), append(inherited, folded...)
 		}
-		if a.Gate == waiting.line.Gate {
-			shown = diffOf(a.Document, a.Details, askedRoom)
+		if !ofRoots { // else it is a part of the main plan
+			parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", plan.ChangeSet)},
+				outputValues("Outputs of "+what+", ", plan.ChangeSet, plan.Details), attributes("Attributes of "+what+", ", plan.ChangeSet, plan.Details))...)
 		}
-		parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", a.Document)},
-			outputValues("Outputs of "+what+", ", a.Document, a.Details), attributes("Attributes of "+what+", ", a.Document, a.Details))...)
 	}
 	doc := in.Report.ChangeSet
+	if in.showsOnlyGates() && diffOf(doc, in.Report.Details, askedRoom).values { // the gates have shown it all
+		return append(parts, inherited...)
+	}
 	var list []foldedPart
 	if len(alike) > 0 {
 		list, doc = alike.whatChanges(unit(doc)), alike.examplesFirst(doc)
@@ -88,7 +93,7 @@ func foldedParts(in Input, alike shared, open diff) []foldedPart {
 		list = []foldedPart{whatChanges("What changes, ", doc)}
 	}
 	parts = append(parts, open.rest(list, outputValues("Outputs, ", in.Report.ChangeSet, in.Report.Details), attributes("Attributes, ", doc, in.Report.Details))...)
-	return append(parts, fallbacks(in), earlier(in))
+	return append(append(parts, inherited...), fallbacks(in), earlier(in))
 }
 
 // nameOf is the round or wave that has a gate.
@@ -215,7 +220,7 @@ func earlier(in Input) foldedPart {
 			if !e.At.IsZero() {
 				head += ", " + e.At.UTC().Format("2006-01-02 15:04") + " UTC"
 			}
-			return head + "):\n\n" + sinceLines(e, in.Report.ChangeSet)
+			return head + "):\n\n" + sinceLines(e, in.wholeReport().ChangeSet)
 		},
 	}
 }

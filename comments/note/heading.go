@@ -12,7 +12,7 @@ import (
 func head(in Input) string {
 	r := in.Report
 	var b strings.Builder
-	fmt.Fprintf(&b, "### %s\n%s", heading(in), heldLine(in))
+	fmt.Fprintf(&b, "### %s\n%s", heading(in), heldLine(in)+blockersLine(in))
 	if weight := weightLine(in, false); weight != "" {
 		b.WriteString("\n" + weight)
 	}
@@ -29,7 +29,9 @@ func head(in Input) string {
 	b.WriteString(afterBlock(in) + errorBlocks(r))
 	b.WriteString("\n" + stopsBlock(in))
 	if a, ok := waitingAt(r); ok {
-		b.WriteString(a.block(in) + rootsBlock(in) + "**This run as first planned**: " + countsLine(r) + "\n\n")
+		if b.WriteString(a.block(in) + rootsBlock(in)); !in.showsOnlyGates() {
+			b.WriteString("**This run as first planned**: " + countsLine(r) + "\n\n")
+		}
 	}
 	return b.String()
 }
@@ -45,10 +47,14 @@ func nextLine(in Input) string {
 		next = Text(in.Again)
 	case asks && len(in.deniedOr(nil)) > 0:
 		next = "Change the plan, or have the denial waived as shown below."
+	case len(in.Objectors) > 0:
+		next = "Resolve the changes that " + nameList(handles(in.Objectors), 5) + " requested."
+	case asks && in.ByReview:
+		next = "Press **Approve**."
 	case asks:
-		next = "Review the changes, and approve them with the line below."
+		next = "Review, then approve as shown below."
 	case r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && !needsApproval(in):
-		next = "Merge when ready."
+		next = "Merge when ready. " + follows(in)
 	}
 	if next == "" {
 		return ""
@@ -89,8 +95,14 @@ func verdict(in Input) string {
 	if words := cancellation(r); words != "" {
 		return shortenText(words, 200)
 	}
+	if words := in.blockedWords(); words != "" {
+		return words
+	}
 	switch r.Status {
 	case report.Planned:
+		if len(in.Objectors) > 0 {
+			return plannedVerdict(in) + "; changes requested by " + nameList(in.Objectors, 3)
+		}
 		return plannedVerdict(in)
 	case report.PlanFailed:
 		if n := count(r, report.MemberPlanFailed); n > 0 {
@@ -148,7 +160,7 @@ func refusedVerdict(in Input) string {
 // waitsAt names the first gate a started apply waits at.
 func waitsAt(in Input) string {
 	if a, ok := waitingAt(in.Report); a.round.Roots {
-		return wanted(in) + " for " + nameList(in.deniedOr(rootsOf(a.round)), 3)
+		return wanted(in) + " for " + nameList(in.deniedOr(waitingRoots(in.Report)), 3)
 	} else if ok {
 		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
 	}
@@ -237,6 +249,8 @@ func placeLine(in Input) string {
 	switch {
 	case in.repair:
 		b.WriteString("Applied commit " + sha(r.Head))
+	case in.Story.Merged:
+		b.WriteString("Green commit " + sha(r.Head))
 	case r.Stage == report.Apply && r.Green != nil:
 		fmt.Fprintf(&b, "Green commit %s, with all changes since %s", sha(r.Head), sha(r.Base))
 	default:
@@ -266,8 +280,12 @@ func placeLine(in Input) string {
 }
 
 func pastStage(r report.Report) string {
-	if r.Stage == report.Apply && (r.Status == report.Applied || r.Status == report.Failed || r.Status == report.Waiting) {
+	switch {
+	case r.Stage != report.Apply:
+	case r.Status == report.Applied:
 		return "applied"
+	case r.Status == report.Failed || r.Status == report.Waiting:
+		return "run"
 	}
 	return "planned"
 }
@@ -275,7 +293,7 @@ func pastStage(r report.Report) string {
 // notices are sentences that change how the rest is to be read, one each.
 func notices(in Input) []string {
 	r := in.Report
-	out := stateNotices(r)
+	out := append(in.inheritedLosses(), stateNotices(r)...)
 	// A refusal for want of approval says nothing that the verdict, the table
 	// and the line to copy do not, nor one for a rule that is not enforced.
 	if r.Message != "" && r.Refusal != report.NotApproved && r.Message != report.NotEnforcedMessage(in.Ask.Unenforced) {
@@ -288,8 +306,10 @@ func notices(in Input) []string {
 	if len(in.TrustChanged) > 0 {
 		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
-	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair {
-		out = append(out, coverage(r), in.carries(g))
+	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair && !in.Story.Final {
+		if out = append(out, coverage(r)); !in.Story.Merged {
+			out = append(out, in.carries(g))
+		}
 	}
 	out = append(out, in.includes()...)
 	if _, later := waitingAt(r); later || needsApproval(in) {

@@ -33,14 +33,20 @@ func waitingAt(r report.Report) (asked, bool) {
 	return asked{}, false
 }
 
-// askedAt is the plan that a gate was asked for, as a report; false where it is not
+// askedAt is the pull request's own part of the plan that a gate was asked for, as a report; false where it is not
 // known.
 func (in Input) askedAt(gate string, d digest.Digest) (report.Report, bool) {
+	r, known := in.wholeAskedAt(gate)
+	r.Digest = d
+	return in.Story.Own(r), known
+}
+
+func (in Input) wholeAskedAt(gate string) (report.Report, bool) {
 	i := slices.IndexFunc(in.Asked, func(kept Asked) bool { return kept.Gate == gate && kept.Document != nil })
 	if i < 0 {
 		return report.Report{}, false
 	}
-	r := report.Report{ChangeSet: in.Asked[i].Document, RunsCode: in.Asked[i].RunsCode, Details: in.Asked[i].Details, Digest: d}
+	r := report.Report{ChangeSet: in.Asked[i].Document, RunsCode: in.Asked[i].RunsCode, Details: in.Asked[i].Details}
 	for _, m := range r.ChangeSet.Members {
 		r.Members = append(r.Members, report.Member{Member: m.Member})
 	}
@@ -78,7 +84,9 @@ func (in Input) askedPlan(line report.Line) string {
 	if !ok {
 		return ""
 	}
-	return namesOf(plan).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL)
+	whole, _ := in.wholeAskedAt(line.Gate)
+	inherited, _ := inheritedBlock(in.inheritedIn(whole), askedRoom, in.RunURL)
+	return namesOf(plan).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited
 }
 
 // rounds tells of those that are decided which members were held back, and why.

@@ -8,9 +8,9 @@ import (
 )
 
 // local is the note with people named as on its own forge: "alice", where the ledger
-// has "forgejo@git.example.org:alice".
+// has "forgejo@git.example.org:alice". Its report has only the pull request's own changes.
 func (in Input) local() Input {
-	if in.Forge.Host == "" {
+	if in = in.narrowed(); in.Forge.Host == "" {
 		return in
 	}
 	in.Ask.Approvers, in.Ask.Excluded = in.here(in.Ask.Approvers), in.here(in.Ask.Excluded)

@@ -26,9 +26,13 @@ func (in Input) unmet() []gate.Need {
 	return needs
 }
 
-// deniedOr returns the members that a policy denies or, if there are none, the others.
+func needsOf(needs []gate.Need, roots []string) []gate.Need {
+	return slices.DeleteFunc(slices.Clone(needs), func(n gate.Need) bool { return !slices.Contains(roots, n.Member) })
+}
+
+// deniedOr returns the own members that a policy denies or, if there are none, the others.
 func (in Input) deniedOr(others []string) (members []string) {
-	for _, n := range in.unmet() {
+	for _, n := range in.Story.ownNeeds(in.unmet()) {
 		if n.Denied {
 			members = append(members, n.Member)
 		}
@@ -46,22 +50,27 @@ func (in Input) hasQuorum() bool {
 
 // wantedOwners is the heading's verdict if a policy denies the plan or only owners are missing, and otherwise "".
 func (in Input) wantedOwners() string {
-	var policies, owners []string
-	for _, n := range in.unmet() {
+	policies, owners := in.lacking()
+	switch {
+	case len(policies) > 0:
+		return "denied by policy " + nameList(policies, 3)
+	case in.hasQuorum() && len(owners) > 0:
+		return "waits for approval from " + nameList(handles(owners), 3)
+	case in.hasQuorum() && len(in.unmet()) > 0 && len(in.Story.ownNeeds(in.unmet())) == 0:
+		return "only an inherited change lacks an owner or a waiver"
+	}
+	return ""
+}
+
+// lacking returns the policies that deny the pull request's own roots, and the owners who have yet to approve them.
+func (in Input) lacking() (policies, owners []string) {
+	for _, n := range in.Story.ownNeeds(in.unmet()) {
 		if n.Denied {
 			policies = append(policies, n.Rule)
 		}
-		owners = append(owners, n.Owners...)
+		owners = append(owners, slices.DeleteFunc(n.Owners, func(who string) bool { return slices.Contains(n.Given, who) })...)
 	}
-	slices.Sort(policies)
-	slices.Sort(owners)
-	switch {
-	case len(policies) > 0:
-		return "denied by policy " + nameList(slices.Compact(policies), 3)
-	case in.hasQuorum() && len(owners) > 0:
-		return "waits for approval from " + nameList(handles(slices.Compact(owners)), 3)
-	}
-	return ""
+	return slices.Compact(slices.Sorted(slices.Values(policies))), slices.Compact(slices.Sorted(slices.Values(owners)))
 }
 
 // needsList says whose approval or waiver is missing. approve is the line that approves the plan.
@@ -107,8 +116,18 @@ const (
 	maxNeedsLine = 12_000
 )
 
+type storedNeed struct {
+	gate.Need
+
+	Inherited bool `json:"inherited,omitempty"`
+}
+
 // needsLine is a hidden line of a job's note, for the jobs that do not have its plan.
-func needsLine(needs []gate.Need) string {
+func (in Input) needsLine() string {
+	var needs []storedNeed
+	for _, n := range in.Report.Approval.Needs {
+		needs = append(needs, storedNeed{n, in.Story.inheritsRoot(n.Member)})
+	}
 	var packed bytes.Buffer
 	w := zlib.NewWriter(&packed)
 	if err := json.NewEncoder(w).Encode(needs); err != nil || w.Close() != nil || base64.StdEncoding.EncodedLen(packed.Len()) > maxNeedsLine {
@@ -119,7 +138,30 @@ func needsLine(needs []gate.Need) string {
 
 // ParseNeeds returns the needs of the plan in a job's note. They are nil if there were too many to store.
 func ParseNeeds(body string) []gate.Need {
-	needs := []gate.Need{}
+	stored := parseNeeds(body)
+	if stored == nil {
+		return nil
+	}
+	needs := make([]gate.Need, len(stored))
+	for i, n := range stored {
+		needs[i] = n.Need
+	}
+	return needs
+}
+
+// ParseStory returns the inherited roots among those that have needs in a job's note.
+func ParseStory(body string) Story {
+	s := Story{Inherited: map[Part][]report.Merge{}}
+	for _, n := range parseNeeds(body) {
+		if n.Inherited {
+			s.Inherited[Part{Root: n.Member}] = nil
+		}
+	}
+	return s
+}
+
+func parseNeeds(body string) []storedNeed {
+	needs := []storedNeed{}
 	hidden, _, _ := strings.Cut(body, "\n### ")
 	_, encoded, found := strings.Cut(hidden, "\n"+needsPrefix)
 	if !found {

@@ -7,6 +7,7 @@ package note
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -66,9 +67,13 @@ type Input struct {
 	// Asked are the plans that rounds and waves ask for: the report has the whole
 	// apply's alone.
 	Asked []Asked
+	Story Story
+	// Objectors have requested changes in a review.
+	Objectors []string
 
-	byJob  bool // a later job may replace the approval
-	repair bool // the apply has no merges
+	whole  *report.Report // with the inherited changes
+	byJob  bool           // a later job may replace the approval
+	repair bool           // the apply has no merges
 }
 
 // Asked is the plan that the gate of a round or a wave binds.
@@ -94,6 +99,8 @@ type Ask struct {
 	Deadlock bool
 	// Missing are the owners and waivers that an apply waits for.
 	Missing []gate.Need
+	// Reviewers have approved the pull request on the forge. They are mentioned at a gate that lists no approvers.
+	Reviewers []string
 }
 
 // Earlier is a plan this one replaced.
@@ -132,8 +139,18 @@ func Render(in Input, limit int) string {
 	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report) + placeLine(in)
 	budget := limit - length(in.Marker) - length(top) - length(tail) - length(footer(in)) - reserve
 
+	inherited, inheritedRoom := in.inheritedMain(), 0
+	if len(inherited) > 0 {
+		inheritedRoom = budget / 2
+	}
+	others, foldedOthers := inheritedBlock(inherited, inheritedRoom, in.RunURL)
+	budget -= length(others)
+
 	listed := names.render(budget-length(rows.render(0)), in.RunURL)
 	var open diff
+	if in.showsOnlyGates() && length(listed) <= askedRoom { // the gates have named the same
+		listed, rows.rows = "", nil
+	}
 	if _, later := waitingAt(in.Report); !later && len(alike) == 0 {
 		// Half of the room stays for warnings and the table.
 		open = diffOf(in.Report.ChangeSet, in.Report.Details, (budget-length(listed))/2)
@@ -144,12 +161,13 @@ func Render(in Input, limit int) string {
 	listed += alike.table(unit(in.Report.ChangeSet), budget-length(listed)-length(rows.render(0)), in.RunURL)
 	listed += detailLists(in.Report, min(detailsRoom, budget-length(listed)-length(rows.render(0))), in.RunURL)
 	listed += adoptedRows(in.Report, in.RunURL).render((budget - length(listed) - length(rows.render(0))) / 2)
+	listed += settledRows(in).render(min(detailsRoom, (budget-length(listed)-length(rows.render(0)))/2))
 	budget -= length(listed)
 	table := rows.render(budget)
 	budget -= length(table)
-	folded, notice := fit(append(foldedParts(in, alike, open), foldedRows...), budget, in.RunURL)
+	folded, notice := fit(slices.Concat(foldedParts(in, alike, open, foldedOthers), foldedRows), budget, in.RunURL)
 
-	body := in.Marker + "\n" + top + listed + table + tail + folded + notice + footer(in)
+	body := in.Marker + "\n" + top + listed + table + others + tail + folded + notice + footer(in)
 	if length(body) > limit {
 		return Short(in, limit)
 	}
@@ -164,7 +182,14 @@ func Short(in Input, limit int) string {
 	approve := ""
 	if a, _ := in.waiting(); !a.line.Digest.IsZero() {
 		open, end := in.approvalMarks()
-		approve = "\n" + open + cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n") + end
+		inherited := in.inheritedMain()
+		if plan, known := in.wholeAskedAt(a.line.Gate); known && !needsApproval(in) {
+			inherited = in.inheritedIn(plan)
+		}
+		for _, p := range inherited {
+			approve += "\n" + p.line()
+		}
+		approve += "\n" + open + cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n") + end
 	}
 	for _, body := range []string{
 		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in, true) + linkLine(in) + approve,

@@ -22,6 +22,9 @@ func (in Input) approvalMarks() (open, end string) {
 	if !needsApproval(in) {
 		state = string(report.Approved)
 	}
+	if len(in.Objectors) > 0 {
+		state += fmt.Sprintf("-%.4x", sha256.Sum256([]byte(strings.Join(in.Objectors, " "))))
+	}
 	return in.approvalPrefix() + state + " -->\n", in.approvalPrefix() + "end -->\n"
 }
 

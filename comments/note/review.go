@@ -5,7 +5,7 @@ const (
 	ReviewOnly        Kind = "review-only"         // approveOnReview is off
 	ReviewOtherCommit Kind = "review-other-commit" // it is not of the planned head
 	ReviewTooEarly    Kind = "review-too-early"    // it came before the note showed the plan
-	ReviewAmbiguous   Kind = "review-ambiguous"    // the note has shown several plans of the head
+	ReviewAmbiguous   Kind = "review-ambiguous"    // an earlier plan of the head does not cover this one
 	ReviewNoHistory   Kind = "review-no-history"   // what the note has shown is not known
 	ReviewUndated     Kind = "review-undated"      // the forge gives no time for it
 	ReviewRevoked     Kind = "review-revoked"      // it came before the last revocation
@@ -15,7 +15,7 @@ var reviewReasons = map[Kind]string{
 	ReviewOnly:        "an approving review alone does not approve the plan here.",
 	ReviewOtherCommit: "the review is not for the planned commit.",
 	ReviewTooEarly:    "the review was given before the note showed this plan.",
-	ReviewAmbiguous:   "the note has shown more than one plan for this commit, and a review does not say which one it approves.",
+	ReviewAmbiguous:   "the note has shown more than one plan for this commit, and an earlier one does not cover the current one.",
 	ReviewNoHistory:   "chant cannot tell which plans the note has shown for this commit.",
 	ReviewUndated:     "this version of the forge does not report when an approval was given.",
 	ReviewRevoked:     "the review is older than the last revocation at this gate.",

@@ -23,11 +23,36 @@ func rootGates(r report.Report) (all report.Round, each []report.Round) {
 	return all, each
 }
 
+// offeredRootGates returns the gates of roots that the note shows with their plans. A pull request's note has
+// no gate of all roots if some of them are not its own.
+func offeredRootGates(r report.Report) []report.Round {
+	const most = 3
+	all, each := rootGates(r)
+	if all.Roots {
+		return []report.Round{all}
+	}
+	return each[:min(len(each), most)]
+}
+
 func rootsOf(round report.Round) (names []string) {
 	for _, m := range round.Members {
 		names = append(names, m.Member)
 	}
 	return names
+}
+
+// waitingRoots returns the report's members that wait at the gate of a root. If it has none, it returns those of the gates.
+func waitingRoots(r report.Report) []string {
+	all, each := rootGates(r)
+	roots := rootsOf(all)
+	for _, gate := range each {
+		roots = append(roots, rootsOf(gate)...)
+	}
+	roots = slices.Compact(slices.Sorted(slices.Values(roots)))
+	if own := slices.DeleteFunc(memberNames(r.Members), func(name string) bool { return !slices.Contains(roots, name) }); len(own) > 0 {
+		return own
+	}
+	return roots
 }
 
 // stopsBlock says why roots did not start, where no approval would start them.
@@ -104,29 +129,28 @@ func stoppedWords(r report.Report) string {
 // rootsBlock says why roots need an approval and what they change, with the line for all and for each.
 func rootsBlock(in Input) string {
 	all, each := rootGates(in.Report)
-	if !all.Roots {
-		return ""
-	}
-	var why []string
-	for _, name := range rootsOf(all) {
-		if c, _ := coverOf(in.Report, report.Member{Member: name}); c.Status == report.Uncovered {
-			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(c))
-		}
-	}
-	what := nameList(rootsOf(all), 3)
-	if len(each) > 0 {
-		what = "all " + plural(len(all.Members), "waiting root")
-	}
 	var b strings.Builder
-	b.WriteString(bullets(why) + in.askedPlan(all.Line()) + closedLine(all))
-	ask := in.toApprove(what, all.Line())
-	if ask == "" {
-		return b.String()
+	for _, gate := range offeredRootGates(in.Report) {
+		what, at := nameList(rootsOf(gate), 3), in
+		if !all.Roots {
+			each, at.Ask.Excluded = each[1:], in.excludedFor(rootsOf(gate))
+			at.Ask.Missing = needsOf(in.Ask.Missing, rootsOf(gate))
+		} else if len(each) > 0 {
+			what = "all " + plural(len(all.Members), "waiting root")
+		}
+		b.WriteString(in.whyUncovered(rootsOf(gate)) + in.askedPlan(gate.Line()) + closedLine(gate))
+		ask := at.toApprove(what, gate.Line())
+		if ask == "" && all.Roots {
+			return b.String()
+		}
+		b.WriteString(ask + "\n")
 	}
-	b.WriteString(ask + "\n")
 	const room = 16_000 // for about 60 lines
 	start := b.Len()
 	for i, gate := range each {
+		if !all.Roots && b.Len()-start <= room {
+			b.WriteString(in.askedPlan(gate.Line()))
+		}
 		if b.Len()-start > room {
 			fmt.Fprintf(&b, "The lines of %s more are on the run page and in the report.\n\n", plural(len(each)-i, "root"))
 			break
@@ -149,6 +173,16 @@ func rootsBlock(in Input) string {
 		}
 	}
 	return b.String()
+}
+
+func (in Input) whyUncovered(roots []string) string {
+	var why []string
+	for _, name := range roots {
+		if c, _ := coverOf(in.wholeReport(), report.Member{Member: name}); c.Status == report.Uncovered {
+			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(c))
+		}
+	}
+	return bullets(why)
 }
 
 func closedLine(gate report.Round) string {

@@ -37,7 +37,10 @@ func (in Input) withShown() Input {
 	}
 	in.byJob = len(in.Shown) > 0 && in.Shown[len(in.Shown)-1].After != Unordered
 	if in.byJob && len(in.Report.Approval.Needs) > 0 {
-		lines = append(lines, needsLine(in.Report.Approval.Needs))
+		lines = append(lines, in.needsLine())
+	}
+	if in.Story.Final {
+		lines = append(lines, finalLine)
 	}
 	if in.byJob && len(in.Held.Roots) > 0 {
 		lines = append(lines, in.Held.rootsLine())

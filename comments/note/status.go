@@ -4,12 +4,15 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -41,6 +44,52 @@ func BlockingStatus(r report.Report, nothingDue bool) (state, description string
 		return Status(r)
 	}
 	return Pending, cut("waits for approval of plan " + r.Digest.Short() + ": " + weight(r))
+}
+
+// StatusOf is the commit status of a note. It counts only the pull request's own changes. A denial without a
+// waiver fails it. With blocking, it is pending until the plan is approved.
+func StatusOf(in Input, blocking bool) (state, description string) {
+	in = in.local()
+	state, description = Status(in.Report)
+	if blocking {
+		state, description = BlockingStatus(in.Report, in.NothingDue)
+	}
+	return WithObstacles(in, state, description)
+}
+
+// WithObstacles puts first in a status what its note waits for besides an approval.
+func WithObstacles(in Input, state, description string) (newState, newDescription string) {
+	in = in.local()
+	policies, owners := in.lacking()
+	open := in.Report.Stage == report.Plan && in.Report.Status == report.Planned
+	switch words := in.blockedWords(); {
+	case words != "":
+		return Pending, cut(unmarked(words))
+	case !open && state != Pending:
+	case len(policies) > 0:
+		if description = "denied by policy " + strings.Join(policies, ", ") + " in " + strings.Join(in.deniedOr(nil), ", ") + "; change the plan, or waive it"; open {
+			state = Failure
+		}
+	case len(owners) > 0:
+		description = WithHint(description, unmarked("needs owner "+nameList(people(owners), 2)))
+	}
+	if len(in.Objectors) > 0 && open {
+		description = "changes requested by " + strings.Join(in.Objectors, ", ") + "; " + description
+	}
+	return state, cut(description)
+}
+
+// StoppedStatus is the status of a merge whose roots have stopped, where the report is not at hand.
+func StoppedStatus(forge engine.Instance, stops map[string]record.Stop) (state, description string) {
+	state = Pending
+	var parts []string
+	for _, root := range slices.Sorted(maps.Keys(stops)) {
+		parts = append(parts, root+" "+unmarked(Input{Forge: forge}.stopWords(stops[root])))
+		if c := stops[root].Cause; c == record.Failed || c == record.PlanFailed || c == record.Cancelled {
+			state = Failure
+		}
+	}
+	return state, cut(strings.Join(parts, "; "))
 }
 
 // PendingStatus is the status before there is a report: verb is "plan" or
@@ -163,7 +212,7 @@ func waitingStatus(r report.Report) string {
 	}
 	for _, round := range r.Rounds {
 		if round.Status == report.WaveWaiting && round.Roots {
-			return "waits for approval of plan " + round.Digest.Short() + ": " + strings.Join(rootsOf(round), ", ")
+			return "waits for approval of plan " + round.Digest.Short() + ": " + strings.Join(waitingRoots(r), ", ")
 		}
 		if round.Status == report.WaveWaiting {
 			return fmt.Sprintf("waits: %s held back, approval at %s, plan %s", plural(len(round.Members), unit(r.ChangeSet)), round.Gate, round.Digest.Short())

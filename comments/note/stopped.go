@@ -3,6 +3,8 @@ package note
 import (
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // Stop is one reason why an apply needs a person.
@@ -35,9 +37,7 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 		case in.whyNobody() != "":
 			what = "needs an approval that no one can give yet"
 		default:
-			if what = "waits for an approval"; len(in.eligible()) > 0 {
-				who = in.eligible()
-			}
+			who, what = in.whoCanOpen(s.Roots, author)
 		}
 		for i, name := range who {
 			who[i] = Mention(name)
@@ -50,7 +50,52 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 	return b.String() + "The note has the details and the next step.\n"
 }
 
+// whoCanOpen returns who to mention at the gate of some roots, and what it waits for: the missing owners, the
+// listed approvers, or else the pull request's reviewers. Failing that, the author has to find someone.
+func (in Input) whoCanOpen(roots []string, author string) (who []string, what string) {
+	in.Ask.Missing, what = needsOf(in.Ask.Missing, roots), "waits for an approval"
+	policies, owners := in.lacking()
+	if len(policies) > 0 {
+		what = "waits for a waiver of policy " + nameList(policies, 3)
+	}
+	approvers := in.Ask.Approvers
+	if len(approvers) == 0 && len(owners) == 0 {
+		approvers = in.Ask.Reviewers
+	}
+	for _, name := range in.mentionable(slices.Concat(owners, approvers)) {
+		if !slices.Contains(who, name) {
+			who = append(who, name)
+		}
+	}
+	if len(who) > 0 {
+		return who, what
+	}
+	if slices.Contains(in.Ask.Excluded, author) {
+		what += " from someone else"
+	}
+	return []string{author}, what
+}
+
+// CallOwners is the comment that mentions the owners of an open pull request once only they are missing, or "".
+func CallOwners(in Input) string {
+	in = in.local()
+	policies, owners := in.lacking()
+	if owners = in.mentionable(owners); len(owners) == 0 || !in.hasQuorum() || !needsApproval(in) || in.Report.Stage != report.Plan {
+		return ""
+	}
+	for i, name := range owners {
+		owners[i] = Mention(name)
+	}
+	what := "your approval"
+	if len(policies) > 0 {
+		what = "your waiver of policy " + nameList(policies, 3)
+	}
+	return strings.Join(owners, " ") + ": the plan for " + Inline(in.Report.Env) + " waits only for " + what + ". The note has the details.\n"
+}
+
 // eligible returns the listed approvers and teams of this forge who did not write the change.
-func (in Input) eligible() []string {
-	return slices.DeleteFunc(slices.Clone(in.Ask.Approvers), func(who string) bool { return slices.Contains(in.Ask.Excluded, who) || !person.MatchString(who) })
+func (in Input) eligible() []string { return in.mentionable(in.Ask.Approvers) }
+
+func (in Input) mentionable(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(who string) bool { return slices.Contains(in.Ask.Excluded, who) || !person.MatchString(who) })
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -22,6 +23,17 @@ func whyNotApproved(r report.Report) string {
 		fmt.Fprintf(&b, "Another plan was approved before: %s. That approval does not count for this one.\n", shortDigest(a.Approved.Short()))
 	}
 	return b.String() + uncoveredList(a.Uncovered)
+}
+
+// notCounted says why the newest approval of a plan by someone does not count, unless the rest of the note says so.
+func notCounted(r report.Report, line report.Line) string {
+	obvious := []gate.Code{gate.CodeRevoked, gate.CodeSuperseded, gate.CodeOtherDigest, gate.CodeOtherSources, gate.CodeTooFew, gate.CodeByMerge, gate.CodeNoOwner, gate.CodeDenied}
+	for _, x := range r.Approval.Rejected {
+		if digest.Same(x.Digest, line.Digest) && !slices.Contains(obvious, x.Code) {
+			return " Not counted: " + shortenText(strings.TrimSuffix(x.Message, "."), 300) + "."
+		}
+	}
+	return ""
 }
 
 // whyWaiting lists the members that no approval covers, before or after the merge.

@@ -5,16 +5,13 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/gating"
-	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/engine/run"
 )
 
 // Asked returns the plans at the gates of rounds and waves. The report has only the main plan.
@@ -81,21 +78,6 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 		ask.Excluded = slices.Compact(ask.Excluded)
 	}
 	return ask
-}
-
-// PartOf returns who approved the members that a merge concerns, in an apply that succeeded. idle reports
-// that no attempt has changed any of them.
-func PartOf(a *Apply, m record.Merge) (approvers []string, idle bool) {
-	r := RangeOf(a)
-	idle = a.Unfinished == nil && len(a.Before.Plans) == 0 && !slices.ContainsFunc(a.Members, func(name string) bool { return r.HasApplied(name, m.Commit) })
-	for _, member := range a.Passes().Members() {
-		name := member.Member
-		if planned := a.Set.Members[name]; r.Affects(m, name, a.changes) || planned != nil && planned.RemovedAt != "" {
-			idle = idle && member.Status == run.NoChanges && r.StartedAt(name) == ""
-			approvers = lists.Union(approvers, a.approversOf(&a.Pass, name))
-		}
-	}
-	return lists.Among(a.Report.Approval.ApprovedBy, approvers), idle
 }
 
 // VerdictNow decides the first waiting gate again, for display. An approval or a revocation that leaves it closed starts no run.

@@ -31,7 +31,7 @@ func addOutlook(ctx context.Context, client *repository.Client, number int, env 
 	if in.Held, err = heldAt(snap, place{Env: env, Member: plan.Member}); err != nil {
 		return err
 	}
-	for _, m := range plan.Report.Members {
+	for _, m := range in.Story.Own(plan.Report).Members {
 		in.Held.Roots = append(in.Held.Roots, m.Member)
 	}
 	if in.Held.Roots = append(in.Held.Roots, plan.Upstream...); env.After == "" {

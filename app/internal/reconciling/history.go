@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/story"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -20,6 +22,8 @@ import (
 type history struct {
 	// Digests has, by head, the only digest shown, severalDigests or unknownDigests.
 	Digests map[string]string `json:"digests"`
+	// Several has, by head, the digests behind severalDigests. Earlier releases did not store them.
+	Several map[string][]string `json:"several,omitempty"`
 	// Showing identifies the plan in the note, "" until Early has been read for it.
 	Showing string `json:"showing"`
 	// Early are the reviews that existed by then, Handled those with an outcome.
@@ -57,27 +61,67 @@ func (h *history) add(v view) (changed bool) {
 	if v.plan.Report.Status != report.Planned {
 		return changed
 	}
-	switch now := v.plan.Report.Digest.Hex(); h.Digests[v.plan.Head] {
-	case now, severalDigests, unknownDigests:
+	head := v.plan.Head
+	switch now, shown := v.plan.Report.Digest.Hex(), h.Digests[head]; shown {
+	case now, unknownDigests:
 		return changed
 	case "":
-		h.Digests[v.plan.Head] = now
+		h.Digests[head] = now
+	case severalDigests:
+		if len(h.Several[head]) == 0 || slices.Contains(h.Several[head], now) {
+			return changed
+		}
+		h.Several[head] = append(h.Several[head], now)
 	default:
-		h.Digests[v.plan.Head] = severalDigests
+		h.Digests[head], h.Several = severalDigests, map[string][]string{head: {shown, now}}
 	}
 	return true
 }
 
+// doubt says why a review may be meant for changes other than the view's, or is "". The reviewer may have read
+// any plan that the note has shown for the head, so each must cover the current one.
+func (h *history) doubt(v view) note.Kind {
+	now := v.plan.Report.Digest.Hex()
+	switch shown := h.Digests[v.plan.Head]; {
+	case shown == now:
+		return ""
+	case shown != severalDigests:
+		return note.ReviewNoHistory
+	case !slices.Contains(h.Several[v.plan.Head], now):
+		return note.ReviewAmbiguous
+	}
+	for _, shown := range h.Several[v.plan.Head] {
+		i := slices.IndexFunc(v.earlier, func(p Plan) bool { return p.Report.Digest.Hex() == shown })
+		if shown != now && (i < 0 || !v.isCoveredBy(v.earlier[i])) {
+			return note.ReviewAmbiguous
+		}
+	}
+	return ""
+}
+
+// isCoveredBy reports whether an earlier plan of the head showed all that the view's plan does.
+func (v view) isCoveredBy(earlier Plan) bool {
+	if earlier.Document == nil || v.plan.Document == nil {
+		return false
+	}
+	now := story.Reviewed{Side: v.plan.Shown.Side(v.plan.Document), Nothing: planning.OriginOf(v.plan.Shown).Nothing, Includes: v.note.Report.Approval.Includes}
+	now.Inherited = map[story.Part][]report.Merge{}
+	for part, merges := range v.note.Story.Inherited {
+		now.Inherited[story.Part(part)] = merges
+	}
+	return now.IsCoveredBy(earlier.Shown.Side(earlier.Document))
+}
+
 // refuses says why a review does not identify the view's plan, "" when it does.
 func (h *history) refuses(v view, review forges.Review) note.Kind {
-	switch shown := h.Digests[v.plan.Head]; {
+	switch doubt := h.doubt(v); {
 	case review.Commit != "" && review.Commit != v.plan.Head:
 		return note.ReviewOtherCommit
 	case review.At.IsZero():
 		return note.ReviewUndated
-	case shown == severalDigests:
-		return note.ReviewAmbiguous
-	case shown != v.plan.Report.Digest.Hex() || h.Showing != v.showing():
+	case doubt != "":
+		return doubt
+	case h.Showing != v.showing():
 		return note.ReviewNoHistory
 	case slices.Contains(h.Early, review.ID):
 		return note.ReviewTooEarly

@@ -40,10 +40,27 @@ func (r *Reconciler) PlanResult(ctx context.Context, client *repository.Client, 
 			r.Job.logf("warning: the note does not name the authors: %v", err)
 		}
 	}
+	if err := r.addJobFacts(ctx, client, change, policy, plan, &in); err != nil {
+		r.Job.logf("warning: the note may not label inherited changes, or name requests for changes: %v", err)
+	}
 	if err := addOutlook(ctx, client, number, policy.Env, plan, nil, &in); err != nil {
 		r.Job.logf("warning: the note does not say what blocks this change: %v", err)
 	}
 	return JobResult{in, planView(at, policy, plan, in)}
+}
+
+func (r *Reconciler) addJobFacts(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan Plan, in *note.Input) error {
+	if plan.Report.Status != report.Planned {
+		return nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err == nil {
+		err = r.addInherited(ctx, snap, plan.question(client, change, policy, nil), plan, in)
+	}
+	if err != nil || client.Forge == nil {
+		return err
+	}
+	return (&objections{Reconciler: r, client: client, number: change.Number}).addTo(ctx, in)
 }
 
 // ApplyResult returns the result of an apply job.
@@ -55,29 +72,17 @@ func (r *Reconciler) ApplyResult(repo engine.Repo, at repository.StatusPlace, a 
 // Publish writes a job's note on pull requests, and its status on their heads and its own commit.
 // The job's outcome does not depend on it, so failures are warnings.
 func (r *Reconciler) Publish(ctx context.Context, client *repository.Client, pulls []int, result JobResult) {
-	r.publish(ctx, client, pulls, result, []string{result.Note.Report.Head})
-}
-
-// PublishApplied is Publish for the pull requests that an unfinished apply has applied in full.
-func (r *Reconciler) PublishApplied(ctx context.Context, client *repository.Client, pulls []int, at repository.StatusPlace, commit string) {
-	v := appliedView(at, commit)
-	r.publish(ctx, client, pulls, JobResult{v.note, v}, nil)
-}
-
-func (r *Reconciler) publish(ctx context.Context, client *repository.Client, pulls []int, result JobResult, heads []string) {
 	in := result.Note
 	var errs []error
 	result.view.note = in
 	for _, number := range pulls {
 		if in.Report.Stage == report.Apply {
-			errs = append(errs, r.publishMerged(ctx, client, number, result.view, heads))
+			errs = append(errs, r.publishMerged(ctx, client, number, result.view))
 		} else {
 			errs = append(errs, r.publishNote(ctx, client, number, in))
 		}
 	}
-	for _, sha := range heads {
-		errs = append(errs, r.setStatus(ctx, client, sha, result.view.at, result.view.statuses[0], in.RunURL))
-	}
+	errs = append(errs, r.setStatus(ctx, client, in.Report.Head, result.view.at, result.view.statuses[0], in.RunURL))
 	if in.Report.Stage == report.Apply {
 		errs = append(errs, r.restateOpen(ctx, client))
 	} else if len(pulls) > 0 {
@@ -88,16 +93,23 @@ func (r *Reconciler) publish(ctx context.Context, client *repository.Client, pul
 	}
 }
 
-// publishMerged shows an apply on one pull request. heads get the status of the whole apply instead.
-func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Client, number int, v view, heads []string) error {
+// publishMerged shows an apply on one pull request, unless its note is final.
+func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Client, number int, whole view) error {
 	change, err := client.Forge.Change(ctx, client.Repo, number)
 	if err != nil {
 		return fmt.Errorf("pull request #%d cannot be read: %w", number, err)
 	}
-	m, err := mergeRecord(ctx, client, change, v)
-	v = r.forMerge(ctx, client, v, m)
-	err = errors.Join(err, r.publishNote(ctx, client, number, v.note), r.callPeople(ctx, client, change, v))
-	if slices.Contains(heads, change.Head) {
+	if posted, err := client.Forge.FindNote(ctx, client.Repo, number, whole.note.Marker); err == nil && note.IsFinal(posted.Body) {
+		return nil
+	}
+	m, recordErr := mergeRecord(ctx, client, change, whole)
+	v, err := r.runStory(ctx, client, whole.at, whole.ended.Policy, Run{Apply: whole.ended, Status: RunEnded}, m)
+	if err != nil {
+		return fmt.Errorf("the note of #%d is not updated: %w", number, errors.Join(recordErr, err))
+	}
+	v.note.At, v.note.RunURL, v.note.Warnings, v.note.Story.Final = whole.note.At, whole.note.RunURL, whole.note.Warnings, v.final
+	err = errors.Join(recordErr, r.publishNote(ctx, client, number, v.note), r.callPeople(ctx, client, change, v))
+	if change.Head == whole.note.Report.Head { // it gets the status of the whole apply
 		return err
 	}
 	return errors.Join(err, r.showStatuses(ctx, client, change, v))
@@ -208,7 +220,7 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
 		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
 	}})
-	in.Report.Sources, in.Held = shown.Sources, held
+	in.Report.Sources, in.Held, in.Story = shown.Sources, held, note.ParseStory(posted.Body)
 	body := posted.Body
 	if in.Report.Approval.Needs = note.ParseNeeds(body); len(lines) > 0 && in.Report.Approval.Needs != nil {
 		if body, err = r.restateApproval(ctx, client, change, policy, at, in, body); err != nil {
@@ -225,8 +237,11 @@ func (r *Reconciler) restate(ctx context.Context, client *repository.Client, cha
 // unchanged note is what makes the next read try again.
 func (r *Reconciler) restateApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, at place, in note.Input, posted string) (string, error) {
 	known, err := r.readApproval(ctx, client, change, policy, &in)
+	if known && err == nil {
+		err = (&objections{Reconciler: r, client: client, number: change.Number}).addTo(ctx, &in)
+	}
 	body := note.Restate(posted, in)
-	if !known || body == posted {
+	if !known || err != nil || body == posted {
 		return posted, err
 	}
 	name := note.Context(at.Context(project.StagePlan))
@@ -240,6 +255,8 @@ func (r *Reconciler) restateApproval(ctx context.Context, client *repository.Cli
 			s.State = forges.StatusPending
 		}
 	}
+	state, description := note.WithObstacles(in, string(s.State), s.Description)
+	s.State, s.Description = forges.StatusState(state), description
 	return body, errors.Join(client.Forge.SetStatus(ctx, client.Repo, change.Head, s), r.combineAfter(ctx, client, change, at))
 }
 

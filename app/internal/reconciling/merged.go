@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/internal/story"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -30,7 +31,13 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 		return !errors.Is(err, repository.ErrGone), unlessGone(err)
 	}
 	views, err := r.mergedViews(ctx, client, change, tip)
-	err = r.show(ctx, client, change, views, err)
+	before, statesErr := PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	for i, v := range views {
+		if last, _ := StateAt(before, v.at.Env.Name, v.at.Member); isFinal(last) {
+			views[i].frozen, views[i].done = true, true
+		}
+	}
+	err = r.show(ctx, client, change, views, errors.Join(err, statesErr))
 	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
 		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
 	}
@@ -121,11 +128,7 @@ func (m *merge) view(ctx context.Context) (view, error) {
 		return view{}, err
 	}
 	v, err := m.render(ctx)
-	if err == nil && v.applied != "" {
-		m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, m.change.MergeCommit)
-		v = m.forMerge(ctx, m.client, v, m.record)
-	}
-	if err == nil && v.runID == 0 && !m.facts.ByJob {
+	if err == nil && v.runID == 0 && !m.facts.ByJob && v.note.Progress != "" {
 		v, err = m.addPlan(ctx, v)
 	}
 	if err != nil || v.done {
@@ -223,18 +226,21 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 			description = "a CI job records the merge; this environment does not apply on merge"
 		}
 	case reconcile.Applied:
-		return appliedView(m.at, m.applied.Commit), nil
+		return m.appliedView(ctx)
 	case reconcile.PlanFailed:
 		state, description, done = note.Failure, planFailedDescription(*m.record), !m.facts.ApplyOnMerge
 	case reconcile.Starting:
+		if m.facts.Run { // the next run may be only for other merges
+			if v, err = m.runStory(ctx, m.client, m.at, m.policy, m.run, m.record); err != nil || v.done {
+				return v, err
+			}
+		}
 		return m.planningView(m.starting, startingDescription(m.starting)), nil
 	case reconcile.InRun:
 		if !m.facts.ByJob {
 			return m.storedRunView(ctx)
 		}
-		v = progressView(m.at, project.StageApply, m.job.State, m.job.Description)
-		v.note.RunURL = m.job.URL
-		return v, nil
+		return m.jobView(ctx)
 	case reconcile.Waiting:
 		state, description, err = m.awaiting(ctx)
 		done = false
@@ -250,23 +256,76 @@ func (m *merge) planningView(commit, description string) view {
 	return v
 }
 
-// storedRunView is runView with what has happened since the run stopped.
-func (m *merge) storedRunView(ctx context.Context) (view, error) {
-	retrying, err := m.retrying(ctx, m.client.Repo, m.run)
-	if commit := m.run.Apply.Report.Head; retrying {
-		return m.planningView(commit, retryDescription(commit)), err
+func (m *merge) readRecord() (err error) {
+	if m.record == nil {
+		m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, m.change.MergeCommit)
 	}
+	return err
+}
+
+// appliedView prefers the run that applied the merge, because the ledger has no values.
+func (m *merge) appliedView(ctx context.Context) (view, error) {
+	if err := m.readRecord(); err != nil {
+		return view{}, err
+	}
+	if m.facts.Run && !m.facts.ByJob && m.run.Apply.Report.Head == m.applied.Commit {
+		if v, err := m.runStory(ctx, m.client, m.at, m.policy, m.run, m.record); err != nil || v.final {
+			return v, err
+		}
+	}
+	return m.appliedStory(ctx, m.client, m.at, m.applied.Commit, m.record)
+}
+
+// jobView is the state of the job that includes the merge. If that has stopped for several merges, the records
+// of the roots say what it means for this one.
+func (m *merge) jobView(ctx context.Context) (view, error) {
+	v := progressView(m.at, project.StageApply, m.job.State, m.job.Description)
+	v.note.RunURL = m.job.URL
+	env, err := repository.ReadEnv(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name)
+	if err := errors.Join(err, m.readRecord()); err != nil || m.record == nil || !m.job.Ended || !env.StoppedAt(m.job.Cause.Commit) {
+		return v, err
+	}
+	switch own, others := story.Stopped(*m.record, env.Holds.Stopped); {
+	case !others:
+	case len(own) > 0:
+		v = progressView(m.at, project.StageApply, "", "")
+		v.statuses[0].state, v.statuses[0].description = note.StoppedStatus(m.client.Repo.Instance, own)
+		v.note.RunURL, v.note.Progress = m.job.URL, v.statuses[0].description
+	case len(m.record.Changed) > 0:
+		if applied, err := m.appliedStory(ctx, m.client, m.at, m.job.Cause.Commit, m.record); err != nil || applied.note.Progress == "" {
+			return applied, err
+		}
+	}
+	return v, nil
+}
+
+// storedRunView is runStory with what has happened since the run stopped.
+func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
 	policy := m.policy
-	if err == nil && m.run.stopped() {
+	if m.run.stopped() {
 		policy, err = gating.InForce(ctx, m.client, m.snap, policy, m.at.Member)
 	}
-	v := m.runView(m.client.Repo, m.at, policy, m.run)
-	if err == nil && m.run.stopped() {
-		var now gate.Verdict
-		now, err = applying.VerdictNow(ctx, m.Stage, m.client, m.snap, m.run.Apply)
-		if v.note.Ask.Missing = now.Missing; now.Code == gate.CodeTooFew {
-			v.note.Report.Approval.Partial = gate.Names(now.Partial)
-		}
+	if err == nil {
+		v, err = m.runStory(ctx, m.client, m.at, policy, m.run, m.record)
+	}
+	if err != nil || v.done || !m.run.stopped() {
+		return v, err
+	}
+	retrying, err := m.retrying(ctx, m.client.Repo, m.run)
+	if commit := m.run.Apply.Report.Head; err != nil || retrying && v.statuses[0].state == note.Failure {
+		return m.planningView(commit, retryDescription(commit)), err
+	}
+	_, first, _ := v.ended.Waiting()
+	now, err := applying.VerdictNow(ctx, m.Stage, m.client, m.snap, v.ended)
+	if first != nil {
+		elsewhere := slices.DeleteFunc(slices.Clone(v.note.Ask.Missing), func(n gate.Need) bool { return first.Set.Members[n.Member] != nil })
+		v.note.Ask.Missing = slices.Concat(now.Missing, elsewhere)
+	}
+	if now.Code == gate.CodeTooFew {
+		v.note.Report.Approval.Partial = gate.Names(now.Partial)
+	}
+	if len(now.Rejected) > 0 {
+		v.note.Report.Approval.Rejected = now.Rejected
 	}
 	return v, err
 }
@@ -291,6 +350,10 @@ func (m *merge) addPlan(ctx context.Context, v view) (view, error) {
 		return v, err
 	}
 	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
+	if m.record != nil && m.record.Own != nil {
+		in.Story.Inherited = inheritedParts(story.NotIn(*m.record, plan.Document))
+	}
+	in.Report.Approval.Includes = nil // nothing here approves them
 	return v.withPlan(plan, in), err
 }
 

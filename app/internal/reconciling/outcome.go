@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/story"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -20,37 +20,27 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-func appliedView(at place, commit string) view {
-	v := finalView(at, "applied with "+project.Short(commit))
-	v.applied = commit
-	return v
-}
-
 func finalView(at place, description string) view {
 	v := progressView(at, project.StageApply, note.Success, description)
 	v.done = true
 	return v
 }
 
-// forMerge narrows the view of an apply, which may include many merges, to what is true of one. m may be nil.
-func (r *Reconciler) forMerge(ctx context.Context, client *repository.Client, v view, m *record.Merge) view {
-	switch {
-	case m == nil:
-	case m.Status == string(report.Nothing):
-		v = finalView(v.at, nothingToApply)
-		v.note.Report.Status = report.Nothing
-	case v.applied == "":
-	case r.superseded(ctx, client, v.at, *m, v.applied):
-		v = finalView(v.at, "superseded: reverted or overwritten, so the apply of "+project.Short(v.applied)+" had none of it")
-		v.superseded = true
-	case v.ended != nil && v.ended.Report.Status == report.Applied && len(v.ended.Report.Green.Merges) > 1:
-		approvers, idle := applying.PartOf(v.ended, *m)
-		if idle {
-			return finalView(v.at, nothingToApply)
-		}
-		v.note.Report.Approval.ApprovedBy = approvers
-	}
+func untouchedView(at place) view {
+	v := finalView(at, nothingToApply)
+	v.note.Report.Status = report.Nothing
 	return v
+}
+
+func supersededView(at place, commit string) view {
+	v := finalView(at, "superseded: reverted or overwritten, so the apply of "+project.Short(commit)+" had none of it")
+	v.superseded, v.final = true, true
+	return v
+}
+
+// isFinal reports whether a merged pull request was shown with each change applied or superseded.
+func isFinal(s PullState) bool {
+	return s.Done && s.Closed && (strings.HasPrefix(s.Status, "applied") || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
 }
 
 // IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
@@ -64,8 +54,9 @@ const maxCompared = 200
 
 // superseded reports whether a later commit has nothing of a merge in one place. It is false if their
 // files cannot be compared.
-func (r *Reconciler) superseded(ctx context.Context, client *repository.Client, at place, m record.Merge, commit string) bool {
-	if m.Commit == commit {
+func (r *Reconciler) superseded(ctx context.Context, client *repository.Client, at place, past story.Past, commit string) bool {
+	m := past.Merge
+	if m.Commit == commit || past.AppliedBefore(commit) {
 		return false
 	}
 	files, filesErr := client.Clone.ChangedFiles(ctx, m.Base, m.Commit)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/recording"
@@ -13,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -92,6 +94,7 @@ func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, c
 	}
 	withEnv, shown := project.SharedBranch(b.EnvsOf(change.BaseBranch, r.DefaultEnv)), map[string]bool{}
 	var errs []error
+	objected := &objections{Reconciler: r, client: client, number: change.Number}
 	for _, plan := range plans {
 		policy, ok := r.storedPolicy(b.Declaration, change.BaseBranch, plan.Env)
 		if !ok {
@@ -100,18 +103,21 @@ func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, c
 		at := place{Env: policy.Env, Member: plan.Member, WithEnv: withEnv}
 		shown[at.Context(project.StagePlan)] = true
 		var in note.Input
+		var earlier []Plan
 		policy, err := gating.InForce(ctx, client, snap, policy, plan.Member)
 		if err == nil {
 			in, err = r.approvalNote(ctx, client, change, policy, snap, plan)
 		}
 		if err == nil {
-			err = r.addAge(ctx, snap, plan.question(client, change, policy, nil), plan, tip, &in)
+			earlier, err = r.addAge(ctx, snap, plan.question(client, change, policy, nil), plan, tip, &in)
 		}
 		if err == nil {
-			err = addOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in)
+			err = errors.Join(addOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in), objected.addTo(ctx, &in))
 		}
 		if errs = append(errs, err); err == nil {
-			views = append(views, planView(at, policy, plan, in).withReplanHint(change))
+			v := planView(at, policy, plan, in).withReplanHint(change)
+			v.earlier = earlier
+			views = append(views, v)
 		}
 	}
 	base, err := client.Bound(ctx, tip)
@@ -142,11 +148,9 @@ const (
 
 // planView adds the statuses to a plan's note.
 func planView(at place, policy gating.Policy, plan Plan, in note.Input) view {
-	state, description := note.Status(in.Report)
-	if policy.Env.BlockMerge {
-		if state, description = note.BlockingStatus(in.Report, in.NothingDue); state == note.Pending && len(policy.Refuse) > 0 {
-			description = note.WithHint(description, closedHint)
-		}
+	state, description := note.StatusOf(in, policy.Env.BlockMerge)
+	if policy.Env.BlockMerge && state == note.Pending && len(policy.Refuse) > 0 {
+		description = note.WithHint(description, closedHint)
 	}
 	apply := beforeMerge
 	if in.Report.Status == report.Nothing {
@@ -181,9 +185,20 @@ func (r *Reconciler) planNote(repo engine.Repo, change engine.Change, policy gat
 		in.Again = "Push a fix, or comment `" + planLine(change) + "` to plan again."
 	}
 	if plan.TrustChanged {
-		in.TrustChanged = []string{"identity, security or x-bot of the declaration, or its signers"}
+		in.TrustChanged = changedRules(plan.Report.ChangeSet)
 	}
 	return in
+}
+
+// changedRules names the rules that a plan changes. Other settings of the declaration are not in a plan.
+func changedRules(doc *changeset.Document) (names []string) {
+	for _, e := range cmp.Or(doc, &changeset.Document{}).EntriesOf(project.RulesMember) {
+		names = append(names, strings.TrimPrefix(e.Address, "rule."))
+	}
+	if len(names) == 0 {
+		return []string{"chant.workspace.json"}
+	}
+	return names
 }
 
 // planLine is the comment that plans again. For a fork, it names the head that someone has read.
@@ -200,6 +215,9 @@ func (r *Reconciler) approvalNote(ctx context.Context, client *repository.Client
 	who, err := r.addAuthors(ctx, client, change, policy, plan.Report.Base, &in.Ask)
 	if err == nil && plan.Report.Status == report.Planned {
 		in.Report.Approval, err = recording.ApprovalOfPull(ctx, r.Stage, snap, plan.question(client, change, policy, who))
+	}
+	if err == nil && plan.Report.Status == report.Planned {
+		err = r.addInherited(ctx, snap, plan.question(client, change, policy, nil), plan, &in)
 	}
 	return in, err
 }

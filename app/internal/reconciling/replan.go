@@ -26,10 +26,10 @@ type Replanner interface {
 	QueueReplan(ctx context.Context, repo engine.Repo, change engine.Change, plan int64) error
 }
 
-// addAge adds to a plan's note whether it is outdated, and the plans that it replaced.
-func (r *Reconciler) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, tip string, in *note.Input) error {
+// addAge adds to a plan's note whether it is outdated, and the plans that it replaced, which it returns.
+func (r *Reconciler) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, tip string, in *note.Input) ([]Plan, error) {
 	if outdated, err := r.outdated(ctx, snap, q, plan, tip); err != nil {
-		return err
+		return nil, err
 	} else if outdated {
 		in.BaseMoved = tip
 	}
@@ -37,7 +37,7 @@ func (r *Reconciler) addAge(ctx context.Context, snap *ledger.Snapshot, q record
 	for _, p := range earlier {
 		in.Earlier = append(in.Earlier, note.Earlier{Digest: p.Report.Digest, Head: p.Head, At: p.PlannedAt, Document: p.Document})
 	}
-	return err
+	return earlier, err
 }
 
 // outdated reports whether the base branch changed the inputs of a plan, or an apply its state.

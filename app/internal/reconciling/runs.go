@@ -73,8 +73,12 @@ func (run Run) Verdict() string { return run.status("").description }
 
 // status ends the description of a failed run with retry, if that is not empty.
 func (run Run) status(retry string) status {
+	return run.statusOf(note.Input{Report: run.Apply.Total()}, retry)
+}
+
+func (run Run) statusOf(in note.Input, retry string) status {
 	a, hint := run.Apply, ""
-	state, description := note.Status(a.Total())
+	state, description := note.StatusOf(in, false)
 	switch {
 	case run.Status == RunRunning && a.Report.Status == report.Planned:
 		state, description = note.Pending, "applying "+project.Short(a.Report.Head)
@@ -101,30 +105,33 @@ func (run Run) status(retry string) status {
 	return status{project.StageApply, state, note.Description(description)}
 }
 
-// runView is the note and status of an apply, on every host.
+// runView is the note and status of a whole apply, on every host.
 func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, run Run) view {
+	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
+	v.note.Report.Green = withoutUntouched(v.note.Report.Green, run.Apply.Merges)
+	if applying.Uncounted(run.Apply) {
+		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an unfinished apply of an earlier commit; `chant why` lists its changes.")
+	}
+	return v
+}
+
+func (r *Reconciler) reportView(repo engine.Repo, at place, policy gating.Policy, run Run, shown report.Report, s note.Story) view {
 	a, retry, then := run.Apply, retryHint, "Once approved, it applies automatically."
 	if r.Job != nil && !r.Job.Polled && !at.Env.InCI() { // the pipeline may have no comment job
 		retry = "run its job again, or `chant ci run apply` at this commit"
 		then = "Once approved, " + retry + "."
 	}
-	v := view{at: at, runID: run.ID, done: run.Status == RunEnded && run.succeeded(), statuses: []status{run.status(retry)}, note: note.Input{
-		Report: a.Total(), Marker: project.NoteMarker(at.Env.Name, at.Member), Forge: repo.Instance,
+	v := view{at: at, runID: run.ID, done: run.Status == RunEnded && run.succeeded(), note: note.Input{
+		Report: shown, Story: s, Marker: project.NoteMarker(at.Env.Name, at.Member), Forge: repo.Instance,
 		RunURL: r.pageURL("runs", run.ID), LogURL: r.logURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: then,
 	}}
-	v.note.Report.Green = withoutUntouched(v.note.Report.Green, a.Merges)
 	v.note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
+	v.statuses = []status{run.statusOf(v.note, retry)}
 	if v.note.Report.Message = run.withRetry(a.NoteMessage(), retry); run.Status == RunRunning {
 		v.note.Progress = v.statuses[0].description
 	} else {
 		v.ended = a
-	}
-	if applying.Uncounted(a) {
-		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an unfinished apply of an earlier commit; `chant why` lists its changes.")
-	}
-	if v.done {
-		v.applied = a.Report.Head
 	}
 	return v
 }

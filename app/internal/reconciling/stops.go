@@ -19,6 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
 )
 
 // Reasons says by root why an apply needs a person. The key "" is the apply as a whole. A reason names
@@ -159,6 +160,9 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 	}
 	if len(fresh) > 0 {
 		posted, err := recording.NoteAmong(ctx, client, comments, v.at.Env.Name, v.at.Member)
+		if _, waiting := fresh.Split(); err == nil && len(waiting) > 0 && len(v.note.Ask.Approvers) == 0 {
+			v.note.Ask.Reviewers, err = reviewersWith(ctx, client, change.Number, forges.Approved)
+		}
 		if err == nil {
 			err = r.Poster.Once(ctx, client, change.Number, marker+" -->", note.Stopped(v.note, fresh.stops(), responsible(change), posted.URL))
 		}

@@ -31,12 +31,14 @@ type view struct {
 	plan     Plan // zero without one
 	runID    int64
 	ended    *applying.Apply // the apply that it shows, once that has ended
-	applied  string          // the commit, if it shows a successful apply
+	earlier  []Plan          // that the plan replaced
 	done     bool            // nothing more will happen here
 	former   bool            // the pull request no longer concerns this place
 	unlinked bool            // its merge is recorded as a direct push
 	keepNote bool            // the merge record has yet to read which plan the note showed
 
+	final      bool // each of its changes is applied or superseded
+	frozen     bool // it was shown as final before, and is not shown again
 	superseded bool // later merges undid it before it applied
 }
 
@@ -112,6 +114,9 @@ func (r *Reconciler) show(ctx context.Context, client *repository.Client, change
 	errs := []error{incomplete}
 	var published []view
 	for i, v := range views {
+		if v.frozen {
+			continue
+		}
 		// A place can have a second name for its statuses, but it has one note and one state.
 		if slices.ContainsFunc(views[:i], func(first view) bool { return first.isAt(v.at.Env.Name, v.at.Member) }) {
 			errs = append(errs, r.showStatuses(ctx, client, change, v))
@@ -161,7 +166,8 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 	if err != nil {
 		return err
 	}
-	v.note.ByReview = v.showing() != "" && h.Digests[v.plan.Head] == v.plan.Report.Digest.Hex()
+	v.note.ByReview = v.showing() != "" && h.doubt(v) == ""
+	v.note.Story.Final = v.final
 	// People wait for the note, so it goes first. It names the rejected statuses, so it may be written twice.
 	rejected, noteErr := r.showNote(ctx, client, change, v, nil)
 	statusErr := errors.Join(r.afterNote(ctx, client, change, v, h), r.showStatuses(ctx, client, change, v))
@@ -216,6 +222,10 @@ func (r *Reconciler) setStatus(ctx context.Context, client *repository.Client, s
 // callApprover mentions an environment's only approver once for each plan of a pull request, because editing the note notifies nobody.
 func (r *Reconciler) callApprover(ctx context.Context, client *repository.Client, number int, in note.Input) error {
 	line, _ := note.AskedLine(in)
+	if call := note.CallOwners(in); call != "" {
+		marker := fmt.Sprintf("%sowners:%s:%s:%.8s -->", repository.CommentMarker, line.Op, in.Report.Env, posting.Hash(call))
+		return r.Poster.Once(ctx, client, number, marker, call)
+	}
 	who, ok := onlyApprover(client.Repo.Instance, in)
 	if !ok || line.Digest.IsZero() || in.Report.Stage != report.Plan {
 		return nil

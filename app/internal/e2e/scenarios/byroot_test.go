@@ -24,6 +24,6 @@ func TestAHotfixPassesAWaitingRoot(t *testing.T) {
 		w.say(waiting, remark{"alice", "chant unfreeze prod", counted("")})
 		w.status(waiting, "chant/apply", "success", "applied")
 		w.holds("a", "second")
-		w.noted(hotfix, "prod", "applied with") // not the result of the other root
+		w.lacks(w.noted(hotfix, "prod", ": applied, approved by `alice`"), "`a`")
 	})
 }

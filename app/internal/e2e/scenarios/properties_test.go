@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/servertest"
@@ -29,9 +31,10 @@ func (w *world) checkProperties() {
 	}
 }
 
-// watchApplied checks before every request to the forge that no pull request reads applied too early.
-// Correcting a note or status takes a request, so a false one cannot go unseen.
-func (w *world) watchApplied() {
+// watchNotes checks every version of every note and status. It looks before each request to the forge, and
+// replacing a version takes a request.
+func (w *world) watchNotes() {
+	final := map[string]string{}
 	w.forge.Faults.Fail(forgetest.Match{When: func() bool {
 		w.opening.Lock()
 		defer w.opening.Unlock()
@@ -39,20 +42,73 @@ func (w *world) watchApplied() {
 			if !w.appliedIsTrue(p) {
 				w.t.Errorf("#%d reads applied before its change was:\n%s", p.Number, w.headings(p))
 			}
+			if line := w.aboutOthers(p); line != "" {
+				w.t.Errorf("#%d counts or names other changes than its own: %s", p.Number, line)
+			}
+			for _, body := range w.notes(p) {
+				key := fmt.Sprint(p.Number, body[:strings.Index(body, "\n")])
+				if was := final[key]; was != "" && was != body {
+					w.t.Errorf("the final note of #%d was edited:\n%s\n%s", p.Number, was, body)
+				}
+				if final[key] = ""; strings.Contains(body, ": applied") || strings.Contains(body, ": superseded") {
+					final[key] = body
+				}
+			}
 		}
 		return false
 	}}, 0, 0)
 }
 
+var (
+	rootCount = regexp.MustCompile(`(\d+) (?:roots?|resources?|to update|updated)\b`)
+	rootName  = regexp.MustCompile("`[ab]`|(?::|,| in) [ab](?:$|[,;])")
+)
+
+// aboutOthers returns a heading, line of counts or status that is about more than a pull request's own roots, or "".
+// Each root has one resource. A line may name another root only as what the pull request waits for.
+func (w *world) aboutOthers(p *forgetest.Pull) string {
+	own := slices.DeleteFunc([]string{"a", "b"}, func(name string) bool { return w.pulls[p]["roots/"+name+"/main.tf"] == "" })
+	lines := []string{w.repo.Status(p.Head(), "chant/plan").Description, w.repo.Status(p.Head(), "chant/apply").Description}
+	for _, body := range w.notes(p) {
+		for line := range strings.Lines(body) {
+			if strings.HasPrefix(line, "### ") || strings.Contains(line, " · ") && !strings.HasPrefix(line, "**Inherited from") {
+				lines = append(lines, line)
+			}
+		}
+	}
+	for _, line := range lines {
+		for _, count := range rootCount.FindAllStringSubmatch(line, -1) {
+			// A dependent is planned too, but nothing changes in it.
+			if count[1] > strconv.Itoa(len(own)) && (!strings.Contains(count[0], "root") || !w.dependent) {
+				return line
+			}
+		}
+		said, _, _ := strings.Cut(line, "waits for another change in")
+		for _, name := range rootName.FindAllString(said, -1) {
+			if !slices.Contains(own, strings.Trim(strings.TrimPrefix(name, " in"), "`:,; ")) {
+				return line
+			}
+		}
+	}
+	return ""
+}
+
+func (w *world) notes(p *forgetest.Pull) (bodies []string) {
+	for _, c := range w.repo.Comments(p.Number) {
+		if slices.ContainsFunc(w.envs, func(env string) bool { return strings.HasPrefix(c.Body, project.NoteMarker(env, "")) }) {
+			bodies = append(bodies, c.Body)
+		}
+	}
+	return bodies
+}
+
 // headings returns the headings of a pull request's notes.
 func (w *world) headings(p *forgetest.Pull) string {
 	var all []string
-	for _, c := range w.repo.Comments(p.Number) {
-		if slices.ContainsFunc(w.envs, func(env string) bool { return strings.HasPrefix(c.Body, project.NoteMarker(env, "")) }) {
-			_, rest, _ := strings.Cut(c.Body, "\n### ")
-			heading, _, _ := strings.Cut(rest, "\n")
-			all = append(all, heading)
-		}
+	for _, body := range w.notes(p) {
+		_, rest, _ := strings.Cut(body, "\n### ")
+		heading, _, _ := strings.Cut(rest, "\n")
+		all = append(all, heading)
 	}
 	return strings.Join(all, "\n")
 }

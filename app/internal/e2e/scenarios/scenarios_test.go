@@ -5,6 +5,7 @@ package scenarios_test
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,12 +56,15 @@ var (
 	otherHash   = "jcs1-sha256:" + strings.Repeat("1", 64)
 )
 
-var scenarios = []struct {
+type scenario struct {
 	name, hosts string
-	envs        []string // name and further fields of each environment
+	envs        []string                        // name and further fields of each environment
+	edit        func(*world, map[string]string) // of the first commit; may be nil
 	play        func(w *world)
-}{
-	{"commands on an open pull request", "server job poller", []string{`"prod", "blockMerge": true, "requireReview": true`}, func(w *world) {
+}
+
+var scenarios = []scenario{
+	{"commands on an open pull request", "server job poller", []string{`"prod", "blockMerge": true, "requireReview": true`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		earlier, oldHead := w.line(p, "prod", "pr-1"), p.Head()
 		forgetest.Must(p.Push(root("a", "third"), w.forge.User("bob")))
@@ -106,13 +110,15 @@ var scenarios = []struct {
 		forgetest.Must(p.Push(root("a", "fourth"), w.forge.User("bob")))
 		w.say(p, remark{"alice", line, lateApproval[w.host]})
 	}},
-	{"an unapproved merge beside an approved one", "server", []string{`"prod"`}, func(w *world) {
+	{"an unapproved merge beside an approved one", "server", []string{`"prod"`}, nil, func(w *world) {
 		first, second := w.propose("a", "second"), w.propose("b", "second")
 		w.say(first, remark{"alice", w.line(first, "prod", "pr-1"), counted("")})
 		pullLine := w.line(second, "prod", "pr-2")
 		w.merge(first, second)
 		line := w.line(second, "prod", "green-")
-		w.status(second, "chant/apply", "pending", "1 of 2 roots not covered")
+		w.status(second, "chant/apply", "pending", "1 of 1 root not covered")
+		w.status(first, "chant/apply", "pending", "waits for another change in b")
+		w.noted(first, "prod", "**Inherited from #2**, and approved with this plan")
 		w.noted(second, "prod", "Needs 1 from anyone")
 		w.holds("a", "first")
 
@@ -124,7 +130,7 @@ var scenarios = []struct {
 		w.holds("a", "second")
 		w.holds("b", "second")
 	}},
-	{"a revocation by the pull request's name after the merge", "server job", []string{`"prod", "minApprovals": 2`}, func(w *world) {
+	{"a revocation by the pull request's name after the merge", "server job", []string{`"prod", "minApprovals": 2`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-1")
 		w.merge(p)
@@ -137,7 +143,7 @@ var scenarios = []struct {
 		w.say(p, remark{"reader", "chant explain", counted("waits")})
 		w.holds("a", "first")
 	}},
-	{"a failed apply waits for a person", "server poller", []string{`"prod"`}, func(w *world) {
+	{"a failed apply waits for a person", "server poller", []string{`"prod"`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		repair := w.failApplies("a")
@@ -154,14 +160,14 @@ var scenarios = []struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "second")
 	}},
-	{"pull requests of bots", "server job", []string{`"prod"`}, func(w *world) {
+	{"pull requests of bots", "server job", []string{`"prod"`}, nil, func(w *world) {
 		web := w.open(w.forge.Bot("dependabot[bot]"), "web", map[string]string{"web/package.json": "{}"})
 		w.status(web, "chant/plan", "success", "no component is touched")
 		w.line(w.open(w.forge.Bot("renovate[bot]"), "trusted", root("a", "second")), "prod", "pr-2")
 		held := w.open(w.forge.Bot("dependabot[bot]"), "held", root("b", "second"))
 		w.status(held, "chant/plan", otherBot[w.host], "")
 	}},
-	{"two environments with one digest", "job", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, func(w *world) {
+	{"two environments with one digest", "job", []string{`"dev", "gate": "dev-apply"`, `"prod"`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		line := w.line(p, "dev", "pr-1")
 		w.line(p, "prod", "pr-1")
@@ -176,7 +182,7 @@ var scenarios = []struct {
 		w.react(pushed, p)
 		w.noted(p, "prod", ": nothing to plan")
 	}},
-	{"a revert before the apply", "server poller", []string{`"prod"`}, func(w *world) {
+	{"a revert before the apply", "server poller", []string{`"prod"`}, nil, func(w *world) {
 		files := root("a", "second")
 		files["dev/notes.md"] = "not reverted"
 		p, hotfix := w.open(w.forge.User("bob"), "both", files), w.propose("b", "second")
@@ -196,11 +202,10 @@ var scenarios = []struct {
 		w.noted(p, "prod", ": superseded: reverted")
 		w.status(p, "chant/apply", "success", "superseded")
 		w.noted(revert, "prod", ": nothing to apply\n")
-		w.noted(hotfix, "prod", "#2 (approved by `alice`), #1 (") // without #3
 		w.await("the status of the overtaken commit", func() bool { return w.repo.Status(overtaken, "chant/apply").State == overtakenState[w.host] })
 		w.holds("a", "first")
 	}},
-	{"a retry after a root failed part-way", "server", []string{`"prod"`}, func(w *world) {
+	{"a retry after a root failed part-way", "server", []string{`"prod"`}, nil, func(w *world) {
 		p := w.proposeBoth()
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		w.failApplies("a")
@@ -216,12 +221,12 @@ var scenarios = []struct {
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()
-	for _, s := range scenarios {
+	for _, s := range slices.Concat(scenarios, stories) {
 		t.Run(s.name, func(t *testing.T) {
 			onHosts(t, s.hosts, func(t *testing.T, host string) {
 				t.Helper()
-				w := newWorld(t, host, s.envs)
-				w.watchApplied()
+				w := newWorld(t, host, s.envs, s.edit)
+				w.watchNotes()
 				w.react = hosts[host](w)
 				s.play(w)
 				w.checkProperties()

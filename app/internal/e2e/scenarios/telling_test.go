@@ -111,15 +111,11 @@ func TestNotesByRoot(t *testing.T) {
 		w.line(a, "prod", "pr-1")
 		w.line(b, "prod", "pr-2")
 		w.merge(a, b)
-		body := w.noted(a, "prod", "To approve all 2 waiting roots")
-		if strings.Contains(body, "--approver") || strings.Contains(body, "run the apply again") || !strings.Contains(body, "- `b` is not covered: ") {
-			t.Errorf("the note is\n%s", body)
-		}
+		w.lacks(w.noted(a, "prod", "- `a` is not covered: "), "--approver", "run the apply again", "`b`")
 		open := w.propose("a", "third")
 		w.noted(open, "prod", "**Blocked:** `a` waits for an approval. Unless")
 
-		_, only, _ := strings.Cut(body, "Only `a`:\n\n```\n")
-		line, _, _ := strings.Cut(only, "\n")
+		line := w.line(a, "prod", "green-")
 		repair := w.failApplies("a")
 		w.say(a, remark{"alice", line, counted("")})
 		w.told(a, "@bob: the apply of `a` for `prod` waits", "@bob: the apply of `a` for `prod` failed")
@@ -166,7 +162,7 @@ func TestARevokedOwnerIsMissingAgain(t *testing.T) {
 	})
 }
 
-func TestALaterFixSaysWhatItDoesNotCount(t *testing.T) {
+func TestALaterFixSupersedesAFailedChange(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "job", []string{`"prod", "applyBy": "root"`})
 	w.react = jobs(w)
@@ -178,5 +174,6 @@ func TestALaterFixSaysWhatItDoesNotCount(t *testing.T) {
 	fix := w.propose("a", "third")
 	w.say(fix, remark{"alice", w.line(fix, "prod", "pr-2"), counted("")})
 	w.merge(fix)
-	w.noted(fix, "prod", "These counts leave out an unfinished apply")
+	w.noted(fix, "prod", "1 updated in 1 root")
+	w.noted(first, "prod", ": superseded")
 }

@@ -28,6 +28,8 @@ type world struct {
 	repo  *forgetest.Repo
 	// dir has the states, and terraform is the stand-in.
 	dir, terraform, token string
+	// dependent reports that b depends on a.
+	dependent bool
 	// settings are further ones for the server, in YAML's flow style.
 	settings string
 	// pulls are those that the scenario opened, with their first files.
@@ -74,7 +76,9 @@ func newWorld(t *testing.T, host string, envs []string, edits ...func(*world, ma
 	}
 	files["chant.config.json"] = `{"lexicons": ["terraform"], "terraform": {"roots": {` + strings.Join(roots, ",") + `}}}`
 	for _, edit := range edits {
-		edit(w, files)
+		if edit != nil {
+			edit(w, files)
+		}
 	}
 	forgetest.Must(w.repo.Commit("main", files, f.User("alice")))
 	t.Cleanup(func() {

@@ -1,0 +1,249 @@
+package note
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Part is a change in a root, by its changes.Name. Without a Name it is the whole root.
+type Part struct{ Root, Name string }
+
+// Story narrows a note to one pull request.
+type Story struct {
+	// Inherited has the parts of the plans that are from other merges. The note shows them only beside a
+	// line that approves them.
+	Inherited map[Part][]report.Merge
+	// Blockers are the roots of other merges that the pull request waits for. OnlyBlocked reports that it
+	// waits for nothing else.
+	Blockers    []Blocker
+	OnlyBlocked bool
+	// Settled are own changes that the report lacks.
+	Settled []Settled
+	// Merged is set after the merge, and Final once the note will not change again.
+	Merged, Final bool
+}
+
+// Blocker is a root of other merges that has stopped.
+type Blocker struct {
+	Root   string
+	Merges []report.Merge
+	Stop   record.Stop
+}
+
+// Settled is a change with what has become of it, such as "superseded".
+type Settled struct {
+	changeset.Entry
+
+	Fate string
+}
+
+func (s Story) inheritsRoot(root string) bool {
+	_, found := s.Inherited[Part{Root: root}]
+	return found
+}
+
+func (s Story) inherits(e changeset.Entry) bool {
+	_, found := s.Inherited[Part{e.Member, changes.Name(e)}]
+	return found || s.inheritsRoot(e.Member)
+}
+
+// Own returns a report without what is inherited.
+func (s Story) Own(r report.Report) report.Report {
+	if len(s.Inherited) == 0 {
+		return r
+	}
+	return r.Only(func(root string) bool { return !s.inheritsRoot(root) }, func(e changeset.Entry) bool { return !s.inherits(e) })
+}
+
+func (s Story) ownNeeds(needs []gate.Need) []gate.Need {
+	return slices.DeleteFunc(slices.Clone(needs), func(n gate.Need) bool { return s.inheritsRoot(n.Member) })
+}
+
+// narrowed leaves only the pull request's own changes in the report.
+func (in Input) narrowed() Input {
+	if in.whole == nil && len(in.Story.Inherited) > 0 {
+		in.whole, in.Report = new(in.Report), in.Story.Own(in.Report)
+	}
+	return in
+}
+
+// wholeReport is the report with the inherited changes.
+func (in Input) wholeReport() report.Report { return *cmp.Or(in.whole, &in.Report) }
+
+// inheritedPlan is the part of a plan that some other merges added.
+type inheritedPlan struct {
+	from string
+	report.Report
+}
+
+// inheritedIn splits the inherited changes of a plan by where they are from.
+func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
+	const most = 5
+	from := map[Part]string{}
+	for _, m := range r.Members {
+		if part := (Part{Root: m.Member}); in.Story.inheritsRoot(m.Member) {
+			from[part] = in.mergeNames(in.Story.Inherited[part])
+		}
+	}
+	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
+		if part := (Part{e.Member, changes.Name(e)}); changes.Changing(e) && in.Story.inherits(e) && !in.Story.inheritsRoot(e.Member) {
+			from[part] = in.mergeNames(in.Story.Inherited[part])
+		}
+	}
+	labels := slices.Compact(slices.Sorted(maps.Values(from)))
+	if len(labels) > most {
+		for part := range from {
+			from[part] = otherMerges
+		}
+		labels = []string{otherMerges}
+	}
+	for _, label := range labels {
+		if plan := partsOf(r, func(p Part) bool { return from[p] == label }, in.Story.Own(r).Warnings); !isEmpty(plan) {
+			plans = append(plans, inheritedPlan{label, plan})
+		}
+	}
+	return plans
+}
+
+// partsOf returns some parts of a plan. The details of a root go with the root as a whole.
+func partsOf(r report.Report, has func(Part) bool, shownWarnings []string) report.Report {
+	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(Part{e.Member, changes.Name(e)}) }
+	roots := map[string]bool{}
+	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
+		roots[e.Member] = roots[e.Member] || hasEntry(e)
+	}
+	whole := r.Only(func(root string) bool { return has(Part{Root: root}) }, hasEntry)
+	r = r.Only(func(root string) bool { return roots[root] || has(Part{Root: root}) }, hasEntry)
+	if r.Details, r.RunsCode = whole.Details, whole.RunsCode; r.ChangeSet != nil {
+		r.ChangeSet.SideEffects = whole.ChangeSet.SideEffects
+	}
+	r.Warnings = slices.DeleteFunc(whole.Warnings, func(w string) bool { return slices.Contains(shownWarnings, w) })
+	r.Status, r.StateChanges, r.Digest = report.Planned, nil, report.Report{}.Digest
+	return r
+}
+
+func isEmpty(r report.Report) bool {
+	return !slices.ContainsFunc(r.Members, func(m report.Member) bool { return !isIdle(r, m) })
+}
+
+const otherMerges = "other merges"
+
+func (in Input) mergeNames(merges []report.Merge) string {
+	const shown = 5
+	var names []string
+	for _, m := range slices.Backward(merges[:min(len(merges), shown)]) {
+		names = append(names, in.mergeName(m))
+	}
+	if len(merges) > shown {
+		names = append(names, "and "+otherMerges)
+	}
+	return cmp.Or(strings.Join(names, ", "), otherMerges)
+}
+
+// inheritedMain returns the inherited changes of the main plan, if the note offers its line or has offered it.
+func (in Input) inheritedMain() []inheritedPlan {
+	if in.whole == nil || in.Progress != "" || in.Report.Stage == report.Apply && !needsApproval(in) {
+		return nil
+	}
+	return in.inheritedIn(*in.whole)
+}
+
+// inheritedLosses warns above the plan, because the counts there leave them out.
+func (in Input) inheritedLosses() []string {
+	n := 0
+	for _, p := range in.inheritedMain() {
+		t := changes.Count(p.ChangeSet)
+		n += t.Delete + t.Replace
+	}
+	if n == 0 {
+		return nil
+	}
+	return []string{"**Inherited changes destroy or replace " + plural(n, "resource") + ".** An approval of this plan approves those too."}
+}
+
+// showsOnlyGates reports that each root of a merged pull request is at a gate whose plan the note shows.
+func (in Input) showsOnlyGates() bool {
+	var shown []string
+	for _, gate := range offeredRootGates(in.Report) {
+		shown = append(shown, rootsOf(gate)...)
+	}
+	return in.Story.Merged && len(shown) > 0 && !slices.ContainsFunc(in.Report.Members, func(m report.Member) bool { return !slices.Contains(shown, m.Member) })
+}
+
+func (p inheritedPlan) line() string {
+	return "**Inherited from " + p.from + "**, and approved with this plan: " + countsLine(p.Report) + "\n"
+}
+
+// inheritedBlock shows inherited changes in a room of code points. It returns the rest as folded parts.
+func inheritedBlock(plans []inheritedPlan, room int, runURL string) (text string, folded []foldedPart) {
+	for i, p := range plans {
+		share := (room - length(text)) / (len(plans) - i)
+		block := p.line() + "\n"
+		block += namesOf(p.Report).render(share-length(block), runURL)
+		open := diffOf(p.ChangeSet, p.Details, (share-length(block))/2)
+		block += open.text
+		text += block + detailLists(p.Report, min(detailsRoom, share-length(block)), runURL)
+		folded = append(folded, open.rest([]foldedPart{whatChanges("Inherited changes, ", p.ChangeSet)},
+			outputValues("Inherited outputs, ", p.ChangeSet, p.Details), attributes("Inherited attributes, ", p.ChangeSet, p.Details))...)
+	}
+	return text, folded
+}
+
+// blockersLine names the roots of other merges that the pull request waits for.
+func blockersLine(in Input) string {
+	const shown = 5
+	blockers := in.Story.Blockers
+	if len(blockers) == 0 || in.Progress != "" {
+		return ""
+	}
+	var parts []string
+	for _, b := range blockers[:min(len(blockers), shown)] {
+		words := Inline(b.Root) + " of " + in.mergeNames(b.Merges) + " " + in.stopWords(b.Stop)
+		if b.Stop.Cause == record.Failed || b.Stop.Cause == record.Cancelled {
+			words += " (" + Inline("chant apply "+in.Report.Env+" "+b.Root) + " retries it)"
+		}
+		parts = append(parts, words)
+	}
+	if rest := len(blockers) - shown; rest > 0 {
+		parts = append(parts, fmt.Sprintf("and %d more", rest))
+	}
+	return heldStart + strings.Join(parts, "; ") + ".\n"
+}
+
+// blockedWords is the verdict of a pull request that waits only for others, or "".
+func (in Input) blockedWords() string {
+	if !in.Story.OnlyBlocked || cancellation(in.Report) != "" {
+		return ""
+	}
+	var roots []string
+	for _, b := range in.Story.Blockers {
+		roots = append(roots, b.Root)
+	}
+	return "waits for another change in " + nameList(roots, 3)
+}
+
+// settledRows lists the own changes that no plan has any more.
+func settledRows(in Input) rowSet {
+	set := rowSet{noun: "change", runURL: in.RunURL}
+	for _, c := range in.Story.Settled {
+		set.rows = append(set.rows, fmt.Sprintf("- **%s:** %s %s in %s\n", Text(c.Fate), actionWord(c.Action), Inline(changes.Name(c.Entry)), Inline(c.Member)))
+	}
+	return set
+}
+
+const finalLine = "<!-- chant-final -->"
+
+// IsFinal reports whether a note says that it will not change again.
+func IsFinal(body string) bool {
+	hidden, _, _ := strings.Cut(body, "\n### ")
+	return strings.Contains(hidden, "\n"+finalLine)
+}
