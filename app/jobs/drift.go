@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/drift"
 	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -145,14 +146,15 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	}
 	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now()}
 	correctable := at.Env.ApplyOnMerge
+	var changes []notify.Change
 	if err != nil {
 		d.Error = w.Stage.Words(ctx, err)
 	} else {
 		summarize(&d, *result)
-		correctable = correctable && !result.Partial
+		correctable, changes = correctable && !result.Partial, driftChanges(*result)
 	}
 	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
-	notifyDrift, err := w.notifyDrift(ctx, site.Repo, d)
+	notifyDrift, err := w.notifyDrift(ctx, site.Repo, d, changes)
 	if err != nil {
 		return err
 	}

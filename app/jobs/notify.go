@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -73,7 +75,7 @@ func (j *Jobs) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e not
 }
 
 // notifyDrift returns a write that queues an event if a check has found a root that the stored one lacks.
-func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift) (func(*sql.Tx) error, error) {
+func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift, changes []notify.Change) (func(*sql.Tx) error, error) {
 	checks, err := j.Facts.Drift(ctx, repo.Key())
 	fresh := d.Roots
 	for _, last := range checks {
@@ -85,7 +87,9 @@ func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift)
 		if len(fresh) == 0 {
 			return nil
 		}
-		return j.notifyTx(ctx, tx, repo, notify.Event{Type: notify.Drift, Env: d.Env, Member: d.Member, Commit: d.Commit, Roots: d.Roots, URL: j.Reconciler.Pages + "/"})
+		return j.notifyTx(ctx, tx, repo, notify.Event{
+			Type: notify.Drift, Env: d.Env, Member: d.Member, Commit: d.Commit, Roots: d.Roots, Changes: changes, URL: j.Reconciler.Pages + "/",
+		})
 	}, err
 }
 
@@ -105,19 +109,12 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	if asked {
 		failed, _ = reasons.Split()
 	}
-	included := applying.RangeOf(a)
+	events := applyEvents(a, failed, waiting, applying.RangeOf(a).Pulls)
 	stored, err := json.Marshal(reasons)
+	err = errors.Join(err, j.addPulls(ctx, site.Repo, events))
 	return func(tx *sql.Tx, runID int64) error {
-		for _, e := range []notify.Event{{Type: notify.Applied, Roots: appliedRoots(rep)}, {Type: notify.Failed, Roots: failed}, {Type: notify.Waiting, Roots: waiting}} {
-			if len(e.Roots) == 0 {
-				continue
-			}
-			for _, root := range e.Roots {
-				e.PullRequests = append(e.PullRequests, included.Pulls(root)...)
-			}
-			slices.Sort(e.PullRequests)
-			e.Roots, e.PullRequests = lists.Without(e.Roots, []string{""}), slices.Compact(e.PullRequests)
-			e.Env, e.Member, e.Commit, e.Correction, e.URL = rep.Env, a.Member, rep.Head, a.Correction != nil, j.Reconciler.RunURL(runID)
+		for _, e := range events {
+			e.Env, e.Member, e.Correction, e.URL = rep.Env, a.Member, a.Correction != nil, j.Reconciler.RunURL(runID)
 			if err := j.notifyTx(ctx, tx, site.Repo, e); err != nil {
 				return err
 			}
@@ -129,15 +126,30 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	}, err
 }
 
-// appliedRoots returns the roots that a run changed.
-func appliedRoots(rep report.Report) (roots []string) {
-	for _, m := range rep.Members {
-		earlier := rep.Resumed != nil && slices.Contains(rep.Resumed.Applied, m.Component)
-		_, later := rep.LaterOf(m)
-		unchanged := !later && rep.Green != nil && slices.ContainsFunc(rep.Green.Cover, func(c report.Cover) bool { return c.Member == m.Member && c.Status == report.NothingDue })
-		if m.Status == report.MemberApplied && !earlier && !unchanged {
-			roots = append(roots, m.Member)
+// addPulls describes the pull requests of events. It reads what reconciliation stored, not the forge.
+func (j *Jobs) addPulls(ctx context.Context, repo engine.Repo, events []notify.Event) error {
+	var keys []facts.PullKey
+	for _, e := range events {
+		for _, n := range e.PullRequests {
+			keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: n})
 		}
 	}
-	return roots
+	if len(keys) == 0 {
+		return nil
+	}
+	stored, repoErr := j.Repos.Get(ctx, repo.Key())
+	states, err := j.Facts.PullStates(ctx, keys)
+	for i, e := range events {
+		for _, n := range e.PullRequests {
+			pull := notify.Pull{Number: n}
+			if known := states[facts.PullKey{RepoKey: repo.Key(), Number: n}]; len(known) > 0 {
+				pull.Title, pull.Author = note.Plain(known[0].Title), known[0].Author
+			}
+			if stored.HTMLURL != "" {
+				pull.URL = stored.HTMLURL + repo.Instance.PullPath(n)
+			}
+			events[i].Pulls = append(events[i].Pulls, pull)
+		}
+	}
+	return errors.Join(repoErr, err)
 }

@@ -49,12 +49,12 @@ func (w *applyWorker) clearRepaired(ctx context.Context, a ApplyArgs, done *appl
 
 func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
 	row := reconciling.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: r.Env + ": " + r.Describe(strconv.Quote)}
-	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.DB.InTx(ctx, func(tx *sql.Tx) error {
+	events := repairEvents(r)
+	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.addPulls(ctx, client.Repo, events), w.DB.InTx(ctx, func(tx *sql.Tx) error {
 		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)
-		for _, e := range repairEvents(r) {
-			if err == nil && len(e.Roots) > 0 {
-				e.Env, e.Member, e.PullRequests, e.Replace, e.URL = r.Env, member, []int{r.PR}, r.Replace, w.Reconciler.Pages+"/"
-				e.Correction = r.Drift
+		for _, e := range events {
+			if err == nil {
+				e.Env, e.Member, e.Replace, e.Correction, e.URL = r.Env, member, r.Replace, r.Drift, w.Reconciler.Pages+"/"
 				err = w.notifyTx(ctx, tx, client.Repo, e)
 			}
 		}
@@ -66,18 +66,13 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 func repairEvents(r repairing.Result) []notify.Event {
 	if r.Apply == nil {
 		if n := len(r.Passed); n > 0 {
-			return []notify.Event{{Type: notify.Failed, Roots: []string{r.Root}, Commit: r.Passed[n-1].Commit}}
+			return []notify.Event{{Type: notify.Failed, Roots: []string{r.Root}, PullRequests: []int{r.PR}, Commit: r.Passed[n-1].Commit}}
 		}
 		return nil
 	}
-	commit := r.Apply.Report.Head
 	failed, waiting := reconciling.ReasonsOf(r.Apply).Split()
 	if failed = lists.Without(failed, []string{""}); r.Status == record.RepairFailed && len(failed) == 0 {
 		failed = []string{r.Root}
 	}
-	return []notify.Event{
-		{Type: notify.Applied, Roots: appliedRoots(r.Apply.Report), Commit: commit},
-		{Type: notify.Failed, Roots: failed, Commit: commit},
-		{Type: notify.Waiting, Roots: waiting, Commit: commit},
-	}
+	return applyEvents(r.Apply, failed, waiting, func(string) []int { return []int{r.PR} })
 }

@@ -47,6 +47,27 @@ type Event struct {
 	// Correction reports that the apply corrects drift.
 	Correction bool   `json:"correction,omitempty"`
 	URL        string `json:"url"`
+	// Changes describes each of Roots, and Pulls each of PullRequests.
+	Changes []Change `json:"changes,omitempty"`
+	Pulls   []Pull   `json:"pulls,omitempty"`
+}
+
+// Change counts the resources in one root's plan, and names the pull requests that concern the root.
+type Change struct {
+	Root         string `json:"root"`
+	Create       int    `json:"create"`
+	Update       int    `json:"update"`
+	Replace      int    `json:"replace"`
+	Destroy      int    `json:"destroy"`
+	PullRequests []int  `json:"pullRequests,omitempty"`
+}
+
+// Pull is a pull request. Title and Author are empty if the server has never read it.
+type Pull struct {
+	Number int    `json:"number"`
+	Title  string `json:"title,omitempty"`
+	Author string `json:"author,omitempty"`
+	URL    string `json:"url,omitempty"`
 }
 
 // Channel names a destination, so that its address is not stored or logged.

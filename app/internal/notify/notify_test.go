@@ -19,7 +19,7 @@ var event = Event{
 	Roots: []string{"a`<!channel>&\n<https://x.test|y>"}, PullRequests: []int{12}, URL: "https://chant.test/runs/1",
 }
 
-func deliver(t *testing.T, to Channel) (header http.Header, body []byte) {
+func deliver(t *testing.T, to Channel, event Event) (header http.Header, body []byte) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		header = r.Header
@@ -33,7 +33,7 @@ func deliver(t *testing.T, to Channel) (header http.Header, body []byte) {
 }
 
 func TestTheWebhookSignsItsTimestampAndBody(t *testing.T) {
-	header, body := deliver(t, Webhook)
+	header, body := deliver(t, Webhook, event)
 	mac := hmac.New(sha256.New, []byte("key"))
 	mac.Write([]byte("1700000000." + string(body)))
 	if header.Get("Chant-Timestamp") != "1700000000" || header.Get("Chant-Signature") != fmt.Sprintf("sha256=%x", mac.Sum(nil)) {
@@ -44,15 +44,32 @@ func TestTheWebhookSignsItsTimestampAndBody(t *testing.T) {
 	}
 }
 
-func TestSlackGetsNamesAsText(t *testing.T) {
-	header, body := deliver(t, Slack)
-	var message struct {
-		Text string `json:"text"`
+func TestSlackMessages(t *testing.T) {
+	described := func(eventType string) Event {
+		e := event
+		e.Type, e.Roots, e.PullRequests = eventType, []string{"db", "net"}, []int{12, 13}
+		e.Changes = []Change{{Root: "db", Replace: 1, Destroy: 2, PullRequests: []int{13}}, {Root: "net", Create: 3, Update: 4, PullRequests: []int{12}}}
+		e.Pulls = []Pull{{Number: 12, Title: "`*Fix*\n<!here> & <https://x.test|y>", Author: "bob", URL: "https://forge.test/pull/12"}, {Number: 13}}
+		return e
 	}
-	want := "*Apply failed* in `prod` of `forge.test/acme/infra` at `abc`\nRoots: `a'&lt;!channel&gt;&amp; &lt;https://x.test|y&gt;`\n" +
-		"Pull requests: #12\n<https://chant.test/runs/1|Open in chant>"
-	if err := json.Unmarshal(body, &message); err != nil || message.Text != want || header.Get("Chant-Signature") != "" {
-		t.Errorf("%v %q %v", err, message.Text, header)
+	const pulls = "\n<https://forge.test/pull/12|#12> `'*Fix* &lt;!here&gt; &amp; &lt;https://x.test|y&gt;` by `bob`\n#13"
+	for _, c := range []struct {
+		event      Event
+		what, want string
+	}{
+		{event, "Apply failed", "• `a'&lt;!channel&gt;&amp; &lt;https://x.test|y&gt;`\n#12"},
+		{described(Applied), "Applied", "• `db` (#13): 1 replaced, 2 destroyed\n• `net` (#12): 3 created, 4 updated" + pulls},
+		{described(Waiting), "Approval needed", "• `db` (#13): 1 to replace, 2 to destroy\n• `net` (#12): 3 to create, 4 to update" + pulls},
+		{described(Failed), "Apply failed", "• `db` (#13): the plan had 1 to replace, 2 to destroy\n• `net` (#12): the plan had 3 to create, 4 to update" + pulls},
+	} {
+		header, body := deliver(t, Slack, c.event)
+		var message struct {
+			Text string `json:"text"`
+		}
+		want := "*" + c.what + "* in `prod` of `forge.test/acme/infra` at `abc`\n" + c.want + "\n<https://chant.test/runs/1|Open in chant>"
+		if err := json.Unmarshal(body, &message); err != nil || message.Text != want || header.Get("Chant-Signature") != "" {
+			t.Errorf("%v %v\n%s\nwant\n%s", err, header, message.Text, want)
+		}
 	}
 }
 

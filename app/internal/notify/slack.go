@@ -3,6 +3,7 @@ package notify
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/comments/note"
@@ -28,7 +29,7 @@ func slackMessage(e Event) ([]byte, error) {
 		text += ", member " + code(e.Member)
 	}
 	text += " at " + code(project.Short(e.Commit))
-	text += line("Roots", e.Roots, code) + line("Replace", e.Replace, code) + line("Pull requests", e.PullRequests, func(n int) string { return fmt.Sprint("#", n) })
+	text += list("\n• ", "\n• ", e.Roots, e.rootLine) + list("\nReplace: ", ", ", e.Replace, code) + list("\n", "\n", e.PullRequests, e.pullLine)
 	text += "\n<" + slackEscape.Replace(e.URL) + "|Open in chant>"
 	return json.Marshal(struct {
 		Text   string `json:"text"`
@@ -36,7 +37,56 @@ func slackMessage(e Event) ([]byte, error) {
 	}{Text: text})
 }
 
-func line[T any](title string, items []T, show func(T) string) string {
+// rootLine has only the name in an event that an earlier version queued.
+func (e Event) rootLine(root string) string {
+	i := slices.IndexFunc(e.Changes, func(c Change) bool { return c.Root == root })
+	if i < 0 {
+		return code(root)
+	}
+	c, words, start := e.Changes[i], []string{"to create", "to update", "to replace", "to destroy"}, ": "
+	switch e.Type {
+	case Applied:
+		words = []string{"created", "updated", "replaced", "destroyed"}
+	case Failed: // some of them may have been made
+		start = ": the plan had "
+	case Drift:
+		start = ": a correction has "
+	}
+	var counts []string
+	for i, n := range []int{c.Create, c.Update, c.Replace, c.Destroy} {
+		if n > 0 {
+			counts = append(counts, fmt.Sprint(n, " ", words[i]))
+		}
+	}
+	line := code(root)
+	if len(e.Roots) > 1 && len(c.PullRequests) > 0 {
+		line += list(" (", ", ", c.PullRequests, number) + ")"
+	}
+	return line + list(start, ", ", counts, strings.Clone)
+}
+
+func number(n int) string { return fmt.Sprint("#", n) }
+
+func (e Event) pullLine(n int) string {
+	i, line := slices.IndexFunc(e.Pulls, func(p Pull) bool { return p.Number == n }), number(n)
+	if i < 0 {
+		return line
+	}
+	p := e.Pulls[i]
+	if p.URL != "" {
+		line = "<" + slackEscape.Replace(p.URL) + "|" + line + ">"
+	}
+	if p.Title != "" {
+		line += " " + code(p.Title)
+	}
+	if p.Author != "" {
+		line += " by " + code(p.Author)
+	}
+	return line
+}
+
+// list shows the first items after start, or nothing if there are none.
+func list[T any](start, separator string, items []T, show func(T) string) string {
 	const shown = 10
 	var parts []string
 	for _, item := range items[:min(len(items), shown)] {
@@ -48,5 +98,5 @@ func line[T any](title string, items []T, show func(T) string) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "\n" + title + ": " + strings.Join(parts, ", ")
+	return start + strings.Join(parts, separator)
 }

@@ -1,0 +1,80 @@
+package jobs
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/notify"
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// applyEvents returns an event for each way in which some roots ended. The root "" is the apply as a whole.
+func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root string) []int) (events []notify.Event) {
+	total := a.Total().ChangeSet
+	add := func(eventType string, roots []string) {
+		e := notify.Event{Type: eventType, Commit: a.Report.Head}
+		for _, root := range roots {
+			pulls := slices.Sorted(slices.Values(pullsOf(root)))
+			if e.PullRequests = append(e.PullRequests, pulls...); root == "" {
+				continue
+			}
+			doc := total
+			if eventType == notify.Waiting {
+				doc = cmp.Or(waitingPlan(a, root), total)
+			}
+			e.Roots, e.Changes = append(e.Roots, root), append(e.Changes, rootChange(doc, root, slices.Compact(pulls)))
+		}
+		slices.Sort(e.PullRequests)
+		if e.PullRequests = slices.Compact(e.PullRequests); len(roots) > 0 {
+			events = append(events, e)
+		}
+	}
+	add(notify.Applied, appliedRoots(a.Report))
+	add(notify.Failed, failed)
+	add(notify.Waiting, waiting)
+	return events
+}
+
+// waitingPlan returns the plan that a root waits with, which in a later round is not its first one.
+func waitingPlan(a *applying.Apply, root string) *changeset.Document {
+	for _, pass := range a.AllWaiting() {
+		if pass.Set.Members[root] != nil {
+			return pass.Set.Document
+		}
+	}
+	return nil
+}
+
+// rootChange counts a root's entries in doc, which is nil if nothing was planned.
+func rootChange(doc *changeset.Document, root string, pulls []int) notify.Change {
+	var n changes.Totals
+	if doc != nil {
+		n = changes.Count(&changeset.Document{Entries: doc.EntriesOf(root)})
+	}
+	return notify.Change{Root: root, Create: n.Create, Update: n.Update, Replace: n.Replace, Destroy: n.Delete, PullRequests: pulls}
+}
+
+func driftChanges(result drift.Result) (all []notify.Change) {
+	for _, m := range result.With(drift.Drifted) {
+		n := m.Counts
+		all = append(all, notify.Change{Root: m.Member, Create: n.Create, Update: n.Update, Replace: n.Replace, Destroy: n.Delete})
+	}
+	return all
+}
+
+// appliedRoots returns the roots that a run changed.
+func appliedRoots(rep report.Report) (roots []string) {
+	for _, m := range rep.Members {
+		earlier := rep.Resumed != nil && slices.Contains(rep.Resumed.Applied, m.Component)
+		_, later := rep.LaterOf(m)
+		unchanged := !later && rep.Green != nil && slices.ContainsFunc(rep.Green.Cover, func(c report.Cover) bool { return c.Member == m.Member && c.Status == report.NothingDue })
+		if m.Status == report.MemberApplied && !earlier && !unchanged {
+			roots = append(roots, m.Member)
+		}
+	}
+	return roots
+}
