@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -26,7 +27,7 @@ type RunSummary struct {
 	Verdict string `json:"verdict"`
 	// Waits tells that it ended at gates that somebody may open.
 	Waits bool `json:"waits"`
-	// Pulls are its pull requests, as in "#13 #12". A string keeps the struct comparable.
+	// Pulls are the pull requests that change its environment, as in "#13 #12". A string keeps the struct comparable.
 	Pulls      string `json:"pulls"`
 	Correction bool   `json:"correction,omitempty"`
 }
@@ -43,12 +44,19 @@ func (s RunSummary) Numbers() (numbers []int) {
 
 const running = "running"
 
+// Untouched reports whether one of an apply's merges is recorded as changing nothing in its environment.
+func Untouched(a *applying.Apply, commit string) bool {
+	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool { return m.Commit == commit && m.Status == string(report.Nothing) })
+}
+
 // Summary is that of a kept apply.
 func Summary(k reconciling.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
 	for _, n := range slices.Concat(applying.Pulls(k.Apply)) {
-		s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
+		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !Untouched(k.Apply, m.Commit) }) {
+			s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
+		}
 	}
 	switch {
 	case k.Status == reconciling.RunRunning:
