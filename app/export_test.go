@@ -4,17 +4,36 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // Press presses a button in the server's only repository.
 func (s *Server) Press(ctx context.Context, p reconciling.Press) (string, error) {
-	repos, err := s.jobs.Repos.List(ctx)
-	if err != nil {
-		return "", err
-	}
-	site, err := s.jobs.Sites.Open(ctx, repos[0].Key())
+	site, err := s.onlySite(ctx)
 	if err != nil {
 		return "", err
 	}
 	return s.jobs.Reconciler.Press(ctx, site, p)
+}
+
+// Offers says which buttons would work there.
+func (s *Server) Offers(ctx context.Context, about reconciling.Press) (reconciling.Offers, error) {
+	site, err := s.onlySite(ctx)
+	if err != nil {
+		return reconciling.Offers{}, err
+	}
+	return s.jobs.Reconciler.Offers(ctx, site, about)
+}
+
+func (s *Server) onlySite(ctx context.Context) (*repository.Client, error) {
+	repos, err := s.jobs.Repos.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.jobs.Sites.Open(ctx, repos[0].Key())
+}
+
+// StoredRun returns a run by the number of its page.
+func (s *Server) StoredRun(ctx context.Context, id int64) (reconciling.Run, error) {
+	return s.jobs.Facts.Run(ctx, id)
 }

@@ -58,4 +58,11 @@ func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
 		}
 		return s.jobs.Reconciler.Press(ctx, site, p)
 	}
+	server.Offers = func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error) {
+		site, err := where.Open(ctx, repoKey)
+		if err != nil {
+			return reconciling.Offers{}, err
+		}
+		return s.jobs.Reconciler.Offers(ctx, site, about)
+	}
 }

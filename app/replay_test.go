@@ -62,7 +62,7 @@ func TestADeliveryWorkedOffAgainDoesNothingTwice(t *testing.T) {
 			t.Errorf("%q is not on the audit page", want)
 		}
 	}
-	if page := w.page(fmt.Sprintf("/deliveries/%d", deliveries[0].ID)); !strings.Contains(page, deliveries[0].GUID) || !strings.Contains(page, "chant replay ") {
+	if page := w.page(fmt.Sprintf("/deliveries/%d", deliveries[0].ID)); !strings.Contains(page, deliveries[0].GUID) || strings.Contains(page, "chant replay ") {
 		t.Errorf("the page of a delivery:\n%s", page)
 	}
 }

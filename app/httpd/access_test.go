@@ -77,7 +77,8 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	reader, stranger, anonymous, operator := s.signedIn("alice"), s.signedIn("bob"), s.visitor(), s.visitor()
 	operator.token = operatorToken
 	fill := strings.NewReplacer("{id}", "1", "{pass}", "0", "{key:[0-9a-f]+}", steplog.OfPlan(repo, 1, strings.Repeat("a", 40)).Key,
-		"{action:(?:cancel|retry)}", "retry", "{action:(?:cancel|retry|approve)}", "approve", "{action:approve}", "approve", "*", "chant.css")
+		"{action:(?:cancel|retry)}", "retry", "{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", "approve",
+		"{action:(?:approve|waive)}", "approve", "{action:(?:freeze|unfreeze)}", "freeze", "*", "chant.css")
 	withoutData := map[string]bool{
 		"/healthz": true, "/readyz": true, "/metrics": true, "/assets/*": true, "/auth/sign-in": true, "/auth/callback": true,
 	}
@@ -85,7 +86,7 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	walked := 0
 	must(t, chi.Walk(router, func(method, route string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
 		path := fill.Replace(route)
-		if route == "/root" {
+		if route == "/root" || strings.HasPrefix(route, "/roots/") {
 			path += "?name=net&" + placeQuery(repo.Key(), "prod", "")
 		}
 		if walked++; method != http.MethodGet {

@@ -2,26 +2,16 @@ package httpd
 
 import (
 	"net/http"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/web"
-	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// offerApproval adds a button that posts the gate's displayed line to path. A signed approval needs a key
-// that the server does not have.
-func offerApproval(r *http.Request, g *web.Gate, repoKey, path string) {
-	lines := command.Parse(g.Approve, "").Commands
-	if len(lines) != 1 || g.Shut != "" || g.SignFlags != "" || lines[0].Digest.String() != g.Digest {
-		return
-	}
-	g.Sources, g.Button = lines[0].Sources, button(r, repoKey, path, actionApprove, "Approve this plan")
-}
-
-// addPlans puts into each waiting gate of a run its plan, and below that its button.
-func (s shownRun) addPlans(r *http.Request, page *web.Run) {
+// addPlans puts into each waiting gate of a run its plan, and below that its buttons.
+func (s shownRun) addPlans(page *web.Run, o offered) {
 	for i := range page.Asks {
 		g := &page.Asks[i]
 		if g.Plan = s.changesAt(*g); g.Plan == nil {
@@ -30,7 +20,7 @@ func (s shownRun) addPlans(r *http.Request, page *web.Run) {
 		if g.PlanURL == s.plan(0) {
 			g.Named, page.Named = page.Named, nil
 		}
-		offerApproval(r, g, s.row.RepoKey, runURL(s.row.ID))
+		o.gate(g, "")
 	}
 }
 
@@ -50,12 +40,12 @@ func (s *Server) pressOnPlan(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, reconciling.Press{Number: row.Number, URL: planURL(row.ID)}, planURL(row.ID))
+	s.press(w, r, repo, reconciling.Press{Number: row.Number, URL: planURL(row.ID)})
 }
 
-// confirmApproval confirms a press, and updates the page until its gate no longer waits.
-func confirmApproval(r *http.Request, frame *web.Frame, waits bool) {
-	if r.URL.Query().Get("requested") != actionApprove {
+// confirm confirms a press that is on the ledger, and updates the page until its gate no longer waits.
+func confirm(r *http.Request, frame *web.Frame, waits bool) {
+	if !slices.Contains([]string{actionApprove, actionWaive, actionFreeze, actionUnfreeze}, r.URL.Query().Get("requested")) {
 		return
 	}
 	if frame.Notice = requested(r); waits {

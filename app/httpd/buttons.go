@@ -1,21 +1,31 @@
 package httpd
 
 import (
+	"cmp"
 	"net/http"
+	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/go-chi/chi/v5"
 
+	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 // The last path element of a button's address.
 const (
-	actionCancel  = "cancel"
-	actionRetry   = "retry"
-	actionApprove = "approve"
+	actionCancel   = "cancel"
+	actionRetry    = "retry"
+	actionApprove  = "approve"
+	actionWaive    = "waive"
+	actionFreeze   = "freeze"
+	actionUnfreeze = "unfreeze"
 )
 
 // button returns a button that posts to path/action, or none if the viewer may not write.
@@ -33,7 +43,11 @@ func (s *Server) pressOnRun(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, reconciling.Press{Run: run, URL: runURL(row.ID)}, runURL(row.ID))
+	p := reconciling.Press{Run: run, URL: runURL(row.ID)}
+	if action := chi.URLParam(r, "action"); action == actionFreeze || action == actionUnfreeze {
+		p.Freeze = postedFreeze(r, row.Env, "")
+	}
+	s.press(w, r, repo, p)
 }
 
 func (s *Server) pressOnPull(w http.ResponseWriter, r *http.Request) {
@@ -48,33 +62,58 @@ func (s *Server) pressOnPull(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, reconciling.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)}, "/")
+	s.press(w, r, repo, reconciling.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)})
 }
 
-// press runs a button, then returns to the page at back.
-func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p reconciling.Press, back string) {
+// press runs a button, then returns to its page.
+func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p reconciling.Press) {
 	user, action := viewerOf(r).user, chi.URLParam(r, "action")
 	if user.Instance != repo.Instance { // an operator can read it, but the login is somebody else's there
 		s.refuse(w, r, errNoAccess)
 		return
 	}
+	back, _ := url.Parse(p.URL) // made by its handler
+	back.Path, back.Fragment = cmp.Or(back.Path, "/"), ""
 	p.Login, p.Cancel = user.Login, action == actionCancel
-	if action == actionApprove {
-		var valid bool
-		if p.Approve, valid = postedLine(r); !valid {
-			s.message(w, r, http.StatusBadRequest, "Nothing was done", "The form does not name a plan. Reload the page and try again.")
+	status, refused := http.StatusBadRequest, readForm(r, action, &p)
+	if refused == "" {
+		var err error
+		if refused, err = s.Press(r.Context(), repo.Key(), p); err != nil {
+			s.fail(w, r, err)
 			return
 		}
+		status = http.StatusForbidden
 	}
-	refused, err := s.Press(r.Context(), repo.Key(), p)
-	switch {
-	case err != nil:
-		s.fail(w, r, err)
-	case refused != "":
-		s.render(w, r, http.StatusForbidden, web.Message{Frame: s.frame(r, "Nothing was done", ""), Text: refused, Back: back})
-	default:
-		http.Redirect(w, r, back+"?requested="+action, http.StatusSeeOther) //nolint:gosec,nolintlint // the route limits action; gosec does not always report this
+	if refused != "" {
+		s.render(w, r, status, web.Message{Frame: s.frame(r, "Nothing was done", ""), Text: refused, Back: back.String()})
+		return
 	}
+	back.RawQuery = strings.TrimPrefix(back.RawQuery+"&requested="+action, "&")
+	http.Redirect(w, r, back.String(), http.StatusSeeOther) //nolint:gosec,nolintlint // the route limits action; gosec does not always report this
+}
+
+// readForm completes a press, or says what its form lacks. An incomplete press would be another button's.
+func readForm(r *http.Request, action string, p *reconciling.Press) (problem string) {
+	valid := true
+	switch action {
+	case actionApprove:
+		p.Approve, valid = postedLine(r)
+	case actionWaive:
+		p.Approve, valid = postedLine(r)
+		if p.Finding = r.PostFormValue("finding"); !command.IsFinding(p.Finding) {
+			return "The form does not name a denial. Reload the page and try again."
+		}
+	case actionFreeze, actionUnfreeze:
+		if p.Freeze.Env == "" {
+			return "The form does not name an environment. Reload the page and try again."
+		} else if p.Freeze.Reason == "" && !p.Freeze.Ends {
+			return "A freeze needs a reason."
+		}
+	}
+	if !valid {
+		return "The form does not name a plan. Reload the page and try again."
+	}
+	return ""
 }
 
 // requested confirms the button that led to this page.
@@ -84,6 +123,12 @@ func requested(r *http.Request) string {
 		return "Cancellation requested. A step that is running stops as soon as it safely can."
 	case actionApprove:
 		return "Your approval was recorded. If the gate still waits, the pull request's note says for whom."
+	case actionWaive:
+		return "Your waiver was recorded. A waiver is not an approval."
+	case actionFreeze:
+		return "The freeze was recorded. It does not interrupt a root that is applying."
+	case actionUnfreeze:
+		return "The unfreeze was recorded."
 	case actionRetry:
 		return "Retry requested. Nothing is applied without its approvals."
 	}
@@ -92,18 +137,30 @@ func requested(r *http.Request) string {
 
 // addRunButton offers to cancel or retry the newest run of an environment.
 func addRunButton(r *http.Request, page *web.Run, repoKey string, run reconciling.Run) {
-	confirmApproval(r, &page.Frame, len(page.Asks) > 0)
 	switch {
-	case page.LaterURL != "":
 	case run.Status == reconciling.RunRunning:
 		page.Button = button(r, repoKey, runURL(run.ID), actionCancel, "Cancel apply")
 		if r.URL.Query().Get("requested") == actionCancel {
 			page.Notice = requested(r)
 		}
-	case run.CanRetry():
+	case run.CanRetry() && !resumesByItself(run.Apply):
 		page.Button = button(r, repoKey, runURL(run.ID), actionRetry, "Retry apply")
 		if r.URL.Query().Get("requested") == actionRetry {
 			page.Notice, page.Refresh, page.Every = requested(r), followOutput, followOutput
 		}
+		if page.Button.URL != "" {
+			page.Message = strings.Replace(page.Message, ": comment `chant apply` to try again.", ".", 1)
+		}
 	}
+}
+
+// resumesByItself reports that a run waits only for freezes or earlier environments, which a retry does not end.
+func resumesByItself(a *applying.Apply) bool {
+	for _, stop := range a.Stops {
+		if state := rootstate.StateOf(stop.Cause); state != rootstate.Frozen && state != rootstate.Blocked {
+			return false
+		}
+	}
+	_, _, asks := a.Waiting()
+	return len(a.Stops) > 0 && a.Report.Status == report.Waiting && !asks
 }

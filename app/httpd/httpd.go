@@ -52,13 +52,15 @@ type Server struct {
 	Ticks Ticks
 	// Closing is closed when the server stops, so that no follower holds it up.
 	Closing <-chan struct{}
-	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions and Press must be set too.
+	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions, Press and Offers must be set too.
 	SignIn      *signin.Service
 	Permissions *signin.Permissions
 	// Roots reads the roots of a repository. If it is nil, none are listed.
 	Roots *inventory.Reader
 	// Press runs a button, and returns the reason if it is refused.
 	Press func(ctx context.Context, repoKey string, p reconciling.Press) (refused string, err error)
+	// Offers says which buttons would work for a person.
+	Offers func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error)
 }
 
 // Listed is one repository of the configuration, and what came of asking the
@@ -118,8 +120,9 @@ func (s *Server) pageRoutes(r chi.Router) {
 	// Browsers reuse a password for the directory that asked for it, so this is at the top level.
 	r.Get("/operator", s.signInOperator)
 	r.Post("/auth/sign-out", s.allow(anyViewer, s.signOut))
-	r.Post("/plans/{id}/{action:approve}", s.allow(s.readerOf(s.repoOfPlan), s.pressOnPlan))
-	r.Post("/runs/{id}/{action:(?:cancel|retry|approve)}", s.allow(run, s.pressOnRun))
+	r.Post("/plans/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(s.repoOfPlan), s.pressOnPlan))
+	r.Post("/runs/{id}/{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", s.allow(run, s.pressOnRun))
+	r.Post("/roots/{action:(?:freeze|unfreeze)}", s.allow(s.readerOf(repoOfQuery), s.pressOnRoots))
 	r.Post("/pulls/{id}/{action:(?:cancel|retry)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
 }
 

@@ -184,8 +184,8 @@ func TestTheRunPageShowsHowEachGatedWaveStandsWhileItRuns(t *testing.T) {
 		return fmt.Sprintf(`<span class="status %s">%s</span>`, tone, status)
 	}
 	for _, want := range []string{
-		row(1, pill("good", "applied"), "pr-apply", "the merges&#39; approvals, by github:alice", "net "+pill("good", "applied")),
-		row(2, pill("busy", "running"), "release-wave-2", "its gate, by github:bob", "app "+pill("busy", "running")),
+		row(1, pill("good", "applied"), "pr-apply", "the merges&#39; approvals, by alice", "net "+pill("good", "applied")),
+		row(2, pill("busy", "running"), "release-wave-2", "its gate, by bob", "app "+pill("busy", "running")),
 		row(3, pill("idle", "not started"), "release-wave-3", "", "edge "+pill("wait", "held back")),
 		`>wave 2 · running</text>`,
 	} {

@@ -49,9 +49,9 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))
 	// A filtered page does not display all that the button would approve.
 	if len(page.Asks) > 0 && page.Query == "" && page.Asks[0].Digest == page.Digest {
-		offerApproval(r, &page.Asks[0], row.RepoKey, planURL(row.ID))
+		s.offers(r, &page.Frame, repo, planURL(row.ID), reconciling.Press{Number: row.Number}).gate(&page.Asks[0], page.PRURL)
 	}
-	confirmApproval(r, &page.Frame, len(page.Asks) > 0)
+	confirm(r, &page.Frame, len(page.Asks) > 0)
 	return page, err
 }
 
@@ -95,7 +95,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	for i := range page.Asks {
 		g := &page.Asks[i]
 		page.Digest, g.PlanURL, g.Named = g.Digest, "", namedIn(p)
-		offerApproval(r, g, row.RepoKey, runURL(row.ID))
+		s.offers(r, &page.Frame, repo, runURL(row.ID), reconciling.Press{Run: kept}).gate(g, "")
 	}
 	return page, nil
 }

@@ -50,7 +50,7 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.P
 	pull := web.Pull{Repo: repo.FullName(), Number: number, URL: pullURL(repo, number), Title: states[0].Title, Author: states[0].Author}
 	planning, onServer := false, false
 	for _, state := range states {
-		plan := web.PullPlan{Env: state.Env, Member: state.Member, Verdict: cmp.Or(state.Verdict, state.Status)}
+		plan := web.PullPlan{Env: state.Env, Member: state.Member, Verdict: wording(repo.Instance).text(cmp.Or(state.Verdict, state.Status))}
 		switch {
 		case state.PlanID != 0:
 			plan.URL = planURL(state.PlanID)
@@ -63,7 +63,7 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.P
 	switch path := "/pulls/" + strconv.Itoa(number); {
 	case planning:
 		pull.Button = button(r, repo.Key(), path, actionCancel, "Cancel plan")
-	case onServer:
+	case onServer && !states[0].Fork: // a fork is planned only by a comment that names its head
 		pull.Button = button(r, repo.Key(), path, actionRetry, "Plan again")
 	}
 	return pull
@@ -73,7 +73,7 @@ func pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) [
 	var gates []web.Gate
 	for i, state := range states {
 		if state.Gate.Approve != "" {
-			g := pullGate(state.Gate)
+			g := wording(repo.Instance).pullGate(state.Gate)
 			g.Repo, g.RepoURL, g.Env, g.PlanURL = repo.FullName(), repo.HTMLURL, state.Env, pull.Plans[i].URL
 			g.Pulls = []*web.PullLink{{Number: pull.Number, URL: pull.URL, Title: pull.Title, Author: pull.Author}}
 			gates = append(gates, g)
@@ -82,6 +82,6 @@ func pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) [
 	return gates
 }
 
-func pullGate(g reconciling.PullGate) web.Gate {
-	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags, Notices: g.Notices}
+func (w wording) pullGate(g reconciling.PullGate) web.Gate {
+	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags, Notices: w.text(g.Notices)}
 }

@@ -81,9 +81,6 @@ func (s *Server) delivery(r *http.Request) (web.Page, error) {
 		page.Headers += name + ": " + d.Header[name] + "\n"
 	}
 	page.Body, page.LeftOut = bodyText(d.Body)
-	if len(d.Body) > 0 {
-		page.Replay = fmt.Sprintf("chant replay %d", id)
-	}
 	return page, nil
 }
 
@@ -129,7 +126,7 @@ func (s *Server) audit(r *http.Request) (web.Page, error) {
 	page := web.Audit{Frame: s.frame(r, "Audit", "audit")}
 	for _, row := range rows {
 		page.Entries = append(page.Entries, web.AuditEntry{
-			At: row.At, Actor: row.Actor, Action: row.Action, Result: row.Result, Rule: row.Rule,
+			At: row.At, Actor: wording(repos[row.RepoKey].Instance).name(row.Actor), Action: row.Action, Result: row.Result, Rule: row.Rule,
 			Repo: name(row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -113,7 +114,9 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 		}
 	}
 	page.LogLeftOut = max(0, len(b.Events)-batch)
-	return page, nil
+	repos, err := s.reposByKey(r.Context())
+	wording(repos[repoNamed(slices.Collect(maps.Values(repos)), row.Repo)].Instance).run(&page)
+	return page, err
 }
 
 // report is the reported run that a request names.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/auditing"
 	"github.com/chant-bot/chant/app/internal/inventory"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -39,8 +40,11 @@ func (s *Server) root(r *http.Request) (web.Page, error) {
 
 func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, index int) (web.Page, error) {
 	ctx, links, name := r.Context(), pullLinks{}, env.Roots[index].Name
-	group := repo.view(env, links)
+	group, words := repo.view(env, links), wording(repo.stored.Instance)
 	page := web.Root{Frame: s.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
+	at := "?" + rootQuery(placeQuery(repo.stored.Key(), env.Env, env.Member), name)
+	page.Freeze = s.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, env.Roots[index].State == rootstate.Frozen, at)
+	confirm(r, &page.Frame, false)
 	if page.Row.RunURL != "" {
 		run, err := s.Facts.Run(ctx, repo.runs[env.Place].ID)
 		if err != nil {
@@ -48,7 +52,7 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 		}
 		for _, m := range run.Apply.Report.Members {
 			if m.Member == name {
-				page.Error = m.Error
+				page.Error = words.output(m.Error)
 			}
 		}
 	}
@@ -61,7 +65,7 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	for _, c := range history.Changes[:min(page.Total, maxHistory)] {
 		at, _ := time.Parse(time.RFC3339Nano, c.Timestamp) // checked when the record was parsed
 		page.History = append(page.History, web.AppliedChange{
-			At: at, Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: c.Approvers, Remark: c.Remark,
+			At: at, Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.names(c.Approvers), Remark: words.text(c.Remark),
 			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)},
 		})
 	}

@@ -34,6 +34,8 @@ func placeQuery(repoKey, env, member string) string {
 	return q.Encode()
 }
 
+func rootQuery(place, name string) string { return place + "&name=" + url.QueryEscape(name) }
+
 func repoOfQuery(r *http.Request) (string, error) { return r.URL.Query().Get("repo"), nil }
 
 // readRoots reads the viewer's repositories, or the one repository and place that the address names.
@@ -110,8 +112,8 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 	}
 	for _, root := range env.Roots {
 		row := web.RootRow{
-			Name: root.Name, Dir: root.Dir, URL: "/root?" + at + "&name=" + url.QueryEscape(root.Name), Needs: root.Needs, Depth: root.Depth,
-			Status: string(root.State), Reason: root.Reason, Applied: merge(root.Applied), Drift: drift[root.Name],
+			Name: root.Name, Dir: root.Dir, URL: "/root?" + rootQuery(at, root.Name), Needs: root.Needs, Depth: root.Depth,
+			Status: string(root.State), Reason: wording(repo.stored.Instance).text(root.Reason), Applied: merge(root.Applied), Drift: drift[root.Name],
 		}
 		for _, m := range root.Pending {
 			row.Pending = append(row.Pending, merge(m))
@@ -144,6 +146,12 @@ func (s *Server) roots(r *http.Request) (web.Page, error) {
 			page.Groups = append(page.Groups, repo.view(env, links))
 		}
 	}
+	// Each offer asks the forge, so a list of several environments only links to them.
+	if len(repos) == 1 && len(page.Groups) == 1 {
+		repo, g := repos[0].stored, &page.Groups[0]
+		g.Freeze = s.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Member))
+	}
+	confirm(r, &page.Frame, false)
 	err = links.fill(r.Context(), s.Facts)
 	words := filterOf(r)
 	for i, g := range page.Groups {

@@ -2,8 +2,10 @@ package httpd
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -30,11 +32,22 @@ func (s shownRun) gate() web.Gate {
 	if s.rep.Green != nil {
 		g.Approve = s.rep.Green.Approve
 	}
+	g.Needs = s.needs(g.Name)
 	g.SignFlags = applying.SignFlags(s.a, s.a.Policy)
 	if names := s.a.Policy.Refuse; len(names) > 0 {
 		g.Shut = report.NotEnforcedMessage(names)
 	}
 	return g
+}
+
+// needs returns the owners and waivers that a gate lacked when the run ended.
+func (s shownRun) needs(name string) []web.Need {
+	for at, pass := range s.a.AllWaiting() {
+		if at.Gate == name {
+			return wording(s.repo.Instance).needs(reconciling.OwnNeeds(s.a, pass))
+		}
+	}
+	return nil
 }
 
 // plan is the page of the plan of a pass, the main one first.
@@ -64,13 +77,27 @@ func namedIn(p *applying.Pass) []web.Named {
 // later is the gate of a round or a wave, with the plan that it binds.
 func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
-	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL = name, digest, approve, nil, ""
+	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL, g.Needs = name, digest, approve, nil, "", s.needs(name)
 	for i, p := range s.a.Further() {
 		if p.Asked != nil && p.Asked.Gate == name && p.Asked.Digest.String() == digest && p.Set != nil {
 			g.PlanURL, g.Weight, g.Named = s.plan(i+1), new(web.WeightOf(p.Set.Document)), namedIn(p)
+			g.Pulls = s.pullsOf(p)
 		}
 	}
 	return g
+}
+
+// pullsOf returns the pull requests that concern the roots of a pass, or all if none is known to.
+func (s shownRun) pullsOf(p *applying.Pass) []*web.PullLink {
+	included, numbers := applying.RangeOf(s.a), []int{}
+	for root := range p.Set.Members {
+		numbers = append(numbers, included.Pulls(root)...)
+	}
+	own := slices.DeleteFunc(slices.Clone(s.pulls), func(pull *web.PullLink) bool { return !slices.Contains(numbers, pull.Number) })
+	if len(own) == 0 {
+		return s.pulls
+	}
+	return own
 }
 
 // rounds are the rounds of an apply, with what its members read. One that waits has

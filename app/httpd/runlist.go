@@ -32,6 +32,7 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 		runs, err := s.Facts.ListRuns(r.Context(), before, n)
 		rows, links := make([]row, len(runs)), pullLinks{}
 		for i, run := range runs {
+			run.Verdict = wording(repos[run.RepoKey].Instance).text(run.Verdict)
 			rows[i] = row{run.ID, run.RepoKey, lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))}
 		}
 		return rows, errors.Join(err, links.fill(r.Context(), s.Facts))

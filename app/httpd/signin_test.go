@@ -61,6 +61,8 @@ type site struct {
 	permissions map[string]forges.Permission // by "LOGIN REPOSITORY"
 	forgeErr    error
 	presses     []reconciling.Press
+	offers      reconciling.Offers
+	offersErr   error
 }
 
 func newSite(t *testing.T, kind engine.ForgeKind) *site {
@@ -96,6 +98,10 @@ func (s *site) locked(do func()) {
 
 func (s *site) advance(d time.Duration) { s.locked(func() { s.now = s.now.Add(d) }) }
 
+func (s *site) offer(o reconciling.Offers, err error) {
+	s.locked(func() { s.offers, s.offersErr = o, err })
+}
+
 // restart replaces the server with one that shares only its database, like another replica.
 func (s *site) restart(token string) {
 	pages, err := web.New()
@@ -115,6 +121,10 @@ func (s *site) restart(token string) {
 		Press: func(_ context.Context, _ string, p reconciling.Press) (string, error) {
 			s.locked(func() { s.presses = append(s.presses, p) })
 			return "", nil
+		},
+		Offers: func(context.Context, string, reconciling.Press) (o reconciling.Offers, err error) {
+			s.locked(func() { o, err = s.offers, s.offersErr })
+			return o, err
 		},
 	}
 	s.locked(func() { s.server, s.handler = server, server.Handler() })

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -235,7 +236,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	if shown.pulls, err = s.runPulls(r, row, kept, repo); err != nil {
 		return nil, err
 	}
-	page.OtherSteps = web.HasOtherSteps(rep.ChangeSet)
+	page.OtherSteps, page.RootsURL = web.HasOtherSteps(rep.ChangeSet), "/roots?"+placeQuery(row.RepoKey, row.Env, row.Member)
 	if a.Set != nil {
 		page.Waves, page.PlanURL = web.WavesOf(rep, a.Set.DependsOn), shown.plan(0)
 	}
@@ -245,10 +246,11 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	} else {
 		page.Ended = row.Updated
 	}
-	if err := s.runGates(r, &page, shown); err != nil {
+	page.Approvals = slices.DeleteFunc(page.Approvals, func(m web.Approval) bool { return facts.Untouched(a, m.Commit) })
+	if err := s.runGates(r, &page, shown, kept); err != nil {
 		return nil, err
 	}
-	addRunButton(r, &page, row.RepoKey, kept)
+	confirm(r, &page.Frame, len(page.Asks) > 0)
 	if a.Correction != nil {
 		page.Title = "Drift correction of " + repo.FullName()
 		if len(page.Asks) == 0 {
@@ -264,6 +266,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	if kept.Status == reconciling.RunRunning {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)
 	}
+	wording(repo.Instance).run(&page)
 	return page, err
 }
 
@@ -318,7 +321,7 @@ func heldReads(a *applying.Apply) []web.Read {
 
 // runGates shows the gates the run waits at, or the approvals it applied under. A
 // gate that a later run decided is no longer one to approve.
-func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error {
+func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun, kept reconciling.Run) error {
 	rep := shown.rep
 	newest, err := s.Facts.Runs.Newest(r.Context(), shown.row.RunTarget)
 	if err != nil {
@@ -331,28 +334,43 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun) error 
 	case page.Message != rep.Message:
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}
-	page.Rounds = shown.rounds(decided)
+	// A waiting gate is at the top of the page, so only its reads are left to show below.
+	page.Rounds = slices.DeleteFunc(shown.rounds(decided), func(r web.Round) bool { return r.Waits && r.Number == 0 })
 	if shown.a.State.Via == record.ViaGate {
 		g := shown.gate()
-		g.Status, g.ApprovedBy, g.Missing, g.Approve = "approved", rep.Approval.ApprovedBy, 0, ""
+		g.Status, g.ApprovedBy, g.Missing, g.Approve, g.Needs = "approved", rep.Approval.ApprovedBy, 0, "", nil
 		page.Gates = append(page.Gates, g)
 	}
 	waits := rep.Green != nil && rep.Green.Approve != ""
 	if decided && (waits || rep.Status == report.Waiting) {
 		page.Status, page.Message, page.LaterURL = "superseded", "A later run superseded this one.", runURL(newest.ID)
-		return nil
 	}
+	if !decided {
+		s.addActions(r, page, shown, kept)
+	}
+	return nil
+}
+
+// addActions adds the waiting gates and the buttons of an environment's newest run.
+func (s *Server) addActions(r *http.Request, page *web.Run, shown shownRun, kept reconciling.Run) {
 	if page.Asks = shown.waits(); len(page.Asks) > 0 {
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}
-	shown.addPlans(r, page)
-	// The verdict and the gate say the rest, with the line to copy.
-	if waits && rep.Refusal == report.NotApproved {
+	about := inEnv(shown.row.Env)
+	about.Run = kept
+	offers := s.offers(r, &page.Frame, shown.repo, runURL(kept.ID), about)
+	shown.addPlans(page, offers)
+	page.Freeze = offers.freezeEnv(shown.row.Env, "")
+	// The verdict and the gate say the rest.
+	if rep := shown.rep; rep.Green != nil && rep.Green.Approve != "" && rep.Refusal == report.NotApproved {
 		page.Message = ""
-	} else if waits && rep.Refusal == report.PlanChanged {
+	} else if len(page.Asks) > 0 && rep.Refusal == report.PlanChanged {
 		page.Message = cmp.Or(shown.a.Closed, page.Message)
 	}
-	return nil
+	for _, pass := range shown.a.AllWaiting() {
+		page.Message = strings.TrimSpace(strings.Replace(page.Message, "At this gate, "+gate.WhyMissing(pass.Missing).Message+".", "", 1))
+	}
+	addRunButton(r, page, shown.row.RepoKey, kept)
 }
 
 // runLog shows the run's newest events as lines, and returns the number of the

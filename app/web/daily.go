@@ -11,6 +11,13 @@ type Link struct{ Text, URL string }
 // Button is a form that posts to URL. The zero value shows nothing.
 type Button struct{ Label, URL, Repo, CSRF string }
 
+// Freeze is a form that freezes or unfreezes, with a reason. The zero value shows nothing.
+type Freeze struct {
+	Button     Button
+	Ends       bool
+	By, Reason string // of the environment's freeze, if it has one
+}
+
 // SignIn is the page for a visitor who is not signed in.
 type SignIn struct {
 	Frame

@@ -40,6 +40,7 @@ type RootGroup struct {
 	InCI                      bool
 	Drift                     *Drift // nil if not checked
 	Roots                     []RootRow
+	Freeze                    Freeze
 }
 
 // RootRow is the state of one root.
@@ -96,6 +97,7 @@ type Root struct {
 	Scope    map[string]string
 	History  []AppliedChange
 	Total    int // changes that match the filter
+	Freeze   Freeze
 }
 
 func (Root) template() string { return "root" }

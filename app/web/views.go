@@ -115,6 +115,8 @@ type Run struct {
 	Pulls          []*PullLink
 	Drifted        *Plan // of a drift correction that no longer waits
 	OtherSteps     bool  // some members are not roots
+	Freeze         Freeze
+	RootsURL       string
 }
 
 // Noun is what the page calls a member.
@@ -209,6 +211,18 @@ type Gate struct {
 	Sources            string
 	Notices            string // what the note says above the plan
 	Button             Button // approves Op, Name, Digest and Sources
+	Needs              []Need
+	Instead            string // why the viewer has no Button
+	Review             Link   // where the viewer has to review first
+}
+
+// Need is an owner's approval or a waiver that a plan lacks.
+type Need struct {
+	Member, Rule, Who string
+	Finding           string // of a denial, or of a change to the rule
+	Denied            bool
+	Message           string // of the policy
+	Waive             Button
 }
 
 // Drift reports whether the gate belongs to a drift correction.
@@ -340,7 +354,7 @@ type DeliveryPage struct {
 	Headers    string // a line each
 	Body       string
 	LeftOut    int    // bytes of the body beyond those shown
-	Replay     string // the command that has it worked off again; "" where it cannot be
+	Replay     string // not shown
 	Restricted bool   // the headers and the body are for operators
 }
 

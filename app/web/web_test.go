@@ -157,7 +157,7 @@ func pages(t testing.TB) map[string]Page {
 		"deliveries": Deliveries{Frame: Frame{Title: "Deliveries", Section: "deliveries"}, Older: "/deliveries?before=1", Deliveries: []Delivery{
 			{URL: "/deliveries/2", GUID: "72d3162e-cc78-11e3-81ab-4c9367dc0958", Forge: "github:github.com", Event: "pull_request", Action: "synchronize", Repo: "acme/infra", Status: "handled", Outcome: "ChangeUpdated #12", At: at},
 			{GUID: "72d3162e-cc78-11e3-81ab-4c9367dc0959", Forge: "github:github.com", Event: "star", Action: "created", Repo: "acme/infra", Status: "ignored", Outcome: "chant does not use this event", At: at}}},
-		"delivery": DeliveryPage{Frame: Frame{Title: "Delivery 2", Section: "deliveries"}, Replay: "chant replay 2", LeftOut: 12,
+		"delivery": DeliveryPage{Frame: Frame{Title: "Delivery 2", Section: "deliveries"}, LeftOut: 12,
 			Headers:  "X-GitHub-Event: pull_request\nX-Gitlab-Token: glpat-0123456789abcdefghij",
 			Body:     "{\n  \"title\": \"<script>\",\n  \"hook\": {\n    \"secret\": \"hunter2\"\n  }\n}",
 			Delivery: Delivery{GUID: "72d3162e-cc78-11e3-81ab-4c9367dc0958", Forge: "github:github.com", Event: "pull_request", Action: "synchronize", Repo: "acme/infra", Status: "handled", Outcome: "reconciles the pull request", At: at, OutcomeAt: at}},

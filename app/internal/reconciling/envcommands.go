@@ -54,16 +54,19 @@ func (q *request) commentLine() string {
 	return fmt.Sprintf("%s-%d-%d", q.comment.Ref.Kind, q.comment.Ref.ID, q.cmd.Line)
 }
 
-// freeze freezes or unfreezes, for an approver or an administrator.
-func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error) {
+// unlessFreezer returns a refusal unless the comment's author is an approver or an administrator.
+func (q *request) unlessFreezer(ctx context.Context, env repairing.Env) (answer, error) {
 	permission, err := repository.PermissionOf(ctx, q.client.Forge, q.client.Repo, q.comment.Author.Login)
-	if err != nil {
+	if err != nil || permission == forges.Admin {
 		return answer{}, err
 	}
-	if permission != forges.Admin {
-		if a, err := q.unlessApprover(ctx, env); err != nil || a.refused != nil {
-			return a, err
-		}
+	return q.unlessApprover(ctx, env)
+}
+
+// freeze freezes or unfreezes.
+func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error) {
+	if a, err := q.unlessFreezer(ctx, env); err != nil || a.refused != nil {
+		return a, err
 	}
 	ends := q.cmd.Verb == command.Unfreeze
 	lines, err := env.Freeze(ctx, record.FreezeAct{

@@ -30,6 +30,7 @@ type PullState struct {
 
 	Title    string   `json:"title,omitempty"`
 	Author   string   `json:"author,omitempty"`
+	Fork     bool     `json:"fork,omitempty"`
 	Closed   bool     `json:"closed,omitempty"`   // or merged
 	Planning bool     `json:"planning,omitempty"` // the head's first plan is queued or running
 	Gate     PullGate `json:"gate,omitzero"`
@@ -104,7 +105,7 @@ func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change en
 		}
 	}
 	for i := range states {
-		states[i].Title, states[i].Author, states[i].Closed = change.Title, change.Author.Login, change.State != engine.Open
+		states[i].Title, states[i].Author, states[i].Fork, states[i].Closed = change.Title, change.Author.Login, change.Fork, change.State != engine.Open
 	}
 	if slices.Equal(states, before) {
 		return nil

@@ -16,12 +16,14 @@
     if (now.innerHTML === shown) return; // keeps the user's selection
     shown = now.innerHTML;
     const scrolled = [...before.querySelectorAll(".wide")].map((e) => e.scrollLeft);
-    const filter = before.querySelector(".filter"), focused = document.activeElement;
+    const forms = [...before.querySelectorAll(".filter, .typed")], focused = document.activeElement;
     before.replaceWith(document.adoptNode(now));
-    if (filter) now.querySelector(".filter")?.replaceWith(filter); // keeps what the user is typing
-    if (filter?.contains(focused)) focused.focus({ preventScroll: true });
+    now.querySelectorAll(".filter, .typed").forEach((form) => { // keeps what the user is typing
+      form.replaceWith(forms.find((old) => old.getAttribute("action") === form.getAttribute("action")) ?? form);
+    });
     now.querySelectorAll(".wide").forEach((e, i) => { e.scrollLeft = scrolled[i] || 0; });
     now.querySelectorAll("details").forEach((e) => { e.open = chosen.get(nameOf(e)) ?? e.open; });
+    if (now.contains(focused)) focused.focus({ preventScroll: true });
   };
   const refresh = async () => {
     if (busy) { due = true; return; }

@@ -49,6 +49,7 @@ func TestAPlanIsReadAndApprovedOnThePages(t *testing.T) {
 	u.shows(title, "bob", u.repo, "Plan again")
 	u.Look("overview")
 	u.Follow(`a[href="/plans/1"]`)
+	u.Click(".by-comment summary")
 	u.shows(u.line(p, p.op()), "runs code terraform_data.migration")
 	u.Look("plan")
 	u.Follow(`a[href^="/logs/"]`)
@@ -75,7 +76,7 @@ func TestAPlanIsReadAndApprovedOnThePages(t *testing.T) {
 	u.shows("up to date", title+" by bob")
 	u.Follow(`a[href$="name=app"]`)
 	u.Follow(`a[href$="q=terraform_data.worker"]`)
-	u.shows(title, ":alice")
+	u.shows(title, "\talice")
 	if strings.Contains(u.Text(), "terraform_data.service") {
 		t.Errorf("the history of one resource has another:\n%s", u.Text())
 	}
@@ -120,13 +121,13 @@ func TestAnApplyIsCancelledAndRetriedOnThePages(t *testing.T) {
 	u.press(`form[action$="/retry"] button`)
 	u.WaitText("Open the later run")
 	u.Follow(".notice a")
-	u.shows("To approve exactly this plan")
+	u.shows("Approve this plan")
 	u.Look("run-waiting")
 	u.says("alice", p, u.copyLine(p, sha))
 	u.status(p.head, "chant/apply", "success", "applied")
 	u.holds("serves")
 	u.Open(u.pages + "/audit")
-	u.shows("button cancel", "button retry", ":alice")
+	u.shows("button cancel", "button retry", "\talice\t")
 	u.Look("audit")
 }
 
@@ -135,6 +136,7 @@ func (u pagesUser) copyLine(p pull, sha string) string {
 	u.t.Helper()
 	// Otherwise the button shows "Copied" for two seconds only.
 	browsertest.Run(u.Browser, "stopping timers", chromedp.Evaluate[bool](`window.setTimeout = () => 0, true`))
+	u.Click(".by-comment summary")
 	u.Click(".copy-button")
 	u.WaitText("Copied")
 	browsertest.Run(u.Browser, "adding a field", chromedp.Evaluate[bool](`document.body.appendChild(document.createElement("textarea")).focus() ?? true`))

@@ -105,5 +105,5 @@ func TestAButtonNeedsWritePermissionWhenItIsPressed(t *testing.T) {
 	u.as(giteatest.Admin, "PUT", "collaborators/alice", object{"permission": "write"}, nil)
 	u.approved(p)
 	u.Open(u.pages + "/audit")
-	u.shows("button retry", ":alice", "refused")
+	u.shows("button retry", "\talice\t", "refused")
 }

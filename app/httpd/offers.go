@@ -1,0 +1,109 @@
+package httpd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// offered is what the viewer can do on one page, whose buttons post to addresses below path.
+type offered struct {
+	reconciling.Offers
+
+	r    *http.Request
+	repo store.Repo
+	path string
+}
+
+// offers asks which buttons would work. If that fails, the page has none and says so.
+func (s *Server) offers(r *http.Request, frame *web.Frame, repo store.Repo, path string, about reconciling.Press) offered {
+	o, v := offered{r: r, repo: repo, path: path}, viewerOf(r)
+	if !v.writes(repo.Key()) {
+		return o
+	}
+	// Jobs share the clone, so closing a page must not kill git.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), listTimeout)
+	defer cancel()
+	about.Login = v.user.Login
+	if offers, err := s.Offers(ctx, repo.Key(), about); err != nil {
+		s.Log.Warn("cannot check a user's buttons", "path", r.URL.Path, "error", err)
+		frame.Notice = "Some buttons may be missing, because chant could not check what you may do. Try again in a minute."
+	} else {
+		o.Offers = offers
+	}
+	return o
+}
+
+func (o offered) button(action, label string) web.Button {
+	return button(o.r, o.repo.Key(), o.path, action, label)
+}
+
+// gate adds the buttons that post the gate's displayed line, or says why the viewer has none. pullURL is
+// where a review can be given.
+func (o offered) gate(g *web.Gate, pullURL string) {
+	lines := command.Parse(g.Approve, "").Commands
+	if len(lines) != 1 || g.Shut != "" || g.SignFlags != "" || lines[0].Digest.String() != g.Digest {
+		return
+	}
+	i := slices.IndexFunc(o.Gates, func(offer reconciling.GateOffer) bool {
+		now, shown := offer.Line, lines[0]
+		return now.Op == shown.Op && now.Gate == shown.Gate && now.Digest.String() == g.Digest && cmp.Or(shown.Sources, now.Sources) == now.Sources
+	})
+	if i < 0 {
+		return
+	}
+	offer, words := o.Gates[i], wording(o.repo.Instance)
+	g.Sources, g.Needs = lines[0].Sources, words.needs(offer.Missing)
+	for i, n := range g.Needs {
+		if slices.Contains(offer.Waivable, n.Finding) {
+			g.Needs[i].Waive = o.button(actionWaive, "Waive")
+		}
+	}
+	if g.Instead = words.insteadOfApproval(offer); g.Instead == "" {
+		g.Button = o.button(actionApprove, "Approve this plan")
+	} else if offer.Refusal.Code == gate.CodeNoReview && pullURL != "" {
+		g.Review = web.Link{Text: "Approve the pull request", URL: pullURL}
+	}
+}
+
+// insteadOfApproval says why a person gets no button to approve, or returns "".
+func (w wording) insteadOfApproval(o reconciling.GateOffer) string {
+	switch code := o.Refusal.Code; {
+	case o.Given:
+		return "You have approved this plan."
+	case code == gate.CodeNoReview && o.ByReview:
+		return "Your approving review there also approves this plan."
+	case code == gate.CodeNoReview:
+		return "This gate needs your approving review first. Then approve the plan here."
+	case code == gate.CodeAuthor:
+		return "You wrote part of this change, so someone else must approve it."
+	case code == gate.CodeNotListed && len(o.Refusal.Names) > 0:
+		return "You are not an approver here. Ask " + strings.Join(w.names(o.Refusal.Names), " or ") + "."
+	case code != "":
+		return "You cannot approve this plan: " + strings.TrimSuffix(w.text(o.Refusal.Message), ".") + "."
+	}
+	return ""
+}
+
+func (w wording) needs(missing []gate.Need) (needs []web.Need) {
+	for _, n := range missing {
+		who := cmp.Or(strings.Join(w.names(n.Owners), " or "), "an approver")
+		if n.Count > 1 {
+			who = fmt.Sprintf("%d of %s", n.Count, cmp.Or(strings.Join(w.names(n.Owners), ", "), "the approvers"))
+		}
+		if len(n.Given) > 0 {
+			who += " (so far " + strings.Join(w.names(n.Given), ", ") + ")"
+		}
+		needs = append(needs, web.Need{Member: n.Member, Rule: n.Rule, Who: who, Finding: n.Finding, Denied: n.Denied, Message: n.Message})
+	}
+	return needs
+}
