@@ -7,7 +7,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -143,7 +142,7 @@ func (l *rootsListing) list(ctx context.Context) error {
 	findings, err := rootFindings(l.in.Checkout)
 	for _, f := range findings {
 		if f.Severity == "error" {
-			l.Errors = append(l.Errors, f.Message)
+			l.Errors = append(l.Errors, f.Path+": "+f.Message)
 		} else {
 			l.Warnings = append(l.Warnings, f.Message)
 		}
@@ -225,10 +224,7 @@ func rootFindings(c *repository.Checkout) (findings []finding, err error) {
 			findings = append(findings, finding{Check: "roots", Severity: "warning", Path: p.Config.File, Message: warning})
 		}
 	}
-	for _, problem := range planning.MissingVarFiles(c) {
-		file, _, _ := strings.Cut(problem, ":")
-		findings = append(findings, finding{Check: "roots", Severity: "error", Path: file, Message: problem})
-	}
+	findings = append(findings, problemFindings(planning.MissingVarFiles(c))...)
 	shared, err := planning.SharedStates(c)
 	for _, s := range shared {
 		one, other := s.Roots[0], s.Roots[1]

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/tfscan"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // unpassed warns about the var and backend files among some that a rule was probably meant to pass: it matches
@@ -43,13 +44,20 @@ func exists(c *repository.Checkout, file string) bool {
 }
 
 // MissingVarFiles describes the deployed roots that cannot be planned for lack of a var file.
-func MissingVarFiles(c *repository.Checkout) (problems []string) {
+func MissingVarFiles(c *repository.Checkout) (problems project.Problems) {
 	for _, p := range c.Workspace.Projects {
-		for _, name := range slices.Sorted(maps.Keys(p.Claims())) {
-			root := p.Roots[name]
+		deployed := map[string]project.Root{}
+		for _, env := range c.Workspace.Declaration.Envs("") {
+			maps.Copy(deployed, deployedIn(p, env).Roots)
+		}
+		for _, name := range slices.Sorted(maps.Keys(deployed)) {
+			root := deployed[name]
 			missing := slices.DeleteFunc(slices.Clone(root.VarFiles), func(file string) bool { return exists(c, path.Join(p.Dir, root.Dir, file)) })
 			if len(missing) > 0 && !root.Hooks.Any() { // they may write it
-				problems = append(problems, fmt.Sprintf(`%s:%d: root %s has no var file %s in %s; commit it, or correct "varFiles"`, root.File, root.Line, name, strings.Join(missing, ", "), root.Dir))
+				problems = append(problems, project.Problem{
+					Code: "roots", File: root.File, Line: root.Line, Next: `commit it, or correct "varFiles"`,
+					Message: fmt.Sprintf("root %s has no var file %s in %s", name, strings.Join(missing, ", "), root.Dir),
+				})
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 var ruledFiles = strings.Fields(`
 	envs/dev/app/main.tf envs/dev/app/vars.tf envs/prod/app/main.tf envs/prod/db/terragrunt.hcl envs/prod/README.md
 	envs/prod/docs/a.md envs/prod/modules/main.tf envs/prod/.hidden/main.tf envs/prod/app/modules/m/main.tf
-	cluster/main.tf cluster/tenants/Acorn.tfvars cluster/tenants/birch.tfvars shared.tfvars
+	cluster/main.tf cluster/tenants/Acorn.tfvars cluster/tenants/birch.tfvars common.tfvars
 	accounts/crates-io-prod/eu/west/main.tf live/terragrunt.stack.hcl live/.terragrunt-stack/stale/terragrunt.hcl
 	api/main.tf api/api.tfvars api/other.tfvars api/dev.tfbackend=key="dev"
 	tenants.json={"all":[{"name":"a","size":2},{"name":"b","size":[3]}],"byName":{"x":{"zone":"eu"}},"text":"t"} broken.json={`)
@@ -82,7 +82,7 @@ func TestRulesDeclareRoots(t *testing.T) {
 		`exclude: [envs/prod], rules: [` + byDirectory + `]`:                                   "dev-app envs/dev/app dev",
 		`exclude: ["**/birch.*"], rules: [` + byTenant + `]`:                                   "acorn cluster Acorn tenants/Acorn.tfvars",
 		`rules: [{match: "envs/prod/{a}", exclude: ["**/db"]}]`:                                "app envs/prod/app",
-		`rules: [{match: "envs/dev/{a}", varFiles: [/shared.tfvars, "/envs/dev/{a}.tfvars"]}]`: "app envs/dev/app ../../../shared.tfvars ../app.tfvars",
+		`rules: [{match: "envs/dev/{a}", varFiles: [/common.tfvars, "/envs/dev/{a}.tfvars"]}]`: "app envs/dev/app ../../../common.tfvars ../app.tfvars",
 
 		`rules: [{match: "api/{e}.tfbackend", name: "API {e}", backendFiles: ["{e}.tfbackend"], envVars: {STAGE: "s-{e}"}}]`: "api-dev api dev s-dev",
 		`rules: [{match: "envs/dev/{a}", vars: {v: "${x} ${{a}} {a} {}"}, hooks: {beforeInit: ["echo ${a} {b}"]}}]`:          `app envs/dev/app {"v":"${x} ${a} app {}"} echo ${a} {b}`,
