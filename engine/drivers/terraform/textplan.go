@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -67,7 +68,7 @@ func (w *workdir) offerText(ctx context.Context, made madePlan, readsSecrets boo
 func (p *TextPlan) Size() int { return len(p.file) }
 
 // Render runs terraform show in the sandbox and returns its output with known secrets
-// masked. It needs the providers in Config.CacheDir, and takes no slot of the pool.
+// masked. It takes no slot of the pool.
 func (p *TextPlan) Render(ctx context.Context) (string, error) {
 	dir, err := os.MkdirTemp(p.driver.cfg.TempDir, "chant-show-")
 	if err != nil {
@@ -84,8 +85,8 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer w.close()
-	w.pins, w.secrets = p.pins, p.secrets
-	if err := errors.Join(w.link(d.cache().Allowed(p.pins)), w.private.WriteFile(savedPlan, p.file, 0o400)); err != nil {
+	w.pins, w.secrets = maps.Clone(p.pins), p.secrets
+	if err := errors.Join(w.installPinned(ctx), w.private.WriteFile(savedPlan, p.file, 0o400)); err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}
 	res, err := w.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.scratch, savedPlan)}, proxies: w.savedProxies(ctx, p.types, nil)})
@@ -93,6 +94,22 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 		return "", err
 	}
 	return string(res.Stdout), nil
+}
+
+// installPinned gives an empty directory the pinned providers. The cache can lack some: it
+// is filled without the backend, so not with those that only the state needs.
+func (w *workdir) installPinned(ctx context.Context) error {
+	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) {
+		return w.link(cached)
+	}
+	text := []byte("terraform {\n  required_providers {\n")
+	for i, address := range slices.Sorted(maps.Keys(w.pins)) {
+		text = fmt.Appendf(text, "    p%d = { source = %s, version = %s }\n", i, quoteHCL(address), quoteHCL(w.pins[address].Version))
+	}
+	if err := replaceFile(w.tree, "providers.tf", append(text, "  }\n}\n"...)); err != nil {
+		return err
+	}
+	return w.runInit(ctx, nil)
 }
 
 // WithMemberNames replaces the generated names in the text of a group's plan with its members' names.
