@@ -153,7 +153,7 @@ func explainMember(in Input, m report.Member) string {
 		b.WriteString("- " + s + "\n")
 	}
 	if m.Error != "" {
-		b.WriteString("\n" + Fence("", shorten(visible(m.Error), 3000)))
+		b.WriteString("\n" + errorBlock(m.Error, 3000))
 	}
 	if r.ChangeSet != nil {
 		if titles := titlesOf(r.ChangeSet.EntriesOf(m.Member)); titles != "" {

@@ -44,7 +44,7 @@ func nextLine(in Input) string {
 	switch _, asks := AskedLine(in); {
 	case in.Progress != "":
 	case r.Status == report.PlanFailed:
-		next = Text(in.Again)
+		next = planAgain(in)
 	case asks && len(in.deniedOr(nil)) > 0:
 		next = "Change the plan, or have the denial waived as shown below."
 	case len(in.Objectors) > 0:

@@ -18,10 +18,12 @@ const maxName = 240
 // table cells included: one line, no mention, no link, no HTML, nothing
 // invisible. A pipe is shown as \x7c, because no spelling of it is safe in
 // every forge's tables.
-func Inline(s string) string {
+func Inline(s string) string { return span(s, maxName) }
+
+func span(s string, limit int) string {
 	s = visible(redact.Text(s))
 	s = strings.NewReplacer("\n", `\n`, "\t", `\t`, "|", `\x7c`).Replace(s)
-	s = shorten(s, maxName)
+	s = shorten(s, limit)
 	if s == "" {
 		return "(empty)"
 	}
@@ -61,12 +63,15 @@ func Fence(language, s string) string {
 // Text shows a sentence that may carry foreign parts: plain words stay prose,
 // everything else in it becomes a code span. One line; never put it at the start
 // of one.
-func Text(s string) string {
+func Text(s string) string { return prose(s, maxName) }
+
+// prose is Text with code spans of up to limit code points.
+func prose(s string, limit int) string {
 	words := quotedTogether(strings.Fields(visible(redact.Text(s))))
 	var out, code []string
 	flush := func() {
 		if len(code) > 0 {
-			out = append(out, codeWords(strings.Join(code, " ")))
+			out = append(out, codeWords(strings.Join(code, " "), limit))
 			code = nil
 		}
 	}
@@ -104,15 +109,15 @@ func quotedTogether(words []string) []string {
 }
 
 // codeWords keeps the punctuation that ends a sentence out of the span.
-func codeWords(s string) string {
+func codeWords(s string, limit int) string {
 	core := strings.TrimRight(s, ",;:")
 	if trimmed := strings.TrimSuffix(core, "."); !strings.HasSuffix(trimmed, ".") {
 		core = trimmed
 	}
 	if core == "" {
-		return Inline(s)
+		return span(s, limit)
 	}
-	return Inline(core) + s[len(core):]
+	return span(core, limit) + s[len(core):]
 }
 
 var (

@@ -52,7 +52,7 @@ func Repair(in Input, r RepairResult, limit int) string {
 		text += "\n**Not updated:** " + subjects(r.Behind) + "depends on it, but has a merge to apply first. It gets the new outputs with that merge; see its note.\n"
 	}
 	if r.Problem != "" {
-		text += "\n" + Fence("", shorten(visible(r.Problem), 1500))
+		text += "\n" + errorBlock(r.Problem, 1500)
 	}
 	if in.Report.Head == "" {
 		return text

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -47,10 +48,10 @@ func (ex *Executor) onFailure(ctx context.Context, member string, end run.Outcom
 			return refused
 		}, ex.sink(log, name))
 		if refused != nil {
-			return problems + "\n\nonFailure was skipped, because the run was stopped."
+			return report.WithAdvice(problems, "onFailure was skipped, because the run was stopped. Check what it would have done.")
 		}
 		if err != nil {
-			problems += "\n\nonFailure failed too: " + ex.Session.Words(ctx, err)
+			problems = report.WithAdvice(problems+"\n\nonFailure failed too: "+ex.Session.Words(ctx, err), "Check what the failed onFailure command left undone.")
 		}
 	}
 	return problems

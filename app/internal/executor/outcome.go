@@ -63,6 +63,9 @@ func (ex *Executor) message(ctx context.Context, text string, fault error) strin
 	if fault == nil {
 		return text
 	}
+	if _, advice := report.SplitAdvice(text); len(advice) > 0 { // the fault is no part of the last line
+		return text + "\n" + ex.Session.Words(ctx, fault)
+	}
 	return text + ": " + ex.Session.Words(ctx, fault)
 }
 

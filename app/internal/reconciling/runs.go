@@ -65,7 +65,7 @@ func (run Run) withRetry(message, retry string) string {
 	if !run.failed() {
 		return message
 	}
-	return strings.TrimSpace(message + "\n\n" + notRetried + retry + ".")
+	return strings.TrimSpace(message + "\n\n" + notRetried + note.Retry(run.Apply.Report, retry) + ".")
 }
 
 // Verdict is the run's state in one line. It omits the hint to retry, which a later run makes wrong.
@@ -88,7 +88,7 @@ func (run Run) statusOf(in note.Input, retry string) status {
 	case len(a.Open) > 0:
 		state, description = note.Failure, "not applied: an earlier group apply was interrupted, or a state was not pushed; see the note"
 	case run.failed():
-		if hint = retry; a.Cancelled != "" {
+		if hint = note.Retry(a.Report, retry); a.Cancelled != "" {
 			description = a.Cancelled
 		}
 	case state == note.Pending && len(a.Policy.Refuse) > 0:

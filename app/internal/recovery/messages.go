@@ -6,15 +6,20 @@ import (
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // notRecovered is the message for a local journal whose recovery failed and will be retried.
 func (e *recoverer) notRecovered(memo Memo, lockID, why, journal string) error {
-	text := fmt.Sprintf("the apply of %s at commit %s was interrupted, and its states can't be recovered: %s. Its journal is %s", memo.Plan, project.Short(memo.Commit), why, journal)
+	text := fmt.Sprintf("the apply of %s at commit %s was interrupted, and its states can't be recovered: %s", memo.Plan, project.Short(memo.Commit), why)
 	if lockID == "" {
-		return failure.Refusef("%s", text)
+		return refusal(text, "Its journal is "+journal)
 	}
-	return failure.Refusef("%s; fix that and run it again. %s", text, e.unlockAdvice("that can't be fixed", lockID))
+	return refusal(text, fmt.Sprintf("Its journal is %s; fix the error and run it again. %s", journal, e.unlockAdvice("that can't be fixed", lockID)))
+}
+
+func refusal(text, advice string) error {
+	return failure.Refusef("%s", report.WithAdvice(text, advice+"."))
 }
 
 // lockedElsewhere is the message for a lock whose journal is on another machine.
@@ -23,8 +28,11 @@ func (e *recoverer) lockedElsewhere(o record.OpenGroup) error {
 	if e.Reopen != nil {
 		again = "Run chant components pr-env for this pull request there again, to apply or with --destroy"
 	}
-	return failure.Refusef("%s is neither planned nor applied in %s: its apply at commit %s%s, started %s on %s, has not finished, so its state may lack new resources. Its journal is %s on that machine. %s, with the same files, to recover it. %s",
-		o, e.in.Env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine, o.Journal, again, e.unlockAdvice("the machine or those files are lost", o.ID))
+	return refusal(
+		fmt.Sprintf("%s is neither planned nor applied in %s: its apply at commit %s%s, started %s on %s, has not finished, so its state may lack new resources",
+			o, e.in.Env.Name, project.Short(o.Commit), inRun(o.Run), o.StartedAt, o.Machine),
+		fmt.Sprintf("Its journal is %s on that machine. %s, with the same files, to recover it. %s",
+			o.Journal, again, e.unlockAdvice("the machine or those files are lost", o.ID)))
 }
 
 // unlockAdvice explains what to do if recovery is impossible.
@@ -54,6 +62,9 @@ func inRun(token string) string {
 
 // storedElsewhere is the message for an unpushed state on another machine.
 func (e *recoverer) storedElsewhere(o record.OpenGroup) error {
-	return failure.Refusef("%s is neither planned nor applied in %s: the backend rejected its state after an apply at commit %s, %s on %s. The unpushed state is saved in %s on that machine. Push that file (state push), and then run chant on that machine again, or %s. If the machine or that file is lost, do this first: %s",
-		o, e.in.Env.Name, project.Short(o.Commit), o.StartedAt, o.Machine, o.Journal, unlockLine(o.ID), e.manualRepair())
+	return refusal(
+		fmt.Sprintf("%s is neither planned nor applied in %s: the backend rejected its state after an apply at commit %s, %s on %s",
+			o, e.in.Env.Name, project.Short(o.Commit), o.StartedAt, o.Machine),
+		fmt.Sprintf("The unpushed state is saved in %s on that machine. Push that file (state push), and then run chant on that machine again, or %s. If the machine or that file is lost, do this first: %s",
+			o.Journal, unlockLine(o.ID), e.manualRepair()))
 }

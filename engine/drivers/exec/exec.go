@@ -16,6 +16,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // DefaultMaxOutput is the bound of each output stream in bytes when a Cmd
@@ -74,7 +76,7 @@ func (r Result) Err(command string) error {
 	if r.ExitCode == 0 {
 		return nil
 	}
-	return &ExitError{Command: command, ExitCode: r.ExitCode, Stderr: lastLines(r.Stderr, maxErrorText)}
+	return &ExitError{Command: command, ExitCode: r.ExitCode, Stderr: report.Quoted(lastLines(r.Stderr, maxErrorText))}
 }
 
 // ExitError is a command that ran and did not exit 0.

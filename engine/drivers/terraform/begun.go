@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // begun notes an apply that somebody started: whoever did may be killed before they keep
@@ -141,6 +142,7 @@ func (w *workdir) unkept(ctx context.Context, ran ranIn, why error) error {
 	if err == nil {
 		err = w.t.Keeper.Keep(ctx, engine.KeptState{ID: ran.Kept, Member: w.t.Member, File: ran.file()})
 	}
-	told := fmt.Errorf("root %s is not planned: an apply created resources that are missing from its state, and the local file %s that lists them can't be saved. Import them into the current state, and then %s", w.t.Root.Name, ran.file(), unlockWith(ran.Kept))
-	return errors.Join(engine.Tell(told), why, err)
+	told := fmt.Sprintf("root %s is not planned: an apply created resources that are missing from its state, and the local file %s that lists them can't be saved", w.t.Root.Name, ran.file())
+	told = report.WithAdvice(told, "Import the missing resources into the current state, and then "+unlockWith(ran.Kept)+".")
+	return errors.Join(engine.Tell(errors.New(told)), why, err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // erroredFile is where the tool writes a state that the backend did not take, in the
@@ -149,22 +150,25 @@ func (d *Driver) keepErrored(ctx context.Context, t engine.Target, printed bool,
 	}
 	if err == nil {
 		kept.File = path
-		out.Error += "\nThe unpushed state " + d.isKept(t.Member, path)
+		out.Error = report.WithAdvice(out.Error, d.isKept(t.Member, path))
 	} else {
-		out.Error += "\nthe resources it created are missing from its state, and the unpushed state can't be saved"
+		advice := "The resources it created are missing from its state, and the unpushed state can't be saved. Import them into the current state"
 		if t.Keeper != nil {
-			out.Error += ": the root is locked; import them into the current state, then " + unlockWith(kept.ID)
+			advice += ". The root is locked until you then " + unlockWith(kept.ID)
 		}
+		out.Error = report.WithAdvice(out.Error, advice+".")
 		out.Fault = errors.Join(out.Fault, err)
 	}
 	if t.Keeper == nil {
 		return
 	}
 	if err := t.Keeper.Keep(context.WithoutCancel(ctx), kept); err != nil {
-		out.Error += "\nThe lock could not be recorded, so other machines would create the same resources again: do not apply this root elsewhere"
+		out.Error = report.WithAdvice(out.Error, notLocked)
 		out.Fault = errors.Join(out.Fault, err)
 	}
 }
+
+const notLocked = "The lock could not be recorded, so other machines would create the same resources again: do not apply this root elsewhere."
 
 // errPrinted is a state that was written nowhere: what is printed has no secret any more,
 // and is no state that could be pushed.

@@ -130,7 +130,8 @@ func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j journaled)
 	if err != nil {
 		return engine.GroupOutcome{}, false, grp.unreadable(err)
 	}
-	out = engine.GroupOutcome{Unknown: !j.Ended.Seen, Error: grp.readable(j.Ended.Said)}
+	said := grp.readable(j.Ended.Said)
+	out = engine.GroupOutcome{Unknown: !j.Ended.Seen, Error: said}
 	for i, m := range grp.members {
 		part := parts[m.id]
 		one := engine.MemberOutcome{
@@ -138,7 +139,7 @@ func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j journaled)
 			Outputs: outputsOf(part),
 		}
 		if one.Status == report.OutcomeFailed || one.Status == report.OutcomePartial {
-			one.Error = out.Error
+			one.Error = said
 		}
 		kept, err := grp.store(ctx, m, j.Members[i].State, part)
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // keptDir holds the states that an apply left and no backend took.
@@ -97,7 +98,7 @@ func (d *Driver) isKept(member, path string) string {
 	if keptID(path) != "" {
 		where = ""
 	}
-	return fmt.Sprintf("is saved in %s on the machine that applied, and %s cannot be planned %suntil you compare it with the current state and push it (%s state push), or %s", path, member, where, d.planner, isDealt(path))
+	return fmt.Sprintf("The unpushed state is saved in %s on the machine that applied, and %s cannot be planned %suntil you compare it with the current state and push it (%s state push), or %s.", path, member, where, d.planner, isDealt(path))
 }
 
 // isDealt is how people say that a kept state is dealt with: one that others know of is
@@ -128,7 +129,7 @@ func (grp *group) keep(m *member, part digest.Value, why error) (string, error) 
 	if _, ok := errors.AsType[*engine.Told](why); !ok {
 		text = "its backend could not be reached"
 	}
-	return fmt.Sprintf("%s was applied, but its state can't be stored (%s); it %s", m.Target.Member, text, d.isKept(m.Target.Member, path)), nil
+	return report.WithAdvice(m.Target.Member+" was applied, but its state can't be stored: "+text, d.isKept(m.Target.Member, path)), nil
 }
 
 func textIn(object digest.Value, key string) string {
@@ -223,19 +224,18 @@ func (w *workdir) notPushed(ctx context.Context, path string, known, hidden bool
 	if known {
 		done = "once the current state has all its resources, " + isDealt(path)
 	}
-	why := fmt.Errorf("root %s is not planned: an apply left an unpushed state in %s on this machine, and a plan without it would create existing resources again. Push that file (%s state push), or %s", w.t.Root.Name, path, w.d.planner, done)
+	advice := fmt.Sprintf("Push the file %s (%s state push), or %s.", path, w.d.planner, done)
 	switch {
 	case hidden && known:
-		why = fmt.Errorf("%w. chant can't read the file (it may be encrypted), so unlock it even after you push it", why)
+		advice += " chant can't read the file (it may be encrypted), so unlock it even after you push it."
 	case hidden:
-		why = fmt.Errorf("%w. chant can't read the file (it may be encrypted), so remove it after you push it", why)
+		advice += " chant can't read the file (it may be encrypted), so remove it after you push it."
 	}
-	if known {
-		if err := w.t.Keeper.Keep(ctx, engine.KeptState{ID: keptID(path), Member: w.t.Member, File: path}); err != nil {
-			why = fmt.Errorf("%w. The lock could not be recorded for other machines", why)
-		}
+	if known && w.t.Keeper.Keep(ctx, engine.KeptState{ID: keptID(path), Member: w.t.Member, File: path}) != nil {
+		advice += " " + notLocked
 	}
-	return engine.Tell(why)
+	why := fmt.Sprintf("root %s is not planned: an apply left an unpushed state in %s on this machine, and a plan without it would create existing resources again", w.t.Root.Name, path)
+	return engine.Tell(errors.New(report.WithAdvice(why, advice)))
 }
 
 // putAside takes a kept state away that is void by somebody's word.

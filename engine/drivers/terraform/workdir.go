@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // workdir is one target opened for a few runs of the tool: its directory is
@@ -374,10 +375,11 @@ func (w *workdir) failure(c call, res exec.Result) error {
 		err = fmt.Errorf("its state is locked by another process, so nothing was changed; try again later, or release a stale lock with the comment `chant unlock ENV %s --lock-id ID` or with %s force-unlock: %w", w.t.Root.Name, w.d.planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
-	if w.t.Base != "" && says(err.Error(), readOnly) {
-		err = fmt.Errorf("%w\n\nIn the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with \"../\" in its configuration", err, w.t.Root.Name, strings.Join(w.t.Own, ", "))
+	text := w.withoutPaths(err.Error())
+	if w.t.Base != "" && says(text, readOnly) {
+		text = report.WithAdvice(text, fmt.Sprintf(`In the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with "../" in its configuration.`, w.t.Root.Name, strings.Join(w.t.Own, ", ")))
 	}
-	if text := w.withoutPaths(err.Error()); text != err.Error() {
+	if text != err.Error() {
 		err = errors.New(text)
 	}
 	return engine.Tell(err)

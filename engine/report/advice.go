@@ -1,0 +1,27 @@
+package report
+
+import "strings"
+
+// adviceStart begins a line of an error that is chant's own advice, and no part of what a tool said.
+// The mark is in the text, so that it survives wrapping, storing and older readers.
+const adviceStart = "\nchant's advice: "
+
+// WithAdvice adds a line to an error's text that says what to do. Notes show it first, and whole.
+func WithAdvice(text, advice string) string {
+	return text + adviceStart + strings.ReplaceAll(advice, "\n", " ")
+}
+
+// Quoted returns a tool's output with no line that SplitAdvice would take for advice.
+func Quoted(output string) string {
+	return strings.ReplaceAll(output, adviceStart, "\n "+adviceStart[1:])
+}
+
+// SplitAdvice separates what WithAdvice added from the rest of an error's text.
+func SplitAdvice(text string) (rest string, advice []string) {
+	parts := strings.Split(text, adviceStart)
+	for i := 1; i < len(parts); i++ {
+		line, _, _ := strings.Cut(parts[i], "\n")
+		advice, parts[i] = append(advice, line), parts[i][len(line):]
+	}
+	return strings.Join(parts, ""), advice
+}
