@@ -100,7 +100,8 @@ func (grp *group) dissolve(f engine.GroupFallback) []engine.GroupFallback {
 // whole is a fallback of all members for what the tool said, or the error.
 func whole(kind report.FallbackKind, err error) (*engine.GroupFallback, error) {
 	if told, ok := errors.AsType[*engine.Told](err); ok {
-		return &engine.GroupFallback{Kind: kind, Reason: told.Error()}, nil
+		reason, _ := report.SplitAdvice(told.Error()) // the members may plan alone
+		return &engine.GroupFallback{Kind: kind, Reason: reason}, nil
 	}
 	return nil, err
 }
