@@ -48,9 +48,8 @@ func TestAnApplyThatWaitsWeighsWhatIsAsked(t *testing.T) {
 	in := greenApply(t)
 	inRound(t, &in, report.WaveWaiting)
 	got := Render(in, 65_536)
-	line, first := strings.Index(got, "chant approve "), strings.Index(got, "**2 to destroy, 1 to replace**")
-	if !strings.HasPrefix(strings.Split(got, "\n")[3], "**0 to destroy, 1 to replace**") || line > first || first < 0 {
-		t.Errorf("the apply as first planned comes before what is asked:\n%s", got)
+	if !strings.HasPrefix(strings.Split(got, "\n")[3], "**0 to destroy, 1 to replace**") || strings.Contains(got, "2 to destroy, 1 to replace") {
+		t.Errorf("the counts are not those of what is asked:\n%s", got)
 	}
 	if strings.Contains(got, "wait for a value") || strings.Contains(got, "waits for a value") {
 		t.Errorf("what was planned again is said to wait for a value:\n%s", got)

@@ -29,9 +29,7 @@ func head(in Input) string {
 	b.WriteString(afterBlock(in) + errorBlocks(r))
 	b.WriteString("\n" + stopsBlock(in))
 	if a, ok := waitingAt(r); ok {
-		if b.WriteString(a.block(in) + rootsBlock(in)); !in.showsOnlyGates() {
-			b.WriteString("**This run as first planned**: " + countsLine(r) + "\n\n")
-		}
+		b.WriteString(a.block(in) + rootsBlock(in))
 	}
 	return b.String()
 }

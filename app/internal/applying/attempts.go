@@ -62,10 +62,11 @@ func (a *Apply) coveringOp(member string) string {
 	return a.Op
 }
 
-// Uncounted reports whether an attempt at an earlier commit changed members that this apply finished.
-// Total leaves it out, because a later plan cannot tell an applied change from a reverted one.
+// Uncounted reports whether Total leaves out an attempt that changed members which this apply finished. One at
+// an earlier commit is never counted, because a later plan cannot tell an applied change from a reverted one.
 func Uncounted(a *Apply) bool {
 	r, earlier := RangeOf(a), func(commit string) bool { return commit != "" && commit != a.Report.Head }
+	_, omits := a.finishedPlans()
 	return a.Report.Status == report.Applied && a.Correction == nil &&
-		(slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(r.StartedAt(name)) }))
+		(omits || slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(r.StartedAt(name)) }))
 }

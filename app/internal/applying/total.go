@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -58,7 +59,7 @@ func memberCover(g *report.Green, member string) *report.Cover {
 	return nil
 }
 
-// Total is the report for display, with everything that the runs of this commit applied.
+// Total is the report for display, with what the runs of this commit applied.
 // A run that follows a round or a failure plans again, and finds that earlier work unchanged.
 // The change set no longer matches the digest, so a report that asks for an approval of its
 // own digest is returned as it is.
@@ -68,10 +69,9 @@ func (a *Apply) Total() report.Report {
 	if !started || r.ChangeSet == nil || len(a.Before.Plans)+len(a.Later) == 0 {
 		return r
 	}
-	own, doc := slices.DeleteFunc(a.appliedPlans(), func(p AppliedPlan) bool { return p.Tried != nil }), *r.ChangeSet
-	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool {
-		return slices.ContainsFunc(own, func(p AppliedPlan) bool { return p.Member == e.Member })
-	})
+	plans, _ := a.finishedPlans()
+	doc := *r.ChangeSet
+	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool { return indexOfPlan(plans, e.Member) >= 0 })
 	r.ChangeSet, r.Members, r.Details = &doc, slices.Clone(r.Members), map[string]report.Details{}
 	maps.Copy(r.Details, a.Report.Details)
 	if r.Green != nil {
@@ -79,29 +79,51 @@ func (a *Apply) Total() report.Report {
 		green.Cover = slices.Clone(green.Cover)
 		r.Green = &green
 	}
-	plans := slices.Concat(a.Before.Plans, own)
-	for i, p := range plans {
-		if p.Tried != nil {
-			p.Entries, p.Details = p.completed(plans[i+1:], a.Report.ChangeSet), r.Details[p.Member]
-		}
+	for _, p := range plans {
 		p.addTo(&r)
 	}
 	return r
 }
 
-// completed returns the tried changes that the member's next plan no longer has.
-func (p AppliedPlan) completed(later []AppliedPlan, now *changeset.Document) []changeset.Entry {
-	next := now.EntriesOf(p.Member)
-	if i := slices.IndexFunc(later, func(l AppliedPlan) bool { return l.Member == p.Member }); i >= 0 {
-		next = slices.Concat(later[i].Entries, later[i].Tried)
-	} else if m, found := now.Member(p.Member); !found || m.Status == changeset.Failed || len(m.Holes) > 0 {
-		return nil
+// finishedPlans returns one plan for each member that has nothing left to apply: its last, or an earlier one
+// of which that was the rest. A sum of other plans would have counts that nobody saw, so omits reports them.
+func (a *Apply) finishedPlans() (plans []AppliedPlan, omits bool) {
+	now := cmp.Or(a.Report.ChangeSet, &changeset.Document{})
+	plans = slices.DeleteFunc(a.appliedPlans(), func(p AppliedPlan) bool { return p.Tried != nil })
+	for _, p := range slices.Backward(a.Before.Plans) {
+		i := indexOfPlan(plans, p.Member)
+		m, planned := now.Member(p.Member)
+		switch {
+		case i >= 0:
+			earlier, last := slices.Concat(p.Entries, p.Tried), plans[i].Entries
+			done := withoutChanges(earlier, last)
+			if plans[i].Cover = cmp.Or(p.Cover, plans[i].Cover); len(withoutChanges(last, earlier)) == 0 {
+				plans[i].Entries = slices.Concat(done, last)
+			} else if len(done) > 0 {
+				omits = true
+			}
+		case slices.ContainsFunc(now.EntriesOf(p.Member), changes.Changing):
+		case p.Tried == nil:
+			plans = append(plans, p)
+		case planned && m.Status != changeset.Failed && len(m.Holes) == 0:
+			plans = append(plans, AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member]})
+		}
 	}
-	left := map[string]bool{}
-	for _, e := range next {
-		left[changes.Name(e)] = changes.Changing(e)
+	slices.SortFunc(plans, func(p, q AppliedPlan) int { return cmp.Compare(p.Member, q.Member) })
+	return plans, omits
+}
+
+func indexOfPlan(plans []AppliedPlan, member string) int {
+	return slices.IndexFunc(plans, func(p AppliedPlan) bool { return p.Member == member })
+}
+
+// withoutChanges returns the entries whose action on their resource is not among others.
+func withoutChanges(entries, others []changeset.Entry) []changeset.Entry {
+	actions := map[string]changeset.Action{}
+	for _, e := range others {
+		actions[changes.Name(e)] = e.Action
 	}
-	return slices.DeleteFunc(slices.Clone(p.Tried), func(e changeset.Entry) bool { return left[changes.Name(e)] })
+	return slices.DeleteFunc(slices.Clone(entries), func(e changeset.Entry) bool { return actions[changes.Name(e)] == e.Action })
 }
 
 func (p AppliedPlan) addTo(r *report.Report) {

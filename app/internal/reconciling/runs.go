@@ -110,7 +110,7 @@ func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, r
 	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
 	v.note.Report.Green = withoutUntouched(v.note.Report.Green, run.Apply.Merges)
 	if applying.Uncounted(run.Apply) {
-		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an unfinished apply of an earlier commit; `chant why` lists its changes.")
+		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an earlier attempt; `chant why` lists its changes.")
 	}
 	return v
 }
