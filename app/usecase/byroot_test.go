@@ -288,6 +288,27 @@ func TestTheReviewRuleByRoot(t *testing.T) {
 			e.check(e.approveRoot("alice", "c", a))
 			e.ends(3, "11112")
 		},
+		"the line for all counts for the roots that its approver did not write": func(e *estate) {
+			by(e, "alice", 1, rootB, "1", "2")
+			by(e, "carol", 2, rootC, "1", "2")
+			e.check(e.approveRoot("alice", "", e.ends(3, "11111")))
+			e.due(true)
+			a := e.ends(3, "11112")
+			e.contains(a.Report.Message, "did not write #1")
+			e.due(false)
+			e.check(e.approveRoot("carol", "", a))
+			e.ends(0, "11122")
+			if gaps := e.audit().Gaps; len(gaps) > 0 {
+				e.t.Errorf("gaps: %v", gaps)
+			}
+		},
+		"it does not count for a root with one merge of its approver": func(e *estate) {
+			by(e, "alice", 1, rootB, "1", "2")
+			by(e, "carol", 2, rootB, "2", "3")
+			by(e, "alice", 3, rootC, "1", "2")
+			e.check(e.approveRoot("carol", "", e.ends(3, "11111")))
+			e.contains(e.ends(3, "11112").Report.Message, "did not write #2")
+		},
 		"two authors approve each other's merges": func(e *estate) {
 			by(e, "alice", 1, estateTF, "x = 1", "x = 2")
 			by(e, "carol", 2, estateTF, "y = 1", "y = 2")

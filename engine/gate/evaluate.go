@@ -33,6 +33,7 @@ type Query struct {
 	Related Related
 
 	merges, deployed []cover.Included // of the review rule
+	byMember         bool             // their authors do not close the gate; see ReviewRule.Carried
 }
 
 // Refusal is an approval of the plan asked about that was not counted.

@@ -37,7 +37,7 @@ func (q Query) lacksQuorum(b ballot, ballots []ballot) bool {
 		return false
 	}
 	all := supporters(*b.Record, ballots)
-	return len(all) < q.Rule.MinApprovals || len(q.unreviewed(all, ballots)) > 0
+	return len(all) < q.Rule.MinApprovals || !q.byMember && len(q.unreviewed(all, ballots)) > 0
 }
 
 // reviewers is supporters with the people who are refused only as an author, or for lack of a review.

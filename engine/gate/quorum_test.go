@@ -1,12 +1,40 @@
 package gate
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/project"
 )
+
+func TestAGateOpensForTheMembersThatItsApproverDidNotWrite(t *testing.T) {
+	t.Parallel()
+	merges := []cover.Included{{Commit: "ann's", Authors: []string{ann}}, {Commit: "ben's", Authors: []string{ben}}}
+	apart := map[string][]string{"app": {"ann's", "ben's"}, "job": {"ben's"}}
+	for name, tt := range map[string]struct {
+		rule     ReviewRule
+		byMember bool
+		quorum   int
+		lacks    []string // nil if the gate is closed
+	}{
+		"one member":      {ReviewRule{Carried: apart}, true, 1, []string{"app"}},
+		"as a whole":      {ReviewRule{Carried: apart}, false, 1, nil},
+		"too few":         {ReviewRule{Carried: apart}, true, 2, nil},
+		"unknown members": {ReviewRule{}, true, 1, nil},
+		"every member":    {ReviewRule{Carried: map[string][]string{"app": {"ann's"}, "job": {"ann's", "ben's"}}}, true, 1, nil},
+		"unreviewed code": {ReviewRule{Carried: apart, Unreviewed: []cover.Included{{Authors: []string{ann}, Members: []string{"job"}, Deployed: true}}}, true, 1, nil},
+	} {
+		q, f := approvedGate(t)
+		tt.rule.Merges = merges
+		q.Rule.MinApprovals, f.Approvers.Review, f.Owners.ByMember = tt.quorum, &tt.rule, tt.byMember
+		v := Decide(q, f)
+		if v.Open != (tt.lacks != nil) || !slices.Equal(slices.Sorted(maps.Keys(v.Lacks)), tt.lacks) {
+			t.Errorf("%s: open %v, lacks %v", name, v.Open, v.Lacks)
+		}
+	}
+}
 
 func TestAQuorumCountsPeopleWhoApprovedTheSame(t *testing.T) {
 	t.Parallel()

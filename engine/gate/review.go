@@ -61,6 +61,26 @@ type ReviewRule struct {
 	Merges []cover.Included
 	// Unreviewed are deployed merges that nobody approved. Each needs a quorum of [Verdict.Reviewers] who did not write it.
 	Unreviewed []cover.Included
+	// Carried has, for each member of a plan whose members apply separately, the commits of the Merges that concern it.
+	// With [Owners.ByMember], the gate then opens for the members whose merges have their quorum.
+	Carried map[string][]string
+}
+
+// lacks describes the members for which a verdict's approvers wrote too much.
+func (r ReviewRule) lacks(v Verdict) map[string]string {
+	lacks := map[string]string{}
+	for member, commits := range r.Carried {
+		for _, m := range slices.Concat(r.Merges, r.Unreviewed) {
+			concerns, approvers := slices.Contains(commits, m.Commit), Names(v.Counted)
+			if m.Deployed {
+				concerns, approvers = m.Changed(member), v.Reviewers
+			}
+			if concerns && !m.ApprovedBy(approvers, v.quorum) {
+				lacks[member] = "its approval by " + strings.Join(approvers, ", ") + " needs another by someone who did not write " + m.Name
+			}
+		}
+	}
+	return lacks
 }
 
 // MayReview reports whether an approval that the rule refuses for a reason would still count for an unreviewed merge.

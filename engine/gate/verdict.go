@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -86,9 +87,24 @@ func (v Verdict) ApprovedBy() []string {
 // after the last pending record or revocation, for the plan's digest and sources, and if enough
 // people approved the same.
 func Decide(q Query, f Facts) Verdict {
-	if f.Approvers.Review != nil {
-		q.merges, q.deployed = f.Approvers.Review.Merges, f.Approvers.Review.Unreviewed
+	rule := cmp.Or(f.Approvers.Review, &ReviewRule{})
+	q.merges, q.deployed = rule.Merges, rule.Unreviewed
+	whole := q.verdict(f)
+	if whole.Open || !f.Owners.ByMember || len(rule.Carried) == 0 {
+		return whole
 	}
+	q.byMember = true
+	part := q.verdict(f)
+	lacks := rule.lacks(part)
+	if !part.Open || len(lacks) == len(rule.Carried) {
+		return whole
+	}
+	maps.Copy(lacks, part.Lacks)
+	part.Lacks = lacks
+	return part
+}
+
+func (q Query) verdict(f Facts) Verdict {
 	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint || len(q.merges) > 1}
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval

@@ -140,7 +140,13 @@ func (a *Apply) ruleAt(g Opened) project.ApprovalRule {
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	rule, main := a.greenRule(), a.Policy.Env.Gate
 	if rule != nil && a.byRoot() {
-		rule = a.rootsRule(doc)
+		if rule = a.rootsRule(doc); gateName == main || project.IsRootGate(main, gateName) { // a round applies as a whole
+			rule.Carried = map[string][]string{}
+			included := RangeOf(a)
+			for _, member := range gating.MembersOf(doc) {
+				rule.Carried[member] = included.Carried(member)
+			}
+		}
 	}
 	if unreviewed := a.unreviewed(a.running(doc)); a.Policy.ReviewRules && len(unreviewed) > 0 {
 		rule = cmp.Or(rule, &gate.ReviewRule{})

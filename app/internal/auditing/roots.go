@@ -65,7 +65,13 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 		return excluding(authors), nil
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
-	rule := &gate.ReviewRule{}
+	rule := &gate.ReviewRule{Carried: map[string][]string{}}
+	for _, member := range gating.MembersOf(plan.Doc) {
+		rule.Carried[member] = nil
+		for _, m := range t.carried(merges, []string{member}) {
+			rule.Carried[member] = append(rule.Carried[member], m.Commit)
+		}
+	}
 	for _, m := range t.carried(merges, gating.MembersOf(plan.Doc)) {
 		rule.Merges = append(rule.Merges, recording.AsIncluded(m))
 	}

@@ -166,7 +166,7 @@ func (a Apply) Revoked(approved []cover.Merge, release string) string {
 	for _, root := range slices.Sorted(maps.Keys(a.Plans)) {
 		for _, v := range a.Histories[root].Revoked {
 			includes := func(p cover.Merge) bool {
-				return !p.Revoked && p.Timestamp > v.Timestamp && slices.Contains(p.OnTopOf, v.Commit) && cover.Shows(p.Doc, root)
+				return !p.Revoked && p.Lacks[root] == "" && p.Timestamp > v.Timestamp && slices.Contains(p.OnTopOf, v.Commit) && cover.Shows(p.Doc, root)
 			}
 			if a.Plans[root].Runs && release <= v.Timestamp && !slices.ContainsFunc(approved, includes) {
 				return root + " is not released: " + v.Reason

@@ -145,6 +145,8 @@ func TestAPromoteNeedsAnApprovalAfterARevocation(t *testing.T) {
 	planOf := func(root, at string, onTopOf ...string) []cover.Merge {
 		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: newWorld(0, nil).plan(values{}, []string{root})}}
 	}
+	lacking := planOf("app", "6", "a")
+	lacking[0].Lacks = map[string]string{"app": "another approver"}
 	for name, c := range map[string]struct {
 		approved []cover.Merge
 		release  string
@@ -157,6 +159,7 @@ func TestAPromoteNeedsAnApprovalAfterARevocation(t *testing.T) {
 		"an earlier plan":          {approved: planOf("app", "4", "a")},
 		"a plan of another root":   {approved: planOf("dns", "6", "a")},
 		"a plan without the merge": {approved: planOf("app", "6")},
+		"one for other roots only": {approved: lacking},
 	} {
 		if why := a.Revoked(c.approved, c.release); (why == "") != c.passes {
 			t.Errorf("%s: the reason is %q", name, why)

@@ -30,6 +30,7 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"own change approved with a rename":  230,
 		"approver added without an approval": 263,
 		"drift held by a frozen root":        656,
+		"root held by another root's author": 1798618677,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
