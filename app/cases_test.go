@@ -47,7 +47,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 		}
 	})
 	t.Run("nothing is applied before it is green", func(*testing.T) { // atlantis 6529
-		w.awaitAnswer(pr, w.said(pr, "chant apply"), "not green")
+		w.awaitAnswer(pr, w.said(pr, "chant apply"), "applying follows the merge")
 	})
 	t.Run("an inline answer that was lost is not given twice", func(t *testing.T) {
 		w.Forge.Faults.LoseAnswer(forgetest.Match{Method: "POST", Path: "/replies"}, 1)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/pipeline"
@@ -50,6 +51,13 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	text := "Another apply of `" + where.env + "` is active, so none was started. When it ends, comment `chant apply`."
 	if h.progress(text); number == 0 {
 		return true, nil
+	}
+	change, err := c.site.Forge.Change(ctx, c.site.Repo, number)
+	if err != nil {
+		return true, err
+	}
+	if change.State != engine.Merged { // there, a bare command starts nothing
+		text = strings.Replace(text, "chant apply", "chant apply "+where.env+" ROOT", 1)
 	}
 	// The comment starts this job again, which must not repeat it.
 	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.News)

@@ -172,7 +172,7 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		return nil, nil, err
 	}
 	if a.asked() {
-		if err := applying.EndHold(ctx, site, a.Member, a.Env); err != nil {
+		if err := applying.EndHolds(ctx, site, a.Member, a.Env, a.scope()); err != nil {
 			return nil, nil, err
 		}
 	}

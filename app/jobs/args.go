@@ -4,11 +4,13 @@
 package jobs
 
 import (
+	"strings"
 	"time"
 
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -111,6 +113,13 @@ type ApplyArgs struct {
 	Commit string `json:"commit"`
 	// Drift corrects what the latest drift check found.
 	Drift bool `json:"drift,omitempty"`
+	// Only limits a request to the holds of Roots. It has one a line, so that ApplyArgs stays comparable.
+	Only  bool   `json:"only,omitempty"`
+	Roots string `json:"roots,omitempty"`
+}
+
+func (a ApplyArgs) scope() rootstate.Scope {
+	return rootstate.Scope{All: !a.Only, Roots: strings.FieldsFunc(a.Roots, func(r rune) bool { return r == '\n' })}
 }
 
 // asked tells an apply that a person asked for from one that was found due.

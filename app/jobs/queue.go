@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -291,6 +292,11 @@ func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, he
 // RequestApply implements reconciling.Requests.
 func (j *Jobs) RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member})
+}
+
+// RequestRoots implements reconciling.RootRequests.
+func (j *Jobs) RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error {
+	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Only: true, Roots: strings.Join(roots, "\n")})
 }
 
 // QueueCommand implements usecase.CommandQueue: a comment is noted once, and

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
@@ -285,7 +286,7 @@ func TestAppliesThatStopPartWay(t *testing.T) {
 		},
 		"a cancel holds the rest until it is asked for": func(e *estate) {
 			e.cancelAfterFirst()
-			e.check(applying.EndHold(e.t.Context(), e.site(), "", "prod"))
+			e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{All: true}))
 			e.apply("211")
 			e.contains(e.planner.state["b"], "2")
 		},

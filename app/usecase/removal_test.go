@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stagetest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
@@ -140,7 +141,7 @@ var removalHistories = map[string]func(*estate){
 		e.has(1, "1,1,1")
 		e.planner.before = nil
 		e.mergeDocs(3)
-		e.check(applying.EndHold(e.t.Context(), e.site(), "", "prod"))
+		e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{All: true}))
 		e.has(0, "1,1,")
 	},
 	"a disabled root is not destroyed": func(e *estate) {

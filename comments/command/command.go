@@ -169,6 +169,9 @@ func readVerb(words []string) (verb Verb, why string) {
 			return v, ""
 		}
 	}
+	if why := foreignVerb(words[1:]); why != "" {
+		return "", why
+	}
 	if slash || misspelt(word) {
 		return "", quote(words[1]) + " is not a command; \"chant help\" lists them"
 	}
@@ -194,6 +197,8 @@ func (c *Command) read(args []string) (why string) {
 		return c.readGate(args)
 	case Plan:
 		return c.readHead(args)
+	case Apply:
+		return c.readApply(args)
 	case Explain:
 		if len(args) > 1 {
 			return extra(args[1:])
@@ -273,10 +278,19 @@ func (c *Command) readGate(args []string) (why string) {
 	}
 }
 
+// readApply reads nothing, or ENV [ROOT...].
+func (c *Command) readApply(args []string) (why string) {
+	if why := foreignFlags(Apply, args); why != "" || len(args) == 0 {
+		return why
+	}
+	c.Env, c.Args = args[0], strings.Join(args[1:], "\n")
+	return ""
+}
+
 func (c *Command) readHead(args []string) (why string) {
-	switch {
-	case len(args) == 0:
-		return ""
+	switch why := foreignFlags(Plan, args); {
+	case why != "" || len(args) == 0:
+		return why
 	case len(args) > 1:
 		return extra(args[1:])
 	}
@@ -294,7 +308,7 @@ func flagWhy(word string) string {
 	case "--approver", "--actor", "--sign", "--role", "--agent", "--env", "--url", "--note":
 		return quote(name) + " is only for the command line; a comment's author is the approver"
 	case "-replace", "--replace":
-		return "to replace a resource, " + replaceUsage
+		return insteadOfReplace
 	case "—plan", "–plan", "-plan":
 		return quote(name) + " needs two plain hyphens: --plan"
 	}

@@ -126,7 +126,7 @@ func TestWhatIsNotPlainTextOfItsOwnNeverRunsAndIsReported(t *testing.T) {
 		"| a |\n|---|\n| chant apply |":                "in a table",
 		"<!-- x --> chant apply":                       "inside an HTML element", // Markdown takes the whole line for HTML
 		"LGTM, chant approve --plan " + full:           "line of its own",
-		"chant apply extra":                            `extra words: "extra"`,
+		"chant cancel extra":                           `extra words: "extra"`,
 		"chant unlock now please":                      `extra words: "now", "please"`,
 		"chant approve pr-12 --plan " + full:           "name both",
 		"chant approve a b c --plan " + full:           `extra words: "c"`,

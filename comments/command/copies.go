@@ -14,7 +14,9 @@ import (
 var ownText = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
 	`chant (plan|apply) for \S+( in member \S+)?:`,
 	`Not (counted|done|planned|run|started|unlocked):`,
-	`Nothing (to do: no approval|was (applied|recorded): the)`,
+	`Nothing (to do: no approval|was (applied|recorded): (the|this pull|applying))`,
+	`Still stopped in \S+( of \S+)?, after a failure`,
+	`: the request for \S+ to`,
 	`Stopped: the target moved`,
 	`waits for your approval`,
 	`One command a line`,

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Names returns the roots of a freeze or unfreeze, or the addresses to replace.
+// Names returns the roots of an apply, a freeze or an unfreeze, or the addresses to replace.
 func (c Command) Names() []string {
 	return strings.FieldsFunc(c.Args, func(r rune) bool { return r == '\n' })
 }
@@ -44,7 +44,7 @@ func (c *Command) readFreeze(args []string) (why string) {
 func isFlag(word string) bool { return strings.IndexAny(word, "-–—") == 0 }
 
 const (
-	replaceUsage = `write "chant replace ENV ROOT ADDRESS..."`
+	replaceUsage = "write `chant replace ENV ROOT ADDRESS...`"
 	identifier   = `[\pL_][\pL\pN_-]*`
 	instance     = identifier + `(?:\[(?:[0-9]+|"(?:[^"\\\pC]|\\.)*")\])?`
 )
@@ -104,7 +104,7 @@ func (c *Command) readUnlock(all []string) (why string) {
 	args, member := takeFlag(all, "--member")
 	args, id := takeFlag(args, "--lock-id")
 	if len(args) != 2 || !lockID.MatchString(id) {
-		return extra(all) + `; to release a state lock, write "chant unlock ENV ROOT --lock-id ID"`
+		return extra(all) + "; pull requests lock nothing; " + insteadOfForceUnlock
 	}
 	c.Env, c.Root, c.LockID, c.Member = args[0], args[1], id, member
 	return ""

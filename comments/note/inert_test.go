@@ -315,7 +315,7 @@ func TestLongNamesAreShortenedAndSayHowLongTheyAre(t *testing.T) {
 
 var kinds = []Kind{OlderPlan, UnknownPlan, OtherSources, NeedsReport, NoDigest, Ambiguous, NotOpen, NothingWaits, NoSuchGate, NoReview, WroteChange, AuthorsUnknown, NotRecorded, NoPermission, NotAdministrator,
 	NotAnApprover, Bot, Edited, Revoked, RevokedByHand, NotRun, PlanMoved, TargetMoved, LeaseHeld, NoSuchGroup, GroupsUnreadable, HolderAlive, LedgerUnusable, Declaration, Unenforced,
-	MergedAlready, NotGreenYet, ForkNeedsHead, ForksNever, ClockAhead, NeedsSignature, Internal}
+	MergedAlready, NotGreenYet, ForkNeedsHead, ForksNever, ClockAhead, NeedsSignature, AppliesAfterMerge, ClosedUnmerged, NothingOfPull, NothingStopped, Internal}
 
 func TestEveryRefusalSaysWhatWhyAndWhatToDo(t *testing.T) {
 	t.Parallel()

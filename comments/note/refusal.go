@@ -1,6 +1,7 @@
 package note
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -17,51 +18,55 @@ type Kind string
 
 // The kinds of refusal people meet in a comment's answer.
 const (
-	OlderPlan        Kind = "older-plan"        // the digest of an earlier plan
-	UnknownPlan      Kind = "unknown-plan"      // a full digest no plan here has
-	OtherSources     Kind = "other-sources"     // the current digest with another hash of sources
-	NoDigest         Kind = "no-digest"         // none, or a shortened one
-	Ambiguous        Kind = "ambiguous"         // the digest of more than one gate that waits
-	NotOpen          Kind = "not-open"          // the pull request is merged or closed, and this takes an open one
-	NothingWaits     Kind = "nothing-waits"     // no gate of that name waits, or nothing is to apply
-	NoSuchGate       Kind = "no-such-gate"      // a revocation names no gate of its place
-	NoReview         Kind = "no-review"         // no standing approving review
-	WroteChange      Kind = "wrote-change"      // the approver wrote the change
-	AuthorsUnknown   Kind = "authors-unknown"   // who wrote the change cannot be told
-	NotRecorded      Kind = "not-recorded"      // the merge record that says who wrote the change is still to come
-	NoPermission     Kind = "no-permission"     // the author lacks write permission
-	NotAdministrator Kind = "not-administrator" // unlock
-	NotAnApprover    Kind = "not-an-approver"   // not in the env's approvers
-	Bot              Kind = "bot"               // written by a bot or through an app
-	Edited           Kind = "edited"            // edited or deleted before it was read
-	Revoked          Kind = "revoked"           // written before the gate's last revocation
-	RevokedByHand    Kind = "revoked-by-hand"   // maybe written before it; Since is from when on that is certain
-	NotRun           Kind = "not-run"           // quoted, fenced, misspelt: see Lines
-	PlanMoved        Kind = "plan-moved"        // the plan changed after review
-	TargetMoved      Kind = "target-moved"      // the target changed while applying
-	LeaseHeld        Kind = "lease-held"        // another apply runs
-	NoSuchGroup      Kind = "no-such-group"     // unlock of a group that is not open
-	GroupsUnreadable Kind = "groups-unreadable" // the record of open groups is broken
-	NotWaived        Kind = "not-waived"        // see Detail
-	HolderAlive      Kind = "holder-alive"      // unlock of a live holder
-	LedgerUnusable   Kind = "ledger-unusable"   // diverged, rewound or out of reach
-	Declaration      Kind = "declaration"       // invalid: see Problems
-	Unenforced       Kind = "unenforced"        // declared settings this version cannot enforce
-	NeedsSignature   Kind = "needs-signature"   // a comment cannot be signed
-	MergedAlready    Kind = "merged-already"    // the pull request merged; approve at the green gate
-	NotGreenYet      Kind = "not-green"         // the commit is not green
-	ForkNeedsHead    Kind = "fork-needs-head"   // planning a fork takes the full head sha
-	ForksNever       Kind = "forks-never"       // forks are not planned here
-	ClockAhead       Kind = "clock-ahead"       // the ledger is ahead of our clock
-	PlannedInCI      Kind = "planned-in-ci"     // the server cannot plan the environments in Names
-	CancelInCI       Kind = "cancel-in-ci"      // nor cancel their jobs
-	NothingInCI      Kind = "nothing-in-ci"     // they have no commit to apply
-	NeedsReport      Kind = "needs-report"      // the digest alone does not identify the plan
-	NotShown         Kind = "not-shown"         // written before the note showed the plan
-	SeveralNotes     Kind = "several-notes"     // one environment has the notes in Names
-	OtherHead        Kind = "other-head"        // a plan of a commit that is not the head
-	NotDone          Kind = "not-done"          // see Detail
-	Internal         Kind = "internal"          // an error of ours; Ref finds it in the log
+	OlderPlan         Kind = "older-plan"          // the digest of an earlier plan
+	UnknownPlan       Kind = "unknown-plan"        // a full digest no plan here has
+	OtherSources      Kind = "other-sources"       // the current digest with another hash of sources
+	NoDigest          Kind = "no-digest"           // none, or a shortened one
+	Ambiguous         Kind = "ambiguous"           // the digest of more than one gate that waits
+	NotOpen           Kind = "not-open"            // the pull request is merged or closed, and this takes an open one
+	NothingWaits      Kind = "nothing-waits"       // no gate of that name waits, or nothing is to apply
+	NoSuchGate        Kind = "no-such-gate"        // a revocation names no gate of its place
+	NoReview          Kind = "no-review"           // no standing approving review
+	WroteChange       Kind = "wrote-change"        // the approver wrote the change
+	AuthorsUnknown    Kind = "authors-unknown"     // who wrote the change cannot be told
+	NotRecorded       Kind = "not-recorded"        // the merge record that says who wrote the change is still to come
+	NoPermission      Kind = "no-permission"       // the author lacks write permission
+	NotAdministrator  Kind = "not-administrator"   // unlock
+	NotAnApprover     Kind = "not-an-approver"     // not in the env's approvers
+	Bot               Kind = "bot"                 // written by a bot or through an app
+	Edited            Kind = "edited"              // edited or deleted before it was read
+	Revoked           Kind = "revoked"             // written before the gate's last revocation
+	RevokedByHand     Kind = "revoked-by-hand"     // maybe written before it; Since is from when on that is certain
+	NotRun            Kind = "not-run"             // quoted, fenced, misspelt: see Lines
+	PlanMoved         Kind = "plan-moved"          // the plan changed after review
+	TargetMoved       Kind = "target-moved"        // the target changed while applying
+	LeaseHeld         Kind = "lease-held"          // another apply runs
+	NoSuchGroup       Kind = "no-such-group"       // unlock of a group that is not open
+	GroupsUnreadable  Kind = "groups-unreadable"   // the record of open groups is broken
+	NotWaived         Kind = "not-waived"          // see Detail
+	HolderAlive       Kind = "holder-alive"        // unlock of a live holder
+	LedgerUnusable    Kind = "ledger-unusable"     // diverged, rewound or out of reach
+	Declaration       Kind = "declaration"         // invalid: see Problems
+	Unenforced        Kind = "unenforced"          // declared settings this version cannot enforce
+	NeedsSignature    Kind = "needs-signature"     // a comment cannot be signed
+	MergedAlready     Kind = "merged-already"      // the pull request merged; approve at the green gate
+	NotGreenYet       Kind = "not-green"           // the commit is not green
+	ForkNeedsHead     Kind = "fork-needs-head"     // planning a fork takes the full head sha
+	ForksNever        Kind = "forks-never"         // forks are not planned here
+	ClockAhead        Kind = "clock-ahead"         // the ledger is ahead of our clock
+	PlannedInCI       Kind = "planned-in-ci"       // the server cannot plan the environments in Names
+	CancelInCI        Kind = "cancel-in-ci"        // nor cancel their jobs
+	NothingInCI       Kind = "nothing-in-ci"       // they have no commit to apply
+	NeedsReport       Kind = "needs-report"        // the digest alone does not identify the plan
+	NotShown          Kind = "not-shown"           // written before the note showed the plan
+	SeveralNotes      Kind = "several-notes"       // one environment has the notes in Names
+	OtherHead         Kind = "other-head"          // a plan of a commit that is not the head
+	AppliesAfterMerge Kind = "applies-after-merge" // an apply of an open pull request
+	ClosedUnmerged    Kind = "closed-unmerged"     // or of a closed one
+	NothingOfPull     Kind = "nothing-of-pull"     // a merged one has nothing to resume; see Resumed
+	NothingStopped    Kind = "nothing-stopped"     // nor has what the command names
+	NotDone           Kind = "not-done"            // see Detail
+	Internal          Kind = "internal"            // an error of ours; Ref finds it in the log
 )
 
 // Refused is one answer that says no. Fields a kind does not mention are ignored.
@@ -80,6 +85,7 @@ type Refused struct {
 	Detail   string // one sentence with foreign parts
 	Problems []Problem
 	Lines    []command.Near
+	Resumed  []Resumed
 	Ref      string
 }
 
@@ -263,7 +269,7 @@ func (r Refused) explainPerson() (what, next string) {
 		return "Not counted: the gate was revoked on the command line, and clock skew leaves it unclear whether this comment came later.",
 			"If the plan is right after all, approve it on a command line, or write a new comment after " + r.Since.UTC().Format("2006-01-02 15:04:05") + " UTC:"
 	case NotRun:
-		return "Not run:", "Write a command on its own line, in plain text. " + Inline("chant help") + " lists them."
+		return "Not run:", Inline("chant help") + " lists the commands."
 	case ForkNeedsHead:
 		return "Not planned: planning a fork runs its code. Read it first; the command names the exact commit you read.", "If it is safe, comment:"
 	case ForksNever:
@@ -287,7 +293,7 @@ func (r Refused) explainSystem() (what, next string) {
 		}
 		return s + ".", "It starts automatically when that one finishes. If the holder has died, an administrator can comment " + Inline("chant unlock") + "."
 	case NoSuchGroup:
-		return "Not unlocked: there is no lock named " + nameList(r.Names, 1) + ".", "It was recovered automatically or already unlocked. " + Inline("chant apply") + " resumes the apply."
+		return "Not unlocked: there is no lock named " + nameList(r.Names, 1) + ".", "It was recovered automatically or already unlocked. " + Inline("chant apply ENV") + " resumes the apply of an environment."
 	case NotWaived:
 		return "Not waived: " + shortenText(r.Detail, 600) + ".", "The note has the line for each denial, and says who may use it."
 	case GroupsUnreadable:
@@ -304,10 +310,22 @@ func (r Refused) explainSystem() (what, next string) {
 		return "Not counted: this gate counts only signed approvals.", "Run the " + Inline("chant approve") + " line from the note in a clone of the repository."
 	case NotGreenYet:
 		return "Nothing was applied: the commit is not green.", "It applies once its required checks pass."
+	case AppliesAfterMerge:
+		return "Nothing was applied: applying follows the merge.", "Get the plan approved and merge the pull request. " + Inline("chant apply") + " only resumes an apply that has stopped."
+	case ClosedUnmerged:
+		return "Nothing was applied: this pull request was closed without a merge.", "Applying follows the merge, so reopen it first."
+	case NothingOfPull:
+		return "Not started: nothing of this pull request is stopped.", r.stillStopped()
+	case NothingStopped:
+		return "Not started: nothing that you asked for is stopped.", r.stillStopped()
 	case ClockAhead:
 		return "Not counted: the ledger has lines dated more than 5 minutes in the future, so a writer's clock is wrong.", "Correct the clock, then comment again:"
 	}
 	return "An internal error occurred, and chant will retry. Reference " + Inline(r.Ref) + ".", "Wait for the reply. If none comes, give an operator the reference."
+}
+
+func (r Refused) stillStopped() string {
+	return cmp.Or(strings.TrimSpace(Resuming(r.Resumed)), Inline("chant explain")+" shows the current status.")
 }
 
 func (r Refused) sinceURL() string {

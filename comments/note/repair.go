@@ -29,7 +29,7 @@ func Repair(in Input, r RepairResult, limit int) string {
 			who = in.local().eligible()
 		}
 	case r.Status == record.RepairDone && r.LockID != "":
-		outcome += " Comment " + Inline("chant apply") + " to retry an apply that failed."
+		outcome += " Comment " + Inline("chant apply "+r.Env+" "+r.Root) + " to retry an apply that failed."
 	case r.Status == record.RepairDone && r.Drift && len(r.Passed) == 0:
 		outcome = "has ended, because there is no drift."
 	case r.Status == record.RepairDone:

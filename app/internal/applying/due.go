@@ -45,30 +45,19 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 	return news.Resumes(t.Policy.Env.ByRoot), err
 }
 
-// Request makes the apply of a green commit due until a job runs it, and ends the hold after a cancel.
-func Request(ctx context.Context, client *repository.Client, t Target, member string) error {
-	in := ApplyInput{Site: client, Env: t.Policy.Env.Name, Member: member}
-	if err := storeMark(ctx, in, new(rootstate.RequestMark(t.Commit))); err != nil {
-		return err
-	}
-	return EndHold(ctx, client, member, in.Env)
-}
-
-// EndHold ends the holds after a cancel or a failure, because a person has asked for an apply.
-func EndHold(ctx context.Context, site *repository.Site, member, env string) error {
-	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(member), env, (*rootstate.Env).Retry)
-}
-
 // readHolds notes what the apply has read, and ignores the holds of a commit that a person runs again.
-// By root, a run may also follow another member's approval, which retries nothing.
+// By root, a run may also follow another member's approval, which retries nothing, or a request, which has
+// ended the holds that it was for.
 func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
 	env, news, err := a.readNews(snap, t, now)
 	if a.Seen, a.Retry = news.Approvals, a.attempted(); a.byRoot() {
 		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
 	}
-	if a.Retry {
-		env.Retry()
+	if a.Retry && a.byRoot() && in.Job {
+		mark, markErr := repository.ReadMark(snap, t.Prefix, env.Name)
+		a.Retry, err = !env.Due(news, mark).Requested, errors.Join(err, markErr)
 	}
+	env.Retry(rootstate.Scope{All: a.Retry})
 	env.Follow(a.identities)
 	a.Holds = env.Holds
 	return err

@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/greentag"
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -156,7 +157,7 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	job.Gate, job.RequireReview = options.Gate, options.RequireReview
 	mark, apply, err := reconciling.ForJob(p.Stage, job).JobGreen(ctx, p.Client, true)
 	if err == nil && rerun {
-		err = applying.EndHold(ctx, p.Client, p.Member, p.Env)
+		err = applying.EndHolds(ctx, p.Client, p.Member, p.Env, rootstate.Scope{All: true})
 	}
 	if err != nil || mark.Commit == "" {
 		return err

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/statelock"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -177,31 +177,6 @@ func (q *request) plan(ctx context.Context) (answer, error) {
 	})
 }
 
-const ruleApply = "apply on command"
-
-// apply resumes the waiting or failed applies of the branch.
-func (q *request) apply(ctx context.Context) (a answer, err error) {
-	runs, err := q.newestRuns(ctx)
-	for _, run := range runs {
-		a.rule, err = ruleApply, cmp.Or(err, q.Requests.RequestApply(ctx, q.client.Repo, q.branch, run.Apply.Report.Env, run.Apply.Member))
-	}
-	for _, at := range q.ofJobs(q.own()) {
-		t, found, readErr := q.unapplied(ctx, q.client, at)
-		switch err = cmp.Or(err, readErr); {
-		case err != nil || !found:
-		case q.Job == nil:
-			a.rule, err = ruleApply, q.requestDispatch(ctx, q.client.Repo, at, q.comment.URL)
-		default:
-			a = answer{rule: ruleApply, reply: "The apply of " + note.Inline(project.Short(t.Commit)) + " will run again, if apply on merge is enabled.\n"}
-			a.start = func() error { return applying.Request(ctx, q.client, t, at.Member) }
-		}
-	}
-	if err != nil || a.rule != "" {
-		return a, err
-	}
-	return q.onlyStored(note.NothingInCI, func() (answer, error) { return refusal(note.NotGreenYet, note.Refused{}), nil })
-}
-
 // unlock releases the leases of dead holders, or the lock of an interrupted group apply.
 func (q *request) unlock(ctx context.Context) (a answer, err error) {
 	if q.cmd.Mark != "" {
@@ -245,8 +220,10 @@ func (q *request) unlockGroup(ctx context.Context) error {
 		return err
 	}
 	runs, err := q.newestRuns(ctx)
-	if slices.ContainsFunc(runs, func(run Run) bool { return run.Apply.Report.Env == done.Env && run.Apply.Member == done.Member }) {
-		return q.Requests.RequestApply(ctx, q.client.Repo, q.branch, done.Env, done.Member)
+	for _, run := range runs {
+		if a := run.Apply; a.Report.Env == done.Env && a.Member == done.Member {
+			return q.queueResume(ctx, done.Env, done.Member, rootstate.Scope{All: !a.Policy.Env.ByRoot, Roots: done.Group.Members})
+		}
 	}
 	return err
 }

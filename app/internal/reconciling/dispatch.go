@@ -158,6 +158,11 @@ func (a *dispatcher) startIfDue(ctx context.Context) error {
 	if err := errors.Join(markErr, linesErr, err); err != nil || !apply.Due() {
 		return err
 	}
+	if apply.Requested { // without the mark, the job would retry every root
+		if err := applying.MarkRequested(ctx, a.client, t); err != nil {
+			return err
+		}
+	}
 	return a.start(ctx, now)
 }
 

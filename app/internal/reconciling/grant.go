@@ -35,7 +35,7 @@ func (q *request) grant(ctx context.Context) (answer, error) {
 	planned, err := q.plan(ctx)
 	next := "Planning again."
 	if planned.refused != nil {
-		next = "To use them, comment `chant plan` on an open pull request, or `chant apply` on a merged one."
+		next = "To use them, comment `chant plan` on the pull request that needs them, or `chant apply` there if it is merged."
 	}
 	return answer{rule: "grant of " + q.cmd.Entry + " in " + q.cmd.Env + " to " + q.cmd.Mark, reply: "Granted the credentials " + note.Inline(q.cmd.Entry) + ". " + next + "\n"}, err
 }

@@ -179,7 +179,7 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 	hasGate := func(at place) bool { return cmd.Gate != "" && at.Env.Gate == project.BaseGate(cmd.Gate) }
 	revokesRepair := cmd.Verb == command.Revoke && !t.repairSince.IsZero() && !q.comment.CreatedAt.Before(t.repairSince)
 	switch {
-	case t.onlyEnv && !aboutEnv(cmd) && !revokesRepair && cmd.Verb != "":
+	case t.onlyEnv && !aboutEnv(cmd) && !revokesRepair && cmd.Verb != "" && cmd.Verb != command.Apply:
 		return false
 	case own.InCI() && cmd.Verb != command.Revoke: // the server answers, and what it refused must not count here
 		return false

@@ -126,7 +126,7 @@ func (e *Env) recordStops(a Apply, end End, left Stops) {
 		h.Commit, h.Seen = "", nil
 	}
 	if end.Retry {
-		e.Retry()
+		e.Retry(Scope{All: true})
 	}
 	for _, hold := range h.Holds {
 		finished := slices.DeleteFunc(slices.Clone(hold.Members), func(root string) bool { return left[root].Cause != "" })

@@ -132,9 +132,6 @@ func (e Env) Attempted() string {
 // Owns reports whether a token is that of the last attempt.
 func (e Env) Owns(token string) bool { return e.Attempt != nil && e.Attempt.Token == token }
 
-// Retry ends the holds after a cancel or a failure, because a person has asked for an apply.
-func (e *Env) Retry() { e.Holds.Release(nil, record.Cancelled, record.Failed) }
-
 // older reports whether a and b are both on a line, and a is the older one.
 func older(line []string, a, b string) bool {
 	at := slices.Index(line, b)

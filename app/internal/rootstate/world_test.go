@@ -187,7 +187,7 @@ func (w *world) freeze(e *environment, root string, frozen bool) {
 func (w *world) request(e *environment) {
 	w.note("an apply of " + e.Name + " is requested")
 	e.mark = new(RequestMark(w.tip().id))
-	e.Retry()
+	e.Retry(Scope{All: true})
 }
 
 // plan compares the cloud with some files.

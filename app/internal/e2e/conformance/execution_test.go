@@ -140,6 +140,9 @@ func (p pipeline) approvedMerge() {
 	p.status(pr.Head(), "chant/apply", "failure", "ended without a result")
 	p.says(p.bob, pr, "chant apply")
 	run := p.started(2, sha)
+	if mark := must(p.repo.ReadFile("chant/lifecycle", "_apply-jobs/prod.json"))(p.t); !strings.Contains(mark, ": -1") {
+		p.t.Errorf("the job cannot tell the request from a re-run, which retries every root: %s", mark)
+	}
 	must(0, p.applyJob(sha))(p.t)
 	run.End("success")
 	p.applied(pr, "second")
@@ -174,7 +177,7 @@ func (p pipeline) waitingMerge() (*forgetest.Pull, string) {
 	must(0, p.applyJob(sha))(p.t)
 	run.End("success")
 	p.applied(pr, "third")
-	p.answered(pr, p.says(p.bob, pr, "chant apply"), "no green commit is waiting")
+	p.answered(pr, p.says(p.bob, pr, "chant apply"), "nothing of this pull request is stopped")
 	p.reacted(pr, p.says(p.alice, pr, "chant revoke "+greenOp(sha)+" pr-apply"), "+1")
 	p.started(4, sha)
 	return pr, sha

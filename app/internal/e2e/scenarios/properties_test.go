@@ -165,7 +165,7 @@ func (w *world) retry(p *forgetest.Pull, name string) {
 		})
 		shown <- errors.Join(err, os.Remove(pause)) == nil
 	}()
-	w.say(p, remark{"alice", "chant apply", applyAgain[w.host]})
+	w.say(p, remark{"alice", "chant apply", counted("Resuming")})
 	if !<-shown {
 		w.t.Fatal("the note and status did not show the retry")
 	}

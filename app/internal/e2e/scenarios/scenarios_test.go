@@ -45,8 +45,6 @@ var (
 	firstOfTwo = map[string]string{"server": "So far: `alice`", "poller": "waits for", "job": "waits for"}
 	// Only the server remembers the statuses of earlier commits.
 	overtakenState = map[string]string{"server": "success", "poller": "pending", "job": "pending"}
-	// Without a database, a reply is the record that a request was handled.
-	applyAgain = map[string]result{"server": counted(""), "poller": counted("will run again"), "job": counted("will run again")}
 )
 
 var (
@@ -155,7 +153,7 @@ var scenarios = []scenario{
 		w.holds("a", "first")
 
 		w.say(p, remark{"bob", "chant revoke", counted("")})
-		w.say(p, remark{"alice", "chant apply", applyAgain[w.host]})
+		w.say(p, remark{"alice", "chant apply", counted("Resuming")})
 		w.say(p, remark{"alice", w.line(p, "prod", "green-"), counted("")})
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "second")

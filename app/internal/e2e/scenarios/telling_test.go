@@ -88,7 +88,7 @@ func TestPeopleAreToldOnce(t *testing.T) {
 		w.told(readme)
 
 		repair()
-		w.say(p, remark{"alice", "chant apply", applyAgain[host]})
+		w.say(p, remark{"alice", "chant apply", counted("Resuming")})
 		w.status(p, "chant/apply", "success", "applied")
 		w.told(p, waits, failed)
 		if want := []string{"applied[a] [1]", "failed[a] [1]", "waiting[a] [1]"}; host == "server" {
@@ -124,7 +124,7 @@ func TestNotesByRoot(t *testing.T) {
 		w.told(b, "@bob: the apply of `b` for `prod` waits")
 
 		repair()
-		w.say(a, remark{"alice", "chant apply", applyAgain[host]})
+		w.say(a, remark{"alice", "chant apply", counted("Resuming")})
 		w.await("the open pull request to be free", func() bool { return !strings.Contains(w.noted(open, "prod", "chant plan"), "**Blocked:**") })
 	})
 }

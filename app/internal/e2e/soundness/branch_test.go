@@ -49,8 +49,8 @@ func TestTwoMergesCoverAPlanOfBothAndNoOlderCommitFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(w.Repo.SetCheck(newer, "test", "completed", "failure"))(t)
-	must(w.Forge.As(w.Alice).Comment(first, "chant apply"))(t)
-	w.awaitLog("is not applied: a newer commit was already applied")
+	w.awaitReaction(must(w.Forge.As(w.Alice).Comment(first, "chant apply prod"))(t), "confused")
+	w.idle()
 	if n := w.tool.runs("apply"); n != applies {
 		t.Errorf("terraform applied %d times after the older commit went green", n-applies)
 	}
