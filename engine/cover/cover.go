@@ -34,6 +34,8 @@ type Merge struct {
 	Held map[string]string
 	// Lacks says by member which owner or waiver this plan lacks.
 	Lacks map[string]string
+	// Owners has, by member, those who approved as its owners. They need not be among the Approvers.
+	Owners map[string][]string
 	// Includes are the merges in this plan that have no valid approval of their own. Each must
 	// be approved by a Quorum of the Approvers.
 	Includes  []Included

@@ -85,7 +85,7 @@ type Apply struct {
 	Unfinished *record.Attempt `json:"unfinished,omitempty"`
 	// EarlierApprovals counts the approvals at the gates of the range's earlier commits.
 	EarlierApprovals int `json:"earlierApprovals,omitempty"`
-	// Approvers has the approvers of each key in a pass's Covering. Earlier has those keys that are gates.
+	// Approvers has the approvers of each key in a pass's Covering, and of its ownersKey. Earlier has those keys that are gates.
 	Approvers map[string][]string `json:"approvers,omitempty"`
 	Earlier   []record.Gate       `json:"earlier,omitempty"`
 	// Before has the results of earlier applies of the same commit.

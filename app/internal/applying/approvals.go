@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
@@ -100,6 +101,12 @@ func (r approvals) complete(plan *cover.Merge, v gate.Verdict) {
 	plan.Approvers, plan.Reviewers, plan.Quorum = gate.Names(v.Counted), v.Reviewers, a.Policy.Rule(plan.Op, plan.Gate).MinApprovals
 	if !v.Open {
 		return
+	}
+	plan.Owners = map[string][]string{}
+	for _, e := range v.Endorsed {
+		if e.Waives == "" {
+			plan.Owners[e.Need.Member] = lists.Union(plan.Owners[e.Need.Member], []string{e.ResolvedBy})
+		}
 	}
 	base := v.Basis.Base
 	if plan.Timestamp = v.Basis.Timestamp; plan.AtGate {

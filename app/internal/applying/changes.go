@@ -62,25 +62,26 @@ func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
 
 func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
 	included := RangeOf(a)
-	add := func(c record.ResourceChange, address string) {
-		c.Pulls, c.Approvers = origins.Pulls(member, address), a.approversOfResource(p, member, address, origins)
-		if pulls, listed := story.Pulls(included, story.Part{Root: member, Name: record.ChangeName(address, c.Deposed)}); listed {
-			c.Pulls = pulls
+	add := func(c record.ResourceChange, e changeset.Entry) {
+		pulls, listed := story.Pulls(included, story.PartOf(e))
+		if !listed { // only the approved plans can tell
+			pulls = origins.Pulls(e)
 		}
+		c.Pulls, c.Approvers = pulls, a.approversOfResource(p, member, e.Address, origins)
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {
 			c.Pulls = []int{r.PR}
 		}
 		all = append(all, c)
 	}
 	for _, m := range p.Set.Members[member].Planned.Details.Moved {
-		add(record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)}, m.To)
+		add(record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)}, changeset.Entry{Member: member, Address: m.To})
 	}
 	for _, e := range p.Set.Document.EntriesOf(member) {
 		for _, c := range ChangesOf(e) {
 			if stored := p.Set.Members[member].Planned.Stored; stored != nil && e.Deposed == "" {
 				c.Created = stored.Created[e.Address]
 			}
-			add(c, e.Address)
+			add(c, e)
 		}
 	}
 	return all

@@ -137,6 +137,9 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 			}
 			key := keyOf(by)
 			covering[key] = append(covering[key], v.Member)
+			if owners := by.Owners[v.Member]; by.AtGate && len(owners) > 0 { // a merge's record lists its own
+				a.Approvers[ownersKey(key, v.Member)] = owners
+			}
 			if m := a.mergeAt(by.Commit); !by.AtGate && m != nil {
 				a.Approvers[key] = m.Approval.ApprovedBy
 			} else if a.Approvers[key] == nil {
@@ -160,6 +163,16 @@ func (a *Apply) allow(via string, covering map[string][]string) {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(covering)) {
-		a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, a.Approvers[key])
+		for _, member := range covering[key] {
+			a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, a.approversAt(key, member))
+		}
 	}
+}
+
+// ownersKey is where Apply.Approvers has the owners who approved a member of a plan.
+func ownersKey(key, member string) string { return key + " owners of " + member }
+
+// approversAt returns who approved a member in the plan with a key.
+func (a *Apply) approversAt(key, member string) []string {
+	return slices.Concat(a.Approvers[key], a.Approvers[ownersKey(key, member)])
 }

@@ -52,17 +52,25 @@ func (o origin) omits(member, address string) bool {
 	return o.entries != nil && !found
 }
 
-// Pulls returns the pull requests that changed a resource, oldest first. A plan that only repeats the
-// change of an older merge does not count. If no plan shows the change, all are returned.
-func (all Origins) Pulls(member, address string) []int {
+// Pulls returns the pull requests that made an applied change, oldest first. A plan that only inherited
+// the change of another merge does not count. If no plan shows the change, all are returned.
+func (all Origins) Pulls(applied changeset.Entry) []int {
 	var every, own []int
-	var last changeset.Entry
-	explained := false
+	var earlier []changeset.Entry
+	explained, unknown := false, false // unknown: later plans may have inherited anything
 	for _, o := range slices.Backward(all) {
-		e, known := o.entries[resourceKey{member, address}]
-		changed := !o.omits(member, address) && (!known || !sameChange(e, last))
+		e, known := o.entries[resourceKey{applied.Member, applied.Address}]
+		changed := !o.omits(applied.Member, applied.Address)
+		switch leaves := o.leaves(applied.Member); {
+		case !known:
+			unknown = unknown || changed && !leaves
+		case leaves:
+			changed = !unknown && adds(e, applied, slices.Concat(earlier, all.edits(applied)))
+		default:
+			changed = !repeats(e, applied, earlier)
+		}
 		if changed {
-			last, explained = e, true
+			earlier, explained = append(earlier, e), true
 		}
 		if o.PR == nil {
 			continue
@@ -75,6 +83,41 @@ func (all Origins) Pulls(member, address string) []int {
 		return every
 	}
 	return own
+}
+
+// leaves reports that a merge did not edit a member. It can still change it through an upstream output.
+func (o origin) leaves(member string) bool {
+	return len(o.Changed) > 0 && !slices.Contains(o.Changed, member)
+}
+
+// edits returns what the merges that edited a resource's member planned for it.
+func (all Origins) edits(of changeset.Entry) (entries []changeset.Entry) {
+	for _, o := range all {
+		if e, known := o.entries[resourceKey{of.Member, of.Address}]; known && !o.leaves(of.Member) {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// repeats reports whether a planned change is an earlier one. Going back to one that was overwritten is
+// a change only if that is what applied.
+func repeats(e, applied changeset.Entry, earlier []changeset.Entry) bool {
+	if len(earlier) > 0 && sameChange(e, applied) {
+		earlier = earlier[len(earlier)-1:]
+	}
+	return slices.ContainsFunc(earlier, func(other changeset.Entry) bool { return sameChange(e, other) })
+}
+
+// adds reports whether a planned change has a part of the applied one that the others lack.
+func adds(e, applied changeset.Entry, others []changeset.Entry) bool {
+	isNew := func(has func(changeset.Entry) bool) bool { return has(applied) && !slices.ContainsFunc(others, has) }
+	return isNew(func(other changeset.Entry) bool { return other.Action == e.Action }) ||
+		slices.ContainsFunc(e.Attributes, func(x changeset.Attribute) bool {
+			return isNew(func(other changeset.Entry) bool {
+				return slices.ContainsFunc(other.Attributes, func(y changeset.Attribute) bool { return x.Path == y.Path && x.After.Equal(y.After) })
+			})
+		})
 }
 
 // sameChange takes sensitive values as different, since they are not stored.

@@ -2,6 +2,8 @@ package applying
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -31,7 +33,43 @@ func TestEachResourceNamesItsOwnMerges(t *testing.T) {
 		"a plan is not stored": {Origins{merge(2, "b1"), {Merge: merge(1).Merge}}, "[1] [alice]"},
 		"a push to the branch": {Origins{merge(2, "b1"), {}}, "[] [alice]"},
 	} {
-		if got := fmt.Sprint(tt.origins.Pulls("net", "a"), a.approversOfResource(&a.Pass, "net", "a", tt.origins)); got != tt.want {
+		if got := fmt.Sprint(tt.origins.Pulls(changeset.Entry{Member: "net", Address: "a"}), a.approversOfResource(&a.Pass, "net", "a", tt.origins)); got != tt.want {
+			t.Errorf("%s: got %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+func TestAnInheritedChangeHasOneOrigin(t *testing.T) {
+	t.Parallel()
+	entry := func(attributes string) changeset.Entry {
+		e := changeset.Entry{Member: "app", Address: "a", Action: changeset.Update}
+		for _, path := range attributes {
+			e.Attributes = append(e.Attributes, changeset.Attribute{Path: string(path), Sensitive: path == 's'})
+		}
+		return e
+	}
+	// A merge is the root that it edited, and the attributes that its plan changes in app. They are oldest first.
+	for name, tt := range map[string]struct{ merges, applied, want string }{
+		"another root":                   {"app:x app:xy net:x", "xy", "[1 2]"},
+		"the same root":                  {"app:x app:xy app:x", "xy", "[1 2]"},
+		"it merged first":                {"net:x app:xy", "xy", "[2]"},
+		"what has applied since":         {"app:y net:x", "y", "[1]"},
+		"a sensitive value":              {"app:s net:s", "s", "[1]"},
+		"back to an earlier change":      {"app:x app:y app:x", "x", "[1 2 3]"},
+		"through an output":              {"app:x net:xy net:xy", "xy", "[1 2]"},
+		"from a plan that is not stored": {"app:? net:x", "x", "[1]"},
+		"only through an output":         {"net: net:", "", "[1]"},
+	} {
+		var all Origins
+		for i, text := range strings.Fields(tt.merges) {
+			root, attributes, _ := strings.Cut(text, ":")
+			o := origin{record.Merge{PR: new(i + 1), Changed: []string{root}}, map[resourceKey]changeset.Entry{{"app", "a"}: entry(attributes)}}
+			if attributes == "?" {
+				o.entries = nil
+			}
+			all = slices.Insert(all, 0, o)
+		}
+		if got := fmt.Sprint(all.Pulls(entry(tt.applied))); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
 		}
 	}

@@ -59,7 +59,7 @@ func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []s
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
 		if slices.Contains(p.Covering[key], member) && !slices.Contains(except, key) {
-			names = lists.Union(names, a.Approvers[key])
+			names = lists.Union(names, a.approversAt(key, member))
 		}
 	}
 	return names

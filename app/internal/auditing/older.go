@@ -70,7 +70,7 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 		root := record.RootChanges{Root: name, Outcome: record.OutcomeApplied}
 		for _, entry := range plan.Doc.EntriesOf(name) {
 			for _, c := range applying.ChangesOf(entry) {
-				c.Pulls, c.Approvers = origins.Pulls(name, entry.Address), r.ApprovedBy
+				c.Pulls, c.Approvers = origins.Pulls(entry), r.ApprovedBy
 				root.Resources = append(root.Resources, c)
 			}
 		}

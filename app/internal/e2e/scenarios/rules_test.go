@@ -14,6 +14,7 @@ import (
 
 const (
 	noPublic = `"policies": [{"name": "private", "command": "sh policy/check.sh", "files": ["policy"], "owners": ["FORGE:sec"]}],`
+	byTeams  = `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}],`
 	checkSh  = `! grep -o '"constant_value":"public[^"]*"' "$PLAN_JSON"`
 )
 
@@ -21,7 +22,7 @@ var ruleScenarios = []struct {
 	name, hosts, env, rules string
 	play                    func(w *world)
 }{
-	{"two teams", "server", `"approvers": ["FORGE:alice"]`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}],`, func(w *world) {
+	{"two teams", "server", `"approvers": ["FORGE:alice"]`, byTeams, func(w *world) {
 		files := root("a", "second")
 		maps.Copy(files, root("b", "second"))
 		p := w.open(w.forge.User("bob"), "both", files)
@@ -67,6 +68,44 @@ var ruleScenarios = []struct {
 		w.holds("a", "public")
 		w.holds("b", "first")
 		w.audited(`sec waived "a: `)
+	}},
+	{"a waiver outlasts an unapproved merge", "server job", `"applyBy": "root"`, noPublic, func(w *world) {
+		earlier := w.propose("b", "second")
+		w.merge(earlier)
+		p := w.propose("a", "public") // its plan shows b too, until that applies
+		w.say(p, remark{"sec", w.waiver(p, "pr-2"), counted("Waived")})
+		w.say(earlier, remark{"alice", w.line(earlier, "prod", "green-"), counted("")})
+		w.holds("b", "second")
+		w.merge(p)
+		line := w.line(p, "prod", "green-")
+		if again := w.waiver(p, "green-"); again != "" {
+			w.t.Errorf("the note asks for %s", again)
+		}
+		w.say(p, remark{"alice", line, counted("")})
+		w.holds("a", "public")
+		w.audited(`sec waived "a: `)
+	}},
+	{"a revoked waiver does not", "server", `"applyBy": "root"`, noPublic, func(w *world) {
+		p := w.propose("a", "public")
+		w.say(p, remark{"sec", w.waiver(p, "pr-1"), counted("Waived")})
+		w.say(p, remark{"sec", "chant revoke", counted("")})
+		w.merge(p)
+		w.say(p, remark{"alice", w.line(p, "prod", "green-"), counted("")})
+		w.noted(p, "prod", "\nchant waive ")
+		w.holds("a", "first")
+	}},
+	{"an owner who approves after the merge is named", "server", `"applyBy": "root", "approvers": ["FORGE:alice"]`, byTeams, func(w *world) {
+		p := w.propose("a", "second")
+		w.merge(p)
+		w.say(p, remark{"dba", w.line(p, "prod", "green-"), counted("")})
+		other := w.propose("b", "second")
+		w.merge(other)
+		w.say(other, remark{"sec", w.line(other, "prod", "green-"), counted("")})
+		w.say(other, remark{"alice", w.line(other, "prod", "green-"), counted("")})
+		w.status(p, "chant/apply", "success", "applied")
+		w.explained("a", "#1 alice dba")
+		w.explained("b", "#2 alice sec")
+		w.audited("dba for rule teams of a")
 	}},
 	{"a policy holds until its owner approves the change", "poller", `"minApprovals": 0`, noPublic, func(w *world) {
 		bob := w.forge.User("bob")
@@ -164,6 +203,19 @@ func TestRules(t *testing.T) {
 func (w *world) waiver(p *forgetest.Pull, op string) string {
 	w.t.Helper()
 	return regexp.MustCompile(`(?m)^chant waive .*`).FindString(w.noted(p, "prod", "\nchant approve "+op))
+}
+
+// explained checks the pull requests and the approvers that chant why names for a root's last change.
+func (w *world) explained(root, want string) {
+	w.t.Helper()
+	var out strings.Builder
+	h := newCheckout(w).cliHost()
+	h.Stdout = &out
+	w.check(cli.Why(w.t.Context(), h, cli.WhyOptions{Address: "terraform_data.service", Root: root}))
+	names := regexp.MustCompile(`#\d+|\b(alice|bob|dba|sec)\b`).FindAllString(strings.Split(out.String(), "\n")[1], -1)
+	if strings.Join(names, " ") != want {
+		w.t.Errorf("want %s for %s:\n%s", want, root, &out)
+	}
 }
 
 // audited requires an audit without gaps that contains the texts.
