@@ -154,11 +154,12 @@ func (a *dispatcher) startIfDue(ctx context.Context) error {
 	lines, linesErr := greenLines(ctx, a.client, a.at, t.Commit)
 	request, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, requestTarget(a.at))
 	now := cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request, News: mark.News}
+	marked := apply.Requested
 	apply.Started, apply.Requested = now == a.run.Cause, request != a.run.Cause.Request
 	if err := errors.Join(markErr, linesErr, err); err != nil || !apply.Due() {
 		return err
 	}
-	if apply.Requested { // without the mark, the job would retry every root
+	if apply.Requested && !marked { // without the mark, the job would retry every root
 		if err := applying.MarkRequested(ctx, a.client, t); err != nil {
 			return err
 		}
