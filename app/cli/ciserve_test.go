@@ -14,9 +14,11 @@ func TestServeResumesOnlyOnRequest(t *testing.T) {
 	w := newHosted(t, "gitlab", "", nil)
 	first, second := w.propose("a.txt", "a2"), w.propose("b.txt", "b2")
 	w.poll(Done, "--apply-on-merge")
-	w.shows(first, "This applies after the merge")
 	for _, p := range []*forgetest.Pull{first, second} {
-		w.say("alice", p, w.approveLine(p))
+		if w.say("alice", p, w.approveLine(p)); p == first {
+			w.poll(Done, "--apply-on-merge")
+			w.shows(first, "It applies once CI passes")
+		}
 		w.merge(p)
 	}
 	w.poll(Done, "--rerun-failed")

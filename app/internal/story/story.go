@@ -107,15 +107,10 @@ func (t teller) attribute(m report.Member) (own bool) {
 	case own || done:
 	case includes(near, t.Merge) && (len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)):
 		own = true
-	case t.isCommand(root) || m.IsHole():
+	case m.IsHole():
 		own = t.run.Carries(t.Merge, root) || len(near) == 0 && t.takesOrphans()
 	default:
 		own = len(near)+len(from) == 0 && t.takesOrphans()
-	}
-	if own && t.isCommand(root) { // it runs for every merge that it carries
-		for _, e := range t.planned[root] {
-			delete(t.others, PartOf(e))
-		}
 	}
 	if !own {
 		if len(from) == 0 {
@@ -135,11 +130,6 @@ func (t teller) hasApplied(e changeset.Entry) bool {
 			return root.Root == e.Member && slices.ContainsFunc(root.Resources, func(c record.ResourceChange) bool { return c.Address == e.Address && t.isOwn(c) })
 		})
 	}) && t.run.Stops[e.Member].Cause == ""
-}
-
-func (t teller) isCommand(root string) bool {
-	m, found := t.run.Report.ChangeSet.Member(root)
-	return found && m.Lexicon != "terraform" && m.Status == changeset.Planned && len(m.Holes) == 0
 }
 
 func (t teller) coverOf(root string) report.CoverStatus {
