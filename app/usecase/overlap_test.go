@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/recording"
+	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/cover"
