@@ -121,7 +121,7 @@ func setenv(ts *testscript.TestScript, _ bool, args []string) {
 			ts.Fatalf("no %q in %s", args[2], args[1])
 		}
 		text = strings.TrimLeft(after, " ")
-		text = strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \n\t\",", r) })[0]
+		text = strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \n\t\",`", r) })[0]
 	}
 	line, _, _ := strings.Cut(text, "\n")
 	ts.Setenv(args[0], strings.TrimSpace(line))

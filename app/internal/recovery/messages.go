@@ -50,7 +50,7 @@ func (e *recoverer) manualRepair() string {
 }
 
 func unlockLine(lockID string) string {
-	return fmt.Sprintf("have an administrator comment: chant unlock %s (or run that in a checkout that can push to the ledger)", lockID)
+	return fmt.Sprintf("have an administrator comment `chant unlock %s` (or run that in a checkout that can push to the ledger)", lockID)
 }
 
 func inRun(token string) string {

@@ -111,7 +111,7 @@ func isDealt(path string) string {
 }
 
 func unlockWith(id string) string {
-	return fmt.Sprintf("have an administrator comment: chant unlock %s (or run that in a checkout that can push to the ledger)", id)
+	return fmt.Sprintf("have an administrator comment `chant unlock %s` (or run that in a checkout that can push to the ledger)", id)
 }
 
 // keep saves a member's part that can't be pushed, and says so.
