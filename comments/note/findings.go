@@ -39,9 +39,21 @@ func findingRows(r report.Report, runURL string) rowSet {
 	return set
 }
 
+// withNeeds marks the denials of the plan at a root's gate as waived, if the gate misses no waiver of their policy.
+func withNeeds(plan report.Report, missing []gate.Need) report.Report {
+	for member, d := range plan.Details {
+		for _, f := range d.Findings {
+			if !slices.ContainsFunc(missing, func(n gate.Need) bool { return n.Member == member && n.Rule == f.Policy }) {
+				plan.Approval.Needs = append(plan.Approval.Needs, gate.Need{Member: member, Rule: f.Policy, Message: f.Message})
+			}
+		}
+	}
+	return plan
+}
+
 // waived relies on a denied plan being neither approved nor applied without its waivers.
 func waived(r report.Report, member string, f terraform.Finding) bool {
-	if r.Stage != report.Plan {
+	if r.Stage != report.Plan && r.Approval.Needs == nil {
 		return slices.ContainsFunc(r.Members, func(m report.Member) bool { return m.Member == member && m.Status == report.MemberApplied })
 	}
 	same := func(n gate.Need) bool {

@@ -304,7 +304,7 @@ func notices(in Input) []string {
 	if len(in.TrustChanged) > 0 {
 		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
-	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair && !in.Story.Final {
+	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair && !in.Story.Final && !in.showsOnlyGates() {
 		if out = append(out, coverage(r)); !in.Story.Merged {
 			out = append(out, in.carries(g))
 		}

@@ -84,6 +84,9 @@ func (in Input) askedPlan(line report.Line) string {
 	if !ok {
 		return ""
 	}
+	if slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Gate == line.Gate && r.Roots && r.Reason == "" }) {
+		plan = withNeeds(plan, in.Ask.Missing)
+	}
 	whole, _ := in.wholeAskedAt(line.Gate)
 	inherited, _ := inheritedBlock(in.inheritedIn(whole), askedRoom, in.RunURL)
 	return namesOf(plan).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited

@@ -148,8 +148,10 @@ func Render(in Input, limit int) string {
 
 	listed := names.render(budget-length(rows.render(0)), in.RunURL)
 	var open diff
-	if in.showsOnlyGates() && length(listed) <= askedRoom { // the gates have named the same
-		listed, rows.rows = "", nil
+	details := detailsRoom
+	if in.showsOnlyGates() && length(listed+detailLists(in.Report, detailsRoom, "")) <= askedRoom/2 { // the gates have listed the same
+		rows.rows, details = nil, 0
+		listed = warningRows(report.Report{Warnings: in.Report.Warnings, StateChanges: in.Report.StateChanges}, in.RunURL).render(askedRoom)
 	}
 	if _, later := waitingAt(in.Report); !later && len(alike) == 0 {
 		// Half of the room stays for warnings and the table.
@@ -159,7 +161,7 @@ func Render(in Input, limit int) string {
 		rows.rows = nil
 	}
 	listed += alike.table(unit(in.Report.ChangeSet), budget-length(listed)-length(rows.render(0)), in.RunURL)
-	listed += detailLists(in.Report, min(detailsRoom, budget-length(listed)-length(rows.render(0))), in.RunURL)
+	listed += detailLists(in.Report, min(details, budget-length(listed)-length(rows.render(0))), in.RunURL)
 	listed += adoptedRows(in.Report, in.RunURL).render((budget - length(listed) - length(rows.render(0))) / 2)
 	listed += settledRows(in).render(min(detailsRoom, (budget-length(listed)-length(rows.render(0)))/2))
 	budget -= length(listed)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -178,11 +179,16 @@ func rootsBlock(in Input) string {
 func (in Input) whyUncovered(roots []string) string {
 	var why []string
 	for _, name := range roots {
-		if c, _ := coverOf(in.wholeReport(), report.Member{Member: name}); c.Status == report.Uncovered {
+		if c, _ := coverOf(in.wholeReport(), report.Member{Member: name}); c.Status == report.Uncovered && !in.listsNeeds(c) {
 			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(c))
 		}
 	}
 	return bullets(why)
+}
+
+// listsNeeds reports that the list of missing owners and waivers says why a root is not covered.
+func (in Input) listsNeeds(c report.Cover) bool {
+	return (c.Code == cover.CodeNoOwner || c.Code == cover.CodeDenied) && len(needsOf(in.Ask.Missing, []string{c.Member})) > 0
 }
 
 func closedLine(gate report.Round) string {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
@@ -70,7 +71,7 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 			err = r.queueRepair(ctx, client, at)
 		}
 		if err == nil && found {
-			s := run.status(retryHint)
+			s := run.status(strings.Replace(retryHint, "chant apply", "chant apply "+at.Env.Name, 1)) // which works on any pull request
 			if due && current && run.stopped() {
 				s.state, s.description = note.Pending, startingDescription(commit)
 			}
