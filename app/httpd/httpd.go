@@ -52,14 +52,14 @@ type Server struct {
 	Ticks Ticks
 	// Closing is closed when the server stops, so that no follower holds it up.
 	Closing <-chan struct{}
-	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions, Press and Offers must be set too.
+	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions and Press must be set too.
 	SignIn      *signin.Service
 	Permissions *signin.Permissions
 	// Roots reads the roots of a repository. If it is nil, none are listed.
 	Roots *inventory.Reader
 	// Press runs a button, and returns the reason if it is refused.
 	Press func(ctx context.Context, repoKey string, p reconciling.Press) (refused string, err error)
-	// Offers says which buttons would work for a person.
+	// Offers says which buttons would work for a person. If it is nil, pages offer none that need a check.
 	Offers func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error)
 }
 

@@ -27,7 +27,7 @@ type offered struct {
 // offers asks which buttons would work. If that fails, the page has none and says so.
 func (s *Server) offers(r *http.Request, frame *web.Frame, repo store.Repo, path string, about reconciling.Press) offered {
 	o, v := offered{r: r, repo: repo, path: path}, viewerOf(r)
-	if !v.writes(repo.Key()) {
+	if s.Offers == nil || !v.writes(repo.Key()) {
 		return o
 	}
 	// Jobs share the clone, so closing a page must not kill git.
