@@ -188,10 +188,12 @@ func Short(in Input, limit int) string {
 		if plan, known := in.wholeAskedAt(a.line.Gate); known && !needsApproval(in) {
 			inherited = in.inheritedIn(plan)
 		}
+		var lines []string
 		for _, p := range inherited {
-			approve += "\n" + p.line()
+			lines = append(lines, p.line())
 		}
-		approve += "\n" + open + cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n") + end
+		lines = append(lines, open+cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n")+end)
+		approve = "\n" + strings.Join(lines, "\n")
 	}
 	for _, body := range []string{
 		in.Marker + "\n### " + heading(in) + "\n\n" + weightLine(in, true) + linkLine(in) + approve,

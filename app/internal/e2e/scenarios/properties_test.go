@@ -46,7 +46,8 @@ func (w *world) watchNotes() {
 				w.t.Errorf("#%d counts or names other changes than its own: %s", p.Number, line)
 			}
 			for _, body := range w.notes(p) {
-				key := fmt.Sprint(p.Number, body[:strings.Index(body, "\n")])
+				marker, _, _ := strings.Cut(body, "\n")
+				key := fmt.Sprint(p.Number, marker)
 				if was := final[key]; was != "" && was != body {
 					w.t.Errorf("the final note of #%d was edited:\n%s\n%s", p.Number, was, body)
 				}
