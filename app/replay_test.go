@@ -57,7 +57,7 @@ func TestADeliveryWorkedOffAgainDoesNothingTwice(t *testing.T) {
 		t.Errorf("audit: %s, newest %+v", diff, audit[0])
 	}
 	page := w.page("/audit")
-	for _, want := range []string{"operator:test", "github:alice", "comment approve", "apply", "counted", "applied"} {
+	for _, want := range []string{"operator:test", ">alice<", "comment approve", "apply", "counted", "applied"} {
 		if !strings.Contains(strings.ReplaceAll(page, "@127.0.0.1:"+w.port(), ""), want) {
 			t.Errorf("%q is not on the audit page", want)
 		}

@@ -16,6 +16,7 @@ func TestServeResumesOnlyOnRequest(t *testing.T) {
 	w.poll(Done, "--apply-on-merge")
 	for _, p := range []*forgetest.Pull{first, second} {
 		if w.say("alice", p, w.approveLine(p)); p == first {
+			w.forge.Advance(3 * time.Minute)
 			w.poll(Done, "--apply-on-merge")
 			w.shows(first, "It applies once CI passes")
 		}

@@ -25,8 +25,17 @@ func (in Input) approvalMarks() (open, end string) {
 	if len(in.Objectors) > 0 {
 		state += fmt.Sprintf("-%.4x", sha256.Sum256([]byte(strings.Join(in.Objectors, " "))))
 	}
+	if in.ApplyOnMerge {
+		state += onMerge
+	}
 	return in.approvalPrefix() + state + " -->\n", in.approvalPrefix() + "end -->\n"
 }
+
+// onMerge passes a plan job's --apply-on-merge to the jobs that restate its note. Earlier releases wrote onMergeBefore.
+const (
+	onMerge       = " on-merge"
+	onMergeBefore = "\nThis applies after the merge"
+)
 
 func (in Input) approvalPrefix() string { return "<!-- chant-approval " + in.Report.Digest.Hex() + " " }
 
@@ -35,9 +44,10 @@ func (in Input) approvalPrefix() string { return "<!-- chant-approval " + in.Rep
 func Restate(body string, in Input) string {
 	in = in.local()
 	in.byJob = true
-	open, end := in.approvalMarks()
 	text := strings.ReplaceAll(body, "\r\n", "\n") // as an edit in a browser leaves it
-	before, _, marked := strings.Cut(text, "\n"+in.approvalPrefix())
+	before, block, marked := strings.Cut(text, "\n"+in.approvalPrefix())
+	in.ApplyOnMerge = in.ApplyOnMerge || strings.Contains(block, onMerge+" -->\n") || strings.Contains(block, onMergeBefore)
+	open, end := in.approvalMarks()
 	_, after, ended := strings.Cut(text+"\n", "\n"+end)
 	hidden, rest, titled := strings.Cut(before, "\n### ")
 	switch {

@@ -21,6 +21,9 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		if p.moved() {
 			return decode.Moved(d, number, p.Attributes.LastCommit, p.Attributes.SourceProject)
 		}
+		if p.Reviewers.requestsChanges() {
+			return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
+		}
 	case "close", "merge":
 		return engine.ChangeClosed{Repo: d.Repo, Number: number}, nil
 	case "approval", "approved", "unapproval", "unapproved":

@@ -88,6 +88,19 @@ func TestOfADoubledUpdateHookOneSaysThatTheHeadMoved(t *testing.T) {
 	}
 }
 
+func TestARequestForChangesIsAReview(t *testing.T) {
+	t.Parallel()
+	body := string(hooktest.Read(t, "testdata/merge_request-reviewers.json"))
+	for _, side := range []string{"previous", "current"} {
+		list := `"` + side + `": [`
+		edited := strings.Replace(strings.Replace(body, list, list+`{"id": 8, "state": "requested_changes"},`, 1), "},]", "}]", 1)
+		d, err := decode(headers("merge_request"), []byte(edited))
+		if _, isReview := d.Decoded.(engine.ReviewChanged); err != nil || !isReview {
+			t.Errorf("%s: got %+v, %v", side, d.Decoded, err)
+		}
+	}
+}
+
 // runatlantis/atlantis#3566.
 func TestAnUpdateOfAnythingButHeadTargetAndDraftPlansNothing(t *testing.T) {
 	t.Parallel()

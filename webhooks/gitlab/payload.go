@@ -2,6 +2,7 @@ package gitlab
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
@@ -26,6 +27,22 @@ type payload struct {
 
 	// What an update changed, whatever the old value was.
 	TargetChanged, TitleChanged, DraftChanged, WIPChanged decode.Present
+	Reviewers                                             reviewerChange
+}
+
+// reviewerChange has the reviewers before and after an update.
+type reviewerChange struct {
+	Previous []reviewer `json:"previous"`
+	Current  []reviewer `json:"current"`
+}
+
+type reviewer struct {
+	State string `json:"state"`
+}
+
+// requestsChanges reports whether a request for changes may have begun or ended.
+func (c reviewerChange) requestsChanges() bool {
+	return slices.Contains(slices.Concat(c.Previous, c.Current), reviewer{"requested_changes"})
 }
 
 type project struct {
@@ -75,7 +92,7 @@ func (p *payload) member(name string) any {
 	case "changes":
 		return decode.Wanted{
 			"target_branch": &p.TargetChanged, "title": &p.TitleChanged,
-			"draft": &p.DraftChanged, "work_in_progress": &p.WIPChanged,
+			"draft": &p.DraftChanged, "work_in_progress": &p.WIPChanged, "reviewers": &p.Reviewers,
 		}
 	}
 	return p.place(name)

@@ -2,6 +2,7 @@ package reconciling
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
@@ -50,6 +52,13 @@ func isMergeable(in note.Input) bool {
 	return in.Report.Status == report.Planned && in.Report.Approval.Status == report.Approved
 }
 
+func reviewsTarget(number int) string { return fmt.Sprintf("reviews:%d", number) }
+
+// ForgetReviews has the next reconciliation of a pull request read who requests changes.
+func (r *Reconciler) ForgetReviews(ctx context.Context, repo engine.Repo, number int) error {
+	return posting.Save(ctx, r.Poster.Posts, repo, reviewsTarget(number), rand.Text())
+}
+
 // objections reads who requests changes on an open pull request, at most once.
 type objections struct {
 	*Reconciler
@@ -70,10 +79,31 @@ func (o *objections) addTo(ctx context.Context, in *note.Input) error {
 		if err != nil || !reviewed && !isMergeable(*in) {
 			return err
 		}
-		if o.logins, err = reviewersWith(ctx, o.client, o.number, forges.ChangesRequested); err != nil {
+		if o.logins, err = o.current(ctx, fmt.Sprint(in.Report.Head, isMergeable(*in))); err != nil {
 			return err
 		}
 	}
 	o.read, in.Objectors = true, o.logins
 	return nil
+}
+
+// storedObjectors is the forge's last answer. It is valid while Key is the same.
+type storedObjectors struct {
+	Key    string   `json:"key"`
+	Logins []string `json:"logins"`
+}
+
+// current asks the forge if the reviews or the note's state may have changed. A job gets no webhooks, so it always asks.
+func (o *objections) current(ctx context.Context, state string) ([]string, error) {
+	posts, repo, target := o.Poster.Posts, o.client.Repo, fmt.Sprintf("objectors:%d", o.number)
+	version, versionErr := posting.Load[string](ctx, posts, repo, reviewsTarget(o.number))
+	stored, err := posting.Load[storedObjectors](ctx, posts, repo, target)
+	if err = errors.Join(versionErr, err); err != nil || o.Job == nil && stored.Key == version+state {
+		return stored.Logins, err
+	}
+	logins, err := reviewersWith(ctx, o.client, o.number, forges.ChangesRequested)
+	if err != nil {
+		return nil, err
+	}
+	return logins, posting.Save(ctx, posts, repo, target, storedObjectors{version + state, logins})
 }

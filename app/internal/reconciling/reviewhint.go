@@ -2,6 +2,7 @@ package reconciling
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,7 +18,7 @@ func reviewedTarget(number int) string { return fmt.Sprintf("reviewed:%d", numbe
 
 // Reviewed has the next reconciliation read the reviews. The hint is not worth a request in every one.
 func (r *Reconciler) Reviewed(ctx context.Context, repo engine.Repo, number int) error {
-	return posting.Save(ctx, r.Poster.Posts, repo, reviewedTarget(number), true)
+	return errors.Join(posting.Save(ctx, r.Poster.Posts, repo, reviewedTarget(number), true), r.ForgetReviews(ctx, repo, number))
 }
 
 // hintAtReview tells a reviewer, once per pull request, that the plan still needs a comment.

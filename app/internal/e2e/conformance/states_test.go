@@ -51,7 +51,7 @@ func states() []conform {
 			line := w.line(pr, opOf(pr))
 			copied := "\r\n\r\n-----Original Message-----\r\nFrom: chant\r\n\r\n" + regexp.MustCompile("<[^>]*>|[`#*]").ReplaceAllString(w.note(pr), "")
 			w.answered(pr, w.says(w.alice, pr, "Not yet, please wait."+copied), "Not run")
-			w.answered(pr, w.says(w.alice, pr, "LGTM, "+line), "on its own line")
+			w.answered(pr, w.says(w.alice, pr, "LGTM, "+line), "on a line of its own")
 			w.hasApprovals(pr, 0)
 			c := w.says(w.alice, pr, line+copied)
 			w.reacted(pr, c, "+1")
