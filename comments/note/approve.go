@@ -116,7 +116,7 @@ func (in Input) toApprove(what string, line report.Line) string {
 	ask := in.Ask
 	ask.Review = ask.Review && !in.ByReview // the review is the approval
 	who := needs(ask)
-	if then += notCounted(in.Report, line); in.hasQuorum() {
+	if then += in.ownMerges() + notCounted(in.Report, line); in.hasQuorum() {
 		who = "It needs only what is listed below."
 	}
 	if in.Ask.SignFlags != "" {

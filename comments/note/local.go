@@ -2,6 +2,7 @@ package note
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -18,17 +19,37 @@ func (in Input) local() Input {
 	r.Approval.ApprovedBy, r.Approval.Partial = in.here(r.Approval.ApprovedBy), in.here(r.Approval.Partial)
 	r.Rounds, r.Waves = slices.Clone(r.Rounds), slices.Clone(r.Waves)
 	for i := range r.Rounds {
-		r.Rounds[i].ApprovedBy = in.here(r.Rounds[i].ApprovedBy)
+		r.Rounds[i].ApprovedBy, r.Rounds[i].Reason = in.here(r.Rounds[i].ApprovedBy), in.textHere(r.Rounds[i].Reason)
 	}
 	for i := range r.Waves {
 		r.Waves[i].ApprovedBy = in.here(r.Waves[i].ApprovedBy)
 	}
+	r.Approval.Rejected, r.Approval.Uncovered = slices.Clone(r.Approval.Rejected), in.coverHere(r.Approval.Uncovered)
+	for i := range r.Approval.Rejected {
+		r.Approval.Rejected[i].Message = in.textHere(r.Approval.Rejected[i].Message)
+	}
 	if r.Approval.Includes = in.mergesHere(r.Approval.Includes); r.Green != nil {
 		green := *r.Green
-		green.Merges = in.mergesHere(green.Merges)
+		green.Merges, green.Cover = in.mergesHere(green.Merges), in.coverHere(green.Cover)
 		r.Green = &green
 	}
 	return in
+}
+
+// textHere names the people in a reason as their forge does.
+func (in Input) textHere(reason string) string {
+	if in.Forge.Host == "" {
+		return reason
+	}
+	return strings.ReplaceAll(reason, " "+in.Forge.Principal(""), " ")
+}
+
+func (in Input) coverHere(rows []report.Cover) []report.Cover {
+	rows = slices.Clone(rows)
+	for i := range rows {
+		rows[i].Reason = in.textHere(rows[i].Reason)
+	}
+	return rows
 }
 
 func (in Input) mergesHere(merges []report.Merge) []report.Merge {

@@ -23,7 +23,7 @@ func (in Input) includes() []string {
 	a, quorum := in.Report.Approval, in.Ask.MinApprovals
 	merges := a.Includes
 	if len(merges) == 0 {
-		if a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 { // a merge that passed with an empty plan
+		if a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 && in.Progress == "" { // a merge that passed with an empty plan
 			return []string{Inline(a.Uncovered[0].Member) + " is not covered: " + uncoveredReason(a.Uncovered[0])}
 		}
 		return nil
@@ -35,6 +35,26 @@ func (in Input) includes() []string {
 		}
 	}
 	return lines
+}
+
+// ownMerges names the authors who may approve at a gate, but not for their own merge. It leaves out the
+// merges that have their approvals.
+func (in Input) ownMerges() string {
+	isExcluded := func(who string) bool { return slices.Contains(in.Ask.Excluded, who) }
+	var parts []string
+	for _, m := range in.Ask.Merges {
+		m.Authors = in.here(m.Authors)
+		if authors := slices.DeleteFunc(slices.Clone(m.Authors), isExcluded); len(authors) > 0 && !m.ApprovedBy(in.Report.Approval.Partial, in.Ask.MinApprovals) {
+			parts = append(parts, Inline(m.Name)+" is by "+nameList(handles(authors), 3))
+		}
+	}
+	if rest := len(parts) - shownMerges; rest > 0 {
+		parts = append(parts[:shownMerges], fmt.Sprintf("and %d more", rest))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return " Each merge needs an approver who did not write it: " + strings.Join(parts, "; ") + "."
 }
 
 const shownMerges = 20

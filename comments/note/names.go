@@ -2,7 +2,6 @@ package note
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -99,8 +98,6 @@ func codeNames(r report.Report) nameSet {
 	return nameSet{runs, config, effects}
 }
 
-var instanceKey = regexp.MustCompile(`\[(\d+|"([^"\\]|\\.)*")\]`)
-
 // provisionersOf omits the provisioners of resources that a complete plan only updates or leaves alone.
 func provisionersOf(r report.Report, member string) []report.Provisioner {
 	all := r.RunsCode[member].Provisioners
@@ -112,7 +109,7 @@ func provisionersOf(r report.Report, member string) []report.Provisioner {
 	}
 	runs := map[string]bool{}
 	for _, e := range r.ChangeSet.EntriesOf(member) {
-		resource := instanceKey.ReplaceAllString(e.Address, "")
+		resource := report.BlockAddress(e.Address)
 		runs[resource] = runs[resource] || e.Action != changeset.NoOp && e.Action != changeset.Update
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(p report.Provisioner) bool {

@@ -58,6 +58,8 @@ func (in Input) wantedOwners() string {
 		return "waits for approval from " + nameList(handles(owners), 3)
 	case in.hasQuorum() && len(in.unmet()) > 0 && len(in.Story.ownNeeds(in.unmet())) == 0:
 		return "only an inherited change lacks an owner or a waiver"
+	case in.lacksOnlyInherited():
+		return "only an inherited change needs another approver"
 	}
 	return ""
 }
@@ -88,8 +90,8 @@ func (in Input) needsList(approve string) string {
 		}
 		switch {
 		case n.Denied:
-			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\nChange the plan, or have %s waive this with:\n\n%s",
-				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), who, Fence("", strings.Replace(approve, "approve", "waive "+n.Finding, 1))))
+			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan, or have %s waive this with:\n\n%s",
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member), who, Fence("", strings.Replace(approve, "approve", "waive "+n.Finding, 1))))
 		case n.Finding != "":
 			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s. If no owner is left, an administrator can use the approve line with %s in place of `approve`.\n",
 				who, Inline(n.Rule), Inline("waive "+n.Finding)))
@@ -104,6 +106,21 @@ func (in Input) needsList(approve string) string {
 		rows = append(rows[:shown], fmt.Sprintf("And %d more, which appear here as these are resolved.\n", n))
 	}
 	return strings.Join(slices.Insert(rows, 0, ""), "\n")
+}
+
+// otherCause warns that a policy judges a root's whole plan, also what an open pull request inherits.
+func (in Input) otherCause(root string) string {
+	merges := in.Story.mergesIn(root)
+	if len(merges) == 0 || in.Story.Merged || in.Story.inheritsRoot(root) {
+		return ""
+	}
+	return "The cause may be " + in.mergeNames(merges) + " in the same root. If so, merge only after that has applied: the denial then ends by itself.\n\n"
+}
+
+// lacksOnlyInherited reports that the approvals so far cover all but inherited roots.
+func (in Input) lacksOnlyInherited() bool {
+	a := in.Report.Approval
+	return a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 && !slices.ContainsFunc(a.Uncovered, func(c report.Cover) bool { return !in.Story.inheritsRoot(c.Member) })
 }
 
 // byMerge reports that an open pull request needs no approval.

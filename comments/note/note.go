@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
@@ -84,6 +85,8 @@ type Asked struct {
 	Details  map[string]report.Details
 	// Excluded replaces Ask.Excluded at the gate of one root.
 	Excluded []string
+	// Merges replaces Ask.Merges there.
+	Merges []cover.Included
 }
 
 // Ask is what the gate asks for.
@@ -97,6 +100,8 @@ type Ask struct {
 	SignFlags string
 	// Deadlock reports that an unapproved change of the approvers has left too few of them.
 	Deadlock bool
+	// Merges each need approvers who did not write them.
+	Merges []cover.Included
 	// Missing are the owners and waivers that an apply waits for.
 	Missing []gate.Need
 	// Reviewers have approved the pull request on the forge. They are mentioned at a gate that lists no approvers.
@@ -163,7 +168,7 @@ func Render(in Input, limit int) string {
 	listed += alike.table(unit(in.Report.ChangeSet), budget-length(listed)-length(rows.render(0)), in.RunURL)
 	listed += detailLists(in.Report, min(details, budget-length(listed)-length(rows.render(0))), in.RunURL)
 	listed += adoptedRows(in.Report, in.RunURL).render((budget - length(listed) - length(rows.render(0))) / 2)
-	listed += settledRows(in).render(min(detailsRoom, (budget-length(listed)-length(rows.render(0)))/2))
+	listed += storyRows(in).render(min(detailsRoom, (budget-length(listed)-length(rows.render(0)))/2))
 	budget -= length(listed)
 	table := rows.render(budget)
 	budget -= length(table)

@@ -15,7 +15,13 @@ import (
 )
 
 // Part is a change in a root, by its changes.Name. Without a Name it is the whole root.
-type Part struct{ Root, Name string }
+type Part struct {
+	Root, Name string
+	// Shared means the share of other merges in a change that is also the pull request's own.
+	Shared bool
+}
+
+func partOf(e changeset.Entry) Part { return Part{Root: e.Member, Name: changes.Name(e)} }
 
 // Story narrows a note to one pull request.
 type Story struct {
@@ -52,7 +58,7 @@ func (s Story) inheritsRoot(root string) bool {
 }
 
 func (s Story) inherits(e changeset.Entry) bool {
-	_, found := s.Inherited[Part{e.Member, changes.Name(e)}]
+	_, found := s.Inherited[partOf(e)]
 	return found || s.inheritsRoot(e.Member)
 }
 
@@ -95,7 +101,7 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 		}
 	}
 	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
-		if part := (Part{e.Member, changes.Name(e)}); changes.Changing(e) && in.Story.inherits(e) && !in.Story.inheritsRoot(e.Member) {
+		if part := partOf(e); changes.Changing(e) && in.Story.inherits(e) && !in.Story.inheritsRoot(e.Member) {
 			from[part] = in.mergeNames(in.Story.Inherited[part])
 		}
 	}
@@ -116,16 +122,19 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 
 // partsOf returns some parts of a plan. The details of a root go with the root as a whole.
 func partsOf(r report.Report, has func(Part) bool, shownWarnings []string) report.Report {
-	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(Part{e.Member, changes.Name(e)}) }
+	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(partOf(e)) }
 	roots := map[string]bool{}
 	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
 		roots[e.Member] = roots[e.Member] || hasEntry(e)
 	}
 	whole := r.Only(func(root string) bool { return has(Part{Root: root}) }, hasEntry)
 	r = r.Only(func(root string) bool { return roots[root] || has(Part{Root: root}) }, hasEntry)
-	if r.Details, r.RunsCode = whole.Details, whole.RunsCode; r.ChangeSet != nil {
-		r.ChangeSet.SideEffects = whole.ChangeSet.SideEffects
+	for root, code := range r.RunsCode {
+		if !has(Part{Root: root}) {
+			r.RunsCode[root] = report.RunsCode{Provisioners: code.Provisioners}
+		}
 	}
+	r.Details = whole.Details
 	r.Warnings = slices.DeleteFunc(whole.Warnings, func(w string) bool { return slices.Contains(shownWarnings, w) })
 	r.Status, r.StateChanges, r.Digest = report.Planned, nil, report.Report{}.Digest
 	return r
@@ -231,9 +240,27 @@ func (in Input) blockedWords() string {
 	return "waits for another change in " + nameList(roots, 3)
 }
 
-// settledRows lists the own changes that no plan has any more.
-func settledRows(in Input) rowSet {
+// mergesIn returns the other merges that have changes in a root.
+func (s Story) mergesIn(root string) (merges []report.Merge) {
+	for part, from := range s.Inherited {
+		if part.Root == root {
+			merges = append(merges, from...)
+		}
+	}
+	slices.SortFunc(merges, func(a, b report.Merge) int {
+		return cmp.Or(*cmp.Or(b.PR, new(0))-*cmp.Or(a.PR, new(0)), strings.Compare(a.Commit, b.Commit))
+	})
+	return slices.CompactFunc(merges, func(a, b report.Merge) bool { return a.Commit == b.Commit })
+}
+
+// storyRows lists the own changes that other merges have a share in, and those that no plan has any more.
+func storyRows(in Input) rowSet {
 	set := rowSet{noun: "change", runURL: in.RunURL}
+	for _, e := range cmp.Or(in.Report.ChangeSet, &changeset.Document{}).Entries {
+		if from := in.Story.Inherited[Part{Root: e.Member, Name: changes.Name(e), Shared: true}]; len(from) > 0 {
+			set.rows = append(set.rows, fmt.Sprintf("- **Shared with %s:** the diff of %s in %s is the sum of your changes and theirs\n", in.mergeNames(from), Inline(changes.Name(e)), Inline(e.Member)))
+		}
+	}
 	for _, c := range in.Story.Settled {
 		set.rows = append(set.rows, fmt.Sprintf("- **%s:** %s %s in %s\n", Text(c.Fate), actionWord(c.Action), Inline(changes.Name(c.Entry)), Inline(c.Member)))
 	}

@@ -1,9 +1,13 @@
 package note
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -11,7 +15,7 @@ import (
 
 // withInherited gives the root access, and a replacement in net, to other merges.
 func withInherited(in Input) Input {
-	in.Story.Inherited = map[Part][]report.Merge{{Root: "access"}: {{PR: new(9)}}, {"net", "aws_subnet.b"}: {{Commit: "c0ffee"}}}
+	in.Story.Inherited = map[Part][]report.Merge{{Root: "access"}: {{PR: new(9)}}, {Root: "net", Name: "aws_subnet.b"}: {{Commit: "c0ffee"}}}
 	return in
 }
 
@@ -33,6 +37,48 @@ func TestInheritedChangesAreLabelled(t *testing.T) {
 
 	merged.Report.Status, merged.Report.Refusal = report.Waiting, "" // no line approves them
 	if body := Render(merged, 65_536); strings.Contains(body, "aws_iam_role.legacy") || strings.Contains(body, "**replace**") {
+		t.Errorf("the note is\n%s", body)
+	}
+}
+
+func TestARootOfSeveralMerges(t *testing.T) {
+	t.Parallel()
+	in := withInherited(estate(t))
+	in.Report.RunsCode = map[string]report.RunsCode{"net": {Provisioners: []report.Provisioner{{Address: "aws_subnet.b", Type: "local-exec"}}}}
+	in.Report.Approval.Missing = []gate.Need{{Member: "net", Rule: "guard", Denied: true}}
+	entries := in.Story.Own(in.Report).ChangeSet.Entries
+	shared := partOf(entries[slices.IndexFunc(entries, changes.Changing)])
+	shared.Shared = true
+	in.Story.Inherited[shared] = []report.Merge{{PR: new(7)}}
+
+	own, inherited, _ := strings.Cut(Render(in, 65_536), "**Inherited from")
+	if strings.Contains(own, "provisioner") || !strings.Contains(inherited, "(provisioner `local-exec`)") {
+		t.Errorf("the provisioner is not with its resource:\n%s\n%s", own, inherited)
+	}
+	if !strings.Contains(own, "**Shared with #7:** the diff of `"+shared.Name+"`") || !strings.Contains(inherited, "The cause may be") {
+		t.Errorf("the other merges are not named:\n%s\n%s", own, inherited)
+	}
+}
+
+func TestAGateNamesTheMergesThatLackAnApprover(t *testing.T) {
+	t.Parallel()
+	in := greenApply(t)
+	in.Ask.Merges = []cover.Included{{Name: "#1", Authors: []string{"ann"}}, {Name: "#2", Authors: []string{"bob"}}}
+	for approver, want := range map[string]string{"": "it: `#1` is by `@ann`; `#2` is by `@bob`.", "ann": "it: `#1` is by `@ann`."} {
+		in.Report.Approval.Partial = strings.Fields(approver)
+		if body := Render(in, 65_536); !strings.Contains(body, want) {
+			t.Errorf("with an approval by %q, the note is\n%s", approver, body)
+		}
+	}
+}
+
+func TestReasonsHavePlainNames(t *testing.T) {
+	t.Parallel()
+	in := withInherited(estate(t))
+	in.Forge = engine.Instance{Kind: engine.Forgejo, Host: "git.example.org"}
+	in.Report.Approval.Code, in.Report.Approval.Partial = gate.CodeAuthor, []string{in.Forge.Principal("ann")}
+	in.Report.Approval.Uncovered = []report.Cover{{Member: "access", Reason: "not " + in.Forge.Principal("ann")}}
+	if body := Render(in, 65_536); !strings.Contains(body, "covered: not ann") || !strings.Contains(body, ": only an inherited change needs another approver\n") {
 		t.Errorf("the note is\n%s", body)
 	}
 }

@@ -136,6 +136,9 @@ func rootsBlock(in Input) string {
 		if !all.Roots {
 			each, at.Ask.Excluded = each[1:], in.excludedFor(rootsOf(gate))
 			at.Ask.Missing = needsOf(in.Ask.Missing, rootsOf(gate))
+			if i := slices.IndexFunc(in.Asked, func(a Asked) bool { return a.Gate == gate.Gate }); i >= 0 {
+				at.Ask.Merges = in.Asked[i].Merges
+			}
 		} else if len(each) > 0 {
 			what = "all " + plural(len(all.Members), "waiting root")
 		}
@@ -180,7 +183,7 @@ func (in Input) whyUncovered(roots []string) string {
 	var why []string
 	for _, name := range roots {
 		if c, _ := coverOf(in.wholeReport(), report.Member{Member: name}); c.Status == report.Uncovered && !in.listsNeeds(c) {
-			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(c))
+			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(in.coverHere([]report.Cover{c})[0]))
 		}
 	}
 	return bullets(why)

@@ -2,6 +2,7 @@ package report
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -34,7 +35,17 @@ func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) 
 	doc, before := *r.ChangeSet, countEntries(r.ChangeSet)
 	doc.Members = kept(doc.Members, func(m changeset.Member) bool { return member(m.Member) })
 	doc.Entries = kept(doc.Entries, func(e changeset.Entry) bool { return member(e.Member) && entry(e) })
-	doc.SideEffects = kept(doc.SideEffects, func(s changeset.SideEffect) bool { return member(s.Member) })
+	inAll, inPart := changedIn(r.ChangeSet.Entries), changedIn(doc.Entries)
+	// Code that no change starts goes with the root as a whole, for which an entry without an address stands.
+	runs := func(root, address string) bool {
+		block := resourceOf(root, address)
+		return inPart[block] || !inAll[block] && member(root) && entry(changeset.Entry{Member: root})
+	}
+	doc.SideEffects = kept(doc.SideEffects, func(s changeset.SideEffect) bool { return runs(s.Member, s.Trigger) })
+	for name, code := range r.RunsCode {
+		code.Provisioners = kept(code.Provisioners, func(p Provisioner) bool { return runs(name, p.Address) })
+		r.RunsCode[name] = code
+	}
 	r.ChangeSet = &doc
 	after := countEntries(&doc)
 	for i, m := range r.Members {
@@ -45,11 +56,31 @@ func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) 
 	return r
 }
 
+// resource is a block of a root, with all its instances.
+type resource struct{ root, address string }
+
+var instanceKey = regexp.MustCompile(`\[(\d+|"([^"\\]|\\.)*")\]`)
+
+// BlockAddress returns an address without its instance keys.
+func BlockAddress(address string) string { return instanceKey.ReplaceAllString(address, "") }
+
+func resourceOf(root, address string) resource { return resource{root, BlockAddress(address)} }
+
+func changedIn(entries []changeset.Entry) map[resource]bool {
+	changed := map[resource]bool{}
+	for _, e := range entries {
+		if e.Action != changeset.NoOp {
+			changed[resourceOf(e.Member, e.Address)] = true
+		}
+	}
+	return changed
+}
+
 // isAbout reports whether a warning has a root as its subject.
 func isAbout(warning, root string) bool {
 	return strings.HasPrefix(warning, root+": ") || strings.Contains(warning, "root "+root+" ")
 }
 
-func kept[T Member | Group | RootState | Cover | changeset.Member | changeset.Entry | changeset.SideEffect | string](all []T, keep func(T) bool) []T {
+func kept[T Member | Group | RootState | Cover | changeset.Member | changeset.Entry | changeset.SideEffect | Provisioner | string](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
 }

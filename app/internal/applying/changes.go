@@ -1,14 +1,17 @@
 package applying
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/story"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -67,7 +70,7 @@ func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}
-		c.Pulls, c.Approvers = pulls, a.approversOfResource(p, member, e.Address, origins)
+		c.Pulls, c.Approvers = pulls, lists.Union(a.approversOfPulls(included.Merges, pulls, member), a.approversOfResource(p, member, e.Address, origins))
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {
 			c.Pulls = []int{r.PR}
 		}
@@ -85,6 +88,18 @@ func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []
 		}
 	}
 	return all
+}
+
+// approversOfPulls returns who approved a member in some pull requests. A later plan that inherited their
+// changes can be the one that covers it.
+func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
+	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+		approvedIt := func(m record.Merge) bool { return m.Commit == row.Commit && m.ApprovedSources[member] != "" }
+		if row.PR != nil && row.Approved != nil && slices.Contains(pulls, *row.PR) && slices.ContainsFunc(merges, approvedIt) {
+			names = lists.Union(names, row.ApprovedBy)
+		}
+	}
+	return names
 }
 
 // approversOfResource leaves out those who approved only other resources of the member.

@@ -19,7 +19,7 @@ func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) r
 		}
 		d := drop{pastReader: r, env: env, merge: m, root: root, finished: r.finishedAt(env.Name, m.Commit)}
 		if by, how := d.find(ctx); how != "" {
-			return rootstate.Void{Commit: by.Commit, Reason: fmt.Sprintf("it has the changes of %s, but %s %s; approve this plan only if it should apply without a trial there", rootstate.MergeName(m), rootstate.MergeName(by), how)}
+			return rootstate.Void{Commit: by.Commit, Reason: fmt.Sprintf("it has the changes of %s, but %s %s", rootstate.MergeName(m), rootstate.MergeName(by), how) + rootstate.ApproveUntried}
 		}
 	}
 	return rootstate.Void{}

@@ -22,7 +22,7 @@ func (a *Apply) Asked() []note.Asked {
 			out = append(out, note.Asked{Gate: p.Asked.Gate, Document: p.Set.Document, RunsCode: p.Set.RunsCode(), Details: p.Set.Details()})
 			if a.greenRule() != nil && slices.Contains(a.RootGates, p) {
 				rule := a.rootsRule(p.Set.Document)
-				out[len(out)-1].Excluded = slices.Concat(rule.Authors, rule.Unresolved)
+				out[len(out)-1].Excluded, out[len(out)-1].Merges = slices.Concat(rule.Authors, rule.Unresolved), rule.Merges
 			}
 		}
 	}
@@ -73,7 +73,9 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 		if ok && a.byRoot() {
 			rule, ask.Review = a.rootsRule(waits.Set.Document), ask.Review && (waits.Wave > 0 || slices.Contains(a.ComponentGates, waits))
 		}
-		ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)
+		if ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved); a.byRoot() {
+			ask.Merges = rule.Merges
+		}
 		slices.Sort(ask.Excluded)
 		ask.Excluded = slices.Compact(ask.Excluded)
 	}

@@ -97,7 +97,7 @@ func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client
 		pending = append(pending, head)
 	}
 	for ; err == nil && s.state == note.Success && len(pending) > 0; pending = pending[1:] {
-		ended := status{project.StageApply, note.Success, "superseded by the apply of " + project.Short(head)}
+		ended := status{project.StageApply, note.Success, "included in the apply of " + project.Short(head)}
 		err = r.setStatus(ctx, client, pending[0], at, ended, r.pageURL("runs", run.ID))
 	}
 	if err != nil || slices.Equal(before, pending) {

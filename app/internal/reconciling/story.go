@@ -131,13 +131,30 @@ func mergeRows(merges []record.Merge) (rows []report.Merge) {
 // inheritedBy is what a stored plan has from other merges.
 type inheritedBy struct {
 	Plan  int64           `json:"plan"`
+	Head  string          `json:"head"`
 	Parts []inheritedPart `json:"parts"`
 }
 
 type inheritedPart struct {
 	Root   string         `json:"root"`
 	Name   string         `json:"name,omitempty"`
+	Shared bool           `json:"shared,omitempty"`
 	Merges []report.Merge `json:"merges"`
+}
+
+// of returns the parts that still hold for a plan. For a later plan of the same head, those are only the
+// shared changes, without their merges.
+func (known inheritedBy) of(plan Plan) map[note.Part][]report.Merge {
+	parts := map[note.Part][]report.Merge{}
+	for _, p := range known.Parts {
+		switch part := (note.Part{Root: p.Root, Name: p.Name, Shared: p.Shared}); {
+		case known.Plan == plan.ID:
+			parts[part] = p.Merges
+		case known.Head == plan.Head && p.Shared:
+			parts[part] = nil
+		}
+	}
+	return parts
 }
 
 // addInherited labels the changes of an open pull request's plan that are from unapplied merges. They are
@@ -145,25 +162,22 @@ type inheritedPart struct {
 func (r *Reconciler) addInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, in *note.Input) error {
 	target := fmt.Sprintf("inherited:%d:%s:%s", q.Number, plan.Env, plan.Member)
 	known, err := posting.Load[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
-	if known.Plan != plan.ID {
-		known = inheritedBy{Plan: plan.ID}
-	}
 	var others story.Others
 	if err == nil && len(in.Report.Approval.Includes) > 0 {
 		_, others, err = recording.Split(ctx, snap, q)
 	}
-	parts, before := inheritedParts(others), len(known.Parts)
-	for _, p := range known.Parts {
-		delete(parts, note.Part{Root: p.Root, Name: p.Name})
+	parts, grown := known.of(plan), false
+	for part, merges := range inheritedParts(others) {
+		if parts[part] == nil {
+			parts[part], grown = merges, true
+		}
 	}
-	for part, merges := range parts {
-		known.Parts = append(known.Parts, inheritedPart{part.Root, part.Name, merges})
-	}
-	for _, p := range known.Parts {
-		parts[note.Part{Root: p.Root, Name: p.Name}] = p.Merges
-	}
-	if in.Story.Inherited = parts; err != nil || len(known.Parts) == before {
+	if in.Story.Inherited = parts; err != nil || !grown {
 		return err
+	}
+	known = inheritedBy{Plan: plan.ID, Head: plan.Head}
+	for part, merges := range parts {
+		known.Parts = append(known.Parts, inheritedPart{part.Root, part.Name, part.Shared, merges})
 	}
 	return posting.Save(ctx, r.Poster.Posts, q.Site.Repo, target, known)
 }

@@ -144,7 +144,7 @@ func PullRule(ctx context.Context, change engine.Change, base string, q PullQues
 		return rule, err
 	}
 	_, unapproved, err := q.included(ctx, snap)
-	if err != nil || len(unapproved) == 0 {
+	if err != nil || len(unapproved) == 0 || q.Policy.Env.ByRoot && q.changesBeside(unapproved) {
 		return rule, err
 	}
 	barred, wider := unapproved[0].Authors, *rule
@@ -153,4 +153,12 @@ func PullRule(ctx context.Context, change engine.Change, base string, q PullQues
 	}
 	wider.Authors = slices.Concat(rule.Authors, barred)
 	return &wider, nil
+}
+
+// changesBeside reports whether the question's plan changes a member that none of some merges changed.
+func (q PullQuestion) changesBeside(merges []cover.Included) bool {
+	nothing := planning.OriginOf(q.Plan.Shown).Nothing
+	return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
+		return !nothing[m.Member] && len(m.Holes) == 0 && !slices.ContainsFunc(merges, func(in cover.Included) bool { return in.Changed(m.Member) })
+	})
 }

@@ -21,6 +21,9 @@ type Code struct {
 	Dropped func(m record.Merge, root string) Void
 }
 
+// ApproveUntried ends the reason of a Void for a dropped merge.
+const ApproveUntried = "; approve this plan only if it should apply without a trial there"
+
 // Void is a reason why some approvals do not cover a root.
 type Void struct {
 	Reason string

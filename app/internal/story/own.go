@@ -15,10 +15,18 @@ import (
 )
 
 // Part is a change in a root or, without a Name, the whole root.
-type Part struct{ Root, Name string }
+type Part struct {
+	Root, Name string
+	// Shared means the share of other merges in a change that is also the pull request's own.
+	Shared bool
+}
+
+func (p Part) shared() Part { return Part{Root: p.Root, Name: p.Name, Shared: true} }
 
 // PartOf returns the part that an entry changes.
-func PartOf(e changeset.Entry) Part { return Part{e.Member, record.ChangeName(e.Address, e.Deposed)} }
+func PartOf(e changeset.Entry) Part {
+	return Part{Root: e.Member, Name: record.ChangeName(e.Address, e.Deposed)}
+}
 
 // Others has, for the parts of a plan that a pull request did not change, the merges that did.
 type Others map[Part][]record.Merge
@@ -33,6 +41,19 @@ func (o Others) Has(e changeset.Entry) bool {
 func (o Others) HasRoot(root string) bool {
 	_, inherited := o[Part{Root: root}]
 	return inherited
+}
+
+func (o Others) share(part Part, merges []record.Merge) {
+	if len(merges) > 0 {
+		o[part.shared()] = merges
+	}
+}
+
+// onlyShares leaves out what is wholly inherited.
+func (o Others) onlyShares() Others {
+	shares := maps.Clone(o)
+	maps.DeleteFunc(shares, func(part Part, _ []record.Merge) bool { return !part.Shared })
+	return shares
 }
 
 // Plan is the plan of a pull request or of its merge.
@@ -59,6 +80,7 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 			others[part], inherited[e.Member] = from, join(inherited[e.Member], from)
 		} else {
 			own.Set(part.Root, part.Name, effect)
+			others.share(part, listing(p.Base, part))
 		}
 	}
 	for root, from := range inherited {
@@ -93,7 +115,7 @@ func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
 		}
 		for _, m := range unapplied(p.Base, root) {
 			for name := range maps.Keys(m.Own[root]) {
-				if part := (Part{root, name}); !planned[part] && len(listing(p.Base, part)) > 0 {
+				if part := (Part{Root: root, Name: name}); !planned[part] && len(listing(p.Base, part)) > 0 {
 					own.Set(root, name, record.Undone)
 				}
 			}
@@ -157,15 +179,19 @@ func unapplied(r rootstate.Range, root string) []record.Merge {
 	return slices.DeleteFunc(slices.Clone(r.Merges), func(m record.Merge) bool { return r.HasApplied(root, m.Commit) })
 }
 
-// listing returns the unapplied merges whose records list a change, back to the last one that undid it.
+// listing returns the unapplied merges whose records list a change, back to the last one that undid it. If a merge
+// restored the values of an earlier one, those between them are left out.
 func listing(r rootstate.Range, part Part) (from []record.Merge) {
 	for _, m := range r.Merges {
-		switch effect, listed := m.Own[part.Root][part.Name]; {
+		effect, listed := m.Own[part.Root][part.Name]
+		switch same := slices.IndexFunc(from, func(newer record.Merge) bool { return newer.Own[part.Root][part.Name] == effect }); {
 		case !listed || r.HasApplied(part.Root, m.Commit):
 		case effect == record.Undone:
 			return from
-		case len(from) > 0 && from[len(from)-1].Own[part.Root][part.Name] == effect: // the newer one only repeats it
-			from[len(from)-1] = m
+		case same >= 0 && same == len(from)-1: // the newer one only repeats it
+			from[same] = m
+		case same >= 0:
+			from = append(from[:same+1], m)
 		default:
 			from = append(from, m)
 		}

@@ -80,7 +80,7 @@ func (p Past) settled(pending func(Part) bool) []Settled {
 	for root, changes := range p.Merge.Own {
 		for name, effect := range changes {
 			action, _, _ := strings.Cut(effect, " ")
-			if part := (Part{root, name}); effect != record.Undone && action != string(changeset.Read) && !pending(part) && p.editedSince(p.Merge.Commit, root) {
+			if part := (Part{Root: root, Name: name}); effect != record.Undone && action != string(changeset.Read) && !pending(part) && p.editedSince(p.Merge.Commit, root) {
 				all[part] = Settled{changeset.Entry{Member: root, Address: name, Action: changeset.Action(action)}, Superseded}
 			}
 		}

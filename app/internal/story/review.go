@@ -24,6 +24,7 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	if !slices.ContainsFunc(now.Includes, isUnapproved) {
 		earlier.Sources = now.Sources
 	}
+	earlier.Doc = now.withSharesApplied(*earlier.Doc)
 	doc := *now.Doc
 	doc.Members = slices.DeleteFunc(slices.Clone(doc.Members), func(m changeset.Member) bool {
 		hole := slices.ContainsFunc(m.Holes, func(h changeset.Hole) bool { return h.Type == changeset.InputHole }) // which no approval covers
@@ -32,6 +33,27 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool { return now.isApproved(PartOf(e)) })
 	now.Doc = &doc
 	return len(cover.ByApproved(earlier, now.Side, now.Nothing).Uncovered()) == 0
+}
+
+// withSharesApplied gives an earlier plan the present old values of the resources that other merges have
+// changed too. The new values, which a reviewer approves, stay as they were shown.
+func (now Reviewed) withSharesApplied(earlier changeset.Document) *changeset.Document {
+	present := map[Part][]changeset.Attribute{}
+	for _, e := range now.Doc.Entries {
+		if _, shared := now.Inherited[PartOf(e).shared()]; shared {
+			present[PartOf(e)] = e.Attributes
+		}
+	}
+	earlier.Entries = slices.Clone(earlier.Entries)
+	for i, e := range earlier.Entries {
+		for _, a := range present[PartOf(e)] {
+			if at := slices.IndexFunc(e.Attributes, func(then changeset.Attribute) bool { return then.Path == a.Path }); at >= 0 {
+				earlier.Entries[i].Attributes = slices.Clone(earlier.Entries[i].Attributes)
+				earlier.Entries[i].Attributes[at].Before = a.Before
+			}
+		}
+	}
+	return &earlier
 }
 
 func isUnapproved(m report.Merge) bool { return m.Approved == nil || len(m.Authors) > 0 }

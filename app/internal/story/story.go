@@ -2,6 +2,7 @@ package story
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/rootstate"
@@ -80,7 +81,7 @@ func Tell(past Past, run Run) Story {
 			ran = true
 		}
 	}
-	if len(left) > 0 {
+	if t.run.Report = t.creditOwn(run.Report); len(left) > 0 {
 		return t.unfinished(left)
 	}
 	return t.finished(ran)
@@ -97,6 +98,9 @@ func (t teller) attribute(m report.Member) (own bool) {
 		authors := Authors(t.run.Range, PartOf(e))
 		if mine := includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
 			own, earlier = true, earlier && (done || len(authors) > 1) // a root that it reads may have changed since
+			if part := PartOf(e); !done {
+				t.others.share(part, t.without(listing(t.run.Range, part)))
+			}
 		} else {
 			t.others[PartOf(e)], from = authors, join(from, authors)
 		}
@@ -116,9 +120,39 @@ func (t teller) attribute(m report.Member) (own bool) {
 		if len(from) == 0 {
 			from = closest(t.run.Range, root)
 		}
-		t.others[Part{Root: root}] = slices.DeleteFunc(from, func(m record.Merge) bool { return m.Commit == t.Merge.Commit })
+		t.others[Part{Root: root}] = t.without(from)
 	}
 	return own
+}
+
+// without removes the pull request's own merge.
+func (t teller) without(merges []record.Merge) []record.Merge {
+	return slices.DeleteFunc(merges, func(m record.Merge) bool { return m.Commit == t.Merge.Commit })
+}
+
+// creditOwn names the merge's own approval where that of another pull request, whose plan only inherited it, covers a root.
+func (t teller) creditOwn(r report.Report) report.Report {
+	if r.Green == nil {
+		return r
+	}
+	i := slices.IndexFunc(r.Green.Merges, func(m report.Merge) bool { return m.Commit == t.Merge.Commit && m.PR != nil && m.Approved != nil })
+	if i < 0 {
+		return r
+	}
+	own, byPull := r.Green.Merges[i], false
+	r.Green = new(*r.Green)
+	r.Green.Cover = slices.Clone(r.Green.Cover)
+	for i, c := range r.Green.Cover {
+		if c.By != nil && c.By.Op == "" && t.Merge.ApprovedSources[c.Member] != "" {
+			r.Green.Cover[i].By, byPull = &report.CoverBy{PR: *own.PR, Digest: *own.Approved}, true
+		}
+	}
+	if byPull && len(r.Approval.ApprovedBy) > 0 && !slices.ContainsFunc(r.Green.Cover, func(c report.Cover) bool {
+		return c.Status == report.Covered && !t.others.HasRoot(c.Member) && (c.By == nil || c.By.PR != *own.PR)
+	}) {
+		r.Approval.ApprovedBy = own.ApprovedBy
+	}
+	return r
 }
 
 // takesOrphans reports whether what no merge explains counts as this one's. Some note has to show it.
@@ -184,7 +218,10 @@ func (t teller) finished(ran bool) Story {
 	if r.Green != nil {
 		r.Green.Hotfixes = nil
 	}
-	return t.finish(r, ran)
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return strings.HasSuffix(w, rootstate.ApproveUntried) })
+	s := t.finish(r, ran)
+	s.Others = t.others.onlyShares()
+	return s
 }
 
 func (t teller) unfinished(left []report.Member) Story {

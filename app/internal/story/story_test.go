@@ -58,12 +58,13 @@ func TestAuthors(t *testing.T) {
 		"changed again, then inherited":  {[]string{"app: app.x=1", "app: app.x=2", "net: app.x=2"}, "c2 c1"},
 		"changed through an output":      {[]string{"app: app.y=1", "net: app.x=1 app.y=1"}, "c2"},
 		"reverted, then made again":      {[]string{"app: app.x=1", "app:", "app: app.x=1"}, "c3"},
+		"changed again, then restored":   {[]string{"app: app.x=1", "app: app.x=2", "app: app.x=1"}, "c3 c1"},
 		"a sensitive value, inherited":   {[]string{"app: app.x=?", "net: app.x=?"}, "c1"},
 		"a sensitive value, edited":      {[]string{"app: app.x=?", "app: app.x=?"}, "c2 c1"},
 		"in no plan":                     {[]string{"net: net.dns=1"}, "c1"},
 	} {
 		var got []string
-		for _, m := range Authors(history(tt.merges...), Part{"app", "x"}) {
+		for _, m := range Authors(history(tt.merges...), Part{Root: "app", Name: "x"}) {
 			got = append(got, m.Commit)
 		}
 		if strings.Join(got, " ") != tt.want {
@@ -80,7 +81,7 @@ func TestAMergeWithoutAListSharesItsRoots(t *testing.T) {
 	if !slices.Equal(slices.Collect(maps.Keys(own)), []string{"net"}) || !others.HasRoot("app") {
 		t.Errorf("own %v, others %v", own, others)
 	}
-	if _, listed := Pulls(r, Part{"app", "x"}); listed {
+	if _, listed := Pulls(r, Part{Root: "app", Name: "x"}); listed {
 		t.Error("its change counts as listed")
 	}
 }
@@ -232,10 +233,39 @@ func TestAnEarlierPlanCoversAReview(t *testing.T) {
 		side := func(plan, source string) cover.Side {
 			return cover.Side{Doc: document(plan), Sources: map[string]string{"app": "old", "net": source}}
 		}
-		now := Reviewed{Side: side(tt.now, tt.source), Includes: tt.includes, Inherited: map[Part][]report.Merge{{"net", "x"}: tt.includes}}
+		now := Reviewed{Side: side(tt.now, tt.source), Includes: tt.includes, Inherited: map[Part][]report.Merge{{Root: "net", Name: "x"}: tt.includes}}
 		if got := now.IsCoveredBy(side(tt.earlier, "old")); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+}
+
+func TestAReviewSurvivesTheApplyOfASharedChange(t *testing.T) {
+	t.Parallel()
+	sources, shared := map[string]string{"app": "s", "net": "s"}, map[Part][]report.Merge{{Root: "net", Name: "dns", Shared: true}: nil}
+	for name, tt := range map[string]struct {
+		now       string
+		inherited map[Part][]report.Merge
+		want      bool
+	}{"shared": {"net.dns=2", shared, true}, "drift": {"net.dns=2", nil, false}, "another new value": {"net.dns=3", shared, false}} {
+		now := Reviewed{Side: cover.Side{Doc: document(tt.now), Sources: sources}, Inherited: tt.inherited}
+		now.Doc.Entries[0].Attributes[0].Before = digest.StringOf("1")
+		now.Doc.Members[1].PlanDigest = document("net.other=1").Members[1].PlanDigest
+		if got := now.IsCoveredBy(cover.Side{Doc: document("net.dns=2"), Sources: sources}); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestASharedChangeNamesTheOtherMerges(t *testing.T) {
+	t.Parallel()
+	r, share := history("app: app.x=1", "app: app.x=2"), Part{Root: "app", Name: "x", Shared: true}
+	if _, others := (Plan{Doc: document("app.x=3"), Changed: []string{"app"}, Base: r}).Split(); len(others) != 1 || len(others[share]) != 2 {
+		t.Errorf("before the merge, got %v", others)
+	}
+	s := Tell(Past{Merge: r.Merges[1]}, runOf(t, r, "app.x=2", nil))
+	if from := s.Others[share]; !s.Finished || len(from) != 1 || from[0].Commit != "c2" {
+		t.Errorf("after the apply, got %v", s.Others)
 	}
 }
 

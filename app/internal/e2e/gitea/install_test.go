@@ -191,7 +191,7 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	b.WaitText("Setup is closed")
 	b.Open(fmt.Sprintf("%s/acme/infra/pulls/%d", w.URL, p.number))
 	b.WaitText("aws_ssm_parameter.cidr")
-	b.WaitText("chant approve")
+	b.WaitText("Press Approve")
 	b.Screenshot("setup-first-note")
 
 	w.reviews("alice", p, w.line(p, p.op()))

@@ -79,7 +79,21 @@ var stories = []scenario{
 		w.holds("b", "first")
 
 		w.say(held, remark{"alice", "chant unfreeze prod b", counted("")})
-		w.lacks(w.noted(held, "prod", ": applied, approved by `alice`\n"), "`a`")
+		w.lacks(w.noted(held, "prod", ": applied, approved by `alice`\n"), "`a`", "#2", "robot-admin")
+	}},
+	{"an approver who wrote an inherited, unapproved merge", "server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
+		unapproved := w.open(w.forge.User("alice"), "unapproved", root("b", "second"))
+		w.line(unapproved, "prod", "pr-1")
+		w.merge(unapproved)
+		w.status(unapproved, "chant/apply", "pending", "")
+
+		other := w.propose("a", "second")
+		w.noted(other, "prod", "**Inherited from #1**")
+		w.review("alice", other, "APPROVE")
+		w.noted(other, "prod", ": only an inherited change needs another approver")
+		w.merge(other)
+		w.status(other, "chant/apply", "success", "applied: 1 root")
+		w.holds("b", "first")
 	}},
 	{"a root that waits for another's root", "server", []string{byRoot}, bReadsA, func(w *world) {
 		unapproved, blocked := w.propose("a", "second"), w.approved("b", "second")

@@ -58,7 +58,7 @@ func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 	r.sweep()
 	r.holds("net", "two")
 	r.holds("app", "reads two")
-	r.awaitStatus(pr.Head(), "chant/apply", "success", "nothing to apply")
+	r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 2 roots")
 	r.eachOnce("net", "app")
 	if n := r.tool.runs("apply"); n != 1 {
 		t.Errorf("terraform applied %d times, want once", n)

@@ -167,8 +167,9 @@ func TestTwoReplicasLoseNothingWhenOneIsKilledAndTheirDatabaseStops(t *testing.T
 		newest = r.merged(pr, "squash")
 	}
 	r.green(newest)
+	r.awaitStatus(newest, "chant/apply", "success", "applied: 4 roots")
 	for _, pr := range pulls {
-		r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 4 roots")
+		r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 1 root")
 		r.awaitNote(pr, "applied")
 	}
 	r.appliedOnce(pulls, names, newest)

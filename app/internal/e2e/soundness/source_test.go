@@ -93,7 +93,8 @@ func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 	if n := w.tool.runs("apply"); n != 0 {
 		t.Errorf("terraform applied %d times", n)
 	}
-	if !strings.Contains(rows["kept"], "#1") {
+	w.awaitNote(first, "chant approve green-"+merge[:12])
+	if rows = covers(w.note(first)); !strings.Contains(rows["kept"], "#1") {
 		t.Errorf("the root that nobody changed is not covered by its approval: %q", rows["kept"])
 	}
 	if files, _ := os.ReadDir(w.State); len(files) != 0 {
