@@ -1,7 +1,6 @@
 package soundness_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -87,13 +86,12 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 		name, command, place string
 		all                  bool // what the server started is killed too
 		applies              int
-		end                  string // what is said at the end, "" is "applied"
 	}{
 		{name: "while the locks are taken", command: "console", place: "start", applies: 1},
 		{name: "before terraform applies", command: "apply", place: "start", applies: 1},
 		{name: "before terraform applies and it with the server", command: "apply", place: "start", all: true, applies: 2},
 		{name: "after terraform applied", command: "apply", place: "end", applies: 1},
-		{name: "after terraform applied and its supervisor with the server", command: "apply", place: "end", all: true, applies: 1, end: "nothing to apply"},
+		{name: "after terraform applied and its supervisor with the server", command: "apply", place: "end", all: true, applies: 1},
 		{name: "before the first state is given back", command: "state-push", place: "start", applies: 1},
 		{name: "between the states", command: "state-push", place: "end", applies: 1},
 		{name: "between the states and all with the server", command: "state-push", place: "end", all: true, applies: 1},
@@ -117,7 +115,7 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 			}
 			at.release() // what lives goes on
 			w.start()
-			w.awaitStatus(pr.Head(), "chant/apply", "success", cmp.Or(tt.end, "applied"))
+			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 			w.holds("net", "two")
 			w.holds("app", "reads two")
 			w.eachOnce("net", "app")
