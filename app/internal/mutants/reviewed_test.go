@@ -14,7 +14,7 @@ var reviewed = []mutant{
 	},
 	{
 		name: "review: a second plan replaces the first", function: "add",
-		old: "h.Digests[v.plan.Head] = severalDigests", new: "h.Digests[v.plan.Head] = now", killers: "./app/internal/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		old: "= severalDigests, map", new: "= now, map", killers: "./app/internal/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
 		name: "review: it covers a later source", function: "showing",
