@@ -126,6 +126,8 @@ func (p Past) approvers() (who []string) {
 				case !p.isOwn(c):
 				case ofPull && p.Merge.Approved != nil:
 					who = lists.Union(who, p.Merge.Approval.ApprovedBy)
+				case ofPull && len(lists.Without(c.Approvers, p.Merge.Authors)) > 0: // its authors approved the other one
+					who = lists.Union(who, lists.Without(c.Approvers, p.Merge.Authors))
 				default:
 					who = lists.Union(who, c.Approvers)
 				}

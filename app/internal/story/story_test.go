@@ -269,6 +269,15 @@ func TestASharedChangeNamesTheOtherMerges(t *testing.T) {
 	}
 }
 
+func TestAnAuthorIsNotNamedAsTheApprover(t *testing.T) {
+	t.Parallel()
+	applied := record.RootChanges{Op: "pr-2", Resources: []record.ResourceChange{{Pulls: []int{1}, Approvers: []string{"ann", "bob"}}}}
+	past := Past{Merge: record.Merge{PR: new(1), Authors: []string{"ann"}}, Runs: []record.Changes{{Roots: []record.RootChanges{applied}}}}
+	if got := past.approvers(); !slices.Equal(got, []string{"bob"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestStopped(t *testing.T) {
 	t.Parallel()
 	hotfix := history("app: app.x=1", "net: net.dns=1 app.x=1").Merges[0]
