@@ -241,7 +241,7 @@ func (r Refused) explainPerson() (what, next string) {
 		if project.RepairOf(r.Op) > 0 {
 			return "Not counted: " + nameList(handles(r.Names), 5) + " asked for this repair, and so cannot approve it.", "Ask another approver."
 		}
-		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change, or of an unapproved merge that it includes. Authors cannot approve it.", "Ask another approver."
+		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change or of an unapproved merge in it, and authors cannot approve it.", "Ask another approver."
 	case AuthorsUnknown:
 		return "Not counted: cannot identify the author for " + nameList(r.Names, 5) + ".", "Link these addresses to accounts, or rewrite the commits, and approve the new plan."
 	case NotRecorded:
