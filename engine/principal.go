@@ -28,6 +28,17 @@ func (i Instance) Team(entry string) (org, team string, ok bool) {
 	return org, team, ok && org != "" && team != ""
 }
 
+// ShortName returns "alice" or "org/team" for a principal of this instance, and any other principal unchanged.
+func (i Instance) ShortName(principal string) string {
+	if login, ours := i.Login(principal); ours {
+		return login
+	}
+	if org, team, ours := i.Team(principal); ours {
+		return org + "/" + team
+	}
+	return principal
+}
+
 // noreply captures the login and the host in each forge's private commit address.
 var noreply = map[ForgeKind]*regexp.Regexp{
 	GitHub:  regexp.MustCompile(`^(?:\d+\+)?([^@+]+)@users\.noreply\.(.+)$`),

@@ -12,7 +12,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -44,17 +43,12 @@ func (s RunSummary) Numbers() (numbers []int) {
 
 const running = "running"
 
-// Untouched reports whether one of an apply's merges is recorded as changing nothing in its environment.
-func Untouched(a *applying.Apply, commit string) bool {
-	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool { return m.Commit == commit && m.Status == string(report.Nothing) })
-}
-
 // Summary is that of a kept apply.
 func Summary(k reconciling.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
 	for _, n := range slices.Concat(applying.Pulls(k.Apply)) {
-		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !Untouched(k.Apply, m.Commit) }) {
+		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !applying.Untouched(k.Apply, m.Commit) }) {
 			s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
 		}
 	}

@@ -246,7 +246,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	} else {
 		page.Ended = row.Updated
 	}
-	page.Approvals = slices.DeleteFunc(page.Approvals, func(m web.Approval) bool { return facts.Untouched(a, m.Commit) })
+	page.Approvals = slices.DeleteFunc(page.Approvals, func(m web.Approval) bool { return applying.Untouched(a, m.Commit) })
 	if err := s.runGates(r, &page, shown, kept); err != nil {
 		return nil, err
 	}

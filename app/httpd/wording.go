@@ -31,15 +31,7 @@ func (w wording) text(s string) string {
 // output leaves a tool's text as it is, apart from who cancelled it.
 func (w wording) output(s string) string { return cancelledBy.ReplaceAllStringFunc(s, w.text) }
 
-func (w wording) name(principal string) string {
-	if login, ours := engine.Instance(w).Login(principal); ours {
-		return login
-	}
-	if org, team, ours := engine.Instance(w).Team(principal); ours {
-		return org + "/" + team
-	}
-	return principal
-}
+func (w wording) name(principal string) string { return engine.Instance(w).ShortName(principal) }
 
 func (w wording) names(principals []string) (names []string) {
 	for _, p := range principals {

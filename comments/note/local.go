@@ -66,11 +66,7 @@ func (in Input) here(principals []string) []string { return here(in.Forge, princ
 func here(forge engine.Instance, principals []string) []string {
 	out := slices.Clone(principals)
 	for i, p := range out {
-		if login, ours := forge.Login(p); ours {
-			out[i] = login
-		} else if org, team, ours := forge.Team(p); ours {
-			out[i] = org + "/" + team
-		}
+		out[i] = forge.ShortName(p)
 	}
 	return out
 }

@@ -14,14 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Part is a change in a root, by its changes.Name. Without a Name it is the whole root.
-type Part struct {
-	Root, Name string
-	// Shared means the share of other merges in a change that is also the pull request's own.
-	Shared bool
-}
-
-func partOf(e changeset.Entry) Part { return Part{Root: e.Member, Name: changes.Name(e)} }
+// Part is a change or a root in a plan.
+type Part = report.Part
 
 // Story narrows a note to one pull request.
 type Story struct {
@@ -58,7 +52,7 @@ func (s Story) inheritsRoot(root string) bool {
 }
 
 func (s Story) inherits(e changeset.Entry) bool {
-	_, found := s.Inherited[partOf(e)]
+	_, found := s.Inherited[report.PartOf(e)]
 	return found || s.inheritsRoot(e.Member)
 }
 
@@ -101,7 +95,7 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 		}
 	}
 	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
-		if part := partOf(e); changes.Changing(e) && in.Story.inherits(e) && !in.Story.inheritsRoot(e.Member) {
+		if part := report.PartOf(e); changes.Changing(e) && in.Story.inherits(e) && !in.Story.inheritsRoot(e.Member) {
 			from[part] = in.mergeNames(in.Story.Inherited[part])
 		}
 	}
@@ -122,7 +116,7 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 
 // partsOf returns some parts of a plan. The details of a root go with the root as a whole.
 func partsOf(r report.Report, has func(Part) bool, shownWarnings []string) report.Report {
-	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(partOf(e)) }
+	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(report.PartOf(e)) }
 	roots := map[string]bool{}
 	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
 		roots[e.Member] = roots[e.Member] || hasEntry(e)
@@ -257,7 +251,7 @@ func (s Story) mergesIn(root string) (merges []report.Merge) {
 func storyRows(in Input) rowSet {
 	set := rowSet{noun: "change", runURL: in.RunURL}
 	for _, e := range cmp.Or(in.Report.ChangeSet, &changeset.Document{}).Entries {
-		if from := in.Story.Inherited[Part{Root: e.Member, Name: changes.Name(e), Shared: true}]; len(from) > 0 {
+		if from := in.Story.Inherited[report.PartOf(e).Share()]; len(from) > 0 {
 			set.rows = append(set.rows, fmt.Sprintf("- **Shared with %s:** the diff of %s in %s is the sum of your changes and theirs\n", in.mergeNames(from), Inline(changes.Name(e)), Inline(e.Member)))
 		}
 	}

@@ -47,8 +47,7 @@ func TestARootOfSeveralMerges(t *testing.T) {
 	in.Report.RunsCode = map[string]report.RunsCode{"net": {Provisioners: []report.Provisioner{{Address: "aws_subnet.b", Type: "local-exec"}}}}
 	in.Report.Approval.Missing = []gate.Need{{Member: "net", Rule: "guard", Denied: true}}
 	entries := in.Story.Own(in.Report).ChangeSet.Entries
-	shared := partOf(entries[slices.IndexFunc(entries, changes.Changing)])
-	shared.Shared = true
+	shared := report.PartOf(entries[slices.IndexFunc(entries, changes.Changing)]).Share()
 	in.Story.Inherited[shared] = []report.Merge{{PR: new(7)}}
 
 	own, inherited, _ := strings.Cut(Render(in, 65_536), "**Inherited from")

@@ -183,7 +183,8 @@ func (in Input) whyUncovered(roots []string) string {
 	var why []string
 	for _, name := range roots {
 		if c, _ := coverOf(in.wholeReport(), report.Member{Member: name}); c.Status == report.Uncovered && !in.listsNeeds(c) {
-			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(in.coverHere([]report.Cover{c})[0]))
+			c.Reason = in.textHere(c.Reason)
+			why = append(why, Inline(name)+" is not covered: "+uncoveredReason(c))
 		}
 	}
 	return bullets(why)

@@ -66,7 +66,7 @@ func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
 func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
 	included := RangeOf(a)
 	add := func(c record.ResourceChange, e changeset.Entry) {
-		pulls, listed := story.Pulls(included, story.PartOf(e))
+		pulls, listed := story.Pulls(included, report.PartOf(e))
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}

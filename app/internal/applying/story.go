@@ -24,6 +24,12 @@ func StoryRun(a *Apply, running bool) story.Run {
 	return run
 }
 
+// Untouched reports whether one of an apply's merges is recorded as changing nothing in its environment.
+func Untouched(a *Apply, commit string) bool {
+	m := a.mergeAt(commit)
+	return m != nil && m.Status == string(report.Nothing)
+}
+
 // AsTold returns a copy of an apply, for display, that has a story's report and only the gates of roots that it offers.
 func AsTold(a *Apply, s story.Story) *Apply {
 	told := *a

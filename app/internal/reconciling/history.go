@@ -105,10 +105,7 @@ func (v view) isCoveredBy(earlier Plan) bool {
 		return false
 	}
 	now := story.Reviewed{Side: v.plan.Shown.Side(v.plan.Document), Nothing: planning.OriginOf(v.plan.Shown).Nothing, Includes: v.note.Report.Approval.Includes}
-	now.Inherited = map[story.Part][]report.Merge{}
-	for part, merges := range v.note.Story.Inherited {
-		now.Inherited[story.Part(part)] = merges
-	}
+	now.Inherited = v.note.Story.Inherited
 	return now.IsCoveredBy(earlier.Shown.Side(earlier.Document))
 }
 

@@ -108,7 +108,7 @@ func (run Run) statusOf(in note.Input, retry string) status {
 // runView is the note and status of a whole apply, on every host.
 func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, run Run) view {
 	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
-	v.note.Report.Green = withoutUntouched(v.note.Report.Green, run.Apply.Merges)
+	v.note.Report.Green = withoutUntouched(v.note.Report.Green, run.Apply)
 	if applying.Uncounted(run.Apply) {
 		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an earlier attempt; `chant why` lists its changes.")
 	}
@@ -137,11 +137,9 @@ func (r *Reconciler) reportView(repo engine.Repo, at place, policy gating.Policy
 }
 
 // withoutUntouched leaves out the merges that had nothing to approve here, unless they are all. g may be nil.
-func withoutUntouched(g *report.Green, merges []record.Merge) *report.Green {
+func withoutUntouched(g *report.Green, a *applying.Apply) *report.Green {
 	rest := *cmp.Or(g, &report.Green{})
-	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool {
-		return slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Commit == row.Commit && m.Status == string(report.Nothing) })
-	})
+	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool { return applying.Untouched(a, row.Commit) })
 	if len(rest.Merges) == 0 {
 		return g
 	}

@@ -116,7 +116,7 @@ func noteStory(s story.Story) note.Story {
 func inheritedParts(others story.Others) map[note.Part][]report.Merge {
 	parts := map[note.Part][]report.Merge{}
 	for part, merges := range others {
-		parts[note.Part(part)] = mergeRows(merges)
+		parts[part] = mergeRows(merges)
 	}
 	return parts
 }
@@ -136,9 +136,8 @@ type inheritedBy struct {
 }
 
 type inheritedPart struct {
-	Root   string         `json:"root"`
-	Name   string         `json:"name,omitempty"`
-	Shared bool           `json:"shared,omitempty"`
+	report.Part
+
 	Merges []report.Merge `json:"merges"`
 }
 
@@ -147,11 +146,11 @@ type inheritedPart struct {
 func (known inheritedBy) of(plan Plan) map[note.Part][]report.Merge {
 	parts := map[note.Part][]report.Merge{}
 	for _, p := range known.Parts {
-		switch part := (note.Part{Root: p.Root, Name: p.Name, Shared: p.Shared}); {
+		switch {
 		case known.Plan == plan.ID:
-			parts[part] = p.Merges
+			parts[p.Part] = p.Merges
 		case known.Head == plan.Head && p.Shared:
-			parts[part] = nil
+			parts[p.Part] = nil
 		}
 	}
 	return parts
@@ -177,7 +176,7 @@ func (r *Reconciler) addInherited(ctx context.Context, snap *ledger.Snapshot, q 
 	}
 	known = inheritedBy{Plan: plan.ID, Head: plan.Head}
 	for part, merges := range parts {
-		known.Parts = append(known.Parts, inheritedPart{part.Root, part.Name, part.Shared, merges})
+		known.Parts = append(known.Parts, inheritedPart{part, merges})
 	}
 	return posting.Save(ctx, r.Poster.Posts, q.Site.Repo, target, known)
 }

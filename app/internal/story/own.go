@@ -1,5 +1,6 @@
 // Package story tells a pull request's own changes from those of other merges, and says what has
-// become of them. It decides what is shown, never what applies, and does no I/O.
+// become of them. Apart from [Reviewed], which decides whether a review approves a plan, it only decides
+// what is shown. It does no I/O.
 package story
 
 import (
@@ -9,31 +10,22 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
-// Part is a change in a root or, without a Name, the whole root.
-type Part struct {
-	Root, Name string
-	// Shared means the share of other merges in a change that is also the pull request's own.
-	Shared bool
-}
-
-func (p Part) shared() Part { return Part{Root: p.Root, Name: p.Name, Shared: true} }
-
-// PartOf returns the part that an entry changes.
-func PartOf(e changeset.Entry) Part {
-	return Part{Root: e.Member, Name: record.ChangeName(e.Address, e.Deposed)}
-}
+// Part is a change or a root in a plan.
+type Part = report.Part
 
 // Others has, for the parts of a plan that a pull request did not change, the merges that did.
 type Others map[Part][]record.Merge
 
 // Has reports whether an entry is from another merge.
 func (o Others) Has(e changeset.Entry) bool {
-	_, inherited := o[PartOf(e)]
+	_, inherited := o[report.PartOf(e)]
 	return inherited || o.HasRoot(e.Member)
 }
 
@@ -45,7 +37,7 @@ func (o Others) HasRoot(root string) bool {
 
 func (o Others) share(part Part, merges []record.Merge) {
 	if len(merges) > 0 {
-		o[part.shared()] = merges
+		o[part.Share()] = merges
 	}
 }
 
@@ -71,10 +63,10 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 	own, others = record.OwnChanges{}, Others{}
 	planned, inherited := map[Part]bool{}, map[string][]record.Merge{}
 	for _, e := range p.Doc.Entries {
-		if !changing(e) || e.Member == project.RulesMember {
+		if !changes.Changing(e) || e.Member == project.RulesMember {
 			continue
 		}
-		part, effect := PartOf(e), effectOf(e, p.Sources[e.Member])
+		part, effect := report.PartOf(e), effectOf(e, p.Sources[e.Member])
 		planned[part] = true
 		if from := p.inheritedFrom(part, effect); len(from) > 0 {
 			others[part], inherited[e.Member] = from, join(inherited[e.Member], from)
@@ -130,8 +122,8 @@ func NotIn(m record.Merge, doc *changeset.Document) Others {
 		return others
 	}
 	for _, e := range doc.Entries {
-		part := PartOf(e)
-		if _, own := m.Own[part.Root][part.Name]; own || !changing(e) || part.Root == project.RulesMember {
+		part := report.PartOf(e)
+		if _, own := m.Own[part.Root][part.Name]; own || !changes.Changing(e) || part.Root == project.RulesMember {
 			continue
 		}
 		if others[part] = nil; m.Own[part.Root] == nil && !slices.Contains(m.Changed, part.Root) {
@@ -152,8 +144,6 @@ func effectOf(e changeset.Entry, source string) string {
 	}
 	return string(e.Action) + " " + rootstate.ShortHash(text.String())
 }
-
-func changing(e changeset.Entry) bool { return e.Action != changeset.NoOp || e.Importing }
 
 // Authors returns the merges that a change in an apply is from, newest first.
 func Authors(r rootstate.Range, part Part) []record.Merge {

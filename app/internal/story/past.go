@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -77,8 +78,8 @@ func (p Past) editedSince(commit, root string) bool {
 // settled returns the merge's own changes that are no longer pending, sorted.
 func (p Past) settled(pending func(Part) bool) []Settled {
 	all := map[Part]Settled{}
-	for root, changes := range p.Merge.Own {
-		for name, effect := range changes {
+	for root, own := range p.Merge.Own {
+		for name, effect := range own {
 			action, _, _ := strings.Cut(effect, " ")
 			if part := (Part{Root: root, Name: name}); effect != record.Undone && action != string(changeset.Read) && !pending(part) && p.editedSince(p.Merge.Commit, root) {
 				all[part] = Settled{changeset.Entry{Member: root, Address: name, Action: changeset.Action(action)}, Superseded}
@@ -96,7 +97,7 @@ func (p Past) settled(pending func(Part) bool) []Settled {
 func (p Past) addRun(all map[Part]Settled, commit string, root record.RootChanges, pending func(Part) bool) {
 	for _, c := range root.Resources {
 		e := changeset.Entry{Member: root.Root, Address: c.Address, Deposed: c.Deposed, Action: changeset.Action(c.Action)}
-		part, fate := PartOf(e), Applied
+		part, fate := report.PartOf(e), Applied
 		switch {
 		case !p.isOwn(c) || c.From != "":
 			continue
@@ -149,11 +150,11 @@ func (p Past) finish(r report.Report, ran bool) Story {
 	s := Story{Finished: true}
 	shown := map[Part]bool{}
 	for _, e := range r.ChangeSet.Entries {
-		shown[PartOf(e)] = changing(e)
+		shown[report.PartOf(e)] = changes.Changing(e)
 	}
 	for _, c := range p.settled(func(Part) bool { return false }) {
 		switch {
-		case shown[PartOf(c.Entry)]:
+		case shown[report.PartOf(c.Entry)]:
 		case c.Fate == Applied:
 			r, ran = withApplied(r, c.Entry), true
 		default:

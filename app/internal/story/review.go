@@ -30,7 +30,7 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 		hole := slices.ContainsFunc(m.Holes, func(h changeset.Hole) bool { return h.Type == changeset.InputHole }) // which no approval covers
 		return hole || now.isApproved(Part{Root: m.Member})
 	})
-	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool { return now.isApproved(PartOf(e)) })
+	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool { return now.isApproved(report.PartOf(e)) })
 	now.Doc = &doc
 	return len(cover.ByApproved(earlier, now.Side, now.Nothing).Uncovered()) == 0
 }
@@ -40,13 +40,13 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 func (now Reviewed) withSharesApplied(earlier changeset.Document) *changeset.Document {
 	present := map[Part][]changeset.Attribute{}
 	for _, e := range now.Doc.Entries {
-		if _, shared := now.Inherited[PartOf(e).shared()]; shared {
-			present[PartOf(e)] = e.Attributes
+		if _, shared := now.Inherited[report.PartOf(e).Share()]; shared {
+			present[report.PartOf(e)] = e.Attributes
 		}
 	}
 	earlier.Entries = slices.Clone(earlier.Entries)
 	for i, e := range earlier.Entries {
-		for _, a := range present[PartOf(e)] {
+		for _, a := range present[report.PartOf(e)] {
 			if at := slices.IndexFunc(e.Attributes, func(then changeset.Attribute) bool { return then.Path == a.Path }); at >= 0 {
 				earlier.Entries[i].Attributes = slices.Clone(earlier.Entries[i].Attributes)
 				earlier.Entries[i].Attributes[at].Before = a.Before

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -65,7 +66,7 @@ func Tell(past Past, run Run) Story {
 	}
 	for _, doc := range append([]*changeset.Document{run.Report.ChangeSet}, run.Later...) {
 		for _, e := range doc.Entries {
-			if changing(e) {
+			if changes.Changing(e) {
 				t.planned[e.Member] = append(t.planned[e.Member], e)
 			}
 		}
@@ -95,14 +96,14 @@ func (t teller) attribute(m report.Member) (own bool) {
 	earlier := at != "" && at != t.run.Report.Head || done && at == ""
 	var from []record.Merge
 	for _, e := range t.planned[root] {
-		authors := Authors(t.run.Range, PartOf(e))
+		authors := Authors(t.run.Range, report.PartOf(e))
 		if mine := includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
 			own, earlier = true, earlier && (done || len(authors) > 1) // a root that it reads may have changed since
-			if part := PartOf(e); !done {
+			if part := report.PartOf(e); !done {
 				t.others.share(part, t.without(listing(t.run.Range, part)))
 			}
 		} else {
-			t.others[PartOf(e)], from = authors, join(from, authors)
+			t.others[report.PartOf(e)], from = authors, join(from, authors)
 		}
 	}
 	switch near := closest(t.run.Range, root); {
@@ -244,7 +245,7 @@ func (t teller) unfinished(left []report.Member) Story {
 	if status := t.statusOf(left, s); status != r.Status {
 		r.Status, r.Message, r.Cancelled = status, "", ""
 	}
-	s.Settled = slices.DeleteFunc(t.settled(t.isPending), func(c Settled) bool { return t.isPlanned(PartOf(c.Entry)) && !t.others.Has(c.Entry) })
+	s.Settled = slices.DeleteFunc(t.settled(t.isPending), func(c Settled) bool { return t.isPlanned(report.PartOf(c.Entry)) && !t.others.Has(c.Entry) })
 	return s
 }
 
@@ -253,7 +254,7 @@ func (s Story) isBlockedBy(root string) bool {
 }
 
 func (t teller) isPlanned(part Part) bool {
-	return slices.ContainsFunc(t.planned[part.Root], func(e changeset.Entry) bool { return PartOf(e) == part })
+	return slices.ContainsFunc(t.planned[part.Root], func(e changeset.Entry) bool { return report.PartOf(e) == part })
 }
 
 // isPending reports whether a change may still apply. In a root without a complete plan, any may.
