@@ -6,8 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 func TestEachResourceNamesItsOwnMerges(t *testing.T) {
@@ -71,6 +74,23 @@ func TestAnInheritedChangeHasOneOrigin(t *testing.T) {
 		}
 		if got := fmt.Sprint(all.Pulls(entry(tt.applied))); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+func TestAChangeNamesItsOwnApproversBesideThoseThatCoverIt(t *testing.T) {
+	t.Parallel()
+	own := record.Merge{Commit: "c1", PR: new(1), Own: record.OwnChanges{"app": {"a": "delete"}}, ApprovedSources: map[string]string{"app": "s"}}
+	for want, approved := range map[string]*digest.Digest{"[alice bob]": {}, "[bob]": nil} { // nil: it was revoked
+		a := &Apply{Merges: []record.Merge{own}, Range: []string{"c2", "c1"}, Approvers: map[string][]string{"c2": {"bob"}}}
+		a.Report.Green = &report.Green{Merges: []report.Merge{{Commit: "c1", PR: own.PR, Approved: approved, ApprovedBy: []string{"alice"}}}}
+		a.State.Via, a.Covering = record.ViaMerges, map[string][]string{"c2": {"app"}}
+		a.Set = &planning.PlanSet{
+			Members:  map[string]*planning.PlannedMember{"app": {}},
+			Document: &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "a", Action: changeset.Delete}}},
+		}
+		if got := a.resourceChanges(&a.Pass, "app", nil); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
+			t.Errorf("got %+v, want %s", got, want)
 		}
 	}
 }

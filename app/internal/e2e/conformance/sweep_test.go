@@ -39,6 +39,16 @@ func sweeps() []conform {
 			w.sweep()
 			w.awaitTag("green", sha)
 		}},
+		{name: "a sweep finds a request for changes whose webhook was lost", alone: &setup{}, run: func(w *world) {
+			pr := w.propose("second")
+			w.approved(pr)
+			w.relay.route(w.repo.ID, always(lost))
+			w.idle()
+			must(w.forge.As(w.alice).Review(pr, "REQUEST_CHANGES", "No."))(w.t)
+			w.forge.Pass(5 * time.Minute)
+			w.sweep()
+			w.noted(pr, "changes requested by")
+		}},
 		{name: "a low API budget pauses the sweep and serves commands", lacking: unmetered, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
