@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rootstate"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -63,7 +62,7 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 	own, others = record.OwnChanges{}, Others{}
 	planned, inherited := map[Part]bool{}, map[string][]record.Merge{}
 	for _, e := range p.Doc.Entries {
-		if !changes.Changing(e) || e.Member == project.RulesMember {
+		if !changing(e) || e.Member == project.RulesMember {
 			continue
 		}
 		part, effect := report.PartOf(e), effectOf(e, p.Sources[e.Member])
@@ -123,7 +122,7 @@ func NotIn(m record.Merge, doc *changeset.Document) Others {
 	}
 	for _, e := range doc.Entries {
 		part := report.PartOf(e)
-		if _, own := m.Own[part.Root][part.Name]; own || !changes.Changing(e) || part.Root == project.RulesMember {
+		if _, own := m.Own[part.Root][part.Name]; own || !changing(e) || part.Root == project.RulesMember {
 			continue
 		}
 		if others[part] = nil; m.Own[part.Root] == nil && !slices.Contains(m.Changed, part.Root) {
@@ -144,6 +143,9 @@ func effectOf(e changeset.Entry, source string) string {
 	}
 	return string(e.Action) + " " + rootstate.ShortHash(text.String())
 }
+
+// changing is changes.Changing, which a pure package may not import.
+func changing(e changeset.Entry) bool { return e.Action != changeset.NoOp || e.Importing }
 
 // Authors returns the merges that a change in an apply is from, newest first.
 func Authors(r rootstate.Range, part Part) []record.Merge {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/lists"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -150,7 +149,7 @@ func (p Past) finish(r report.Report, ran bool) Story {
 	s := Story{Finished: true}
 	shown := map[Part]bool{}
 	for _, e := range r.ChangeSet.Entries {
-		shown[report.PartOf(e)] = changes.Changing(e)
+		shown[report.PartOf(e)] = changing(e)
 	}
 	for _, c := range p.settled(func(Part) bool { return false }) {
 		switch {

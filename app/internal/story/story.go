@@ -6,7 +6,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/rootstate"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -66,7 +65,7 @@ func Tell(past Past, run Run) Story {
 	}
 	for _, doc := range append([]*changeset.Document{run.Report.ChangeSet}, run.Later...) {
 		for _, e := range doc.Entries {
-			if changes.Changing(e) {
+			if changing(e) {
 				t.planned[e.Member] = append(t.planned[e.Member], e)
 			}
 		}
