@@ -35,14 +35,21 @@ func (e *RateLimited) Error() string {
 }
 
 // Forbidden says that the token may not; Permission names what is needed when
-// known.
-type Forbidden struct{ Call, Permission string } //nolint:errname // reads as what the forge says
+// known. Reason is the forge's message, and Advice the fix if the cause is not a permission.
+type Forbidden struct{ Call, Permission, Reason, Advice string } //nolint:errname // reads as what the forge says
 
 func (e *Forbidden) Error() string {
-	if e.Permission == "" {
-		return e.Call + ": forbidden"
+	text := e.Call + ": forbidden"
+	if e.Permission != "" {
+		text += ", needs permission " + e.Permission
 	}
-	return fmt.Sprintf("%s: forbidden, needs permission %s", e.Call, e.Permission)
+	if e.Reason != "" {
+		text += " (" + e.Reason + ")"
+	}
+	if e.Advice != "" {
+		text += "; " + e.Advice
+	}
+	return text
 }
 
 // Rejected says that the forge refused what we sent (HTTP 422 or the like).

@@ -107,7 +107,7 @@ func TestAMissingScopeIsNamed(t *testing.T) {
 			status := conn.SetStatus(t.Context(), w.key, p.Head(), forges.Status{Context: "c", State: forges.StatusSuccess})
 			for needs, err := range map[string]error{"scope write:issue": note, "scope read:issue": find, "scope write:repository": status} {
 				forbidden, ok := errors.AsType[*forges.Forbidden](err)
-				if !ok || !strings.HasPrefix(forbidden.Permission, needs) {
+				if !ok || !strings.HasPrefix(forbidden.Permission, needs) || !strings.Contains(forbidden.Reason, "scope") {
 					t.Errorf("%s: %v", needs, err)
 				}
 			}

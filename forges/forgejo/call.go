@@ -10,6 +10,7 @@ import (
 	"code.gitea.io/sdk/gitea"
 
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/denied"
 )
 
 const (
@@ -91,7 +92,7 @@ func typed(r request, resp *gitea.Response, err error) error {
 	case http.StatusNotFound, http.StatusGone:
 		return fmt.Errorf("%s: %w", r.what, forges.ErrNotFound)
 	case http.StatusForbidden:
-		return &forges.Forbidden{Call: r.what, Permission: r.needs}
+		return denied.Error(r.what, r.needs, err.Error())
 	case http.StatusUnauthorized:
 		// In brackets: what follows "token:" is hidden from people.
 		return fmt.Errorf("%s: the server refused the token (%w)", r.what, err)

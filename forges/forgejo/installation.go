@@ -30,7 +30,7 @@ var (
 func (c *Conn) MissingAccess(ctx context.Context, repo engine.Repo) (missing []forges.Access, err error) {
 	var errs []error
 	try := func(need forges.Access, err error) {
-		if _, denied := errors.AsType[*forges.Forbidden](err); denied {
+		if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Advice == "" {
 			missing = append(missing, need)
 		} else if !errors.Is(err, forges.ErrNotFound) {
 			errs = append(errs, err)

@@ -166,7 +166,7 @@ func TestASuspendedInstallationIsForbiddenAndAGoneOneNotFound(t *testing.T) {
 	w := newWorld(t)
 	w.in.Suspend(true)
 	var forbidden *forges.Forbidden
-	if _, err := w.forge.Installed(t.Context()); !errors.As(err, &forbidden) {
+	if _, err := w.forge.Installed(t.Context()); !errors.As(err, &forbidden) || !strings.Contains(forbidden.Advice, "unsuspend") {
 		t.Errorf("suspended: %v", err)
 	}
 	w.in.Uninstall()

@@ -9,6 +9,7 @@ import (
 	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/denied"
 )
 
 // typed maps go-github's errors to those of forges. Rate limits come typed
@@ -41,7 +42,7 @@ func refusal(r request, refused *gogithub.ErrorResponse) error {
 		if needs == "" {
 			needs = r.needs
 		}
-		return &forges.Forbidden{Call: r.what, Permission: needs}
+		return denied.Error(r.what, needs, refused.Message)
 	case http.StatusUnauthorized:
 		return fmt.Errorf("%s: GitHub refused the credentials, saying: %s", r.what, refused.Message)
 	case http.StatusUnprocessableEntity, http.StatusConflict, http.StatusBadRequest,

@@ -2,6 +2,7 @@ package github
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/denied"
 )
 
 // tokenSource gives a token that is valid now. A token is opaque: GitHub
@@ -79,12 +81,16 @@ func tokenError(err error) error {
 	if !errors.As(err, &refused) || refused.Response == nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
+	var body struct {
+		Message string `json:"message"`
+	}
+	_ = json.NewDecoder(refused.Response.Body).Decode(&body) // the status is enough without it
 	_ = refused.Response.Body.Close()
 	switch refused.Response.StatusCode {
 	case http.StatusNotFound:
 		return fmt.Errorf("%s: installation %d no longer exists: %w", what, refused.InstallationID, forges.ErrNotFound)
 	case http.StatusForbidden:
-		return &forges.Forbidden{Call: what + ": the installation is suspended"}
+		return denied.Error(what, "", body.Message)
 	case http.StatusUnprocessableEntity:
 		return &forges.Rejected{Call: what, Message: "the installation was not granted the repository or the permission asked for"}
 	case http.StatusUnauthorized:

@@ -140,7 +140,7 @@ func TestAMissingScopeOrRoleIsNamed(t *testing.T) {
 	var forbidden *forges.Forbidden
 	forge := w.connect(t, reader)
 	must(forge.Change(t.Context(), w.key, p.Number))(t)
-	if _, err := forge.CreateNote(t.Context(), w.key, p.Number, "x"); !errors.As(err, &forbidden) || !strings.Contains(forbidden.Permission, "scope api") {
+	if _, err := forge.CreateNote(t.Context(), w.key, p.Number, "x"); !errors.As(err, &forbidden) || !strings.Contains(forbidden.Permission, "scope api") || !strings.Contains(forbidden.Reason, "scope") {
 		t.Errorf("a note with read_api: %v", err)
 	}
 	reporter, _ := w.repo.AccessToken("read", "api")

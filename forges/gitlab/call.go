@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/denied"
 )
 
 const (
@@ -79,7 +80,7 @@ func typed(what, needs string, err error) error {
 	case http.StatusGone:
 		return fmt.Errorf("%s: %w", what, forges.ErrNotFound)
 	case http.StatusForbidden:
-		return &forges.Forbidden{Call: what, Permission: needs}
+		return denied.Error(what, needs, refused.Message)
 	case http.StatusUnauthorized:
 		return fmt.Errorf("%s: GitLab refused the token, which may have expired or been revoked: %s", what, refused.Message)
 	case http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:

@@ -125,6 +125,9 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 	if errors.Is(err, forges.ErrNotFound) {
 		return failed("the forge does not show it to chant").fixBy("correct the name, and give chant's account access to it or install the app on it")
 	}
+	if denied, ok := errors.AsType[*forges.Forbidden](err); ok && denied.Advice != "" {
+		return failed("%s: %s", denied.Call, denied.Reason).fixBy("%s", denied.Advice)
+	}
 	if err != nil {
 		return failed("%v", err).fixBy("check the forge's address and credentials; `chant setup` replaces stored ones")
 	}

@@ -1,6 +1,7 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -256,7 +257,7 @@ func (a *dispatcher) unlessRefused(ctx context.Context, err error) error {
 		problem = "CI does not know " + a.job.Name + ": enable Actions (Forgejo 12, Gitea 1.25 or later)"
 	}
 	if forbidden, ok := errors.AsType[*forges.Forbidden](err); ok {
-		problem = "cannot run the apply job: grant chant " + forbidden.Permission
+		problem = "cannot run the apply job: " + cmp.Or(forbidden.Advice, "grant chant "+forbidden.Permission)
 	} else if rejected, ok := errors.AsType[*forges.Rejected](err); ok {
 		problem = "regenerate the pipeline, or fix: " + rejected.Message
 	} else if errors.Is(err, errNoWorkflow) {

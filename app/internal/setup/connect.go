@@ -82,8 +82,11 @@ func takeToken(r *http.Request, v *session, f Forge) error {
 		return err
 	}
 	if _, err := conn.Installed(r.Context()); err != nil {
-		if _, denied := errors.AsType[*forges.Forbidden](err); denied && f.Kind == engine.Forgejo {
-			return errors.New("the token may not list repositories; " + forgejoScopes)
+		switch refusal, denied := errors.AsType[*forges.Forbidden](err); {
+		case denied && refusal.Advice != "":
+			return err
+		case denied && f.Kind == engine.Forgejo:
+			return fmt.Errorf("the token may not list repositories (%s); %s", refusal.Reason, forgejoScopes)
 		}
 		return fmt.Errorf("%w; check the token, and that the URL is the forge's home page", err)
 	}
