@@ -156,7 +156,11 @@ func blockedByPush(r *rejection) blocked {
 	}
 	text := strings.TrimSpace(r.Remote + "\n" + r.Reason)
 	fix := "Allow chant's account to push this ref: check its role, protected branches and tags, and push rules."
-	if strings.Contains(text, "workflow") {
+	switch {
+	case strings.Contains(text, "workflow") && strings.Contains(text, "timeout"):
+		fix = "GitHub timed out while checking whether the push changes workflows. If that repeats, grant chant write permission for workflows " +
+			"in the app's settings, and accept it in the installation's."
+	case strings.Contains(text, "workflow"):
 		fix = "Grant chant write permission for workflows, or wait for a newer green commit."
 	}
 	return blocked{
