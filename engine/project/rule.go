@@ -35,14 +35,34 @@ type Check struct {
 	Command string        `json:"command,omitempty"`
 	Files   []string      `json:"files,omitempty"`
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// Content lists the Git hashes of Policy and Files, so that editing a file changes the rule.
+	// Content lists the Git hashes of Paths, so that editing a file changes the rule.
 	Content string `json:"content,omitempty"`
 	// Commit is the commit that those files are read from. Users set neither field.
-	Commit string `json:"-"`
+	Commit   string   `json:"-"`
+	Conftest Conftest `json:"-"`
+}
+
+// Conftest is what a check's arguments and conftest's settings file mean for its run.
+type Conftest struct {
+	// Reads has the settings file and the paths that it or an argument names.
+	Reads []string
+	// Args follow those of the check.
+	Args                       []string
+	FailOnWarn, HasRegoVersion bool
+	// Problem says why the check cannot run, or is "".
+	Problem string
 }
 
 // Paths returns the files and directories that the check may read.
-func (c Check) Paths() []string { return slices.Concat(c.Policy, c.Files) }
+func (c Check) Paths() []string {
+	paths := slices.Concat(c.Policy, c.Files)
+	for _, p := range c.Conftest.Reads {
+		if !slices.Contains(paths, p) {
+			paths = append(paths, p)
+		}
+	}
+	return paths
+}
 
 // IsPolicy reports whether the rule runs a check.
 func (r Rule) IsPolicy() bool { return r.Check.Command != "" || len(r.Check.Policy) > 0 }

@@ -27,6 +27,9 @@ func RuleWarnings(w *Workspace, exists func(path string) bool) (warnings []strin
 		for _, name := range slices.DeleteFunc(r.Check.Paths(), exists) {
 			warnings = append(warnings, where+name+" does not exist, so the plans that it checks fail; commit it or correct the path")
 		}
+		if problem := r.Check.Conftest.Problem; problem != "" {
+			warnings = append(warnings, where+"the plans that it checks fail: "+problem)
+		}
 		if r.CodeOwners != nil {
 			warnings = append(warnings, r.codeOwnersWarnings(owned)...)
 		}

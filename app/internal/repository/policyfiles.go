@@ -58,7 +58,7 @@ func WritePolicy(ctx context.Context, s *Client, c project.Check, dir string) er
 			return err
 		}
 		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
-			return fmt.Errorf("%s is not in commit %s; correct the policy's paths", name, project.Short(c.Commit))
+			return fmt.Errorf("%s is not in commit %s; commit it, or correct the policy's paths or conftest's settings", name, project.Short(c.Commit))
 		}
 	}
 	return nil

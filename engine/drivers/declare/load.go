@@ -84,7 +84,7 @@ func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Dec
 		}
 	}
 	if err == nil {
-		if err := loadCodeOwners(d, read); err != nil {
+		if err := loadRuleFiles(d, read); err != nil {
 			return nil, err
 		}
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-func loadCodeOwners(d *project.Declaration, read func(path string) ([]byte, bool, error)) error {
+// loadRuleFiles reads the files that complete the owners and policies.
+func loadRuleFiles(d *project.Declaration, read readFunc) error {
 	if d.Bot == nil {
 		return nil
 	}
@@ -28,7 +29,7 @@ func loadCodeOwners(d *project.Declaration, read func(path string) ([]byte, bool
 			return err
 		}
 	}
-	return nil
+	return loadConftest(d.Bot.Rules, read)
 }
 
 // RuleWarnings describes the rules that select nothing, or that no plan could pass. dir is the workspace's checkout.

@@ -115,3 +115,28 @@ func TestARootsOwnersOwnItsCommands(t *testing.T) {
 		t.Errorf("adding it asks %q, and removing it %+v", added, removed)
 	}
 }
+
+func TestConftestSettings(t *testing.T) {
+	t.Parallel()
+	for settings, want := range map[string]string{
+		`data = ["lists", "./lists/"]`:            "[a conftest.toml lists] [] ",
+		`policy = ["a", "b", "lib"]`:              "[a conftest.toml lib] [--policy=lib] ",
+		`update = "oci://example.test/policies"`:  "conftest.toml: update downloads policies",
+		`data = "../tree/lists"`:                  `conftest.toml: data: "../tree/lists" is not allowed`,
+		`data = "."`:                              `conftest.toml: data: "." is not allowed`,
+		"\ufeffdata = \"lists\"\r\nquiet = yes\n": "conftest.toml: toml: ",
+	} {
+		files := map[string]string{
+			"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"policies": [{"name": "a", "policy": ["a"]}, {"name": "b", "policy": ["b"]}]}}`,
+			"conftest.toml":        settings,
+		}
+		d, err := declare.LoadDeclaration(func(path string) ([]byte, bool, error) { return []byte(files[path]), files[path] != "", nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := d.Bot.Rules[0].Check
+		if got := fmt.Sprint(c.Paths(), c.Conftest.Args, " ", c.Conftest.Problem); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", settings, got, want)
+		}
+	}
+}

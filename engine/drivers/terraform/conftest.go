@@ -16,13 +16,16 @@ import (
 
 func runConftest(c project.Check, run func(script string, args ...string) (exec.Result, error)) ([]plans.Finding, error) {
 	const script = `exec conftest test "$PLAN_JSON" "$@" --no-color --output json`
-	args := slices.Clone(c.Args)
+	if c.Conftest.Problem != "" {
+		return nil, errors.New(c.Conftest.Problem)
+	}
+	args := slices.Concat(c.Args, c.Conftest.Args)
 	for _, dir := range c.Policy {
 		args = append(args, "--policy="+dir)
 	}
 	res, err := run(script, args...)
 	// Most published policies are older than Rego 1, which conftest now expects.
-	if err == nil && bytes.Contains(res.Stderr, []byte("rego_parse_error")) && !strings.Contains(strings.Join(c.Args, " "), "--rego-version") {
+	if err == nil && bytes.Contains(res.Stderr, []byte("rego_parse_error")) && !c.Conftest.HasRegoVersion {
 		if old, err := run(script, append(args, "--rego-version=v0")...); err == nil && json.Valid(old.Stdout) {
 			res = old
 		}
@@ -30,7 +33,7 @@ func runConftest(c project.Check, run func(script string, args ...string) (exec.
 	if err != nil {
 		return nil, err
 	}
-	return readConftest(res, slices.Contains(c.Args, "--fail-on-warn"))
+	return readConftest(res, c.Conftest.FailOnWarn || slices.Contains(c.Args, "--fail-on-warn"))
 }
 
 // readConftest returns the findings in a fixed order. As on the command line, the exit code decides whether they deny.
