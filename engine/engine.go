@@ -128,4 +128,6 @@ type Change struct {
 	// Lists may leave it out.
 	ForkPoint string
 	Title     string
+	// Layer is the position in a stack, from 1 at the bottom, or 0. BaseBranch is then that of the stack.
+	Layer int
 }

@@ -22,6 +22,7 @@ func (d github) pullRoutes() []route {
 		{method: "GET", path: "/pulls/{number}/commits", repo: true, needs: read, handle: d.pullCommits},
 		{method: "GET", path: "/pulls/{number}/files", repo: true, needs: read, handle: d.pullFiles},
 		{method: "PUT", path: "/pulls/{number}/merge", repo: true, needs: "contents:write", unlocked: true, handle: d.mergePull},
+		{method: "GET", path: "/stacks", repo: true, needs: read, handle: d.listStacks},
 		{method: "GET", path: "/commits/{ref}/pulls", repo: true, needs: read, handle: d.commitPulls},
 		{method: "GET", path: "/commits/{ref}", repo: true, needs: "contents:read", handle: d.getCommit},
 		{method: "GET", path: "/compare/{span...}", repo: true, needs: "contents:read", handle: d.compare},

@@ -71,6 +71,9 @@ func (d github) messages(ctx context.Context, e event) ([]message, error) {
 		if e.action == "synchronize" {
 			payload["before"], payload["after"] = e.from["head"], e.pull.head.sha
 		}
+		if e.action == "stacked" {
+			payload["stack"] = e.pull.stack.renderPlace(e.pull)
+		}
 		return d.one("pull_request", e, payload)
 	case reviewEvent:
 		shown := d.renderReview(e.review)

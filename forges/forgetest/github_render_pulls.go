@@ -25,6 +25,9 @@ func (d github) renderPullItem(p *Pull) object {
 		"requested_teams": []object{}, "labels": []object{}, "milestone": nil, "auto_merge": nil, "active_lock_reason": nil,
 		"author_association": p.association(), "head": d.renderBranch(p.head, p.author), "base": d.renderBranch(p.base, nil),
 	}
+	if p.stack != nil {
+		o["stack"] = p.stack.renderPlace(p)
+	}
 	o["_links"] = object{
 		"self": href(api), "html": href(p.htmlURL()), "issue": href(issue), "comments": href(issue + "/comments"),
 		"review_comments": href(api + "/comments"), "review_comment": href(d.apiURL(p.Repo, "/pulls/comments{/number}")),

@@ -22,7 +22,7 @@ func (p *Pull) mergeAt(method string, by *User, sha string) (string, error) {
 		if p.state != "open" || p.draft || p.head.repo == nil {
 			return notMergeable()
 		}
-		landed, commits, err := p.land(ctx, method, by)
+		landed, commits, err := p.land(ctx, method, by, p.baseTip())
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (p *Pull) mergeAt(method string, by *User, sha string) (string, error) {
 // Real forges take these two steps a moment apart.
 func (p *Pull) BeginSquash(by *User) (sha string, finish func() error, err error) {
 	err = p.Repo.changing(by, func(ctx context.Context) (err error) {
-		if sha, _, err = p.land(ctx, "squash", by); err != nil {
+		if sha, _, err = p.land(ctx, "squash", by, p.baseTip()); err != nil {
 			return err
 		}
 		return p.Repo.updateRef(ctx, "refs/heads/"+p.base.branch, sha)
@@ -64,16 +64,23 @@ func notMergeable() *APIError {
 	return &APIError{Status: http.StatusMethodNotAllowed, Message: "Pull Request is not mergeable"}
 }
 
+func (p *Pull) baseTip() string { return p.Repo.refs["refs/heads/"+p.base.branch].commit }
+
 // land makes the commits of a merge and returns the last one, with all that
 // reach the base.
-func (p *Pull) land(ctx context.Context, method string, by *User) (string, []string, error) {
+func (p *Pull) land(ctx context.Context, method string, by *User, base string) (string, []string, error) {
 	r := p.Repo
-	base := r.refs["refs/heads/"+p.base.branch].commit
 	presser := p.f.presser(by)
 	if method == "rebase" || method == "train" {
 		return p.rebase(ctx, base, presser)
 	}
-	tree, ok, err := r.mergeTree(ctx, base, p.head.sha)
+	ours, err := base, error(nil)
+	if p.stack != nil && method == "squash" && p.base.branch != p.stack.trunk { // only the layer's own change
+		if ours, err = r.commitTree(ctx, base+"^{tree}", []string{p.base.sha}, presser, presser, p.f.now(), "pick"); err != nil {
+			return "", nil, err
+		}
+	}
+	tree, ok, err := r.mergeTree(ctx, ours, p.head.sha)
 	if err != nil {
 		return "", nil, err
 	}
@@ -102,7 +109,11 @@ func (p *Pull) land(ctx context.Context, method string, by *User) (string, []str
 // its change.
 func (p *Pull) rebase(ctx context.Context, base string, committer Person) (string, []string, error) {
 	r := p.Repo
-	shas, err := r.revList(ctx, "--no-merges", base+".."+p.head.sha)
+	from := base
+	if p.stack != nil { // base may have rewritten copies of the lower layers
+		from = p.base.sha
+	}
+	shas, err := r.revList(ctx, "--no-merges", from+".."+p.head.sha)
 	if err != nil {
 		return "", nil, err
 	}

@@ -31,6 +31,7 @@ type Pull struct {
 	commits  []string // shas that reached the base under this pull request
 
 	requested []reviewRequest
+	stack     *Stack
 
 	// testMerge is refs/pull/N/merge. GitHub makes it in the background: after
 	// a change it is stale until somebody asked once.

@@ -25,14 +25,14 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 	return c.change(pull), checkMerged(pull)
 }
 
-func (c *Conn) pull(ctx context.Context, repo engine.Repo, number int) (*gogithub.PullRequest, error) {
+func (c *Conn) pull(ctx context.Context, repo engine.Repo, number int) (*pullRequest, error) {
 	if err := checkNumber(number); err != nil {
 		return nil, err
 	}
-	var pull *gogithub.PullRequest
+	var pull *pullRequest
 	what := fmt.Sprintf("reading %s#%d", repo.FullName(), number)
 	err := c.selfVerifying(ctx, repo, func(base string) error {
-		pull = new(gogithub.PullRequest)
+		pull = new(pullRequest)
 		if err := c.get(ctx, what, pullsRead, fmt.Sprintf("%s/pulls/%d", base, number), pull); err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ func (c *Conn) pull(ctx context.Context, repo engine.Repo, number int) (*gogithu
 }
 
 // checkMerged rejects a merged pull request without a commit, whose merge would look like a direct push.
-func checkMerged(p *gogithub.PullRequest) error {
+func checkMerged(p *pullRequest) error {
 	if p.MergedAt != nil && p.GetMergeCommitSHA() == "" {
 		return fmt.Errorf("github: merged pull request #%d has no merge_commit_sha; the server must support API version %s", p.GetNumber(), apiVersion)
 	}
@@ -57,10 +57,10 @@ func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, erro
 // OpenChanges lists the open pull requests, oldest first. Oldest first because
 // one that closes while the list is read then moves no other page forward.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
-	var pulls []*gogithub.PullRequest
+	var pulls []*pullRequest
 	query := url.Values{"state": {"open"}, "sort": {"created"}, "direction": {"asc"}}
 	err := c.selfVerifying(ctx, repo, func(base string) (err error) {
-		pulls, err = list[*gogithub.PullRequest](ctx, c, "listing the open pull requests of "+repo.FullName(), pullsRead, base+"/pulls", query)
+		pulls, err = list[*pullRequest](ctx, c, "listing the open pull requests of "+repo.FullName(), pullsRead, base+"/pulls", query)
 		if err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 	if err != nil {
 		return nil, err
 	}
-	pulls, err := list[*gogithub.PullRequest](ctx, c, "listing the pull requests of "+sha, pullsRead, path, nil)
+	pulls, err := list[*pullRequest](ctx, c, "listing the pull requests of "+sha, pullsRead, path, nil)
 	if _, unknown := errors.AsType[*forges.Rejected](err); err != nil && !unknown && !errors.Is(err, forges.ErrNotFound) {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 	return c.changes(pulls)
 }
 
-func (c *Conn) changes(pulls []*gogithub.PullRequest) ([]engine.Change, error) {
+func (c *Conn) changes(pulls []*pullRequest) ([]engine.Change, error) {
 	seen := map[int64]bool{} // a list that moves while it is read repeats items
 	var changes []engine.Change
 	for _, p := range pulls {
@@ -117,11 +117,11 @@ func (c *Conn) changes(pulls []*gogithub.PullRequest) ([]engine.Change, error) {
 
 // change maps a pull request, from a list or alone: a list item has no merged
 // flag, so merged_at decides. merge_commit_sha is the test merge until then.
-func (c *Conn) change(p *gogithub.PullRequest) engine.Change {
+func (c *Conn) change(p *pullRequest) engine.Change {
 	base, head := p.GetBase(), p.GetHead()
 	change := engine.Change{
 		Repo: c.repo(base.GetRepo()), Number: p.GetNumber(), Title: p.GetTitle(),
-		Head: head.GetSHA(), BaseBranch: base.GetRef(),
+		Head: head.GetSHA(), BaseBranch: cmp.Or(p.Stack.Base.Ref, base.GetRef()), Layer: p.Stack.Position,
 		Author: actor(p.User), FirstTimer: firstTimer(p.GetAuthorAssociation()), Draft: p.GetDraft(), State: engine.Open,
 		// The head repository is null once it was deleted; only a fork's can be.
 		Fork: head.Repo == nil || head.GetRepo().GetID() != base.GetRepo().GetID(),

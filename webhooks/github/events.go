@@ -14,7 +14,7 @@ func pullRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	}
 	number := p.PullRequest
 	switch d.Action {
-	case "opened", "synchronize", "reopened", "ready_for_review", "converted_to_draft":
+	case "opened", "synchronize", "reopened", "ready_for_review", "converted_to_draft", "stacked":
 		return decode.Moved(d, number, p.Head, p.HeadRepo)
 	case "edited":
 		if p.BaseChanged {

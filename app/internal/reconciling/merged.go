@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/applying"
@@ -120,6 +121,9 @@ type merge struct {
 // view is the merge's state with its plan, and with what blocks it. A failed check or a
 // rejected push replaces any pending state.
 func (m *merge) view(ctx context.Context) (view, error) {
+	if v, shared, err := m.sharedView(); shared || err != nil {
+		return v, err
+	}
 	read := m.readStored
 	if m.facts = (reconcile.Merge{ApplyOnMerge: m.at.Env.ApplyOnMerge || m.Job != nil, ByJob: m.byJob(m.at)}); m.facts.ByJob {
 		read = m.readJob
@@ -142,6 +146,19 @@ func (m *merge) view(ctx context.Context) (view, error) {
 		v.note.Blocked = b.Details
 	}
 	return v, err
+}
+
+// sharedView points a lower layer of a stack that landed as one commit to the top layer, whose approval decides.
+func (m *merge) sharedView() (v view, shared bool, err error) {
+	if m.change.Layer == 0 {
+		return v, false, nil
+	}
+	if err := m.readRecord(); err != nil || m.record == nil || m.record.PR == nil || *m.record.PR == m.change.Number {
+		return v, false, err
+	}
+	v = progressView(m.at, project.StageApply, note.Success, fmt.Sprintf("merged as part of #%d, which has the approval and the apply", *m.record.PR))
+	v.done = true
+	return v, true, nil
 }
 
 // readStored reads only the facts that can still change the state, because the later ones cost API calls.

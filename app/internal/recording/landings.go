@@ -132,6 +132,8 @@ func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engi
 	if err != nil && !errors.Is(err, forges.ErrNotFound) {
 		return engine.Change{}, false, fmt.Errorf("finding the pull request that merged %s: %w", sha, err)
 	}
+	// A stack can land as one commit. Only the plan of its top layer has all of it.
+	slices.SortStableFunc(changes, func(a, b engine.Change) int { return cmp.Compare(b.Layer, a.Layer) })
 	for _, c := range changes {
 		if c.Repo.ID != s.Repo.ID || c.BaseBranch != branch || c.State != engine.Merged {
 			continue

@@ -73,6 +73,9 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 	if err != nil {
 		return nil, err
 	}
+	if err := s.addLowerAuthors(ctx, &known, change, commits); err != nil {
+		return nil, err
+	}
 	for _, c := range commits {
 		unknown := func(p git.Person) bool { return known.ByEmail[strings.ToLower(p.Email)] == "" }
 		if !slices.ContainsFunc(c.CoAuthors, unknown) {

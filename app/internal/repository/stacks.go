@@ -1,0 +1,41 @@
+package repository
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/forges"
+)
+
+// addLowerAuthors adds who wrote the lower layers of a stack. The plan of a layer includes them,
+// so their authors would otherwise approve their own changes there. commits are those that were planned.
+func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, change engine.Change, commits []git.Commit) error {
+	stacks, ok := s.Forge.(forges.Stacks)
+	if !ok || change.Layer < 2 {
+		return nil
+	}
+	below, err := stacks.Below(ctx, s.Repo, change.Number)
+	if err != nil {
+		return err
+	}
+	for _, lower := range below {
+		if lower.State == engine.Merged && !slices.Contains(SHAs(commits), lower.Head) {
+			continue
+		}
+		found, err := s.Forge.Authors(ctx, s.Repo, lower.Number)
+		if err != nil {
+			return fmt.Errorf("reading who wrote #%d: %w", lower.Number, err)
+		}
+		for email, login := range found.ByEmail {
+			known.Add(email, login)
+		}
+		for _, email := range found.Unresolved {
+			known.Add(email, "")
+		}
+		known.Logins = slices.Concat(known.Logins, found.Logins, []string{lower.Author.Login})
+	}
+	return nil
+}
