@@ -16,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -238,7 +237,7 @@ func (h *Host) printDetails(r report.Report, member string) {
 	for _, e := range r.ChangeSet.EntriesOf(member) {
 		if e.Importing {
 			h.sayf("    import %s", e.Address)
-		} else if e.Action == changeset.Forget {
+		} else if e.Forgets() {
 			h.sayf("    forget %s", e.Address)
 		}
 	}

@@ -55,6 +55,9 @@ func lossNames(r report.Report) nameSet {
 				if paths := changes.Forcing(e); len(paths) > 0 {
 					why += " (" + nameList(paths, 4) + " forces it)"
 				}
+				if e.Forgets() {
+					why += "; the old object is not destroyed, and is no longer managed"
+				}
 				replace.items = append(replace.items, newNamed(e.Member, changes.Name(e), why))
 			}
 		}

@@ -99,6 +99,15 @@ type Entry struct {
 	Extra map[string]digest.Value `json:"-"` // as in Hole
 }
 
+// Forgets reports whether the change leaves an object running that is no longer managed. Terraform does that for
+// a resource with destroy = false, also when it replaces one. Such a replacement has the disruption rolling.
+func (e Entry) Forgets() bool {
+	return e.Action == Forget || e.Action == Replace && e.Lexicon == "terraform" && e.Disruption == "rolling"
+}
+
+// Destroys reports whether the change deletes an object.
+func (e Entry) Destroys() bool { return e.Action == Delete || e.Action == Replace && !e.Forgets() }
+
 // Action is what happens to a resource.
 type Action string
 

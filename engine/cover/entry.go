@@ -99,6 +99,10 @@ func uncoveredChange(then, now change) string {
 		return fmt.Sprintf("it is %s of %s now, and was %s of %s when approved", now.Type, now.Planner, then.Type, then.Planner)
 	case then.Action != now.Action && !half:
 		return fmt.Sprintf("%s now, %s was approved", now.Action, then.Action)
+	case now.Forgets() && !then.Forgets():
+		return "the old object is forgotten now, and its destroy was approved"
+	case then.Forgets() && now.Destroys():
+		return "the old object is destroyed now, and it was approved to remain"
 	case then.Deposed != now.Deposed && !half:
 		return "the delete of a deposed object was not in the approved plan"
 	case now.Importing && !then.Importing:

@@ -25,7 +25,11 @@ func TestEntries(t *testing.T) {
 		return changed(e, func(e *changeset.Entry) { e.Deposed = key })
 	}
 	one := func(e changeset.Entry) []changeset.Entry { return []changeset.Entry{e} }
+	forgetting := changed(replace, func(e *changeset.Entry) { e.Disruption = "rolling" })
 	runCases(t, []coverCase{
+		{name: "a replacement that forgets is covered by itself", approved: forgetting, fresh: forgetting},
+		{name: "a replacement that destroys is not covered by one that forgets", approved: forgetting, fresh: one(replace), why: "destroyed now"},
+		{name: "a replacement that forgets is not covered by one that destroys", approved: one(replace), fresh: forgetting, why: "forgotten now"},
 		{name: "the same change is covered", approved: one(update), fresh: one(update)},
 		{name: "no change at all is covered", approved: one(update)},
 		{name: "a no-op needs no approved entry", fresh: one(entry("a.y", changeset.NoOp))},

@@ -103,6 +103,9 @@ func actionsOf(e changeset.Entry) []string {
 		changeset.Create: {"create"}, changeset.Update: {"update"}, changeset.Delete: {"destroy"},
 		changeset.Replace: {"replace", "destroy", "create"}, changeset.Forget: {"forget"},
 	}[e.Action]
+	if e.Action == changeset.Replace && e.Forgets() {
+		actions = []string{"replace", "forget", "create"}
+	}
 	if e.Importing {
 		actions = append(actions, "import")
 	}

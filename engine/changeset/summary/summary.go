@@ -115,13 +115,13 @@ func Of(doc *changeset.Document) Summary {
 	}
 	for i := range doc.Entries {
 		e := &doc.Entries[i]
-		if destroys(e) {
+		if e.Destroys() {
 			s.Destroys = append(s.Destroys, resourceOf(e))
 		}
 		if e.Importing {
 			s.Imports = append(s.Imports, Resource{Member: e.Member, Address: e.Address, Type: e.Type, Action: e.Action})
 		}
-		if e.Action == changeset.Forget {
+		if e.Forgets() {
 			s.Forgets = append(s.Forgets, Resource{Member: e.Member, Address: e.Address, Type: e.Type, Deposed: e.Deposed})
 		}
 	}
@@ -138,10 +138,6 @@ func Of(doc *changeset.Document) Summary {
 	}
 	s.Groups = groupsOf(units)
 	return s
-}
-
-func destroys(e *changeset.Entry) bool {
-	return e.Action == changeset.Delete || e.Action == changeset.Replace
 }
 
 func resourceOf(e *changeset.Entry) Resource {

@@ -24,7 +24,7 @@ func changing(e *changeset.Entry) bool { return e.Action != changeset.NoOp || e.
 
 func (u *unit) addEntry(known *catalogue, e *changeset.Entry) {
 	u.changes = append(u.changes, known.of(u.normal, e))
-	if destroys(e) {
+	if e.Destroys() {
 		u.destroys = append(u.destroys, resourceOf(e))
 	}
 }

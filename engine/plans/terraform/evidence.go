@@ -83,7 +83,7 @@ func (v *ValueEvidence) setPlanned(p plannedValue) {
 func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher) ResourceEvidence {
 	r := ResourceEvidence{Address: textOf(resource, "address"), Deposed: textOf(resource, "deposed")}
 	change := resource.Get("change")
-	action, createFirst, _ := actionOf(change.Get("actions")) // Part reports an unknown action
+	action, disruption, _ := actionOf(change.Get("actions")) // Part reports an unknown action
 	if action == changeset.Read || action == changeset.NoOp && change.Get("importing").IsNull() {
 		return r
 	}
@@ -106,7 +106,7 @@ func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher
 			r.Values = append(r.Values, v)
 		}
 	}
-	if action == changeset.Replace && !createFirst { // only a create remains if the apply stops half way
+	if action == changeset.Replace && disruption != "replace" { // only a create remains if the apply stops half way
 		for _, a := range attributes(changeset.Create, change) {
 			if !slices.ContainsFunc(written, func(w changeset.Attribute) bool { return w.Path == a.Path }) {
 				r.Values = append(r.Values, ValueEvidence{Path: a.Path, After: a.After, Sensitive: a.Sensitive})

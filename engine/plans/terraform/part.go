@@ -5,6 +5,7 @@
 package terraform
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -86,7 +87,7 @@ func array(plan digest.Value, key string) (digest.Value, error) {
 func entryOf(resource digest.Value) (changeset.Entry, error) {
 	change := resource.Get("change")
 	address := textOf(resource, "address")
-	action, createFirst, err := actionOf(change.Get("actions"))
+	action, disruption, err := actionOf(change.Get("actions"))
 	if err != nil {
 		return changeset.Entry{}, fmt.Errorf("%s: %w", address, err)
 	}
@@ -96,34 +97,35 @@ func entryOf(resource digest.Value) (changeset.Entry, error) {
 		Deposed:    textOf(resource, "deposed"),
 		Action:     action,
 		Importing:  change.Get("importing").Kind() == digest.Object,
-		Disruption: disruption(action, createFirst),
+		Disruption: disruption,
 		Region:     region(change),
 		Attributes: attributes(action, change),
 	}, nil
 }
 
-// actionOf reads change.actions. createFirst tells a replace that creates
-// before it destroys.
-func actionOf(actions digest.Value) (action changeset.Action, createFirst bool, err error) {
-	first, _ := actions.At(0).Text()
-	second, _ := actions.At(1).Text()
-	isList := actions.Kind() == digest.Array
-	switch {
-	case isList && actions.Len() == 2 && first == "create" && second == "delete":
-		return changeset.Replace, true, nil
-	case isList && actions.Len() == 2 && first == "delete" && second == "create":
-		return changeset.Replace, false, nil
-	case isList && actions.Len() == 1 && first == "open": // OpenTofu lists ephemeral resources in every plan
-		return changeset.NoOp, false, nil
-	case isList && actions.Len() == 1:
-		switch a := changeset.Action(first); a {
-		case changeset.Create, changeset.Update, changeset.Delete, changeset.Read, changeset.NoOp, changeset.Forget:
-			return a, false, nil
-		}
-	case actions.IsAbsent():
-		return "", false, fmt.Errorf("the change has no actions")
+// actionOf reads change.actions. The disruption tells the kinds of replacement apart.
+func actionOf(actions digest.Value) (action changeset.Action, disruption string, err error) {
+	if actions.IsAbsent() {
+		return "", "", errors.New("the change has no actions")
 	}
-	return "", false, fmt.Errorf("the actions %s are not known to this version, so what they do cannot be shown or approved", shorten(actions.String()))
+	switch actions.String() {
+	case `["create","delete"]`:
+		return changeset.Replace, "replace", nil
+	case `["delete","create"]`:
+		return changeset.Replace, "destroy", nil
+	case `["create","forget"]`, `["forget","create"]`: // see changeset.Entry.Forgets
+		return changeset.Replace, "rolling", nil
+	case `["update"]`:
+		return changeset.Update, "in-place", nil
+	case `["delete"]`:
+		return changeset.Delete, "destroy", nil
+	case `["create"]`, `["read"]`, `["no-op"]`, `["forget"]`:
+		name, _ := actions.At(0).Text()
+		return changeset.Action(name), "", nil
+	case `["open"]`: // OpenTofu lists ephemeral resources in every plan
+		return changeset.NoOp, "", nil
+	}
+	return "", "", fmt.Errorf("the actions %s are not known to this version, so what they do cannot be shown or approved", shorten(actions.String()))
 }
 
 func shorten(s string) string {
@@ -132,18 +134,6 @@ func shorten(s string) string {
 		return s
 	}
 	return strings.ToValidUTF8(s[:most], "") + "..."
-}
-
-func disruption(action changeset.Action, createFirst bool) string {
-	switch {
-	case action == changeset.Update:
-		return "in-place"
-	case action == changeset.Replace && createFirst:
-		return "replace"
-	case action == changeset.Replace, action == changeset.Delete:
-		return "destroy"
-	}
-	return ""
 }
 
 // region is where the change lands. Unlike the published adapter it is left

@@ -46,10 +46,15 @@ func TestActionsAndDisruption(t *testing.T) {
 		`["forget"]`:          {changeset.Forget, ""},
 		`["create","delete"]`: {changeset.Replace, "replace"},
 		`["delete","create"]`: {changeset.Replace, "destroy"},
+		`["create","forget"]`: {changeset.Replace, "rolling"},
+		`["forget","create"]`: {changeset.Replace, "rolling"},
 	} {
 		e := changeOf(t, `{"actions":`+actions+`}`)
 		if e.Action != want.action || e.Disruption != want.disruption {
 			t.Errorf("%s is %s (%s), want %s (%s)", actions, e.Action, e.Disruption, want.action, want.disruption)
+		}
+		if e.Forgets() != strings.Contains(actions, "forget") || e.Destroys() != strings.Contains(actions, "delete") {
+			t.Errorf("%s: forgets %t, destroys %t", actions, e.Forgets(), e.Destroys())
 		}
 	}
 }
@@ -59,7 +64,7 @@ func TestActionsAndDisruption(t *testing.T) {
 func TestAnUnknownActionIsAnErrorThatQuotesIt(t *testing.T) {
 	t.Parallel()
 	for _, actions := range []string{
-		`["create","forget"]`, `["frobnicate"]`, `[]`, `["create","delete","create"]`, `["create","create"]`, `["replace"]`,
+		`["update","forget"]`, `["frobnicate"]`, `[]`, `["create","delete","create"]`, `["create","create"]`, `["replace"]`,
 		`"create"`, `null`, `{"a":"create"}`, `[1]`, `["no-op","read"]`,
 	} {
 		plan := decode(t, `{"resource_changes":[{"address":"ok.x","change":{"actions":["no-op"]}},{"address":"a.b","change":{"actions":`+actions+`}}]}`)
