@@ -25,3 +25,7 @@ func SplitAdvice(text string) (rest string, advice []string) {
 	}
 	return strings.Join(parts, ""), advice
 }
+
+// DestroyOrderAdvice ends the warning about a root that destroys something before its dependent does.
+const DestroyOrderAdvice = "That fails if the object is still in use. If so, merge the dependent's destroy first, in its own pull request. " +
+	"If it has failed already, restore the resource in a new pull request, and remove it again after the dependent has applied."

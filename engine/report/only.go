@@ -2,11 +2,11 @@ package report
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
 // Only returns the part of a report that has some members, and some of their entries. It is for display,
@@ -59,10 +59,8 @@ func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) 
 // resource is a block of a root, with all its instances.
 type resource struct{ root, address string }
 
-var instanceKey = regexp.MustCompile(`\[(\d+|"([^"\\]|\\.)*")\]`)
-
 // BlockAddress returns an address without its instance keys.
-func BlockAddress(address string) string { return instanceKey.ReplaceAllString(address, "") }
+func BlockAddress(address string) string { return states.WithoutKeys(address) }
 
 func resourceOf(root, address string) resource { return resource{root, BlockAddress(address)} }
 

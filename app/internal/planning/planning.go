@@ -145,7 +145,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 		return nil, err
 	}
 	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
-	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, warnings), p.upstream(selection.Order())
+	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, p.destroyWarnings(members), warnings), p.upstream(selection.Order())
 	if set.adopted, err = p.adopted(ctx, members); err != nil {
 		return nil, err
 	}

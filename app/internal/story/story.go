@@ -218,7 +218,9 @@ func (t teller) finished(ran bool) Story {
 	if r.Green != nil {
 		r.Green.Hotfixes = nil
 	}
-	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return strings.HasSuffix(w, rootstate.ApproveUntried) })
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool {
+		return strings.HasSuffix(w, rootstate.ApproveUntried) || strings.HasSuffix(w, report.DestroyOrderAdvice)
+	})
 	s := t.finish(r, ran)
 	s.Others = t.others.onlyShares()
 	return s

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
@@ -66,6 +67,7 @@ type group struct {
 	members []*member
 	sink    engine.Sink // nil: nothing is shown
 	names   *strings.Replacer
+	joined  digest.Value // the members' states, while planning
 	// keepRoot leaves the generated root's directory, and what may be there, in place.
 	keepRoot bool
 	// hides are the members that may show a secret, by name, as far as it is known.

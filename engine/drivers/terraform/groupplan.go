@@ -129,11 +129,11 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 	if err != nil {
 		return &engine.GroupFallback{Kind: report.FallbackProvider, Reason: err.Error()}, nil //nolint:nilerr // it is the fallback
 	}
-	joined, err := states.Join(joinable)
+	grp.joined, err = states.Join(joinable)
 	if err != nil {
 		return &engine.GroupFallback{Kind: report.FallbackConfig, Reason: err.Error()}, nil //nolint:nilerr // as above
 	}
-	if err := errors.Join(grp.writeRoot([]byte(text), locks), grp.writeState(joined)); err != nil {
+	if err := errors.Join(grp.writeRoot([]byte(text), locks), grp.writeState(grp.joined)); err != nil {
 		return nil, err
 	}
 	return whole(report.FallbackProvider, grp.root.initialise(ctx, grp.sink))
@@ -248,7 +248,7 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 		}
 		m.downloads = append(m.downloads, m.w.installedProviders()...)
 	}
-	made, err := w.plan(ctx, planFile, grp.sink)
+	made, err := grp.planInOrder(ctx)
 	if err != nil {
 		return whole(report.FallbackPlan, err)
 	}
