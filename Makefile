@@ -15,7 +15,7 @@ export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
 INSTALL = @GO=$(GO) .tools/install
 TEST_PROGRAMS := planner bwrap postgresql git-lfs ssh-keygen
-E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local helm zsh fish conftest
+E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terraform-1.15 terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local helm zsh fish conftest
 
 PKG ?= ./...
 # Compilers and test processes are short-lived, so garbage collection mostly wastes time.
@@ -88,7 +88,7 @@ soak-random: ## Run the random tests for longer, with a new seed
 soak-mutants: ## Check that removing a guard fails a test
 histories: export HISTORIES ?= 60
 histories soak soak-matrix soak-random soak-mutants: runner
-	$(INSTALL) $(if $(filter histories,$@),planner,$(E2E_PROGRAMS))
+	$(INSTALL) $(if $(filter histories,$@),planner,$(E2E_PROGRAMS)) $(if $(filter soak soak-matrix,$@),terraform-newest)
 	RAPID_SEED=$(NEW_SEED) $(SUITE) $@ $(PKG)
 
 .PHONY: check

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 var (
@@ -43,6 +45,8 @@ var tofuDifferences = []string{
 	"TestProviderIsFetchedOnceAndCheckedAgainstEveryLockFile",
 	"TestTheProxyReportsACrashAndRepeatsNoApply",
 	"TestNewWorkspacesArePlannedWithoutWriting",
+	"TestACloudBlockAppliesLocallyOrIsRefused",
+	"TestANewRootPlansWithReadOnlyCredentials",
 	"TestTextPlanRendersWithoutItsCheckout",
 }
 
@@ -103,6 +107,7 @@ func soakMatrix(all packages) []goTest {
 		soaking(goTest{flags: []string{"-tags=e2e,soak"}, packages: all.matching(matrices)}),
 		raced(goTest{packages: all.matching(hosts)}),
 		withTofu(all),
+		withNewestTerraform(all),
 	}
 }
 
@@ -126,6 +131,11 @@ func withTofu(all packages, flags ...string) goTest {
 		return goTest{}
 	}
 	return goTest{env: []string{"TEST_PLANNER=tofu"}, flags: append(flags, "-tags=e2e"), packages: all.matching(driver)}
+}
+
+// withNewestTerraform repeats the driver's tests with the newest Terraform of conda-forge.
+func withNewestTerraform(all packages) goTest {
+	return goTest{env: []string{"TEST_PLANNER=" + testenv.TerraformPath("newest")}, flags: []string{"-tags=e2e"}, packages: all.matching(driver)}
 }
 
 func only(tests []string) string { return "-run=^(" + strings.Join(tests, "|") + ")$" }

@@ -1,0 +1,29 @@
+package testenv
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"testing"
+)
+
+const offlineVar = "TEST_OFFLINE"
+
+// RanOffline runs a top-level test again in a network namespace with only loopback, where a cloud's client can
+// reach nothing else. There it returns false.
+func RanOffline(t *testing.T) bool {
+	t.Helper()
+	if os.Getenv(offlineVar) != "" {
+		return false
+	}
+	Sandbox(t)
+	out, err := exec.CommandContext(t.Context(), "bwrap", "--dev-bind", "/", "/", "--unshare-net", "--die-with-parent", //nolint:gosec // the test's own program
+		"--setenv", offlineVar, "1", os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$").CombinedOutput()
+	if t.Logf("%s", out); err != nil {
+		t.Fatal(err)
+	}
+	if bytes.Contains(out, []byte("--- SKIP")) {
+		t.SkipNow()
+	}
+	return true
+}
