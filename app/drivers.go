@@ -95,7 +95,8 @@ func (d *drivers) unendedGroups() ([]engine.UnendedGroup, error) {
 func (d *drivers) locksDir() string { return filepath.Join(d.config.StateDir, "locks") }
 
 func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.CredentialKind) terraform.Config {
-	// A project that names a fork gets it from PATH; any other gets the configured binary.
+	// A project that names a fork gets it from PATH. Terraform may also be installed elsewhere or downloaded.
+	named := binary
 	if binary == "" || binary == "terraform" || strings.HasPrefix(filepath.Base(d.config.Terraform), binary) {
 		binary = d.config.Terraform
 	}
@@ -104,7 +105,7 @@ func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.Cred
 		downloads = filepath.Join(d.config.StateDir, "terraform")
 	}
 	return terraform.Config{
-		Binary: binary, StateDir: d.locksDir(),
+		Binary: binary, ProjectBinary: named, StateDir: d.locksDir(),
 		Scope: repo.Key() + " " + env, Wall: d.wall, Pool: d.pools[kind], Limits: exec.DefaultLimits(),
 		Writable: d.config.WritablePaths, CacheDir: d.cacheDir(repo, env, kind), Mirror: d.config.ProviderMirror,
 		PeerCaches: filepath.Dir(d.cacheDir(repo, env, kind)), NoSchemaCache: d.config.NoSchemaCache, PolicyNetwork: d.config.PolicyNetwork,

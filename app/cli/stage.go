@@ -24,6 +24,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // RunOptions say how code of the repository is run.
@@ -171,11 +172,14 @@ type drivers struct {
 func (d *drivers) notIsolated() bool { return d.wall.Name() == exec.WallNone }
 
 func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.CredentialKind) terraform.Config {
-	binary = cmp.Or(d.options.Terraform, binary, "terraform")
+	named := binary
+	if binary = cmp.Or(d.options.Terraform, binary, "terraform"); plans.PlannerOf(binary) != named {
+		named = "" // the flag overrides the project
+	}
 	// The state directory belongs to this checkout alone, so the env is scope
 	// enough, with and without a forge.
 	return terraform.Config{
-		Binary: binary, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
+		Binary: binary, ProjectBinary: named, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
 		PeerCaches: filepath.Dir(d.cacheDir(env, kind)), NoSchemaCache: d.options.NoSchemaCache, PolicyNetwork: d.options.PolicyNetwork,

@@ -391,6 +391,9 @@ func (l *loader) checkRootDirs(p project.Project) {
 			if !ok || l.problems.Full() || l.isDir(path.Join(p.Dir, root.Dir)) || l.inStack(path.Join(p.Dir, root.Dir)) {
 				continue
 			}
+			if _, err := l.root.Lstat(path.Join(p.Dir, root.Dir)); root.Hooks.Any() && errors.Is(err, fs.ErrNotExist) {
+				continue // they generate it
+			}
 			problem := project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
 				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir, or delete its entry to remove the root"}
 			if root.Origin.Rule != "" {

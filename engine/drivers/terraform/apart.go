@@ -72,7 +72,7 @@ func (w *workdir) place() (string, error) {
 		return "estate:" + w.config.Estate, nil
 	}
 	kind, config, err := w.backend()
-	if err != nil {
+	if err != nil || kind == "" && w.newWorkspace { // init saved no settings
 		return "", err
 	}
 	path, err := w.localState()

@@ -25,7 +25,7 @@ func (w *workdir) chooseBinary(ctx context.Context, planned string) (err error) 
 	}
 	own := *w.d
 	own.binary, own.planner = b.Path, b.Planner
-	w.d, w.engine = &own, b.Engine()
+	w.d, w.engine, w.defaultTofu = &own, b.Engine(), b.Planner == "tofu" && !b.Named
 	return nil
 }
 

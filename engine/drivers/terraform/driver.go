@@ -30,6 +30,9 @@ type Config struct {
 	// Binary is terraform or tofu: a name on PATH or a path. Its base name
 	// tells which of the two it is.
 	Binary string
+	// ProjectBinary is the planner that the project's configuration names, if any. Its roots use that
+	// planner even if Binary is another.
+	ProjectBinary string
 	// BinaryDirs hold other versions that the operator installed, for roots that need them.
 	BinaryDirs []string
 	// DownloadDir stores downloaded versions; empty forbids downloads. DownloadMirror
@@ -123,7 +126,7 @@ func New(cfg Config) (*Driver, error) {
 		}
 	}
 	d := &Driver{cfg: cfg, binary: binary, planner: planner, dirs: &keyedLock{}, smallSchema: smallSchema}
-	d.versions = versions.New(versions.Config{Default: cfg.Binary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
+	d.versions = versions.New(versions.Config{Default: cfg.Binary, Project: cfg.ProjectBinary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
 	return d, nil
 }
 

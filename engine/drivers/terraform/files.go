@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -124,4 +125,15 @@ func (r regularFS) ReadFile(name string) ([]byte, error) {
 	}
 	defer func() { _ = f.Close() }()
 	return readAtMost(f, maxConfigFile)
+}
+
+// makeDirs creates a directory and its missing parents for the owner of the tree.
+func makeDirs(tree *os.Root, dir string) error {
+	if _, err := tree.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := makeDirs(tree, filepath.Dir(dir)); err != nil {
+		return err
+	}
+	return cmp.Or(tree.Mkdir(dir, 0o755), ownAsAround(tree, dir))
 }

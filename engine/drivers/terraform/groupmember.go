@@ -43,6 +43,9 @@ func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 	if err == nil {
 		err = m.w.unpushed(ctx)
 	}
+	if err == nil {
+		err = m.w.refuseMigration(ctx)
+	}
 	if told, ok := errors.AsType[*engine.Told](err); ok {
 		s.fallBack(m, report.FallbackPlan, told.Error())
 		return s, nil

@@ -21,7 +21,7 @@ import (
 // What a plan leaves in its run directory for the apply, which runs in a fresh checkout.
 const (
 	handoverFile = "handover.json"
-	initFiles    = "init-files" // modules and backend settings, copied before the plan ran
+	initFiles    = "init-files" // modules, backend settings and the selected workspace, copied before the plan ran
 	treeFiles    = "tree-files" // written by the plan in the checkout
 	tmpFiles     = "tmp-files"  // written by the plan in the temporary directory
 )
@@ -58,7 +58,7 @@ func (w *workdir) beforePlan(ctx context.Context) (before listings, err error) {
 	if before, err = w.listFiles(); err == nil {
 		data := w.realDataDir()
 		err = w.saveFiles(w.tree, initFiles, slices.DeleteFunc(before.tree.Names(), func(name string) bool {
-			return name != data+"/terraform.tfstate" && !strings.HasPrefix(name, data+"/modules/")
+			return name != data+"/terraform.tfstate" && name != data+"/"+selectionFile && !strings.HasPrefix(name, data+"/modules/")
 		}))
 	}
 	if err != nil {

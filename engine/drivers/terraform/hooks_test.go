@@ -130,3 +130,18 @@ func TestHooksMustRepeatThePlansConfiguration(t *testing.T) {
 		}
 	})
 }
+
+func TestAHookGeneratesTheDirectoryOfItsRoot(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, map[string]string{"template": backend + `output "o" { value = "made" }`})
+	s.target.Root.Hooks.BeforeInit = []string{"cd ../.. && rm -r roots && mkdir -p roots/net && cp template roots/net/main.tf"}
+	d := s.driver()
+	p, err := d.Plan(t.Context(), s.fresh(d), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Target = s.fresh(d)
+	if out := s.apply(d, p); text(out.Outputs["o"].Value) != `"made"` {
+		t.Errorf("outputs %v", out.Outputs)
+	}
+}

@@ -109,7 +109,7 @@ func (w *workdir) forget() error {
 // writable directory: it would vanish with the checkout or the wall's mounts,
 // and what was applied would be forgotten.
 func (w *workdir) checkState() error {
-	if w.live() && len(w.t.Apart) == 0 {
+	if w.live() && len(w.t.Apart) == 0 || w.newWorkspace { // only a remote backend can lack a workspace
 		return nil
 	}
 	kind, config, err := w.backend()

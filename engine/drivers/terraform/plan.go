@@ -42,6 +42,9 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	if err := w.unpushed(ctx); err != nil {
 		return engine.Planned{}, err
 	}
+	if err := w.refuseMigration(ctx); err != nil {
+		return engine.Planned{}, err
+	}
 	downloads, err := w.downloads()
 	if err != nil {
 		return engine.Planned{}, err
@@ -133,6 +136,9 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 	}
 	for _, address := range w.t.Replace {
 		args = append(args, "-replace="+address)
+	}
+	if w.config.Backend == "cloud" {
+		args = append(args, localOnly)
 	}
 	out := filepath.Join(w.scratch, savedPlan)
 	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through}

@@ -218,7 +218,7 @@ func (w *workdir) adopt(dir string, args []string) error {
 		switch {
 		case strings.HasPrefix(strings.TrimLeft(arg, "-"), "backend-config"), strings.TrimLeft(args[i], "-") == "backend-config":
 			w.unit.backendArgs = append(w.unit.backendArgs, arg)
-		case w.rereadsVariables() && (variableFlag.MatchString(arg) || variableFlag.MatchString(args[i]) && !strings.Contains(args[i], "=")):
+		case variableFlag.MatchString(arg), variableFlag.MatchString(args[i]) && !strings.Contains(args[i], "="):
 			w.earlyVars = append(w.earlyVars, arg)
 		case !sameInit.MatchString(arg):
 			option, _, _ := strings.Cut(arg, "=")

@@ -25,6 +25,7 @@ type TextPlan struct {
 	driver      *Driver
 	engine      string
 	file        []byte
+	constants   []byte
 	pins        providers.Lock
 	types       usedTypes
 	credentials []string
@@ -59,7 +60,7 @@ func (w *workdir) offerText(ctx context.Context, made madePlan, readsSecrets boo
 		return
 	}
 	receive(&TextPlan{
-		Name: w.t.Member, driver: w.d, engine: w.engine, file: file, pins: w.pins, types: w.types,
+		Name: w.t.Member, driver: w.d, engine: w.engine, file: file, constants: w.constants(made.json), pins: w.pins, types: w.types,
 		credentials: w.t.Credentials, secrets: slices.Clone(w.secrets), names: names,
 	}, made.json)
 }
@@ -86,7 +87,7 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 	}
 	defer w.close()
 	w.pins, w.secrets = maps.Clone(p.pins), p.secrets
-	if err := errors.Join(w.installPinned(ctx), w.private.WriteFile(savedPlan, p.file, 0o400)); err != nil {
+	if err := errors.Join(w.installPinned(ctx), w.private.WriteFile(savedPlan, p.file, 0o400), replaceFile(w.tree, "terraform.tfvars.json", p.constants)); err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}
 	res, err := w.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.scratch, savedPlan)}, proxies: w.savedProxies(ctx, p.types, nil)})

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
 )
 
@@ -36,18 +37,34 @@ func (w *workdir) variables() ([]string, error) {
 	return append(flags, "-var-file="+filepath.Join(w.scratch, stepVariables)), replaceFile(w.private, stepVariables, []byte(w.stepVars))
 }
 
-// withEarlyVariables adds the variables to a command that does not plan. OpenTofu evaluates them
-// in the backend, in module sources and in its encryption settings.
+// withEarlyVariables adds the variables to a command that does not plan. OpenTofu evaluates them in the
+// backend, in module sources and in its encryption settings. Terraform evaluates const variables in module
+// sources, and fewer of its commands accept the flags.
 func (w *workdir) withEarlyVariables(args []string) []string {
-	words := 1
-	switch args[0] {
-	case "state", "workspace":
-		words = 2
-	case "init", "show", "output", "validate", "console", "untaint", "force-unlock":
-	default:
+	var commands []string
+	switch {
+	case w.rereadsVariables():
+		commands = []string{"init", "show", "validate", "console", "state", "workspace", "output", "untaint", "force-unlock"}
+	case len(w.config.Const) > 0:
+		commands = []string{"init", "show", "validate", "console", "state"}
+	}
+	if !slices.Contains(commands, args[0]) {
 		return args
 	}
+	words := 1
+	if args[0] == "state" || args[0] == "workspace" {
+		words = 2
+	}
 	return slices.Concat(args[:words], w.earlyVars, args[words:])
+}
+
+// constants is a variable file with the values that the const variables have in a plan.
+func (w *workdir) constants(plan digest.Value) []byte {
+	values := map[string]digest.Value{}
+	for _, name := range w.config.Const {
+		values[name] = plan.Get("variables").Get(name).Get("value")
+	}
+	return []byte(digest.ObjectOf(values).String())
 }
 
 // variablesAgain are the flags that an apply needs besides the saved plan, which does not

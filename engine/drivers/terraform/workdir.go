@@ -47,11 +47,12 @@ type workdir struct {
 	types        usedTypes          // of the saved plan
 	lockText     []byte             // the working copy of the lock file
 	stepVars     string             // text of the step's variable file
-	earlyVars    []string           // flags for OpenTofu's other commands
+	earlyVars    []string           // variable flags for commands other than plan
 	generated    []plans.Download   // the configuration that hooks wrote
 	warnings     []warning
 	handover     handover // from the plan, when applying
 	unit         *unit    // nil unless the root is a Terragrunt unit
+	defaultTofu  bool     // only the operator's default chose OpenTofu
 	grouped      bool     // a member of a group
 	newWorkspace bool     // the backend does not have the workspace yet
 }
@@ -105,8 +106,8 @@ func (w *workdir) locate() error {
 		return fmt.Errorf("finding the directory of root %s: %w", root.Name, err)
 	}
 	w.dir = filepath.Join(w.t.Worktree, w.rel)
-	if w.t.Stack != "" {
-		_ = tree.MkdirAll(w.rel, 0o755) // a failure is reported below
+	if w.t.Stack != "" || root.Hooks.Any() { // they may generate the whole root
+		_ = makeDirs(tree, w.rel) // a failure is reported below
 	}
 	info, err := tree.Stat(w.rel)
 	if err != nil || !info.IsDir() {
@@ -195,7 +196,7 @@ func (w *workdir) readConfig() error {
 			w.addSecrets(scalarsIn(value))
 		}
 	}
-	if w.rereadsVariables() && w.config.Early {
+	if w.rereadsVariables() && w.config.Early || len(w.config.Const) > 0 {
 		flags, _ := w.variables() // the plan reports a wrong one
 		w.earlyVars = append(w.earlyVars, flags...)
 	}
@@ -379,9 +380,12 @@ func (w *workdir) failure(c call, res exec.Result) error {
 		err = fmt.Errorf("its state is locked by another process, so nothing was changed; try again later, or release a stale lock with the comment `chant unlock ENV %s --lock-id ID` or with %s force-unlock: %w", w.t.Root.Name, w.d.planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
-	text := w.withoutPaths(err.Error())
+	text := w.explainHCP(w.withoutPaths(err.Error()))
 	if w.t.Base != "" && says(text, readOnly) {
 		text = report.WithAdvice(text, fmt.Sprintf(`In the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with "../" in its configuration.`, w.t.Root.Name, strings.Join(w.t.Own, ", ")))
+	}
+	if w.config.Backend == "pg" && c.args[0] == "init" && (says(text, "permission denied for") || says(text, "must be owner of") || says(text, "read-only transaction")) {
+		text = report.WithAdvice(text, "For a role that only reads, set PG_SKIP_SCHEMA_CREATION, PG_SKIP_TABLE_CREATION and PG_SKIP_INDEX_CREATION to true in the plan credentials.")
 	}
 	if says(text, "use the -target") || says(text, "planning option -exclude") { // the latter is OpenTofu's
 		text = report.WithAdvice(text, inPlaceOfTarget)

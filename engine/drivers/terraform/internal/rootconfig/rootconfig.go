@@ -26,6 +26,8 @@ type Root struct {
 	BackendText string
 	// Early says that OpenTofu may need variables to load the configuration.
 	Early bool
+	// Const names the variables with const = true, whose values Terraform needs to load the configuration.
+	Const []string
 	// Undeclared are the assignments in variable files that match no variable.
 	Undeclared []Assignment
 	// Secrets are the strings and numbers that defaults, variable files and the
@@ -104,13 +106,18 @@ func (r *reader) config(module tffiles.Module) {
 	for _, b := range module.Blocks("variable") {
 		name := b.Labels[0]
 		v := r.Variables[name]
-		content, _, _ := b.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "sensitive"}, {Name: "ephemeral"}, {Name: "default"}}})
+		content, _, _ := b.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "sensitive"}, {Name: "ephemeral"}, {Name: "const"}, {Name: "default"}}})
 		for key, a := range content.Attributes {
 			switch key {
 			case "sensitive":
 				_ = gohcl.DecodeExpression(a.Expr, nil, &v.Sensitive)
 			case "ephemeral":
 				_ = gohcl.DecodeExpression(a.Expr, nil, &v.Ephemeral)
+			case "const":
+				var isConst bool
+				if _ = gohcl.DecodeExpression(a.Expr, nil, &isConst); isConst {
+					r.Const = append(r.Const, name)
+				}
 			default:
 				r.values[name] = append(r.values[name], leaves(a.Expr)...)
 			}

@@ -24,6 +24,7 @@ type requirement struct {
 	pattern     *regexp.Regexp
 	newest      bool     // prefer the newest installed version to the default
 	binding     bool     // something other than required_version in a .tf file asks for it
+	fromFile    bool     // a version file, which also names the planner
 	origins     []string // for messages
 }
 
@@ -77,7 +78,7 @@ func readRequirement(req Request, defaultPlanner string) (requirement, error) {
 			return requirement{}, err
 		}
 	}
-	r := requirement{planner: p.planner, binding: p.text != ""}
+	r := requirement{planner: p.planner, binding: p.text != "", fromFile: p.text != "" && req.Root.Version == ""}
 	if p.text != "" {
 		r.origins = []string{fmt.Sprintf("%.80q (%s)", p.text, p.file)}
 	}

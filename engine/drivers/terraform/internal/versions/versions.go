@@ -2,6 +2,7 @@
 package versions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ const (
 type Config struct {
 	// Default is the configured binary: a name on PATH or a path.
 	Default string
+	// Project is the planner that the project's configuration names, if any. It replaces that of Default.
+	Project string
 	// Dirs hold further installed versions.
 	Dirs []string
 	// DownloadDir stores downloads; empty forbids them. Planned code must not
@@ -48,6 +51,8 @@ type Binary struct {
 	Path    string // with symbolic links resolved
 	Planner string // terraform or tofu
 	Version string
+	// Named reports that the repository chose the planner, and not only the operator's default.
+	Named bool
 }
 
 // Engine returns the name and version, such as "terraform 1.9.8".
@@ -72,7 +77,7 @@ func New(cfg Config) *Chooser {
 // Choose returns the binary that a root asks for. The same files give the same
 // binary until the operator installs or removes one.
 func (c *Chooser) Choose(ctx context.Context, req Request) (Binary, error) {
-	want, err := readRequirement(req, plans.PlannerOf(c.cfg.Default))
+	want, err := readRequirement(req, cmp.Or(c.cfg.Project, plans.PlannerOf(c.cfg.Default)))
 	var b Binary
 	if err == nil {
 		b, err = c.satisfy(ctx, want)
@@ -80,6 +85,7 @@ func (c *Chooser) Choose(ctx context.Context, req Request) (Binary, error) {
 	if err != nil {
 		return Binary{}, engine.Tell(fmt.Errorf("root %s: %w", req.Root.Name, err))
 	}
+	b.Named = want.fromFile || req.Root.Binary != "" || c.cfg.Project != ""
 	return b, nil
 }
 

@@ -52,18 +52,22 @@ func TestChoose(t *testing.T) {
 	const pin, tf = "a/b/.terraform-version", "a/b/main.tf"
 	for name, tc := range map[string]struct {
 		binary    string
+		project   string
+		named     bool
 		root      project.Root
 		files     files
 		want, err string
 	}{
 		"nothing asked":       {want: "terraform 1.9.8"},
 		"entry over file":     {root: project.Root{Version: "1.6.6"}, files: files{pin: "1.5.7"}, want: "terraform 1.6.6"},
-		"entry's binary":      {root: project.Root{Binary: "tofu"}, files: files{pin: "1.5.7"}, want: "tofu 1.8.0"},
+		"entry's binary":      {root: project.Root{Binary: "tofu"}, named: true, files: files{pin: "1.5.7"}, want: "tofu 1.8.0"},
 		"nearest file":        {files: files{".terraform-version": "1.5.7", "a/.terraform-version": "1.7.5"}, want: "terraform 1.7.5"},
 		"above the checkout":  {files: files{"../.terraform-version": "1.5.7"}, want: "terraform 1.9.8"},
 		"BOM, CRLF, comments": {files: files{pin: "\ufeff# why\r\n\r\n v1.5.7 # pinned\r\n"}, want: "terraform 1.5.7"},
 		"UTF-16":              {files: files{pin: "\xff\xfe1\x00.\x006\x00\r\x00\n\x00"}, want: "terraform 1.6.6"},
-		"tofu's file":         {files: files{".opentofu-version": "1.9.1"}, want: "tofu 1.9.1"},
+		"tofu's file":         {files: files{".opentofu-version": "1.9.1"}, named: true, want: "tofu 1.9.1"},
+		"project's terraform": {binary: "tofu", project: "terraform", want: "terraform 1.9.8"},
+		"project's tofu":      {binary: "tofu", project: "tofu", named: true, want: "tofu 1.8.0"},
 		"both files":          {files: files{".opentofu-version": "1.9.1", ".terraform-version": "1.5.7"}, want: "terraform 1.5.7"},
 		"leftover file":       {binary: "tofu", files: files{pin: "1.5.7"}, want: "tofu 1.8.0"},
 		"latest":              {files: files{pin: "latest"}, want: "terraform 1.10.5"},
@@ -88,7 +92,7 @@ func TestChoose(t *testing.T) {
 			`but not installed (available: 1.9.1, 1.8.0); install it in a directory listed in terraformDirs (--terraform-dir), or set terraformDownload`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := New(Config{Default: cmp.Or(tc.binary, "terraform"), Dirs: []string{installed}})
+			c := New(Config{Default: cmp.Or(tc.binary, "terraform"), Project: tc.project, Dirs: []string{installed}})
 			got, err := c.Choose(t.Context(), request(t, tc.root, tc.files))
 			if tc.err != "" {
 				wantError(t, err, tc.err)
@@ -97,7 +101,10 @@ func TestChoose(t *testing.T) {
 			if err != nil || got.Engine() != tc.want {
 				t.Fatalf("got %v, %v; want %s", got, err, tc.want)
 			}
-			if again, err := c.Exact(t.Context(), got.Engine()); err != nil || again != got {
+			if got.Planner == "tofu" && got.Named != tc.named {
+				t.Errorf("named by the repository: %t", got.Named)
+			}
+			if again, err := c.Exact(t.Context(), got.Engine()); err != nil || again.Path != got.Path || again.Engine() != got.Engine() {
 				t.Errorf("Exact gives %v, %v; want %v", again, err, got)
 			}
 		})

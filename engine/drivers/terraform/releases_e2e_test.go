@@ -1,0 +1,70 @@
+//go:build e2e
+
+package terraform
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+)
+
+func TestTerraformGetsConstVariablesWhereItTakesThem(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, map[string]string{
+		"modules/v2/main.tf": `resource "terraform_data" "a" {}`, "roots/net/x.tfvars": "release = \"v2\"\nunused = 1",
+		"roots/net/main.tf": backend + `variable "release" {
+  type  = string
+  const = true
+}
+module "m" { source = "../../modules/${var.release}" }
+output "release" { value = var.release }`,
+	})
+	s.target.Root.VarFiles = []string{"x.tfvars"}
+	d := s.driver(func(c *Config) { c.Binary = testenv.Terraform(t, "1.15") })
+	var shown *TextPlan
+	p, err := d.Plan(WithTextPlans(t.Context(), func(p *TextPlan, _ digest.Value) { shown = p }), s.fresh(d), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := shown.Render(t.Context()); err != nil || !strings.Contains(got, "module.m.terraform_data.a will be created") {
+		t.Errorf("the text plan: %v\n%s", err, got)
+	}
+	p.Target = s.fresh(d)
+	if out := s.apply(d, p); text(out.Outputs["release"].Value) != `"v2"` {
+		t.Errorf("outputs %v", out.Outputs)
+	}
+	if found, err := d.Inspect(t.Context(), s.fresh(d)); err != nil || found.Stored.Resources != 1 {
+		t.Errorf("the state: %+v, %v", found.Stored, err)
+	}
+}
+
+func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
+	testenv.OnPath(t, "tofu")
+	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `resource "null_resource" "a" {}`})
+	driver := func(binary, named string) *Driver {
+		return s.driver(func(c *Config) { c.Binary, c.ProjectBinary, c.Mirror = binary, named, testenv.Providers(t) })
+	}
+	ship := func(d *Driver) {
+		t.Helper()
+		target := s.fresh(d)
+		target.RunDir = shortDir(t)
+		p, err := d.Plan(t.Context(), target, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.apply(d, p)
+	}
+	ship(driver(testenv.Terraform(t, "1.15"), ""))
+	byDefault := driver("tofu", "")
+	if _, err := byDefault.Plan(t.Context(), s.fresh(byDefault), nil); err == nil || !strings.Contains(err.Error(), "would move it to OpenTofu") {
+		t.Errorf("with tofu as the default: %v", err)
+	}
+	ship(driver("tofu", "tofu"))
+	if state, err := os.ReadFile(s.statePath("net")); err != nil || !strings.Contains(string(state), tofuHost) {
+		t.Fatalf("the state did not move: %v\n%s", err, state)
+	}
+	ship(byDefault)
+}
