@@ -178,7 +178,7 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 			BackendConfig: map[string]string{"path": grp.statePath(), "workspace_dir": grp.stateDir()},
 		},
 		ProjectDir: first.ProjectDir, Worktree: first.Worktree, RunDir: grp.t.RunDir, Credentials: first.Credentials, Ready: grp.t.Ready,
-		PlanOnly: first.PlanOnly,
+		PlanOnly: first.PlanOnly, OtherIdentity: first.OtherIdentity,
 	}, grp.members[0].w.engine)
 	if err != nil {
 		return err

@@ -102,8 +102,8 @@ func (s *surveyed) judge(m *member) {
 		s.fallBack(m, report.FallbackBackend, "its S3 backend has no state lock; set use_lockfile or dynamodb_table")
 	case s.config.Encryption || encrypted:
 		s.fallBack(m, report.FallbackConfig, "its state is encrypted")
-	case m.w.tokenProviders() != "":
-		s.fallBack(m, report.FallbackConfig, "a provider may take a token from a data source")
+	case len(m.w.planIdentityUses().Tokens) > 0:
+		s.fallBack(m, report.FallbackConfig, "it may take a token from a data source")
 	case len(s.config.Problems) > 0:
 		s.fallBack(m, report.FallbackConfig, strings.Join(s.config.Problems, "; "))
 	case len(m.After) > 0 && s.config.ProviderBlocks:

@@ -291,7 +291,7 @@ func (grp *group) describe(p *engine.PlannedGroup, plan digest.Value, all []*sur
 		if planned.State, err = stateDigest(all[i].state); err != nil {
 			return err
 		}
-		planned.Warnings = append(grp.warningsOf(m), planned.Warnings...)
+		planned.Warnings = slices.Concat(identityWarnings(m.Target, m.w.planIdentityUses().Identities, plan, own[i]), grp.warningsOf(m), planned.Warnings)
 		stored := plans.StoredIn(all[i].state)
 		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
 		planned.Stored.Empty = stored.Empty

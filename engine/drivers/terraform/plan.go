@@ -49,7 +49,7 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	if err != nil {
 		return engine.Planned{}, err
 	}
-	tokens := w.tokenProviders()
+	uses := w.planIdentityUses()
 	if w.newWorkspace {
 		defer func() { _ = w.tree.Remove(filepath.Join(w.rel, emptyBackendFile)) }()
 		if err := w.useEmptyState(ctx); err != nil {
@@ -81,8 +81,9 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	_, h.NewSecrets = unmarkedSecrets(made.json)
-	if h.Tokens = tokens != ""; h.Tokens && !p.NoChanges {
-		p.Warnings = append(p.Warnings, "Provider "+tokens+" may take a token from a data source, so the root is planned again with the apply credentials before it applies.")
+	var tokenWarnings []string
+	if h.Tokens, tokenWarnings = judgeTokens(uses.Tokens, plans.Volatile(made.json, t.Root.Volatile)); !p.NoChanges {
+		p.Warnings = slices.Concat(identityWarnings(t, uses.Identities, made.json, made.json), p.Warnings, tokenWarnings)
 	}
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
@@ -141,7 +142,7 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 		args = append(args, localOnly)
 	}
 	out := filepath.Join(w.scratch, savedPlan)
-	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through}
+	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through, env: w.readerSettings()}
 	res, err := w.run(ctx, c)
 	if err != nil {
 		return madePlan{}, err

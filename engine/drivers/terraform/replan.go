@@ -5,30 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
-
-// tokenProviders names the providers of an initialised root that would apply a saved plan with the
-// plan's identity, because the plan stores what data sources returned.
-func (w *workdir) tokenProviders() string {
-	if !w.t.OtherIdentity {
-		return ""
-	}
-	modules, _ := w.modules() // downloads reports an unreadable manifest
-	var names []string
-	for _, m := range modules {
-		files, _ := w.loadModule(m.Path)
-		names = append(names, rootconfig.TokenProviders(files, m.Root)...)
-	}
-	slices.Sort(names)
-	return strings.Join(slices.Compact(names), ", ")
-}
 
 // replans reports whether the saved plan cannot be applied: it was made with the wrong identity, or
 // against a stand-in for a missing workspace.

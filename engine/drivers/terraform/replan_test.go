@@ -45,3 +45,35 @@ resource "terraform_data" "a" {
 		t.Errorf("applied as %q: %s", who, out.Error)
 	}
 }
+
+func TestAProvisionerGetsTheTokenOfTheApply(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `
+variable "who" {}
+variable "dir" {}
+data "terraform_remote_state" "login" {
+  backend  = "local"
+  config   = { path = "login.json" }
+  defaults = { value = var.who }
+}
+module "run" {
+  source = "./run"
+  dir    = var.dir
+  value  = data.terraform_remote_state.login.outputs.value
+}`, "roots/net/login.json": `{"version": 4, "serial": 1, "lineage": "l", "outputs": {}}`, "roots/net/run/main.tf": `
+variable "dir" {}
+variable "value" {}
+resource "terraform_data" "a" {
+  provisioner "local-exec" {
+    command     = "printf $TOKEN >${var.dir}/who"
+    environment = { TOKEN = var.value }
+  }
+}`})
+	d := s.driver()
+	p := s.replanned(d)
+	p.Target.Accept = func(engine.Planned) error { return nil }
+	out := s.apply(d, p)
+	if who, _ := os.ReadFile(filepath.Join(s.state, "who")); string(who) != "writer" {
+		t.Errorf("applied as %q: %s", who, out.Error)
+	}
+}

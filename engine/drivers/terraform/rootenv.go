@@ -21,13 +21,16 @@ func (w *workdir) lookupEnv(name string) (value string, set bool) {
 	return "", false
 }
 
+// skipChildToken is a default that comes with a Vault role, so a root may set it otherwise.
+const skipChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN" //nolint:gosec // a name
+
 // addRootEnv adds the root's own variables. They come from the repository, so unlike credentials they
 // make no file readable.
 func (w *workdir) addRootEnv() error {
 	root := w.t.Root
 	for _, name := range slices.Sorted(maps.Keys(root.EnvVars)) {
 		pair := name + "=" + root.EnvVars[name]
-		if other, set := w.lookupEnv(name); set && other != root.EnvVars[name] || checkPairs([]string{pair}) != nil {
+		if other, set := w.lookupEnv(name); set && other != root.EnvVars[name] && name != skipChildToken || checkPairs([]string{pair}) != nil {
 			return engine.Tell(fmt.Errorf(`%s:%d: root %s sets %s in "envVars", and the credentials or chant set it too; remove one of them`, root.File, root.Line, root.Name, name))
 		}
 		w.env = append(w.env, pair)

@@ -260,6 +260,7 @@ type call struct {
 	stdin    string      // a pipe that is held open and read from
 	detached bool
 	proxies  proxies
+	env      []string // further variables
 	// noWorkspace leaves TF_WORKSPACE out.
 	noWorkspace bool
 	// hook names a hook, whose args start with its own program.
@@ -292,6 +293,7 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 		// Opened for writing too, so that it never ends by itself.
 		cmd.Args = append([]string{"/bin/sh", "-c", `pipe=$1; shift; exec "$@" <>"$pipe"`, "sh", c.stdin}, cmd.Args...)
 	}
+	cmd.Env = append(cmd.Env, c.env...)
 	if c.noWorkspace {
 		cmd.Env = append(cmd.Env, "TF_WORKSPACE=")
 	}
@@ -389,6 +391,9 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	}
 	if says(text, "use the -target") || says(text, "planning option -exclude") { // the latter is OpenTofu's
 		text = report.WithAdvice(text, inPlaceOfTarget)
+	}
+	for _, advice := range missingRights(text) {
+		text = report.WithAdvice(text, advice)
 	}
 	if text != err.Error() {
 		err = errors.New(text)

@@ -3,6 +3,7 @@ package rootconfig
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -35,6 +36,7 @@ func arguments(body hcl.Body) (all []*hcl.Attribute) {
 			all = append(all, a)
 		}
 	}
+	slices.SortFunc(all, func(a, b *hcl.Attribute) int { return strings.Compare(a.Name, b.Name) })
 	if native, ok := body.(*hclsyntax.Body); ok {
 		for _, b := range native.Blocks {
 			if b.Type != "exec" {

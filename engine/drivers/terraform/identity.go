@@ -1,0 +1,124 @@
+package terraform
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+)
+
+// identity is who a data source says is planning.
+type identity struct {
+	source string // its address, without instance keys
+	// spelling matches the identity inside any text, and name is that of an AWS role or user.
+	spelling *regexp.Regexp
+	name     string
+}
+
+// minIdentity keeps a placeholder from matching by chance.
+const minIdentity = 8
+
+var awsCaller = regexp.MustCompile(`^arn:[\w-]+:\w+::(\d+):(?:assumed-(role)/([^/]+)/.*|(user)/(?:.*/)?([^/]+))$`)
+
+func identityOf(data digest.Value) identity {
+	id, values := identity{source: instanceKey.ReplaceAllString(textAt(data, "address"), "")}, data.Get("values")
+	var spellings []string
+	for _, attribute := range rootconfig.Callers[textAt(data, "type")].Attributes {
+		value := textAt(values, attribute)
+		if attribute == "user_id" { // a role's ID and its session; the account's root has the account ID
+			value, _, _ = strings.Cut(value, ":")
+		}
+		if len(value) >= minIdentity && value != textAt(values, "account_id") {
+			spellings = append(spellings, regexp.QuoteMeta(value))
+		}
+	}
+	// aws_iam_session_context turns a session into its role, whose ARN may have a path.
+	if m := awsCaller.FindStringSubmatch(textAt(values, "arn")); m != nil {
+		id.name = m[3] + m[5]
+		spellings = append(spellings, "::"+m[1]+":(assumed-)?"+m[2]+m[4]+`/([^\s":]*/)?`+regexp.QuoteMeta(id.name))
+	}
+	if len(spellings) > 0 && !strings.HasSuffix(textAt(values, "arn"), ":root") { // which stands for the whole account
+		id.spelling = regexp.MustCompile(`(?i)(` + strings.Join(spellings, "|") + `)($|[^\w+=.@-])`)
+	}
+	return id
+}
+
+// identitiesIn returns the planning identities that the data sources of a module of the prior state found.
+func identitiesIn(module digest.Value, sameIn []string) (found []identity) {
+	for _, r := range itemsOf(module.Get("resources")) {
+		if caller, is := rootconfig.Callers[textAt(r, "type")]; is && textAt(r, "mode") == "data" && !slices.Contains(sameIn, caller.Cloud) {
+			if id := identityOf(r); id.spelling != nil {
+				found = append(found, id)
+			}
+		}
+	}
+	for _, child := range itemsOf(module.Get("child_modules")) {
+		found = append(found, identitiesIn(child, sameIn)...)
+	}
+	return found
+}
+
+// isFixed reports whether a provider assumes the role by a literal ARN, and so does in the apply too.
+func (id identity) isFixed(plan digest.Value) bool {
+	return slices.ContainsFunc(itemsOf(plan.Get("configuration").Get("provider_config")), func(provider digest.Value) bool {
+		return slices.ContainsFunc(itemsOf(provider.Get("expressions").Get("assume_role")), func(role digest.Value) bool {
+			return id.spelling.MatchString(textAt(role.Get("role_arn"), "constant_value"))
+		})
+	})
+}
+
+func (id identity) isIn(c write, argument string) bool {
+	byName := id.name != "" && slices.Contains([]string{"role", "roles", "user", "users"}, argument)
+	return c.sets(argument) && slices.ContainsFunc(scalarsIn(c.side("after", argument)), func(text string) bool {
+		return id.spelling.MatchString(text) || byName && text == id.name
+	})
+}
+
+// places returns the new values that contain the identity, and the hidden ones that are made from it.
+func (id identity) places(writes []write, uses []rootconfig.Use) (places []string) {
+	for _, c := range writes {
+		arguments := c.change.Get("after").Keys()
+		if strings.HasPrefix(c.address, "output.") {
+			arguments = []string{""}
+		}
+		for _, argument := range arguments {
+			if id.isIn(c, argument) {
+				places = append(places, place(c.address, argument))
+			}
+		}
+		for _, u := range uses {
+			// A group's plan has the member's data sources in a module.
+			ours := u.Address == c.address && strings.HasSuffix("."+id.source, "."+u.Source)
+			if ours && (u.Kind == rootconfig.Provisioner && c.creates || c.leavesOpen(u.Argument)) {
+				places = append(places, place(c.address, u.Argument))
+			}
+		}
+	}
+	return places
+}
+
+// identityWarnings tells reviewers where the apply would give something to the plan's identity.
+// own is the target's part of the whole plan. It quotes no value, since any may be sensitive.
+func identityWarnings(t engine.Target, uses []rootconfig.Use, whole, own digest.Value) (warnings []string) {
+	if !t.OtherIdentity {
+		return nil
+	}
+	byType := map[string][]string{}
+	for _, id := range identitiesIn(whole.Get("prior_state").Get("values").Get("root_module"), nil) {
+		if parts := strings.Split(id.source, "."); len(parts) > 2 && !id.isFixed(whole) {
+			byType[parts[len(parts)-2]] = append(byType[parts[len(parts)-2]], id.places(writesOf(own), uses)...)
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(byType)) {
+		if len(byType[kind]) > 0 {
+			warnings = append(warnings, fmt.Sprintf("The plan identity, as %s returns it, is named in %s. If this plan applies, the code of every pull request gets any right that it grants. "+
+				"Unless you mean that, name the apply identity or your administrators explicitly, and turn off a module's option that makes the caller an administrator.", kind, firstOf(byType[kind])))
+		}
+	}
+	return warnings
+}

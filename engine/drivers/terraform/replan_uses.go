@@ -1,0 +1,139 @@
+package terraform
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+)
+
+// planIdentityUses finds where an initialised root would apply a saved plan with something of the
+// plan's identity, because the plan stores what data sources returned.
+func (w *workdir) planIdentityUses() rootconfig.Uses {
+	if !w.t.OtherIdentity {
+		return rootconfig.Uses{}
+	}
+	return w.modulesByKey().Uses()
+}
+
+// modulesByKey skips what it cannot read, which the plan reports.
+func (w *workdir) modulesByKey() rootconfig.Modules {
+	root := filepath.ToSlash(w.rel)
+	dirs := map[string]string{"": root}
+	data, _, _ := w.readSmall(filepath.Join(w.rel, dataDir, "modules", "modules.json"))
+	manifest, _ := digest.Decode(data)
+	for _, m := range itemsOf(manifest.Get("Modules")) {
+		dirs[textAt(m, "Key")] = path.Join(root, textAt(m, "Dir"))
+	}
+	modules, byDir := rootconfig.Modules{}, rootconfig.Modules{}
+	for key, dir := range dirs {
+		if byDir[dir] == nil {
+			byDir[dir], _ = w.loadModule(dir)
+		}
+		modules[key] = byDir[dir]
+	}
+	return modules
+}
+
+func textAt(v digest.Value, key string) string {
+	text, _ := v.Get(key).Text()
+	return text
+}
+
+// write is a change that the apply sends somewhere: of a resource, an output or an action, or a deferred read.
+type write struct {
+	// address has no instance keys.
+	address string
+	creates bool
+	change  digest.Value
+}
+
+func writesOf(plan digest.Value) (writes []write) {
+	add := func(address string, change digest.Value) {
+		actions := scalarsIn(change.Get("actions"))
+		if creates := slices.Contains(actions, "create"); creates || slices.Contains(actions, "update") || slices.Contains(actions, "read") {
+			writes = append(writes, write{instanceKey.ReplaceAllString(address, ""), creates, change})
+		}
+	}
+	for _, r := range itemsOf(plan.Get("resource_changes")) {
+		add(textAt(r, "address"), r.Get("change"))
+	}
+	for _, name := range plan.Get("output_changes").Keys() {
+		add("output."+name, plan.Get("output_changes").Get(name))
+	}
+	for _, a := range itemsOf(plan.Get("action_invocations")) {
+		change := digest.ObjectOf(map[string]digest.Value{"after": digest.ObjectOf(map[string]digest.Value{"config": a.Get("config_values")})})
+		writes = append(writes, write{address: instanceKey.ReplaceAllString(textAt(a, "address"), ""), change: change})
+	}
+	return writes
+}
+
+// side returns one side of an argument, or of an output if argument is empty.
+func (c write) side(name, argument string) digest.Value {
+	if argument == "" {
+		return c.change.Get(name)
+	}
+	return c.change.Get(name).Get(argument)
+}
+
+// sets reports whether the plan has a new value for an argument.
+func (c write) sets(argument string) bool {
+	after := c.side("after", argument)
+	return !after.IsNull() && (c.creates || !after.Equal(c.side("before", argument)))
+}
+
+// leavesOpen reports whether the apply computes an argument, or a part of it.
+func (c write) leavesOpen(argument string) bool {
+	return anyTrue(c.side("after_unknown", argument)) || strings.HasSuffix(argument, "_wo") // write-only
+}
+
+func place(address, argument string) string { return strings.TrimSuffix(address+"."+argument, ".") }
+
+// judgeTokens decides whether the apply must plan again. A token that is a planned value is no reason
+// to: the new plan would have another, which no approval covers. plan has its volatile values marked.
+func judgeTokens(uses []rootconfig.Use, plan digest.Value) (replan bool, warnings []string) {
+	if len(uses) == 0 {
+		return false, nil
+	}
+	var needed, open []string
+	writes := writesOf(plan)
+	for _, u := range uses {
+		if u.Kind == rootconfig.Configuration {
+			needed = append(needed, u.Address)
+		}
+		for _, c := range writes {
+			switch at := place(u.Address, u.Argument); {
+			case c.address != u.Address:
+			case u.Kind == rootconfig.Provisioner && c.creates:
+				needed = append(needed, "the "+u.Argument+" of "+u.Address)
+			case u.Kind == rootconfig.Provisioner:
+			case c.leavesOpen(u.Argument) || slices.Contains(scalarsIn(c.change.Get("actions")), "read"):
+				open = append(open, at)
+			case c.sets(u.Argument):
+				warnings = append(warnings, fmt.Sprintf("%s may get a credential that %s issued to the plan identity, and the apply would use that one. "+
+					"Use an ephemeral resource, or list the value in the root's volatile setting: the root is then planned again with the apply credentials.", at, u.Source))
+			}
+		}
+	}
+	if len(warnings) == 0 {
+		needed = append(needed, open...)
+	}
+	if len(needed) > 0 {
+		warnings = append(warnings, "A token from a data source may reach "+firstOf(needed)+", so the root is planned again with the apply credentials before it applies.")
+	}
+	return len(needed) > 0, slices.Compact(warnings)
+}
+
+// firstOf lists a few distinct names.
+func firstOf(names []string) string {
+	const shown = 5
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
