@@ -50,3 +50,15 @@ func AWSTrust(ctx context.Context, src config.ServerSource, repository, env, ent
 	}
 	return issuing.AWSTrust(c.ExternalURL, repo, env, entry), nil
 }
+
+// AWSIssuerWarning says why AWS cannot trust the server's address, and how to correct it. It is empty if AWS can.
+func AWSIssuerWarning(ctx context.Context, src config.ServerSource) (string, error) {
+	c, err := setup.Load(ctx, src)
+	if err != nil {
+		return "", err
+	}
+	if refusal := issuing.AWS.Refusal(c.ExternalURL); refusal != "" {
+		return refusal + "; " + issuing.AddressFix, nil
+	}
+	return "", nil
+}

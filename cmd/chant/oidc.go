@@ -23,7 +23,15 @@ type oidcAWSCmd struct {
 
 // Run implements the command.
 func (c *oidcAWSCmd) Run(ctx context.Context, h *cli.Host) error {
-	text, err := app.AWSTrust(ctx, h.Source(c.Config, c.Set), c.Repository, c.Env, c.Entry)
+	src := h.Source(c.Config, c.Set)
+	text, err := app.AWSTrust(ctx, src, c.Repository, c.Env, c.Entry)
+	if err != nil {
+		return err
+	}
+	warning, err := app.AWSIssuerWarning(ctx, src)
+	if warning != "" {
+		_, err = fmt.Fprintln(h.Stderr, "warning:", warning)
+	}
 	if err == nil {
 		_, err = fmt.Fprint(h.Stdout, text)
 	}

@@ -74,6 +74,7 @@ type repository struct {
 	branch       string
 	checkout     string // of branch
 	workspace    *project.Workspace
+	loaded       [][]string // the sets of credentials
 }
 
 func (r *repository) add(check string, findings ...finding) { r.report.add(r.name, check, findings...) }
@@ -110,6 +111,9 @@ func (r *repository) run(ctx context.Context) {
 		} else {
 			r.add(c.name, c.run(ctx)...)
 		}
+	}
+	if r.workspace != nil {
+		r.add("issuer", r.issuer()...)
 	}
 }
 

@@ -311,3 +311,19 @@ func TestTestRefsAreRemovedOrReported(t *testing.T) {
 		t.Errorf("the remaining lease is not reported:\n%s", text)
 	}
 }
+
+func TestCloudRoles(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitLab)
+	w.commit(map[string]string{"net/backend.tf": "terraform {\n  backend \"azurerm\" {}\n}"})
+	use := func(variables string) {
+		entry := &w.config.Credentials[0]
+		for name, set := range map[string]*config.CredentialsSet{"plan": &entry.Plan, "apply": &entry.Apply} {
+			*set = config.CredentialsSet{AWSRole: name, AzureClient: name, AzureTenant: "t", Command: []string{"printf", variables}}
+		}
+	}
+	use("A=1")
+	w.expect("issuer: warning: AWS cannot…no port", "issuer: warning: Azure cannot…needs https", "credentials: warning…ARM_USE_AZUREAD")
+	use("ARM_USE_AZUREAD=true\nAWS_ENDPOINT_URL_STS=http://127.0.0.1:1")
+	w.expect("issuer: ok: the roles log in at a private STS", "issuer: warning: Azure cannot")
+}

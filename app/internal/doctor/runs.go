@@ -64,10 +64,10 @@ func (r *repository) planners(ctx context.Context) (out []finding) {
 // credentials loads each set as a run would, which runs its command. It reports only their sizes.
 func (r *repository) credentials(ctx context.Context) (out []finding) {
 	for _, env := range r.serverEnvs() {
-		out = append(out, r.credentialsEntry(ctx, env, ""))
+		out = append(out, r.credentialsEntry(ctx, env, "")...)
 		for _, e := range r.Config.EntriesOf(r.listed, env.Name) {
 			if e.Name != "" {
-				out = append(out, r.credentialsEntry(ctx, env, e.Name))
+				out = append(out, r.credentialsEntry(ctx, env, e.Name)...)
 			}
 		}
 		out = append(out, r.unusedGlobs(env)...)
@@ -85,15 +85,20 @@ func (r *repository) credentials(ctx context.Context) (out []finding) {
 	return out
 }
 
-func (r *repository) credentialsEntry(ctx context.Context, env project.Env, entry string) finding {
+func (r *repository) credentialsEntry(ctx context.Context, env project.Env, entry string) []finding {
 	what := env.Name
 	if entry != "" {
 		what = "the entry " + entry + " of " + env.Name
 	}
 	plan, planErr := r.Credentials(ctx, stage.Access{Repo: r.listed, Env: env.Name, Entry: entry, Kind: stage.ForPlan})
 	apply, applyErr := r.Credentials(ctx, stage.Access{Repo: r.listed, Env: env.Name, Entry: entry, Kind: stage.ForApply})
+	r.loaded = append(r.loaded, plan, apply)
+	return append([]finding{r.judgeSets(env, what, plan, apply, errors.Join(planErr, applyErr))}, r.azureKeys(what, plan)...)
+}
+
+func (r *repository) judgeSets(env project.Env, what string, plan, apply []string, err error) finding {
 	fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
-	switch err := errors.Join(planErr, applyErr); {
+	switch {
 	case err != nil:
 		return failed("%s: %v", what, err).fixBy("correct that file or command")
 	case len(plan)+len(apply) == 0:

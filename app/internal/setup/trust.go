@@ -55,7 +55,7 @@ func (d *doneView) addTrusts(s Settings) {
 			d.Trusts = append(d.Trusts, trustView{e.Repository, e.Env, issuing.AWSTrust(s.ExternalURL, s.repoOf(e), e.Env, "")})
 		}
 	}
-	if len(d.Trusts) > 0 && !strings.HasPrefix(s.ExternalURL, "https://") {
-		d.Notes = append(d.Notes, "AWS trusts only a public https external URL; run chant setup to change it")
+	if len(d.Trusts) > 0 && issuing.AWS.Refusal(s.ExternalURL) != "" {
+		d.Notes = append(d.Notes, "AWS trusts only a public https external URL without a port; run chant setup to change it")
 	}
 }
