@@ -46,7 +46,7 @@ func ranOffline(t *testing.T) bool {
 	return true
 }
 
-// cloud is moto behind a proxy that records logins, because moto accepts any token for any role.
+// cloud is moto behind a proxy that records logins and calls, because moto accepts any token and any call.
 type cloud struct {
 	*testenv.Moto
 
@@ -54,7 +54,19 @@ type cloud struct {
 	// endpoints are variables that point a client at the proxy. They have no key.
 	endpoints string
 	mu        sync.Mutex
-	subjects  map[string][]string // by role
+	subjects  map[string][]string      // by role
+	needs     map[string]map[need]bool // by access key
+}
+
+// The access keys whose calls are recorded.
+const (
+	planKey  = "key-of-plans"
+	applyKey = "key-of-applies"
+)
+
+// envOf returns the variables of a client of the proxy.
+func (c *cloud) envOf(key string) []string {
+	return append(strings.Fields(c.endpoints), "AWS_ACCESS_KEY_ID="+key, "AWS_SECRET_ACCESS_KEY=moto-secret-key", "AWS_REGION="+testenv.Region)
 }
 
 func startCloud(t *testing.T) *cloud {
@@ -64,6 +76,7 @@ func startCloud(t *testing.T) *cloud {
 	install.Stdin = strings.NewReader("#!/bin/sh\nMOTO_IAM_LOAD_MANAGED_POLICIES=true exec '" + testenv.Program(t, "moto_server") + `' "$@"`)
 	giteatest.Output(t, install)
 	c := &cloud{Moto: must(testenv.RunMoto(t.Context(), program))(t), t: t, subjects: map[string][]string{}}
+	c.needs = map[string]map[need]bool{planKey: {}, applyKey: {}}
 	t.Cleanup(c.Stop)
 	forward := httputil.NewSingleHostReverseProxy(must(url.Parse(c.URL))(t))
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -75,6 +88,13 @@ func startCloud(t *testing.T) *cloud {
 			_ = json.Unmarshal(payload, &claims) // no role trusts an empty subject
 			c.mu.Lock()
 			c.subjects[form.Get("RoleArn")] = append(c.subjects[form.Get("RoleArn")], claims.Sub)
+			c.mu.Unlock()
+		}
+		if key, needs := needsOf(r, body); c.needs[key] != nil {
+			c.mu.Lock()
+			for _, n := range needs {
+				c.needs[key][n] = true
+			}
 			c.mu.Unlock()
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))

@@ -27,7 +27,7 @@ func TestAWSEstate(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "gitea")
 	testenv.Sandbox(t)
-	mirror, aws := testenv.Providers(t), testenv.StartMoto(t)
+	mirror, aws := testenv.Providers(t), startCloud(t)
 	w := newWorld(t, t.TempDir(), applyEstate(t, aws, mirror))
 	w.serveProgram(aws, mirror)
 	prodBefore := storedStates(t, aws, "prod")
@@ -60,10 +60,11 @@ func TestAWSEstate(t *testing.T) {
 	if storedStates(t, aws, "prod") != prodBefore {
 		t.Error("dev's approval changed prod's states")
 	}
+	aws.checkRights(mirror)
 }
 
 // applyEstate deploys the example without chant, and returns its files with their lock files.
-func applyEstate(t *testing.T, aws *testenv.Moto, mirror string) map[string]string {
+func applyEstate(t *testing.T, aws *cloud, mirror string) map[string]string {
 	t.Helper()
 	files, dir := must(examples.Files("aws-estate"))(t), t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("../../../../examples/aws-estate")); err != nil {
@@ -77,7 +78,7 @@ func applyEstate(t *testing.T, aws *testenv.Moto, mirror string) map[string]stri
 			run := func(args ...string) {
 				cmd := exec.CommandContext(t.Context(), testenv.Planner(t), args...)
 				cmd.Dir = filepath.Join(dir, root)
-				cmd.Env = append(aws.Env(), "HOME="+dir, "TF_CLI_CONFIG_FILE="+config, "CHECKPOINT_DISABLE=1", "GOGC=400")
+				cmd.Env = append(aws.envOf(applyKey), "HOME="+dir, "TF_CLI_CONFIG_FILE="+config, "CHECKPOINT_DISABLE=1", "GOGC=400")
 				giteatest.Output(t, cmd)
 			}
 			run("init")
@@ -101,17 +102,17 @@ func writeFile(t testing.TB, dir, name, text string) string {
 }
 
 // serveProgram runs `chant serve` until the test ends.
-func (w *world) serveProgram(aws *testenv.Moto, mirror string) {
+func (w *world) serveProgram(aws *cloud, mirror string) {
 	t := w.t
 	t.Helper()
-	keys := func(name string) object {
-		return object{"file": writeFile(t, w.dir, name+".env", strings.Join(aws.Env(), "\n"))}
+	keys := func(name, key string) object {
+		return object{"file": writeFile(t, w.dir, name+".env", strings.Join(aws.envOf(key), "\n"))}
 	}
 	cmd := exec.Command(testenv.Chant(t), "serve", "--config", w.configure(object{
 		"providerMirror": mirror, "writablePaths": []string{},
 		"credentials": []object{
-			{"repository": w.repo, "env": "dev", "plan": keys("dev-plan"), "apply": keys("dev-apply")},
-			{"repository": w.repo, "env": "prod", "plan": keys("prod-plan"), "apply": keys("prod-apply")},
+			{"repository": w.repo, "env": "dev", "plan": keys("dev-plan", planKey), "apply": keys("dev-apply", applyKey)},
+			{"repository": w.repo, "env": "prod", "plan": keys("prod-plan", planKey), "apply": keys("prod-apply", applyKey)},
 		},
 	}))
 	log := must(os.Create(w.logPath()))(t)
@@ -139,7 +140,7 @@ func (w *world) serveProgram(aws *testenv.Moto, mirror string) {
 	w.started(string(address[1]))
 }
 
-func s3Object(t *testing.T, aws *testenv.Moto, path string) []byte {
+func s3Object(t *testing.T, aws *cloud, path string) []byte {
 	t.Helper()
 	status, body := aws.S3(t, http.MethodGet, path, "")
 	if status != http.StatusOK {
@@ -148,13 +149,13 @@ func s3Object(t *testing.T, aws *testenv.Moto, path string) []byte {
 	return body
 }
 
-func storedStates(t *testing.T, aws *testenv.Moto, env string) string {
+func storedStates(t *testing.T, aws *cloud, env string) string {
 	t.Helper()
 	return string(s3Object(t, aws, "acme-"+env+"-state/platform.tfstate")) + string(s3Object(t, aws, "acme-"+env+"-state/app.tfstate"))
 }
 
 // wantDeployed checks the value that app read from platform's state, and the uploaded code.
-func wantDeployed(t *testing.T, aws *testenv.Moto, env, topic, greeting string) {
+func wantDeployed(t *testing.T, aws *cloud, env, topic, greeting string) {
 	t.Helper()
 	var got struct{ Parameter struct{ Value string } }
 	err := json.Unmarshal(aws.Call(t, "ssm", "AmazonSSM.GetParameter", `{"Name": "/`+env+`/app/topic"}`), &got)
