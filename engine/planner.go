@@ -143,6 +143,8 @@ type Planned struct {
 	Evidence *terraform.Evidence `json:"evidence,omitempty"`
 	// Stored is nil for a step without a state.
 	Stored *terraform.Stored `json:"stored,omitempty"`
+	// ChangedInputs are the files whose code owners the plan needs. No planner sets them.
+	ChangedInputs []string `json:"changedInputs,omitempty"`
 }
 
 // Output is one output value standing now.

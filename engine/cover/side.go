@@ -49,7 +49,9 @@ func (s Side) Hash() string {
 
 // Has reports whether an approval's hash is the side's, in any version.
 func (s Side) Has(hash string) bool {
-	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) || hash == s.withoutActions().Hash())
+	earlier := s.WithChangedInputs(nil)
+	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) ||
+		hash == earlier.Hash() || hash == earlier.withoutActions().Hash())
 }
 
 // withoutActions returns the evidence as earlier releases had it.

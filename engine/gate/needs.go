@@ -77,10 +77,16 @@ func (p Plan) needsOf(m changeset.Member, rules []project.Rule) (needs []Need) {
 	for _, o := range p.Objections(m.Member) {
 		needs = append(needs, Need{Member: m.Member, Rule: o.Rule, Owners: o.Owners, Count: o.Count, Finding: o.ID(m.Member), Denied: !o.Change, Message: o.Message})
 	}
+	ofFiles := project.FileOwners(rules, m.Member, p.ChangedInputs(m.Member))
+	return slices.Concat(needs, p.NeedsByRules(m.Member, rules), p.NeedsByRules(m.Member, ofFiles))
+}
+
+// NeedsByRules returns the owners that some rules give a member's plan.
+func (p Plan) NeedsByRules(member string, rules []project.Rule) (needs []Need) {
 	for _, r := range rules {
-		selects := func(e changeset.Entry) bool { return e.Member == m.Member && r.SelectsChange(e.Type, actionsOf(e)...) }
-		if !r.IsPolicy() && r.Selects(m.Member) && (r.Types == nil && r.Actions == nil || p.Doc == nil || slices.ContainsFunc(p.Doc.Entries, selects)) {
-			needs = append(needs, Need{Member: m.Member, Rule: r.Name, Owners: r.Approvers, Count: r.MinApprovals})
+		selects := func(e changeset.Entry) bool { return e.Member == member && r.SelectsChange(e.Type, actionsOf(e)...) }
+		if !r.IsPolicy() && r.Selects(member) && (r.Types == nil && r.Actions == nil || p.Doc == nil || slices.ContainsFunc(p.Doc.Entries, selects)) {
+			needs = append(needs, Need{Member: member, Rule: r.Name, Owners: r.Approvers, Count: r.MinApprovals})
 		}
 	}
 	return needs

@@ -1,19 +1,26 @@
 package project
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
-// CodeOwners is a CODEOWNERS file. With Regexp it is read as Forgejo does, and otherwise as GitHub and GitLab do.
+// CodeOwners is a CODEOWNERS file. With Regexp it is read as Forgejo does, and otherwise as GitHub or GitLab does.
 type CodeOwners struct {
 	File   string `json:"file"`
 	Regexp bool   `json:"regexp,omitempty"`
 
+	gitLab  bool   // a path without a leading slash matches at any depth
+	sum     string // of the content
 	entries []ownersEntry
+	// unusable are the lines that do not do what they seem to.
+	unusable Problems
 }
 
 type ownersEntry struct {
@@ -22,54 +29,150 @@ type ownersEntry struct {
 	Owners  []string // such as @alice and @org/team
 
 	pattern           string
-	regexp            *regexp.Regexp
-	negated, advisory bool
+	expression        func(file string) bool // nil for a glob
+	negated, optional bool
 }
 
 var (
 	sectionLine = regexp.MustCompile(`^(\^?)(\[[^\]]+\])(?:\[(\d+)\])?(\s.*)?$`)
 	patternLine = regexp.MustCompile(`^(!?)((?:\\.|\S)+)(.*)$`)
+	ownerName   = regexp.MustCompile(`^@[\w.-]+(/[\w.-]+)*$`)
 )
 
-// Parse reads the file's content. The error is Problems.
+// Parse is ParseWith for the regular expressions of Go.
 func (c *CodeOwners) Parse(text string) error {
+	return c.ParseWith(text, func(expr string) (func(string) bool, error) {
+		re, err := regexp.Compile(expr)
+		return re.MatchString, err
+	})
+}
+
+// ParseWith reads the file's content. The error is Problems.
+func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches func(string) bool, _ error)) error {
 	r := &reader{code: CodeInvalid, file: c.File}
+	c.sum = fmt.Sprintf("%.16x", sha256.Sum256([]byte(text)))
+	if strings.ContainsRune(text, 0) {
+		c.warn(0, "save it as UTF-8", "is not UTF-8 text, so it names no owner")
+		return nil
+	}
 	var section ownersEntry
 	for i, line := range strings.Split(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text), "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		if line = c.plainLine(i+1, line); line == "" {
 			continue
 		}
 		if m := sectionLine.FindStringSubmatch(line); m != nil && !c.Regexp {
-			section = ownersEntry{Section: strings.ToLower(m[2]), advisory: m[1] != "", Owners: ownersIn(m[4])}
+			c.gitLab = c.gitLab || !c.forGitHub()
+			section = ownersEntry{Section: strings.ToLower(m[2]), optional: m[1] != "", Owners: c.ownersIn(i+1, m[4])}
 			section.Count, _ = strconv.Atoi(m[3])
+			c.addSection(&section)
 			continue
 		}
 		m, e := patternLine.FindStringSubmatch(line), section
 		e.negated, e.pattern = m[1] != "", strings.NewReplacer(`\ `, " ", `\#`, "#", `\\`, `\`).Replace(m[2])
-		if owners := ownersIn(m[3]); len(owners) > 0 {
+		if owners := c.ownersIn(i+1, m[3]); len(owners) > 0 {
 			e.Owners = owners
 		}
 		if c.Regexp {
 			var err error
-			if e.regexp, err = regexp.Compile("^" + e.pattern + "$"); err != nil {
+			if e.expression, err = compile("^" + strings.TrimPrefix(e.pattern, "/") + "$"); err != nil {
 				r.fail(i+1, "", `correct it, or set "syntax": "glob"`, "%q is not a regular expression", e.pattern)
 			}
 		}
-		c.entries = append(c.entries, e)
+		if c.usable(i+1, e) {
+			c.entries = append(c.entries, e)
+		}
 	}
 	return r.problems.Err()
 }
 
-func ownersIn(text string) []string {
-	text, _, _ = strings.Cut(strings.ToLower(text), "#")
-	return slices.Sorted(strings.FieldsSeq(text))
+// OnGitLab returns the file as it is read in a repository on GitLab.
+func (c *CodeOwners) OnGitLab() *CodeOwners {
+	own := *c
+	own.gitLab = c.gitLab || !c.forGitHub()
+	return &own
 }
 
-// of returns the owners of a directory's main.tf: those of each section's last matching line or,
-// with regular expressions, of all matching lines together.
-func (c *CodeOwners) of(dir string) (found []ownersEntry) {
+func (c *CodeOwners) forGitHub() bool { return path.Dir(c.File) == ".github" }
+
+func (c *CodeOwners) warn(line int, next, format string, args ...any) {
+	if !c.unusable.Full() {
+		c.unusable = append(c.unusable, Problem{Code: CodeInvalid, File: c.File, Line: line, Message: fmt.Sprintf(format, args...), Next: next})
+	}
+}
+
+// plainLine returns a line as it looks, without the invisible characters that pasting brings. A comment is "".
+func (c *CodeOwners) plainLine(number int, line string) string {
+	var odd rune
+	line = strings.TrimSpace(strings.Map(func(r rune) rune {
+		switch {
+		case unicode.Is(unicode.Cf, r):
+			odd = r
+			return -1
+		case unicode.IsSpace(r) && r != ' ' && r != '\t':
+			odd = r
+			return ' '
+		}
+		return r
+	}, line))
+	if line == "" || line[0] == '#' {
+		return ""
+	}
+	if odd != 0 {
+		c.warn(number, "type the line again with ordinary spaces", "has the invisible character %U, so the forge may ignore this line, which chant enforces", odd)
+	}
+	return line
+}
+
+// addSection makes a section required everywhere if one of its headings is.
+func (c *CodeOwners) addSection(section *ownersEntry) {
+	for i := range c.entries {
+		if e := &c.entries[i]; e.Section == section.Section {
+			section.optional, section.Count = section.optional && e.optional, max(section.Count, e.Count)
+			e.optional, e.Count = section.optional, section.Count
+		}
+	}
+}
+
+func (c *CodeOwners) ownersIn(line int, text string) []string {
+	text, _, _ = strings.Cut(strings.ToLower(text), "#")
+	owners := slices.Sorted(strings.FieldsSeq(text))
+	if i := slices.IndexFunc(owners, func(owner string) bool { return !ownerName.MatchString(owner) }); i >= 0 {
+		c.warn(line, `write owners as @user or @org/team with spaces between them, and a space in a path as "\ "`, "nobody can approve as %q", owners[i])
+	}
+	return owners
+}
+
+// usable warns about a line that can have no effect.
+func (c *CodeOwners) usable(line int, e ownersEntry) bool {
+	switch {
+	case c.Regexp && len(e.Owners) == 0:
+		c.warn(line, "add one, or remove the line", "%q has no owner", e.pattern)
+	case c.Regexp && strings.HasSuffix(e.pattern, "/") && !e.negated:
+		c.warn(line, `end it with .* to match a directory, or set "syntax": "glob"`, "the regular expression %q matches no file", e.pattern)
+	case c.Regexp:
+		return true
+	case e.negated && c.forGitHub():
+		c.warn(line, "list the path without an owner instead", "GitHub has no exclusions, so this line is ignored")
+	case strings.HasPrefix(e.pattern, "@"):
+		c.warn(line, "start the line with a path, or with * for all files", "%q is read as a path", e.pattern)
+		return true
+	case strings.HasPrefix(e.pattern, "./") || strings.ContainsAny(e.pattern, `[{\`):
+		c.warn(line, "write a path from the top of the repository, with /; only *, ** and ? are wildcards", "%q is read as a literal path", e.pattern)
+		return true
+	default:
+		return true
+	}
+	return false
+}
+
+// ofRoot returns the owners of a directory's main.tf, whether or not that exists.
+func (c *CodeOwners) ofRoot(dir string) []ownersEntry { return c.of(path.Join(dir, "main.tf")) }
+
+// of returns the owners of a file: those of each section's last matching line or, with regular
+// expressions, of all matching lines together.
+func (c *CodeOwners) of(file string) (found []ownersEntry) {
 	for _, e := range c.entries {
-		if e.advisory || !e.matches(path.Join(dir, "main.tf")) {
+		if e.optional || !c.matches(e, file) {
 			continue
 		}
 		switch i := slices.IndexFunc(found, func(f ownersEntry) bool { return f.Section == e.Section }); {
@@ -84,15 +187,15 @@ func (c *CodeOwners) of(dir string) (found []ownersEntry) {
 	return slices.DeleteFunc(found, func(e ownersEntry) bool { return len(e.Owners) == 0 || e.negated && !c.Regexp })
 }
 
-func (e ownersEntry) matches(file string) bool {
-	if e.regexp != nil {
-		return e.regexp.MatchString(file) != e.negated
+func (c *CodeOwners) matches(e ownersEntry, file string) bool {
+	if e.expression != nil {
+		return e.expression(file) != e.negated
 	}
 	glob := strings.Trim(e.pattern, "/")
 	if glob == "" {
 		return true
 	}
-	if !strings.Contains(strings.TrimSuffix(e.pattern, "/"), "/") {
+	if e.pattern[0] != '/' && (c.gitLab || !strings.Contains(glob, "/")) {
 		glob = "**/" + glob
 	}
 	return MatchGlob(glob, file) || !strings.HasSuffix(e.pattern, "/*") && MatchGlob(glob+"/**", file)

@@ -25,7 +25,8 @@ type Rule struct {
 	CodeOwners *CodeOwners `json:"codeowners,omitempty"`
 	Check      Check       `json:"check,omitzero"`
 
-	also []string // the commands of selected roots, and members that may be one under another name
+	also  []string // the commands of selected roots, and members that may be one under another name
+	files *Rule    // see forFiles
 }
 
 // Check is what a policy runs: conftest on the paths in Policy, or Command.

@@ -99,7 +99,8 @@ func readOwners(o object, rule *Rule) {
 		o.fail("codeowners", badRulePath(file), "%q is not allowed", file)
 	default:
 		ofForgejo := !o.has("syntax") && (path.Dir(file) == ".gitea" || path.Dir(file) == ".forgejo")
-		rule.CodeOwners = &CodeOwners{File: path.Clean(file), Regexp: o.oneOf("syntax", "glob", "regexp") == "regexp" || ofForgejo}
+		syntax := o.oneOf("syntax", "glob", "gitlab", "regexp")
+		rule.CodeOwners = &CodeOwners{File: path.Clean(file), Regexp: syntax == "regexp" || ofForgejo, gitLab: syntax == "gitlab" || path.Dir(file) == ".gitlab"}
 	}
 }
 

@@ -38,8 +38,16 @@ func RuleWarnings(w *Workspace, exists func(path string) bool) (warnings []strin
 }
 
 func (r Rule) codeOwnersWarnings(owned []Rule) (warnings []string) {
+	const shown = 10
+	for i, p := range r.CodeOwners.unusable {
+		if i == shown {
+			warnings = append(warnings, r.CodeOwners.File+" has more such lines, which are listed as these are corrected")
+			break
+		}
+		warnings = append(warnings, p.String())
+	}
 	if len(owned) == 0 {
-		return []string{r.CodeOwners.File + " gives no root an owner; check its patterns, and the syntax of rule " + r.Name}
+		return append(warnings, r.CodeOwners.File+" gives no root an owner, so only changed files can have one; check its patterns, and the syntax of rule "+r.Name)
 	}
 	for _, o := range owned {
 		if !slices.ContainsFunc(o.Approvers, func(owner string) bool { return strings.LastIndex(owner, "@") == 0 }) {

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -20,6 +21,8 @@ type RuleSet struct {
 	EnvName     string
 	// Members is needed only if a rule of one of the compared sets selects by root.
 	Members map[string]Location
+	// Inputs has the files of each member. See Rulebook.NeedsInputs.
+	Inputs map[string][]string
 }
 
 // Location is the directory of a member, and the settings that choose its state.
@@ -72,11 +75,8 @@ func (s RuleSet) expand(members map[string]Location) (rules []Rule) {
 			continue
 		}
 		for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(members)), func(name string) bool { return !r.Selects(name) }) {
-			for _, entry := range r.CodeOwners.of(members[name].Dir) {
-				own := r
-				own.Name, own.Roots, own.CodeOwners = strings.TrimSpace(r.Name+" of "+name+" "+entry.Section), []string{name}, nil
-				own.Approvers, own.MinApprovals, own.also = entry.Owners, max(r.MinApprovals, entry.Count), nil
-				rules = append(rules, own)
+			for _, entry := range r.CodeOwners.ofRoot(members[name].Dir) {
+				rules = append(rules, r.withEntry(name, name, entry))
 			}
 		}
 	}
@@ -123,7 +123,7 @@ func (s RuleSet) Changes(later RuleSet) (changes []RuleChange) {
 			changes = append(changes, c)
 		}
 	}
-	return append(changes, s.weakenedSettings(later)...)
+	return slices.Concat(changes, s.fileChanges(later), s.weakenedSettings(later))
 }
 
 // Rulebook is the rules of the base branch, then those of earlier commits that still hold.
@@ -134,9 +134,9 @@ type Rulebook []RuleSet
 func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 	for _, s := range b {
 		gone, added := s.moved(planned), planned.moved(s)
-		for _, r := range slices.Concat(s.expand(s.Members), s.expand(planned.Members), s.lostQuorum(b[0])) {
-			if r.Roots != nil && slices.ContainsFunc(gone, r.Selects) {
-				r.also = slices.Concat(r.also, added)
+		for _, r := range slices.Concat(s.expand(s.Members), s.expand(planned.Members), s.lostQuorum(b[0]), s.fileRules()) {
+			if own := cmp.Or(r.files, &r); own.Roots != nil && slices.ContainsFunc(gone, own.Selects) {
+				own.also = slices.Concat(own.also, added)
 			}
 			if i := slices.IndexFunc(rules, func(known Rule) bool { return hasRule([]Rule{known}, r) }); i >= 0 {
 				rules[i].also = slices.Concat(rules[i].also, r.also)
@@ -192,7 +192,7 @@ func (b Rulebook) Owners() (all []string) {
 func (b Rulebook) Key() string {
 	var keys []string
 	for _, s := range b {
-		for _, r := range slices.Concat(s.expand(s.Members), s.lostQuorum(b[0])) {
+		for _, r := range slices.Concat(s.expand(s.Members), s.lostQuorum(b[0]), s.fileRules()) {
 			keys = append(keys, r.Key())
 		}
 	}

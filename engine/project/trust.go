@@ -55,7 +55,14 @@ func sameBot(a, b *Bot) bool {
 	return a.GreenOnMerge == b.GreenOnMerge && reflect.DeepEqual(a.GitLabTagPipelines, b.GitLabTagPipelines) &&
 		a.Tick == b.Tick && a.Plan.Drafts == b.Plan.Drafts && a.Plan.Forks == b.Plan.Forks &&
 		sameWords(a.Plan.Paths, b.Plan.Paths) && sameWords(a.Plan.TrustedBots, b.Plan.TrustedBots) && sameWords(a.Components, b.Components) &&
-		reflect.DeepEqual(a.Rules, b.Rules) && slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
+		slices.EqualFunc(a.Rules, b.Rules, sameRule) && slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
+}
+
+func sameRule(a, b Rule) bool {
+	if a.CodeOwners != nil && b.CodeOwners != nil {
+		return slices.Equal(a.Envs, b.Envs) && a.forFiles().Name == b.forFiles().Name
+	}
+	return reflect.DeepEqual(a, b)
 }
 
 func sameWords(a, b []string) bool {

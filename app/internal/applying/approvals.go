@@ -41,7 +41,12 @@ func keyOf(m *cover.Merge) string {
 
 // approvedPlans returns the input of the coverage test, newest first.
 func approvedPlans(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) ([]cover.Merge, error) {
-	return approvals{Stage: st, site: site, snap: snap, apply: a}.read(ctx)
+	r := approvals{Stage: st, site: site, snap: snap, apply: a}
+	plans, err := r.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return plans, r.requireFileOwners(ctx, plans)
 }
 
 func (r approvals) read(ctx context.Context) (plans []cover.Merge, err error) {

@@ -11,5 +11,10 @@ var ruled = []mutant{
 	{name: "roots of two credentials entries are grouped", function: "settle", old: "&& g.sameCredentials(i, j)", new: "", killers: "./engine/compose"},
 	{name: "a new denial is covered", function: "newObjection", old: "now.evidence == nil", new: "true", killers: "./engine/gate"},
 	{name: "a merge approves in any environment", function: "ineligible", old: "!q.Rule.MergeApproves", new: "false", killers: "./engine/gate"},
+	{name: "a changed file needs no owner", function: "needsOf", old: "p.ChangedInputs(m.Member)", new: "nil", killers: "./engine/gate"},
+	{name: "a later merge stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Equal(asked.Owners, n.Owners)", new: "true", killers: "./app/internal/rootstate"},
+	{name: "an earlier gate stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Index(r.Commits, p.Commit) > at", new: "false", killers: "./app/internal/rootstate"},
+	{name: "a file loses its owner unasked", function: "fileChanges", old: "hasRule(ofLaterFiles, r)", new: "true", killers: "./engine/drivers/declare"},
+	{name: "conftest's settings are no part of a policy", function: "loadConftest", old: "[]string{file}", new: `[]string{""}`, killers: "./engine/drivers/declare"},
 	{name: "rules change without their owners", function: "heldRules", old: `m.ApprovedSources[project.RulesMember] != ""`, new: `project.RulesMember != ""`, killers: "./app/internal/e2e/scenarios", run: "TestRules/rules_removed.*/job", slow: true},
 }

@@ -55,7 +55,7 @@ func (inc *Incremental) plan(ctx context.Context, p *planner, m *member) error {
 	if len(missing) > 0 {
 		return failure.Refusef("%s:%d: %s has no value for %s; deploy its source first, or correct the name", m.Step().File, m.planned.Unknown[0].Line, m.name, strings.Join(missing, ", "))
 	}
-	return inc.accept(m)
+	return cmp.Or(inc.accept(m), p.addChangedInputs(ctx, []*member{m}))
 }
 
 // accept prints a plan's warnings, and refuses a state that another member has. A rollback may
@@ -151,6 +151,7 @@ func (inc *Incremental) Groups(ctx context.Context, in compose.Input, due func(c
 	var sets []*PlanSet
 	for _, g := range groups {
 		set, err := p.compose(g.members)
+		err = cmp.Or(err, p.addChangedInputs(ctx, g.members))
 		for _, m := range g.members {
 			err = cmp.Or(err, inc.accept(m))
 		}

@@ -141,7 +141,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if err != nil {
 		return nil, err
 	}
-	if err := p.addSources(ctx, set, members); err != nil {
+	if err := errors.Join(p.addSources(ctx, set, members), p.addChangedInputs(ctx, members)); err != nil {
 		return nil, err
 	}
 	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks

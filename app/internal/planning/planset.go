@@ -89,12 +89,16 @@ type PlannedMember struct {
 func (p *PlanSet) Side() cover.Side {
 	side := cover.Side{Doc: p.Document, Sources: p.Sources, SourcesV1: p.SourcesV1, Code: map[string]terraform.RunsCode{}}
 	side.Evidence = map[string]*terraform.Evidence{}
+	changed := map[string][]string{}
 	for name, m := range p.Members {
 		if side.Code[name] = m.Planned.Code; m.Planned.Evidence != nil {
 			side.Evidence[name] = m.Planned.Evidence
 		}
+		if len(m.Planned.ChangedInputs) > 0 {
+			changed[name] = m.Planned.ChangedInputs
+		}
 	}
-	return side
+	return side.WithChangedInputs(changed)
 }
 
 // Nothing reports which members have nothing to apply.

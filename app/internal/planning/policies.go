@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/redact"
@@ -23,6 +24,8 @@ type rules struct {
 	changes  []project.RuleChange
 	key      string
 	warnings []string
+	// scanning is held while changed inputs are found, because steps are planned concurrently.
+	scanning sync.Mutex
 }
 
 // readRules does nothing for a session whose plans are neither approved nor applied.
@@ -45,6 +48,9 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 		book.Remember(in.Checkout)
 	}
 	planned, err := book.Planned(ctx, in.Checkout.Commit)
+	if err == nil {
+		err = ReadInputs(ctx, s.Stage, in.Site, in.Env, in.Project.Member, book.Rulebook, planned)
+	}
 	if err != nil {
 		return err
 	}
@@ -134,7 +140,9 @@ func findingText(text string) string {
 
 // HasOwners reports whether a plan of a root may need an owner.
 func (s *Session) HasOwners(root string) bool {
-	return slices.ContainsFunc(s.in.scope.rules.all, func(r project.Rule) bool { return !r.IsPolicy() && r.Selects(root) })
+	rules, scan := s.in.scope.rules.all, s.in.scope.roots[root]
+	return slices.ContainsFunc(rules, func(r project.Rule) bool { return !r.IsPolicy() && r.Selects(root) }) ||
+		scan != nil && project.OwnsFiles(rules, root) && len(project.FileOwners(rules, root, scan.Inputs.Files())) > 0
 }
 
 // ForOwners returns a step's part of a set, with its sources, if applying it needs an owner or a waiver. Otherwise it is nil.

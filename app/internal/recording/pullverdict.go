@@ -172,6 +172,8 @@ func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool
 			return found.WithDownloads(onlyPinned), false, nil
 		case a.Sources != "" && a.Sources == found.Hash():
 			return found, false, nil
+		case a.Sources != "" && a.Sources == found.WithChangedInputs(nil).Hash():
+			return found.WithChangedInputs(nil), false, nil
 		case found.Has(a.Sources): // an earlier release's hash, which names no evidence
 			found.Evidence = nil
 			return found, false, nil

@@ -101,6 +101,9 @@ func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m reco
 		return nil, err
 	}
 	merged, err := rules.Planned(ctx, m.Commit)
+	if err == nil {
+		err = planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Member, rules.Rulebook, merged)
+	}
 	_, held := rules.Changes(merged)
 	return held, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -98,6 +99,9 @@ func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 	}
 	set.Rules, set.Declaration = d.RulesOf(r.env), d
 	for i := range set.Rules {
+		if owners := set.Rules[i].CodeOwners; owners != nil && r.site.Repo.Instance.Kind == engine.GitLab {
+			set.Rules[i].CodeOwners = owners.OnGitLab()
+		}
 		if check := &set.Rules[i].Check; set.Rules[i].IsPolicy() {
 			check.Commit = commit
 			if check.Content, err = contentOf(ctx, r.site, *check); err != nil {

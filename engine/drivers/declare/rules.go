@@ -3,6 +3,10 @@ package declare
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/dlclark/regexp2"
 
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -25,11 +29,28 @@ func loadRuleFiles(d *project.Declaration, read readFunc) error {
 		} else if err != nil {
 			return err
 		}
-		if err := r.CodeOwners.Parse(string(text)); err != nil {
+		if err := r.CodeOwners.ParseWith(string(text), compileOwnersPattern); err != nil {
 			return err
 		}
 	}
 	return loadConftest(d.Bot.Rules, read)
+}
+
+// compileOwnersPattern accepts lookahead, as Gitea does. Only such a pattern can take long, and then it
+// counts as a match.
+func compileOwnersPattern(expr string) (func(file string) bool, error) {
+	if re, err := regexp.Compile(expr); err == nil {
+		return re.MatchString, nil
+	}
+	re, err := regexp2.Compile(expr, regexp2.None)
+	if err != nil {
+		return nil, err
+	}
+	re.MatchTimeout = time.Second
+	return func(file string) bool {
+		matches, err := re.MatchString(file)
+		return matches || err != nil
+	}, nil
 }
 
 // RuleWarnings describes the rules that select nothing, or that no plan could pass. dir is the workspace's checkout.

@@ -10,7 +10,8 @@ import (
 )
 
 func withRules(bot, codeOwners string) (*project.Declaration, error) {
-	files := map[string]string{"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {` + bot + `}}`, "CODEOWNERS": codeOwners, ".gitea/CODEOWNERS": codeOwners}
+	files := map[string]string{"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {` + bot + `}}`, "CODEOWNERS": codeOwners, ".gitea/CODEOWNERS": codeOwners,
+		".github/CODEOWNERS": codeOwners, ".gitlab/CODEOWNERS": codeOwners}
 	return declare.LoadDeclaration(func(path string) ([]byte, bool, error) { return []byte(files[path]), files[path] != "", nil })
 }
 
@@ -74,6 +75,13 @@ func TestCodeOwners(t *testing.T) {
 		{"", "* @all\n[Data team][2] @a @b\n/infra/\n^[Docs]\n* @writer", "1 [@all]2 [@a @b]"},
 		{"", "!/infra/db/\n* @all", ""},
 		{".gitea/", "infra/db/.* @dba\n.*\\\\.tf @all\n!infra/.* @other", "1 [@all @dba]"},
+		{".gitea/", "/infra/(?!app/).* @dba\n(?!infra/db/).* @other", "1 [@dba]"},
+		{".github/", "* @all\ndb/*.tf @dba\n!/infra/", "1 [@all]"},
+		{".gitlab/", "* @all\ndb/*.tf @dba", "1 [@dba]"},
+		{"", "* @all\ndb/*.tf @dba\n[Other]", "1 [@dba]"},
+		{".gitlab/", "^[Data]\n/infra/ @dba\n[data][2]\n/docs/ @writer", "2 [@dba]"},
+		{".gitlab/", "[Data]\n/docs/ @writer\n^[data]\n/infra/ @dba", "1 [@dba]"},
+		{"", "/infra/\u200bdb/\u00a0@dba", "1 [@dba]"},
 	} {
 		set := ruleSet(t, `"owners": [{"name": "c", "codeowners": "`+c[0]+`CODEOWNERS"}]`, c[1], "db=infra/db")
 		if got := ownersOf(project.Rulebook{set}.For(set), "db"); got != c[2] {
@@ -137,6 +145,69 @@ func TestConftestSettings(t *testing.T) {
 		c := d.Bot.Rules[0].Check
 		if got := fmt.Sprint(c.Paths(), c.Conftest.Args, " ", c.Conftest.Problem); !strings.Contains(got, want) {
 			t.Errorf("%q: got %s, want %s", settings, got, want)
+		}
+	}
+}
+
+func TestFileOwners(t *testing.T) {
+	t.Parallel()
+	set := ruleSet(t, `"owners": [{"name": "c", "codeowners": "CODEOWNERS", "roots": ["db"]}]`, "* @all\n/db/ @dba\n*.tfvars @ops\n/free/", "db=db", "app=app")
+	rules := project.Rulebook{set}.For(set)
+	for files, want := range map[string]string{
+		"db/main.tf free/main.tf":          "",
+		"db/a.tfvars db/b.tfvars":          "1 [@ops]",
+		"db/a.tfvars modules/disk/main.tf": "1 [@ops]1 [@all]",
+	} {
+		if got := ownersOf(project.FileOwners(rules, "db", strings.Fields(files)), "db"); got != want {
+			t.Errorf("%s: got %q, want %q", files, got, want)
+		}
+	}
+	if got := project.FileOwners(rules, "app", []string{"app/a.tfvars"}); len(got) > 0 {
+		t.Errorf("a root that the rule does not select has %v", got)
+	}
+}
+
+func TestChangingTheOwnersOfInputs(t *testing.T) {
+	t.Parallel()
+	const rule = `"owners": [{"name": "c", "codeowners": "CODEOWNERS"}]`
+	set := ruleSet(t, rule, "/db/ @dba\n*.tfvars @ops\n/docs/ @writer", "db=db")
+	set.Inputs = map[string][]string{"db": {"db/a.tfvars", "db/b.tfvars", "db/main.tf"}}
+	for file, want := range map[string]string{
+		"/db/ @dba\n/db/*.tfvars @ops":           "",
+		"/db/ @dba\n*.tfvars @ops\n/mod/ @sec":   "",
+		"/db/ @dba":                              "c of *.tfvars [@ops]",
+		"/db/ @dba\n*.tfvars @ops\nb.tfvars @me": "c of *.tfvars [@ops]",
+		"/db/ @me\n*.tfvars @ops":                "c of db [@dba]",
+	} {
+		got := ""
+		for _, c := range set.Changes(ruleSet(t, rule, file, "db=db")) {
+			got += fmt.Sprint(c.Old.Name, " ", c.Old.Approvers)
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", file, got, want)
+		}
+	}
+}
+
+func TestUnusableCodeOwnersLines(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][3]string{
+		{"", "# a\u00a0comment\n/db/\u00a0@dba", "CODEOWNERS:2: has the invisible character U+00A0"},
+		{"", "/db/ @a, @b", `CODEOWNERS:1: nobody can approve as "@a,"`},
+		{"", "/my db/ @dba", `CODEOWNERS:1: nobody can approve as "db/"`},
+		{"", "@dba /db/", `CODEOWNERS:1: "@dba" is read as a path`},
+		{"", "./db/ @dba", `CODEOWNERS:1: "./db/" is read as a literal path`},
+		{"", "\xff\xfe*\x00 \x00", "CODEOWNERS: is not UTF-8"},
+		{".github/", "* @all\n!/db/", "CODEOWNERS:2: GitHub has no exclusions"},
+		{".gitea/", "db/ @dba", `CODEOWNERS:1: the regular expression "db/" matches no file`},
+		{".gitea/", "db/.*", `CODEOWNERS:1: "db/.*" has no owner`},
+	} {
+		d, err := withRules(`"owners": [{"name": "c", "codeowners": "`+c[0]+`CODEOWNERS"}]`, c[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(declare.RuleWarnings(t.TempDir(), &project.Workspace{Declaration: d}), "\n"); !strings.Contains(got, c[2]) {
+			t.Errorf("%q: got %q, want %q", c[1], got, c[2])
 		}
 	}
 }

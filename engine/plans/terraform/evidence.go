@@ -18,6 +18,8 @@ type Evidence struct {
 	Objections []Objection        `json:"objections,omitempty"`
 	// Actions has every invocation, also one without arguments. Earlier releases stored none.
 	Actions []ActionEvidence `json:"actions,omitempty"`
+	// Changed has the changed inputs of all members. It is no member's own; see cover.Side.ChangedInputs.
+	Changed map[string][]string `json:"changed,omitempty"`
 }
 
 // ResourceEvidence adds to the document's entry with the same address and deposed key.

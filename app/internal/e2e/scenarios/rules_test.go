@@ -39,6 +39,51 @@ var ruleScenarios = []struct {
 		w.holds("b", "third")
 		w.audited("dba for rule teams of a (if they had its team", "sec for rule teams of b, ")
 	}},
+	{"a later merge does not stand in for a file owner", "server job", `"applyBy": "root"`, byTeams, func(w *world) {
+		p := w.withSizes("second", "1")
+		w.noted(p, "prod", "1 of `@sec`, by rule `teams of roots/a/prod.tfvars`")
+		w.say(p, remark{"dba", w.line(p, "prod", "pr-1"), counted("")})
+		w.merge(p)
+		later := w.propose("a", "third") // its plan shows the first change too
+		w.say(later, remark{"dba", w.line(later, "prod", "pr-2"), counted("")})
+		w.noted(later, "prod", ": approved by `dba`")
+		w.merge(later)
+		line := w.line(p, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:12])
+		w.say(p, remark{"dba", line, counted("")})
+		w.holds("a", "first")
+		w.say(p, remark{"sec", line, counted("")})
+		w.status(later, "chant/apply", "success", "applied")
+		w.holds("a", "third")
+		w.audited("sec for rule teams of roots/a/prod.tfvars")
+	}},
+	{"a file owner approves only the merge that changed it", "server", `"applyBy": "environment"`, byTeams, func(w *world) {
+		blocker := w.propose("b", "second")
+		w.merge(blocker)
+		p := w.withSizes("second", "1")
+		line := w.line(p, "prod", "pr-2")
+		w.say(p, remark{"dba", line, counted("")}, remark{"sec", line, counted("")})
+		w.merge(p)
+		w.holds("a", "first")
+		files := root("a", "third")
+		maps.Copy(files, root("b", "first"))
+		later := w.open(w.forge.User("bob"), "later", files)
+		w.say(later, remark{"dba", w.line(later, "prod", "pr-3"), counted("")})
+		w.merge(later)
+		w.status(later, "chant/apply", "success", "applied")
+		w.holds("a", "third")
+		w.audited("dba for rule teams of a")
+	}},
+	{"a file keeps its owner until they give it up", "poller", `"applyBy": "root"`, byTeams, func(w *world) {
+		p := w.withSizes("second", "1")
+		line := w.line(p, "prod", "pr-1")
+		w.say(p, remark{"dba", line, counted("")}, remark{"sec", line, counted("")})
+		w.merge(p)
+		w.holds("a", "second")
+		drop := w.open(w.forge.User("bob"), "drop", map[string]string{"CODEOWNERS": "/roots/ @sec\n/roots/a/ @acme/data\n"})
+		w.noted(drop, "prod", "1 of `@sec` for the change to rule `teams of *.tfvars`")
+		w.merge(drop)
+		w.noted(w.withSizes("third", "2"), "prod", "1 of `@sec`, by rule `teams of roots/a/prod.tfvars`")
+	}},
 	{"a denial and its waiver", "job", `"applyBy": "root"`, noPublic, func(w *world) {
 		p, other := w.propose("a", "public"), w.propose("b", "public")
 		waiver := w.waiver(p, "pr-1")
@@ -192,7 +237,7 @@ func TestRules(t *testing.T) {
 				w := newWorld(t, host, []string{`"prod", ` + s.env}, func(w *world, files map[string]string) {
 					declared := strings.Replace(files["chant.workspace.json"], `"envs"`, s.rules+`"envs"`, 1)
 					files["chant.workspace.json"] = strings.ReplaceAll(declared, "FORGE", strings.Replace(w.forge.URL(), "http://", "github@", 1))
-					files["CODEOWNERS"], files["policy/check.sh"] = "/roots/ @sec\n/roots/a/ @acme/data\n", checkSh
+					files["CODEOWNERS"], files["policy/check.sh"] = "/roots/ @sec\n/roots/a/ @acme/data\n*.tfvars @sec\n", checkSh
 				})
 				w.repo.SetPermission(w.forge.User("sec"), "write")
 				w.repo.SetPermission(w.forge.User("dba"), "write")
@@ -202,6 +247,13 @@ func TestRules(t *testing.T) {
 			})
 		})
 	}
+}
+
+// withSizes proposes a change to root a and to a file of it that has another owner.
+func (w *world) withSizes(value, size string) *forgetest.Pull {
+	files := root("a", value)
+	files["roots/a/prod.tfvars"] = "size = " + size
+	return w.open(w.forge.User("bob"), "size-"+size, files)
 }
 
 func (w *world) waiver(p *forgetest.Pull, op string) string {

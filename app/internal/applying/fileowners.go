@@ -1,0 +1,53 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/gating"
+	"github.com/chant-bot/chant/app/internal/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// requireFileOwners calls Range.RequireFileOwners for each unapplied merge that changed an owned input.
+func (r approvals) requireFileOwners(ctx context.Context, plans []cover.Merge) error {
+	a := r.apply
+	if a.Set == nil || a.Set.Document == nil || len(plans) == 0 {
+		return nil
+	}
+	fresh, included := gate.Plan{Side: a.Set.Side()}, RangeOf(a)
+	roots := slices.DeleteFunc(gating.MembersOf(fresh.Doc), func(root string) bool { return len(fresh.ChangedInputs(root)) == 0 })
+	if len(roots) == 0 {
+		return nil
+	}
+	rules, _, err := repository.OwnerRules(ctx, r.site.Approvers(a.Policy.Env, nil), r.snap, a.Member)
+	if err != nil {
+		return err
+	}
+	needsOf := func(root string, files []string) []gate.Need {
+		return fresh.NeedsByRules(root, project.FileOwners(rules, root, files))
+	}
+	roots = slices.DeleteFunc(roots, func(root string) bool { return len(needsOf(root, fresh.ChangedInputs(root))) == 0 })
+	for _, m := range slices.Backward(included.Merges) {
+		changed := slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
+			c := rootstate.Concerns(m, root, nil)
+			return included.HasApplied(root, m.Commit) || c != rootstate.Direct && c != rootstate.Possible
+		})
+		if len(changed) == 0 {
+			continue
+		}
+		files, err := r.site.Clone.ChangedFiles(ctx, cmp.Or(m.Base, m.Commit+"^"), m.Commit)
+		if err != nil {
+			return err
+		}
+		for _, root := range changed {
+			included.RequireFileOwners(plans, rootstate.FileChange{Merge: m, Root: root, Needs: needsOf(root, lists.Among(fresh.ChangedInputs(root), files))}, needsOf)
+		}
+	}
+	return nil
+}

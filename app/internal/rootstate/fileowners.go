@@ -1,0 +1,51 @@
+package rootstate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// FileChange is what a merge's change to the inputs of a root needs from their owners.
+type FileChange struct {
+	Merge record.Merge
+	Root  string
+	Needs []gate.Need
+}
+
+// RequireFileOwners keeps the approval of a later pull request from applying a change that lacks the owners of
+// its files. That pull request showed the change, but asked only for the owners of its own files. needsOf
+// returns what some changed inputs of a root need.
+func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func(root string, files []string) []gate.Need) {
+	at := slices.Index(r.Commits, c.Merge.Commit)
+	if c.Merge.SameCode[c.Root].After != "" || slices.Contains(c.Merge.Reviewed, c.Root) {
+		return
+	}
+	for _, n := range c.Needs {
+		met := func(p cover.Merge) bool {
+			if p.Revoked || p.Lacks[c.Root] != "" || !cover.Shows(p.Doc, c.Root) || slices.Index(r.Commits, p.Commit) > at {
+				return false
+			}
+			if !p.AtGate && p.Commit == c.Merge.Commit {
+				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root] != ""
+			}
+			return p.AtGate || slices.Contains(p.OnTopOf, c.Merge.Commit) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(c.Root)), func(asked gate.Need) bool {
+				return asked.Count >= n.Count && slices.Equal(asked.Owners, n.Owners)
+			})
+		}
+		if slices.ContainsFunc(plans, met) {
+			continue
+		}
+		for i := range plans {
+			if p := &plans[i]; !p.AtGate && p.Lacks[c.Root] == "" && slices.Index(r.Commits, p.Commit) < at {
+				lacks := map[string]string{c.Root: fmt.Sprintf("for the change of %s, %s", MergeName(c.Merge), n)}
+				maps.Copy(lacks, p.Lacks)
+				p.Lacks = lacks
+			}
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package cover
+
+import (
+	"maps"
+
+	"github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// changedKey has the changed inputs in Side.Evidence. No member can have this name, so they are part of the
+// hash that an approval names, and of no member's fingerprint: they differ from gate to gate for one plan.
+const changedKey = "(changed inputs)"
+
+// ChangedInputs returns the inputs of a member that the plan's change edits, adds or deletes. They are
+// known only where a CODEOWNERS file applies, and not in the plans of earlier releases.
+func (s Side) ChangedInputs(member string) []string {
+	if e := s.Evidence[changedKey]; e != nil {
+		return e.Changed[member]
+	}
+	return nil
+}
+
+// WithChangedInputs returns the side with other changed inputs, by member.
+func (s Side) WithChangedInputs(changed map[string][]string) Side {
+	if len(changed) == 0 && s.Evidence[changedKey] == nil {
+		return s
+	}
+	evidence := map[string]*terraform.Evidence{}
+	maps.Copy(evidence, s.Evidence)
+	if evidence[changedKey] = (&terraform.Evidence{Changed: changed}); len(changed) == 0 {
+		delete(evidence, changedKey)
+	}
+	s.Evidence = evidence
+	return s
+}

@@ -1,0 +1,105 @@
+package project
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// forFiles returns a rule that selects no member, and gives FileOwners the CODEOWNERS file of r.
+func (r Rule) forFiles() Rule {
+	return Rule{Name: fmt.Sprint(r.Key(), r.CodeOwners.sum, r.CodeOwners.gitLab), Roots: []string{}, files: &r}
+}
+
+// withEntry returns the rule by which a line of r's CODEOWNERS file owns a member. of names what the line matched.
+func (r Rule) withEntry(member, of string, entry ownersEntry) Rule {
+	r.Name, r.Roots, r.CodeOwners = strings.TrimSpace(r.Name+" of "+of+" "+entry.Section), []string{member}, nil
+	r.Approvers, r.MinApprovals, r.also = entry.Owners, max(r.MinApprovals, entry.Count), nil
+	return r
+}
+
+// asksAsMuch reports whether meeting r also meets another rule, for a member that both select.
+func (r Rule) asksAsMuch(other Rule) bool {
+	return !r.IsPolicy() && r.MinApprovals >= other.MinApprovals && slices.Equal(r.Approvers, other.Approvers) &&
+		slices.Equal(r.Types, other.Types) && slices.Equal(r.Actions, other.Actions)
+}
+
+// OwnsFiles reports whether a CODEOWNERS file applies to a member's inputs. rules are those of Rulebook.For.
+func OwnsFiles(rules []Rule, member string) bool {
+	return slices.ContainsFunc(rules, func(r Rule) bool { return r.files != nil && r.files.Selects(member) })
+}
+
+// FileOwners returns the rules that a change to some of a member's inputs adds to those of Rulebook.For.
+// Each is named after the first file that needs it.
+func FileOwners(rules []Rule, member string, files []string) []Rule {
+	if len(files) == 0 {
+		return nil
+	}
+	asked := slices.DeleteFunc(slices.Clone(rules), func(r Rule) bool { return !r.Selects(member) })
+	known := len(asked)
+	for _, r := range rules {
+		if r.files == nil || !r.files.Selects(member) {
+			continue
+		}
+		for _, file := range files {
+			for _, entry := range r.files.CodeOwners.of(file) {
+				own := r.files.withEntry(member, file, entry)
+				if !slices.ContainsFunc(asked, func(other Rule) bool { return other.asksAsMuch(own) }) {
+					asked = append(asked, own)
+				}
+			}
+		}
+	}
+	return asked[known:]
+}
+
+// fileRules returns forFiles of each CODEOWNERS rule.
+func (s RuleSet) fileRules() (rules []Rule) {
+	for _, r := range s.Rules {
+		if r.CodeOwners != nil {
+			rules = append(rules, r.forFiles())
+		}
+	}
+	return rules
+}
+
+// NeedsInputs reports whether Changes for a later set depends on the Inputs of the book's sets.
+func (b Rulebook) NeedsInputs(later RuleSet) bool {
+	now := later.fileRules()
+	return slices.ContainsFunc(b, func(s RuleSet) bool {
+		return slices.ContainsFunc(s.fileRules(), func(r Rule) bool { return !hasRule(now, r) })
+	})
+}
+
+// fileChanges returns the owners of Inputs whom a later set no longer asks, once for each line.
+func (s RuleSet) fileChanges(later RuleSet) (changes []RuleChange) {
+	ofRoots, ofLaterRoots, ofLaterFiles := s.expand(s.Members), later.expand(later.Members), later.fileRules()
+	for _, r := range s.fileRules() {
+		if hasRule(ofLaterFiles, r) {
+			continue
+		}
+		for _, member := range slices.DeleteFunc(slices.Sorted(maps.Keys(s.Inputs)), func(name string) bool { return !r.files.Selects(name) }) {
+			others := func(other Rule) bool { return !other.Selects(member) }
+			asked := slices.DeleteFunc(slices.Concat(ofRoots, ofLaterRoots), others) // a root's owners are compared by themselves
+			for _, file := range s.Inputs[member] {
+				now := FileOwners(ofLaterFiles, member, []string{file})
+				for _, entry := range r.files.CodeOwners.of(file) {
+					old := r.files.withEntry(member, entry.pattern, entry)
+					old.Roots = r.files.Roots
+					if slices.ContainsFunc(slices.Concat(asked, now), func(other Rule) bool { return other.asksAsMuch(old) }) ||
+						slices.ContainsFunc(changes, func(c RuleChange) bool { return hasRule([]Rule{c.Old}, old) }) {
+						continue
+					}
+					c := RuleChange{Old: old}
+					if i := slices.IndexFunc(now, func(n Rule) bool { return n.Name == r.files.withEntry(member, file, entry).Name }); i >= 0 {
+						c.New = &now[i]
+						c.New.Roots = old.Roots
+					}
+					changes = append(changes, c)
+				}
+			}
+		}
+	}
+	return changes
+}
