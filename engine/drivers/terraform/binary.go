@@ -3,9 +3,8 @@ package terraform
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"path/filepath"
-	"strconv"
-	"strings"
 
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/versions"
 )
@@ -41,8 +40,12 @@ func (d *Driver) ifInstalled(ctx context.Context, engine string) string {
 // rereadsVariables reports whether the binary evaluates variables again when it applies a
 // saved plan, and refuses values that differ. OpenTofu does since 1.8.
 func (w *workdir) rereadsVariables() bool {
-	rest, v1 := strings.CutPrefix(w.engine, "tofu 1.")
-	minor, _, _ := strings.Cut(rest, ".")
-	n, _ := strconv.Atoi(minor)
-	return (w.d.planner == "tofu" || w.d.planner == "choudoufu") && (!v1 || n >= 8)
+	return w.d.planner == "choudoufu" || w.since("tofu", 8)
+}
+
+// since reports whether the binary is a planner in version 1.minor or later.
+func (w *workdir) since(planner string, minor int) bool {
+	var gotMajor, gotMinor int
+	_, _ = fmt.Sscanf(w.engine, planner+" %d.%d", &gotMajor, &gotMinor)
+	return gotMajor > 1 || gotMajor == 1 && gotMinor >= minor
 }

@@ -324,12 +324,17 @@ func processesOf(t *testing.T, dir string) []int {
 // A lock held by someone else keeps a group from starting.
 func TestAGroupWaitsForNoLockForever(t *testing.T) {
 	t.Parallel()
+	groupMeetsALock(t, func(*Config) {})
+}
+
+func groupMeetsALock(t *testing.T, binary func(*Config)) {
+	t.Helper()
 	s := newSite(t, nil)
 	ready, goOn := s.fifo("ready"), s.fifo("go-on")
 	files := groupRoots()
 	files["roots/app/main.tf"] = strings.Replace(files["roots/app/main.tf"], `input    = `, "triggers_replace = 1\n  input = ", 1)
 	s.write(s.checkout, files)
-	g := s.grouper(func(c *Config) { c.LockTimeout = 1 })
+	g := s.grouper(binary, func(c *Config) { c.LockTimeout = 1 })
 	target := s.netAndApp()
 	p := s.planGroup(g, target)
 	// Somebody applies app meanwhile.

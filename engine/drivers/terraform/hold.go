@@ -17,7 +17,7 @@ import (
 )
 
 // hold keeps the lock of a root's state: a console holds it while its input is
-// open. It runs under a supervisor and outlives this process, as an apply does, so
+// open (see holdCall). It runs under a supervisor and outlives this process, as an apply does, so
 // that nobody writes a state whose resources are in a journal.
 type hold struct {
 	dir  string // of the supervised console
@@ -33,6 +33,7 @@ const endTime = time.Minute
 func (w *workdir) hold(ctx context.Context) (*hold, error) {
 	patience := time.NewTimer(w.d.cfg.LockTimeout)
 	defer patience.Stop()
+	defer func() { _ = w.tree.Remove(filepath.Join(w.rel, promptFile)) }()
 	for n := 1; ; n++ {
 		h := w.holdAt(n)
 		st, err := exec.Recover(h.dir)
@@ -47,7 +48,7 @@ func (w *workdir) hold(ctx context.Context) (*hold, error) {
 				return nil, fmt.Errorf("locking the state of root %s: %w", w.t.Root.Name, err)
 			}
 		}
-		ended, err := h.await(ctx)
+		ended, err := h.await(ctx, w.holdFiller())
 		if err != nil || ended == nil {
 			return h, err
 		}
@@ -79,21 +80,16 @@ func (w *workdir) startConsole(ctx context.Context, h *hold) error {
 	if err := syscall.Mkfifo(h.pipe, 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	args := []string{"console", "-no-color"}
-	path, err := w.localState()
+	args, err := w.holdCall()
 	if err != nil {
 		return err
-	}
-	if path != "" {
-		// Of its own a console locks terraform.tfstate in its directory, wherever the
-		// local backend keeps the state.
-		args = append(args, "-state="+path)
 	}
 	w.more = append(w.more, h.pipe)
 	cmd, err := w.command(call{args: args, stdin: h.pipe, detached: true})
 	if err != nil {
 		return err
 	}
+	cmd.Env = append(cmd.Env, "TF_INPUT=1")
 	if cmd.Hold, err = w.d.holdFile(w.t.Member); err != nil {
 		return err
 	}
@@ -128,7 +124,7 @@ func pipeSize() int { return 16*os.Getpagesize() + 1 }
 
 // await returns once the console reads its input, which it does with the lock
 // held, or how it ended before that.
-func (h *hold) await(ctx context.Context) (ended *exec.Result, err error) {
+func (h *hold) await(ctx context.Context, filler string) (ended *exec.Result, err error) {
 	// For both, so that opening it waits for nobody and it is never broken.
 	pipe, err := os.OpenFile(h.pipe, os.O_RDWR, 0)
 	if err != nil {
@@ -150,7 +146,7 @@ func (h *hold) await(ctx context.Context) (ended *exec.Result, err error) {
 	read := make(chan error, 1) // for one that nobody waits for
 	go func() {
 		// More than the pipe holds goes in only once some of it was read.
-		_, err := pipe.WriteString(strings.Repeat("\n", pipeSize()))
+		_, err := pipe.WriteString(strings.Repeat(filler, pipeSize()))
 		read <- err
 	}()
 	select {
@@ -174,8 +170,8 @@ func (h *hold) release(ctx context.Context) error {
 	case errors.Is(err, syscall.ENXIO):
 		return nil // nothing reads it any more
 	case err == nil:
-		_, err = pipe.WriteString("exit\n")
-		err = errors.Join(err, pipe.Close())
+		defer pipe.Close()
+		go sayExit(pipe)
 	}
 	if err == nil && h.s != nil {
 		_, err = h.s.Wait(ctx)
@@ -214,7 +210,7 @@ func (w *workdir) proveLock(ctx context.Context) error {
 	if err != nil || kind != "s3" {
 		return err
 	}
-	res, err := w.run(ctx, call{args: []string{"console", "-no-color"}})
+	res, err := w.run(ctx, lockProbe())
 	if err == nil && res.ExitCode == 0 {
 		return engine.Tell(fmt.Errorf(`root %s: its backend let two processes take the state lock, so nothing was applied; use a store that enforces locks, or set terraform.compose to "off"`, w.t.Root.Name))
 	}

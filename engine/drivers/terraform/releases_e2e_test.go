@@ -41,6 +41,12 @@ output "release" { value = var.release }`,
 	}
 }
 
+// The console of this release takes no lock.
+func TestAGroupLocksItsStatesWithNewerTerraform(t *testing.T) {
+	t.Parallel()
+	groupMeetsALock(t, func(c *Config) { c.Binary = testenv.Terraform(t, "1.15") })
+}
+
 func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 	testenv.OnPath(t, "tofu")
 	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `resource "null_resource" "a" {}`})

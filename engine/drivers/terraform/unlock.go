@@ -44,10 +44,14 @@ func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) er
 // lockID is first in the backend's own message. The lock's details that follow may be those of the refused attempt.
 var lockID = regexp.MustCompile(`(?m)(?:locked:\s+ID=|lock ID:\s+"|^\s*ID:\s+)([^\s"]+)`)
 
-// checkLock compares the ID, which the http backend does not. It reads it from the error of a command
-// that takes the lock and changes nothing.
+// lockProbe takes the lock and changes nothing.
+func lockProbe() call {
+	return call{args: []string{"untaint", "-no-color", "-allow-missing", "-lock-timeout=0s", "chant_probe.lock"}}
+}
+
+// checkLock compares the ID, which the http backend does not. It reads it from the error of lockProbe.
 func (w *workdir) checkLock(ctx context.Context, id string) error {
-	probe := call{args: []string{"untaint", "-no-color", "-allow-missing", "-lock-timeout=0s", "chant_probe.lock"}}
+	probe := lockProbe()
 	res, err := w.run(ctx, probe)
 	switch text := string(res.Stderr); {
 	case err != nil:
