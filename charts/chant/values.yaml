@@ -32,11 +32,12 @@ database:
   url: ""
   port: 5432
 
-# Sandbox for repository code. bwrap needs user namespaces, so the pod gets its own user
-# namespace, an unmasked /proc, and no seccomp or AppArmor profile. For the baseline and
-# restricted Pod Security levels use landlock, which needs nodes with Linux 6.2 or newer.
-# none disables the sandbox and adds a warning to every note.
-isolation: bwrap
+# Sandbox for repository code. landlock needs nodes with Linux 6.2 or newer. bwrap needs the
+# privileged Pod Security level: the pod gets its own user namespace, an unmasked /proc, and
+# no seccomp or AppArmor profile. none disables the sandbox and adds a warning to every note.
+# Empty: landlock for helm install, and the release's sandbox for helm upgrade. Set it with
+# helm template or Argo CD, which cannot see the release and use bwrap.
+isolation: ""
 # Optional profile, as {type: Localhost, localhostProfile: ...}. For bwrap it must allow clone,
 # unshare, setns, mount, umount2 and pivot_root.
 seccompProfile: {}

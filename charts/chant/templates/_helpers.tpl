@@ -21,6 +21,25 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ with .Values.config }}{{ if or .github .gitlab .forgejo .otherForges }}true{{ end }}{{ end }}
 {{- end }}
 
+{{- /* The sandbox. Only setting isolation changes that of an existing release, or turns it off. */ -}}
+{{- define "chant.isolation" -}}
+{{- if .Values.isolation }}
+{{- .Values.isolation }}
+{{- else }}
+{{- $current := lookup "v1" "ConfigMap" .Release.Namespace (include "chant.name" .) }}
+{{- if $current }}
+{{- eq (dig "data" "chant.yaml" "" $current | fromYaml | dig "isolation" "") "bwrap" | ternary "bwrap" "landlock" }}
+{{- else if not (lookup "v1" "ConfigMap" .Release.Namespace "") }}
+{{- /* A cluster answers even an empty list. Without one, this may update a release of an earlier chart, whose default was bwrap. */ -}}
+bwrap
+{{- else if .Release.IsUpgrade }}
+{{- fail "set isolation to landlock or bwrap: the release's ConfigMap is gone, so its sandbox is unknown" }}
+{{- else -}}
+landlock
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "chant.validate" -}}
 {{- $forge := include "chant.hasForge" . }}
 {{- if and (not .Values.secretName) (or $forge .Values.database.url .Values.reports.enabled) }}
@@ -40,7 +59,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $own := dict
   "listen" ":8080"
   "stateDir" "/var/lib/chant/state"
-  "isolation" .Values.isolation }}
+  "isolation" (include "chant.isolation" .) }}
 {{- if .Values.secretName }}
 {{- $own = merge $own (dict "pages" (dict "token" "file:/etc/chant/secrets/pages-token")) }}
 {{- end }}

@@ -21,7 +21,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- if eq .Values.isolation "bwrap" }}
+      {{- if eq (include "chant.isolation" .) "bwrap" }}
       hostUsers: false
       {{- end }}
       securityContext:
@@ -49,7 +49,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-            {{- if eq .Values.isolation "bwrap" }}
+            {{- if eq (include "chant.isolation" .) "bwrap" }}
             procMount: Unmasked
             appArmorProfile:
               type: Unconfined

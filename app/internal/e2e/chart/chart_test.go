@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,6 +72,26 @@ func (n namespace) createPod() (string, error) {
 	return n.run(fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"chant-0"},"spec":%s}`, text), "kubectl", "create", "-f", "-")
 }
 
+// upgradesKeepTheSandbox leaves isolation out of the values after each change of it.
+func (n namespace) upgradesKeepTheSandbox() {
+	n.t.Helper()
+	upgrade := []string{"upgrade", "--install", "chant", charts + "chant", "-f", values + "setup.values.yaml"}
+	for _, step := range []struct{ set, want string }{{"", "landlock"}, {"landlock", "landlock"}, {"bwrap", "bwrap"}, {"none", "landlock"}} {
+		if step.set != "" {
+			n.helm(slices.Concat(upgrade, []string{"--set", "isolation=" + step.set})...)
+		}
+		n.helm(upgrade...)
+		got := n.helm("get", "manifest", "chant")
+		if !strings.Contains(got, "isolation: "+step.want) || strings.Contains(got, "hostUsers: false") != (step.want == "bwrap") {
+			n.t.Errorf("after isolation=%s, want %s:\n%s", step.set, step.want, got)
+		}
+	}
+	n.cluster.Kubectl(n.t, "-n", n.name, "delete", "configmap", "chant")
+	if out, err := n.run(nil, "helm", upgrade...); err == nil || !strings.Contains(out, "set isolation") {
+		n.t.Errorf("an unknown sandbox is not refused:\n%s", out)
+	}
+}
+
 func TestChart(t *testing.T) {
 	t.Parallel()
 	cluster := testenv.StartKubernetes(t)
@@ -79,9 +100,9 @@ func TestChart(t *testing.T) {
 		args    []string
 		refusal string
 	}{
-		"default-privileged":  {"privileged", []string{"-f", values + "sqlite.values.yaml"}, ""},
-		"default-baseline":    {"baseline", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "baseline`},
-		"default-restricted":  {"restricted", []string{"-f", values + "sqlite.values.yaml"}, `violates PodSecurity "restricted`},
+		"bwrap-privileged":    {"privileged", []string{"-f", values + "sqlite.values.yaml", "--set", "isolation=bwrap"}, ""},
+		"bwrap-baseline":      {"baseline", []string{"-f", values + "sqlite.values.yaml", "--set", "isolation=bwrap"}, `violates PodSecurity "baseline`},
+		"default-restricted":  {"restricted", []string{"-f", values + "sqlite.values.yaml"}, ""},
 		"landlock-restricted": {"restricted", []string{"-f", values + "postgresql.values.yaml"}, ""},
 		"setup-restricted":    {"restricted", []string{"-f", values + "setup.values.yaml", "--set", "isolation=none"}, ""},
 	} {
@@ -107,6 +128,10 @@ func TestChart(t *testing.T) {
 			}
 		})
 	}
+	t.Run("sandbox", func(t *testing.T) {
+		t.Parallel()
+		newNamespace(t, cluster, "privileged").upgradesKeepTheSandbox()
+	})
 	t.Run("upgrade", func(t *testing.T) {
 		t.Parallel()
 		n := newNamespace(t, cluster, "privileged")
