@@ -22,6 +22,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/issuing"
 	"github.com/chant-bot/chant/app/internal/kinds/builtin"
+	"github.com/chant-bot/chant/app/internal/modules"
 	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/reconciling"
@@ -80,8 +81,9 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 			return nil, err
 		}
 	}
+	readers := &modules.Tokens{Listed: c.Modules(), Forge: where.forges.For, Now: time.Now}
 	st := &stage.Stage{
-		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, s.db}, Dir: filepath.Join(c.StateDir, "runs"),
+		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, s.db, readers}, Dir: filepath.Join(c.StateDir, "runs"),
 		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault, Kinds: builtin.Kinds(),
 	}
 	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}

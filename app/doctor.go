@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/doctor"
+	"github.com/chant-bot/chant/app/internal/modules"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -42,9 +43,17 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 		return report, &config.Invalid{What: "connecting to the forge", Err: err}
 	}
 	where, planners := &sites{config: c, forges: connections, now: time.Now}, newDrivers(c, nil)
+	readers := &modules.Tokens{Listed: c.Modules(), Forge: connections.For, Now: time.Now}
+	load := func(ctx context.Context, a stage.Access) ([]string, error) {
+		pairs, err := credentials{config: c}.withoutTokens(ctx, a)
+		if err == nil {
+			_, err = readers.Add(ctx, pairs) // every step needs them, but they are not the set's own
+		}
+		return pairs, err
+	}
 	d := &doctor.Doctor{
 		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
-		Credentials: credentials{config: c}.withoutTokens, Wait: o.Wait, Progress: o.Progress,
+		Credentials: load, Wait: o.Wait, Progress: o.Progress,
 		Branch: o.Branch,
 		Planner: func(binary string) terraform.Config {
 			return planners.settings(engine.Repo{}, "", binary, stage.ForPlan)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/issuing"
+	"github.com/chant-bot/chant/app/internal/modules"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
@@ -14,8 +15,9 @@ import (
 type rootCredentials struct {
 	credentials
 
-	issuer *issuing.Issuer
-	db     *store.DB
+	issuer  *issuing.Issuer
+	db      *store.DB
+	modules *modules.Tokens
 }
 
 var _ stage.RootCredentials = rootCredentials{}
@@ -36,6 +38,9 @@ func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, fu
 	a.Repo, _ = c.listedAs(a.Repo)
 	set := c.setOf(a)
 	pairs, err := c.load(ctx, set, a)
+	if err == nil {
+		pairs, err = c.modules.Add(ctx, pairs)
+	}
 	if err != nil || !set.HasRole() {
 		return pairs, func() {}, err
 	}
@@ -48,6 +53,9 @@ func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) []s
 	if a.Kind = stage.ForApply; len(c.setOf(a).Command) > 0 {
 		return nil
 	}
-	pairs, _ := c.withoutTokens(ctx, a) // the apply reports a failure
+	pairs, err := c.withoutTokens(ctx, a)
+	if err == nil { // the apply reports a failure
+		pairs, _ = c.modules.Add(ctx, pairs) // as the plan's set has them
+	}
 	return pairs
 }

@@ -40,6 +40,11 @@ repositories:
 submoduleRepositories:
   - acme/modules
 
+# Private repositories that modules are fetched from with a read-only token of the
+# GitHub App. Any pull request can read them. See install-github.md.
+moduleRepositories:
+  - acme/modules
+
 # Environment of a repository that declares none.
 defaultEnv: prod
 

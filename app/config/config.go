@@ -47,6 +47,7 @@ type Config struct {
 	allowed        map[string]bool // of repositories, by foldRepo
 
 	SubmoduleRepositories []string `yaml:"submoduleRepositories" help:"Repositories, besides the served ones, that submodules and LFS content are fetched from with the forge token. Any pull request can read them."`
+	ModuleRepositories    []string `yaml:"moduleRepositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request can read them."`
 
 	TerraformDirs     []string `yaml:"terraformDirs" help:"Absolute paths of directories with further terraform and tofu versions, for roots that need one."`
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`

@@ -28,6 +28,7 @@ func (c *Config) mistakes() []error {
 	c.server(v)
 	c.repositories(v)
 	c.submodules(v)
+	c.modules(v)
 	c.forges(v)
 	c.walls(v)
 	c.terraformVersions(v)

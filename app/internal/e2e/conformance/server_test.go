@@ -32,6 +32,7 @@ type setup struct {
 	repositories []string // without their host, on every forge
 	others       []*host  // more forges of the same kind
 	terraform    string   // "" for the stand-in
+	modules      string   // a repository for moduleRepositories
 }
 
 // newServer starts a server and lets the forges deliver to it.
@@ -116,6 +117,9 @@ func (s *server) configure(t testing.TB, h *host, more setup) string {
 		c["otherForges"] = map[string]any{string(h.kind): others}
 	}
 	c["repositories"] = repositories
+	if more.modules != "" {
+		c["moduleRepositories"] = []string{h.instance().Host + "/" + more.modules}
+	}
 	path := filepath.Join(s.dir, "chant.yaml")
 	if err := os.WriteFile(path, must(json.Marshal(c))(t), 0o600); err != nil {
 		t.Fatal(err)
