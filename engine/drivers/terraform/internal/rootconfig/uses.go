@@ -116,7 +116,10 @@ func (f *finder) block(key string, b *hcl.Block) {
 			case slices.Contains([]string{"count", "for_each", "depends_on", "lifecycle", "precondition", "exec"}, name):
 				continue
 			case b.Type == "provider" || b.Type == "ephemeral":
-				token, identity = Use{Kind: Configuration, Address: address, Source: cmp.Or(token.Source, identity.Source)}, Use{}
+				if name == "assume_role" { // its target may be named after the caller
+					token.Source = cmp.Or(token.Source, identity.Source)
+				}
+				token, identity = Use{Kind: Configuration, Address: address, Source: token.Source}, Use{}
 			case name == "provisioner" || name == "connection":
 				if token.Source == "" && credentialName.Match(f.data.text(a.Range)) {
 					token.Source = f.data.origin(in, a.Expr, nil)

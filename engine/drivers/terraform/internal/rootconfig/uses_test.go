@@ -42,6 +42,8 @@ output "same" { value = var.in }
 		{root: resource("connection {\npassword = data.any.a.value\nhost = data.any.b.value\n}"), tokens: "t.n.connection < data.any.a"},
 		{root: `{"resource": {"t": {"n": {"provisioner": [{"p": {"command": "${local.token}"}}]}}}}`, tokens: "t.n.provisioner" + eks},
 		{root: "provider p { headers = [local.both] }", tokens: "provider p." + eks},
+		{root: "provider p {\nassume_role { role_arn = data.aws_caller_identity.me.arn }\n}", tokens: "provider p. < data.aws_caller_identity.me"},
+		{root: "provider p {\ndefault_tags { tags = [data.aws_caller_identity.me.arn] }\n}"},
 		{root: "output o { value = local.both }", tokens: "output.o." + eks},
 		{inner: resource("a = var.in\nb = var.me"), tokens: "module.m.t.n.a" + eks, identities: "module.m.t.n.b < data.aws_caller_identity.me"},
 		{root: resource("a = data.azurerm_client_config.c.object_id\nb = data.azurerm_client_config.c.tenant_id"), identities: "t.n.a < data.azurerm_client_config.c"},
