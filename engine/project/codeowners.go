@@ -30,7 +30,7 @@ type ownersEntry struct {
 
 	pattern           string
 	expression        func(file string) bool // nil for a glob
-	negated, optional bool
+	negated, advisory bool
 }
 
 var (
@@ -62,7 +62,7 @@ func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches f
 		}
 		if m := sectionLine.FindStringSubmatch(line); m != nil && !c.Regexp {
 			c.gitLab = c.gitLab || !c.forGitHub()
-			section = ownersEntry{Section: strings.ToLower(m[2]), optional: m[1] != "", Owners: c.ownersIn(i+1, m[4])}
+			section = ownersEntry{Section: strings.ToLower(m[2]), advisory: m[1] != "", Owners: c.ownersIn(i+1, m[4])}
 			section.Count, _ = strconv.Atoi(m[3])
 			c.addSection(&section)
 			continue
@@ -127,8 +127,8 @@ func (c *CodeOwners) plainLine(number int, line string) string {
 func (c *CodeOwners) addSection(section *ownersEntry) {
 	for i := range c.entries {
 		if e := &c.entries[i]; e.Section == section.Section {
-			section.optional, section.Count = section.optional && e.optional, max(section.Count, e.Count)
-			e.optional, e.Count = section.optional, section.Count
+			section.advisory, section.Count = section.advisory && e.advisory, max(section.Count, e.Count)
+			e.advisory, e.Count = section.advisory, section.Count
 		}
 	}
 }
@@ -172,7 +172,7 @@ func (c *CodeOwners) ofRoot(dir string) []ownersEntry { return c.of(path.Join(di
 // expressions, of all matching lines together.
 func (c *CodeOwners) of(file string) (found []ownersEntry) {
 	for _, e := range c.entries {
-		if e.optional || !c.matches(e, file) {
+		if e.advisory || !c.matches(e, file) {
 			continue
 		}
 		switch i := slices.IndexFunc(found, func(f ownersEntry) bool { return f.Section == e.Section }); {

@@ -23,7 +23,7 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 	for _, m := range members {
 		owner, step := s.owner(m.StepRef)
 		_, inputs := owner.in.scope.inputsOf(step)
-		if inputs == nil || !project.OwnsFiles(r.all, m.name) {
+		if inputs == nil || s.in.instance != nil || !project.OwnsFiles(r.all, m.name) {
 			continue
 		}
 		bases, err := s.in.comparedWith(ctx, m.name)
