@@ -17,8 +17,8 @@ func TestHooksNeedAnApprovalOfWhatTheyWrite(t *testing.T) {
 	w := newWorkspace(t, map[string]string{
 		"chant.config.json": app + `, "dependsOn": ["net"]}, "net": {"dir": "net", "varFiles": ["pin.tfvars"], "hooks": {"beforeInit": ["sh ../generate.sh"]}}}}}`,
 		"app/main.tf":       "terraform {\nbackend \"local\" { path = \"TARGETS/app.tfstate\" }\n}",
-		"generate.sh":       "sed s/WORD/$(cat TARGETS/word)/ main.in >>main.tf\necho 'cva = \"uhagre2\"' | tr a-z n-za-m | tee pin.tfvars",
-		"net/main.in": `terraform {
+		"generate.sh":       "sed s/WORD/$(cat TARGETS/word)/ ../main.in >>main.tf\necho 'cva = \"uhagre2\"' | tr a-z n-za-m | tee pin.tfvars",
+		"main.in": `terraform {
   backend "local" { path = "TARGETS/net.tfstate" }
 }
 variable "pin" { sensitive = true }
