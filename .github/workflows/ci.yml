@@ -88,4 +88,4 @@ jobs:
           persist-credentials: false
       - run: docker build -f .container/Containerfile -t chant .
       - run: docker run --rm chant version
-      - run: docker run --rm --entrypoint tofu chant version
+      - run: docker run --rm --entrypoint sh chant -ec 'tofu version; terragrunt --version; conftest --version; kubectl version --client; ssh -V'

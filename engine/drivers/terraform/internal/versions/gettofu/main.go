@@ -1,5 +1,5 @@
-// Command gettofu downloads and verifies an OpenTofu release and prints its path.
-// The Makefile uses it where no conda client is installed.
+// Command gettofu downloads and verifies an OpenTofu or Terraform release and prints its path.
+// The image's build uses it, and the Makefile where no conda client is installed.
 package main
 
 import (
@@ -17,8 +17,9 @@ func main() {
 	flag.StringVar(&cfg.DownloadDir, "dir", "", "directory to install into")
 	flag.StringVar(&cfg.Mirror, "mirror", "", "URL of a mirror of the releases")
 	version := flag.String("version", "", "version to install")
+	planner := flag.String("planner", "tofu", "tofu or terraform")
 	flag.Parse()
-	binary, err := versions.New(cfg).Exact(context.Background(), "tofu "+*version)
+	binary, err := versions.New(cfg).Exact(context.Background(), *planner+" "+*version)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
