@@ -116,8 +116,9 @@ func identityWarnings(t engine.Target, uses []rootconfig.Use, whole, own digest.
 	}
 	for _, kind := range slices.Sorted(maps.Keys(byType)) {
 		if len(byType[kind]) > 0 {
-			warnings = append(warnings, fmt.Sprintf("The plan identity, as %s returns it, is named in %s. If this plan applies, the code of every pull request gets any right that it grants. "+
-				"Unless you mean that, name the apply identity or your administrators explicitly, and turn off a module's option that makes the caller an administrator.", kind, firstOf(byType[kind])))
+			// The addresses come last, because a note cuts a long warning.
+			warnings = append(warnings, fmt.Sprintf("A new value names the plan identity, which %s returns. If this plan applies, every pull request gets any right that the value grants. "+
+				"Unless you mean that, name the apply identity or your administrators instead; a module may use its caller by default. It is named in %s.", kind, firstOf(byType[kind])))
 		}
 	}
 	return warnings

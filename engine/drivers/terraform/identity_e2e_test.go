@@ -35,7 +35,7 @@ data "aws_caller_identity" "late" { depends_on = [terraform_data.key] }
 	s.target.Credentials, s.target.OtherIdentity = append(moto.Env(), role+"reader"), true
 	d := s.driver(func(c *Config) { c.Mirror = testenv.Providers(t) })
 	p := s.plan(d)
-	if !strings.Contains(strings.Join(p.Warnings, "\n"), "is named in terraform_data.key.input. ") {
+	if !strings.Contains(strings.Join(p.Warnings, "\n"), "is named in terraform_data.key.input.") {
 		t.Errorf("warnings: %q", p.Warnings)
 	}
 	p.Target.Credentials = append(moto.Env(), role+"writer")
@@ -58,7 +58,7 @@ func TestAGroupWarnsTheMemberThatNamesThePlanIdentity(t *testing.T) {
 		t.Fatalf("planned %+v", p)
 	}
 	for _, m := range p.Members {
-		if strings.Contains(strings.Join(m.Warnings, "\n"), "is named in terraform_data.key.input. ") != (m.Member == "net") {
+		if strings.Contains(strings.Join(m.Warnings, "\n"), "is named in terraform_data.key.input.") != (m.Member == "net") {
 			t.Errorf("%s: %q", m.Member, m.Warnings)
 		}
 	}

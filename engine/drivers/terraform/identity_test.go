@@ -50,7 +50,7 @@ func TestAValueThatNamesThePlanIdentity(t *testing.T) {
 	} {
 		plan := planOf(t, change, callers)
 		got := identityWarnings(engine.Target{OtherIdentity: true}, uses, plan, plan)
-		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0], "named in module.m.t.n."+want+". ")) {
+		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.HasSuffix(got[0], "named in module.m.t.n."+want+".")) {
 			t.Errorf("%s: got %q, want %q", change, got, want)
 		}
 		if got := identityWarnings(engine.Target{}, uses, plan, plan); got != nil {

@@ -109,6 +109,8 @@ type flow struct {
 	// wanted is given a data source and the attributes read of it; none means the whole object.
 	wanted func(kind, name string, path []string) bool
 	known  map[question]string
+	// certain leaves out references that a condition may discard, such as a default that is overridden.
+	certain bool
 }
 
 type question struct {
@@ -121,7 +123,7 @@ type question struct {
 var templates = regexp.MustCompile(`^template_|cloudinit_config$|_policy_document$|_iam_policy$`)
 
 func (x index) flow(wanted func(kind, name string, path []string) bool) flow {
-	return flow{x, wanted, map[question]string{}}
+	return flow{index: x, wanted: wanted, known: map[question]string{}}
 }
 
 // origin returns the address of a wanted data source that the part of e at path may come from, or "".
@@ -139,6 +141,9 @@ func (f flow) origin(in scope, e hcl.Expression, path []string) string {
 		}
 	}
 	for _, ref := range e.Variables() {
+		if f.certain && isOptional(e, ref) {
+			continue
+		}
 		if found := f.follow(in, f.names(ref)); found != "" {
 			return found
 		}
@@ -146,11 +151,28 @@ func (f flow) origin(in scope, e hcl.Expression, path []string) string {
 	return ""
 }
 
+func isOptional(e hcl.Expression, ref hcl.Traversal) (optional bool) {
+	if native, ok := e.(hclsyntax.Expression); ok {
+		_ = hclsyntax.VisitAll(native, func(n hclsyntax.Node) hcl.Diagnostics {
+			var chooses bool
+			switch n := n.(type) {
+			case *hclsyntax.ConditionalExpr, *hclsyntax.ForExpr:
+				chooses = true
+			case *hclsyntax.FunctionCallExpr:
+				chooses = strings.HasPrefix(n.Name, "coalesce") || n.Name == "lookup"
+			}
+			optional = optional || chooses && n.Range().Overlaps(ref.SourceRange())
+			return nil
+		})
+	}
+	return optional
+}
+
 func (f flow) follow(in scope, names []string) string {
 	switch kind := names[0]; {
 	case len(names) < 2:
 		return ""
-	case kind == "each" && names[1] == "value":
+	case kind == "each" && names[1] == "value" && !f.certain:
 		return f.origin(scope{module: in.module}, in.forEach, nil)
 	case kind == "local" || kind == "var":
 		return f.lookup(symbol{in.module, kind + "." + names[1]}, names[2:])

@@ -19,13 +19,24 @@ func TokenProviders(module tffiles.Module, root bool) (names []string) {
 	for file := range slices.Chunk(module, 1) {
 		for _, provider := range file.Blocks("provider") {
 			if slices.ContainsFunc(arguments(provider.Body), func(a *hcl.Attribute) bool {
-				return credentialName.Match(a.Range.SliceBytes(file[0].Text)) && mayReadData(module, a.Expr, root, map[string]bool{})
+				return namesCredential(a, file[0].Text) && mayReadData(module, a.Expr, root, map[string]bool{})
 			}) {
 				names = append(names, provider.Labels[0])
 			}
 		}
 	}
 	return names
+}
+
+// namesCredential skips an exec that is written as an object, whose command is often get-token.
+func namesCredential(a *hcl.Attribute, text []byte) bool {
+	object, ok := a.Expr.(*hclsyntax.ObjectConsExpr)
+	if !ok {
+		return credentialName.Match(a.Range.SliceBytes(text))
+	}
+	return credentialName.MatchString(a.Name) || slices.ContainsFunc(object.Items, func(item hclsyntax.ObjectConsItem) bool {
+		return hcl.ExprAsKeyword(item.KeyExpr) != "exec" && credentialName.Match(hcl.RangeBetween(item.KeyExpr.Range(), item.ValueExpr.Range()).SliceBytes(text))
+	})
 }
 
 // arguments includes those of nested blocks, except exec, whose program runs again in the apply.

@@ -16,6 +16,7 @@ func TestTokenProviders(t *testing.T) {
 		"kubernetes {\ntoken = local.a\n}":                      true,
 		"kubernetes = { token = module.auth.value }":            true,
 		`{"provider": {"p": {"password": "${data.t.n.v}"}}}`:    true,
+		"k = { exec = { args = [\"get-token\", module.e.n] } }": false,
 		"host = data.aws_eks_cluster.n.endpoint":                false,
 		"token = ephemeral.aws_eks_cluster_auth.n.token":        false,
 		"token = local.plain\npassword = local.loop":            false,

@@ -37,7 +37,7 @@ type Use struct {
 type Uses struct {
 	// Tokens may get a credential that was issued to the planning identity.
 	Tokens []Use
-	// Identities are the arguments that may name that identity.
+	// Identities are the arguments that name that identity.
 	Identities []Use
 }
 
@@ -75,6 +75,7 @@ func isIssued(kind, name string, path []string) bool {
 func (modules Modules) Uses() Uses {
 	x := modules.index()
 	f := finder{issued: x.flow(isIssued), caller: x.flow(namesCaller), data: x.flow(func(string, string, []string) bool { return true })}
+	f.caller.certain = true // a warning that stays after its fix would be ignored
 	for _, key := range slices.Sorted(maps.Keys(modules)) {
 		for _, name := range TokenProviders(modules[key], key == "") {
 			f.add(&f.Tokens, Use{Kind: Configuration, Address: "provider " + name})

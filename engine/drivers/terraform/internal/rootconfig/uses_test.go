@@ -48,6 +48,7 @@ output "same" { value = var.in }
 		{inner: resource("a = var.in\nb = var.me"), tokens: "module.m.t.n.a" + eks, identities: "module.m.t.n.b < data.aws_caller_identity.me"},
 		{root: resource("a = data.azurerm_client_config.c.object_id\nb = data.azurerm_client_config.c.tenant_id"), identities: "t.n.a < data.azurerm_client_config.c"},
 		{root: resource("a = data.aws_caller_identity.me[*].account_id\nb = local.loop")},
+		{inner: resource("a = coalescelist(var.admins, [var.me])\nb = var.on ? var.me : null")},
 		{root: resource("password = data.aws_secretsmanager_secret_version.s.secret_string")},
 		{root: resource("password = ephemeral.aws_eks_cluster_auth.a.token")},
 		{inner: resource("connection {\npassword = var.plain\n}")},
