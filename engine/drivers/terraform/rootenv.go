@@ -22,7 +22,7 @@ func (w *workdir) lookupEnv(name string) (value string, set bool) {
 }
 
 // skipChildToken is a default that comes with a Vault role, so a root may set it otherwise.
-const skipChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN" //nolint:gosec // a name
+const skipChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN"
 
 // addRootEnv adds the root's own variables. They come from the repository, so unlike credentials they
 // make no file readable.
