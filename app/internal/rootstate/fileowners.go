@@ -27,13 +27,14 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 	}
 	for _, n := range c.Needs {
 		met := func(p cover.Merge) bool {
-			if p.Revoked || p.Lacks[c.Root] != "" || !cover.Shows(p.Doc, c.Root) || slices.Index(r.Commits, p.Commit) > at {
+			name := r.nameAt(c.Root, p.Commit)
+			if p.Revoked || p.Lacks[name] != "" || !cover.Shows(p.Doc, name) || slices.Index(r.Commits, p.Commit) > at {
 				return false
 			}
 			if !p.AtGate && p.Commit == c.Merge.Commit {
-				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root] != ""
+				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root]+c.Merge.ApprovedSources[name] != ""
 			}
-			return p.AtGate || slices.Contains(p.OnTopOf, c.Merge.Commit) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(c.Root)), func(asked gate.Need) bool {
+			return p.AtGate || slices.Contains(p.OnTopOf, c.Merge.Commit) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(name)), func(asked gate.Need) bool {
 				return asked.Count >= n.Count && slices.Equal(asked.Owners, n.Owners)
 			})
 		}
@@ -48,4 +49,21 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 			}
 		}
 	}
+}
+
+// nameAt returns the name that a root had at a commit of the range.
+func (r Range) nameAt(root, commit string) string {
+	name := root
+	for _, m := range r.Merges {
+		if m.Commit == commit {
+			break
+		}
+		for old, now := range m.Renamed {
+			if now == name {
+				name = old
+				break
+			}
+		}
+	}
+	return name
 }

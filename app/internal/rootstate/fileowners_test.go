@@ -44,4 +44,12 @@ func TestRequireFileOwners(t *testing.T) {
 			t.Errorf("%s: the last merge lacks %q", name, lacks)
 		}
 	}
+
+	plans := []cover.Merge{{Commit: "last"}, {Commit: "change", Side: side}}
+	merges := []record.Merge{{Commit: "last", Renamed: map[string]string{"db": "data"}}, {Commit: "change"}}
+	change := FileChange{Merge: merges[1], Root: "data", Needs: needsOf("data", []string{"vars"})}
+	Range{Commits: []string{"last", "change"}, Merges: merges}.RequireFileOwners(plans, change, needsOf)
+	if len(plans[0].Lacks) > 0 {
+		t.Errorf("a rename ends the owner's approval: %v", plans[0].Lacks)
+	}
 }
