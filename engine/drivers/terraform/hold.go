@@ -170,7 +170,7 @@ func (h *hold) release(ctx context.Context) error {
 	case errors.Is(err, syscall.ENXIO):
 		return nil // nothing reads it any more
 	case err == nil:
-		defer pipe.Close()
+		defer func() { _ = pipe.Close() }()
 		go sayExit(pipe)
 	}
 	if err == nil && h.s != nil {

@@ -32,12 +32,12 @@ func Impersonate(t testing.TB, host string, handler http.Handler) (string, *x509
 			http.Error(w, err.Error(), http.StatusBadGateway)
 			return
 		}
-		defer to.Close()
+		defer func() { _ = to.Close() }()
 		from, _, err := http.NewResponseController(w).Hijack()
 		if err != nil {
 			return
 		}
-		defer from.Close()
+		defer func() { _ = from.Close() }()
 		_, _ = io.WriteString(from, "HTTP/1.1 200 OK\r\n\r\n")
 		go func() { _, _ = io.Copy(to, from) }()
 		_, _ = io.Copy(from, to)

@@ -17,7 +17,7 @@ func RanOffline(t *testing.T) bool {
 		return false
 	}
 	Sandbox(t)
-	out, err := exec.CommandContext(t.Context(), "bwrap", "--dev-bind", "/", "/", "--unshare-net", "--die-with-parent", //nolint:gosec // the test's own program
+	out, err := exec.CommandContext(t.Context(), "bwrap", "--dev-bind", "/", "/", "--unshare-net", "--die-with-parent",
 		"--setenv", offlineVar, "1", os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$").CombinedOutput()
 	if t.Logf("%s", out); err != nil {
 		t.Fatal(err)
