@@ -32,7 +32,7 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 				return false
 			}
 			if !p.AtGate && p.Commit == c.Merge.Commit {
-				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root]+c.Merge.ApprovedSources[name] != ""
+				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root] != ""
 			}
 			return p.AtGate || slices.Contains(p.OnTopOf, c.Merge.Commit) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(name)), func(asked gate.Need) bool {
 				return asked.Count >= n.Count && slices.Equal(asked.Owners, n.Owners)
