@@ -74,8 +74,9 @@ func (p *Pull) land(ctx context.Context, method string, by *User, base string) (
 	if method == "rebase" || method == "train" {
 		return p.rebase(ctx, base, presser)
 	}
-	ours, err := base, error(nil)
+	ours := base
 	if p.stack != nil && method == "squash" && p.base.branch != p.stack.trunk { // only the layer's own change
+		var err error
 		if ours, err = r.commitTree(ctx, base+"^{tree}", []string{p.base.sha}, presser, presser, p.f.now(), "pick"); err != nil {
 			return "", nil, err
 		}
