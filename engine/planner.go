@@ -62,6 +62,8 @@ type Target struct {
 	DifferingVars []string `json:"-"`
 	// OtherIdentity says that the apply may have other credentials than the plan.
 	OtherIdentity bool `json:"-"`
+	// SameIdentityIn names the clouds, of aws, azure and google, in which both have one identity all the same.
+	SameIdentityIn []string `json:"-"`
 	// Accept is given the plan that Apply makes if the saved one has the plan's identity in it. An error
 	// keeps it from applying, and is what Apply returns. If Accept is nil, the digests must be equal.
 	Accept func(Planned) error `json:"-"`

@@ -87,13 +87,16 @@ func (s *Session) login(ctx context.Context, step string, targets []engine.Targe
 		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s; its operator finds the cause with chant doctor or in the log (%s), and `chant plan` then tries again",
 			step, strings.TrimPrefix(s.Words(ctx, err), "internal error, ")))
 	}
-	var differing []string
+	var differing, same []string
 	var other bool
 	if s.purpose == stage.ForPlan {
-		differing, other = differingVars(pairs, host.StoredForApply(ctx, a))
+		apply := host.StoredForApply(ctx, a)
+		differing, other = differingVars(pairs, apply)
+		same = sameIdentityIn(pairs, apply)
 	}
 	for i := range targets {
 		targets[i].Credentials, targets[i].DifferingVars, targets[i].OtherIdentity = pairs, differing, other
+		targets[i].SameIdentityIn = same
 	}
 	return release, nil
 }

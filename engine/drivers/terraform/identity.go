@@ -109,7 +109,7 @@ func identityWarnings(t engine.Target, uses []rootconfig.Use, whole, own digest.
 		return nil
 	}
 	byType := map[string][]string{}
-	for _, id := range identitiesIn(whole.Get("prior_state").Get("values").Get("root_module"), nil) {
+	for _, id := range identitiesIn(whole.Get("prior_state").Get("values").Get("root_module"), t.SameIdentityIn) {
 		if parts := strings.Split(id.source, "."); len(parts) > 2 && !id.isFixed(whole) {
 			byType[parts[len(parts)-2]] = append(byType[parts[len(parts)-2]], id.places(writesOf(own), uses)...)
 		}

@@ -57,6 +57,10 @@ func TestAValueThatNamesThePlanIdentity(t *testing.T) {
 			t.Errorf("with one identity: %q", got)
 		}
 	}
+	named := planOf(t, created(`"a": `+role), callers)
+	if got := identityWarnings(engine.Target{OtherIdentity: true, SameIdentityIn: []string{"aws"}}, nil, named, named); got != nil {
+		t.Errorf("with one identity in AWS: %q", got)
+	}
 	fixed := planOf(t, created(`"a": `+role), callers+`"configuration": {"provider_config": {"aws": {"expressions": {"assume_role": [{"role_arn": {"constant_value": `+role+`}}]}}}},`)
 	if got := identityWarnings(engine.Target{OtherIdentity: true}, nil, fixed, fixed); got != nil {
 		t.Errorf("with a role that both phases assume: %q", got)
