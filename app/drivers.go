@@ -95,7 +95,7 @@ func (d *drivers) unendedGroups() ([]engine.UnendedGroup, error) {
 func (d *drivers) locksDir() string { return filepath.Join(d.config.StateDir, "locks") }
 
 func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.CredentialKind) terraform.Config {
-	// A project that names a fork gets it from PATH. Terraform may also be installed elsewhere or downloaded.
+	// A project that names a fork gets it from PATH; any other gets the configured binary.
 	named := binary
 	if binary == "" || binary == "terraform" || strings.HasPrefix(filepath.Base(d.config.Terraform), binary) {
 		binary = d.config.Terraform

@@ -100,7 +100,7 @@ func (r *repository) judgeSets(env project.Env, what string, plan, apply []strin
 	fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
 	switch {
 	case err != nil:
-		return failed("%s: %v", what, err).fixBy("correct that file or command")
+		return failed("%s: %v", what, err).fixBy("correct that file, command or setting")
 	case len(plan)+len(apply) == 0:
 		return warning("%s has none, so providers and backends get none", what).fixBy("%s", fix)
 	case len(plan) == 0 || len(apply) == 0 && env.ApplyOnMerge:

@@ -30,8 +30,7 @@ type Config struct {
 	// Binary is terraform or tofu: a name on PATH or a path. Its base name
 	// tells which of the two it is.
 	Binary string
-	// ProjectBinary is the planner that the project's configuration names, if any. Its roots use that
-	// planner even if Binary is another.
+	// ProjectBinary is the planner that the project's configuration names, if any.
 	ProjectBinary string
 	// BinaryDirs hold other versions that the operator installed, for roots that need them.
 	BinaryDirs []string
@@ -126,7 +125,7 @@ func New(cfg Config) (*Driver, error) {
 		}
 	}
 	d := &Driver{cfg: cfg, binary: binary, planner: planner, dirs: &keyedLock{}, smallSchema: smallSchema}
-	d.versions = versions.New(versions.Config{Default: cfg.Binary, Project: cfg.ProjectBinary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
+	d.versions = versions.New(versions.Config{Default: cfg.Binary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
 	return d, nil
 }
 

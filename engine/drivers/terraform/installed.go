@@ -22,7 +22,7 @@ func NewInstalled(cfg Config) Installed {
 	if _, err := os.Stat(cfg.DownloadDir); err == nil {
 		dirs = append(dirs, cfg.DownloadDir)
 	}
-	return Installed{versions.New(versions.Config{Default: cfg.Binary, Project: cfg.ProjectBinary, Dirs: dirs})}
+	return Installed{versions.New(versions.Config{Default: cfg.Binary, Dirs: dirs})}
 }
 
 // Engine returns the name and version for a root, such as "tofu 1.9.0". top is the checkout,

@@ -37,7 +37,7 @@ func (w *workdir) refuseMigration(ctx context.Context) error {
 			root := w.t.Root
 			return engine.Tell(fmt.Errorf("%s:%d: %s", root.File, root.Line, report.WithAdvice(
 				fmt.Sprintf("Terraform wrote the state of root %s, and an apply with the default binary, tofu, would move it to OpenTofu", root.Name),
-				`To stay on Terraform, install it and set "binary": "terraform" for the root or the project. To move, set "binary": "tofu".`)))
+				`To stay on Terraform, install it as the default, or install it and give the root "binary": "terraform". To move, set "binary": "tofu".`)))
 		}
 	}
 	return nil

@@ -73,4 +73,6 @@ func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 		t.Fatalf("the state did not move: %v\n%s", err, state)
 	}
 	ship(byDefault)
+	overruled := driver("tofu", "terraform")
+	wantAll(t, strings.Join(s.replan(overruled).Warnings, "\n"), "the server's default is tofu")
 }

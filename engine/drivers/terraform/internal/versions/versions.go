@@ -2,7 +2,6 @@
 package versions
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,8 +26,6 @@ const (
 type Config struct {
 	// Default is the configured binary: a name on PATH or a path.
 	Default string
-	// Project is the planner that the project's configuration names, if any. It replaces that of Default.
-	Project string
 	// Dirs hold further installed versions.
 	Dirs []string
 	// DownloadDir stores downloads; empty forbids them. Planned code must not
@@ -51,7 +48,7 @@ type Binary struct {
 	Path    string // with symbolic links resolved
 	Planner string // terraform or tofu
 	Version string
-	// Named reports that the repository chose the planner, and not only the operator's default.
+	// Named reports that the root or a version file chose the planner, and not the default.
 	Named bool
 }
 
@@ -77,7 +74,7 @@ func New(cfg Config) *Chooser {
 // Choose returns the binary that a root asks for. The same files give the same
 // binary until the operator installs or removes one.
 func (c *Chooser) Choose(ctx context.Context, req Request) (Binary, error) {
-	want, err := readRequirement(req, cmp.Or(c.cfg.Project, plans.PlannerOf(c.cfg.Default)))
+	want, err := readRequirement(req, plans.PlannerOf(c.cfg.Default))
 	var b Binary
 	if err == nil {
 		b, err = c.satisfy(ctx, want)
@@ -85,7 +82,7 @@ func (c *Chooser) Choose(ctx context.Context, req Request) (Binary, error) {
 	if err != nil {
 		return Binary{}, engine.Tell(fmt.Errorf("root %s: %w", req.Root.Name, err))
 	}
-	b.Named = want.fromFile || req.Root.Binary != "" || c.cfg.Project != ""
+	b.Named = want.fromFile || req.Root.Binary != ""
 	return b, nil
 }
 

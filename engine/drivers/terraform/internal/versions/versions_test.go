@@ -52,7 +52,6 @@ func TestChoose(t *testing.T) {
 	const pin, tf = "a/b/.terraform-version", "a/b/main.tf"
 	for name, tc := range map[string]struct {
 		binary    string
-		project   string
 		named     bool
 		root      project.Root
 		files     files
@@ -66,8 +65,6 @@ func TestChoose(t *testing.T) {
 		"BOM, CRLF, comments": {files: files{pin: "\ufeff# why\r\n\r\n v1.5.7 # pinned\r\n"}, want: "terraform 1.5.7"},
 		"UTF-16":              {files: files{pin: "\xff\xfe1\x00.\x006\x00\r\x00\n\x00"}, want: "terraform 1.6.6"},
 		"tofu's file":         {files: files{".opentofu-version": "1.9.1"}, named: true, want: "tofu 1.9.1"},
-		"project's terraform": {binary: "tofu", project: "terraform", want: "terraform 1.9.8"},
-		"project's tofu":      {binary: "tofu", project: "tofu", named: true, want: "tofu 1.8.0"},
 		"both files":          {files: files{".opentofu-version": "1.9.1", ".terraform-version": "1.5.7"}, want: "terraform 1.5.7"},
 		"leftover file":       {binary: "tofu", files: files{pin: "1.5.7"}, want: "tofu 1.8.0"},
 		"latest":              {files: files{pin: "latest"}, want: "terraform 1.10.5"},
@@ -92,7 +89,7 @@ func TestChoose(t *testing.T) {
 			`but not installed (available: 1.9.1, 1.8.0); install it in a directory listed in terraformDirs (--terraform-dir), or set terraformDownload`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := New(Config{Default: cmp.Or(tc.binary, "terraform"), Project: tc.project, Dirs: []string{installed}})
+			c := New(Config{Default: cmp.Or(tc.binary, "terraform"), Dirs: []string{installed}})
 			got, err := c.Choose(t.Context(), request(t, tc.root, tc.files))
 			if tc.err != "" {
 				wantError(t, err, tc.err)
