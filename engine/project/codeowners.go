@@ -135,7 +135,7 @@ func (c *CodeOwners) addSection(section *ownersEntry) {
 
 func (c *CodeOwners) ownersIn(line int, text string) []string {
 	text, _, _ = strings.Cut(strings.ToLower(text), "#")
-	owners := slices.Sorted(strings.FieldsSeq(text))
+	owners := slices.Compact(slices.Sorted(strings.FieldsSeq(text)))
 	if i := slices.IndexFunc(owners, func(owner string) bool { return !ownerName.MatchString(owner) }); i >= 0 {
 		c.warn(line, `write owners as @user or @org/team with spaces between them, and a space in a path as "\ "`, "nobody can approve as %q", owners[i])
 	}

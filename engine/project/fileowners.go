@@ -72,8 +72,30 @@ func (b Rulebook) NeedsInputs(later RuleSet) bool {
 	})
 }
 
+// ownersOf returns the rules by which CODEOWNERS files own one of a member's inputs.
+func (s RuleSet) ownersOf(member, file string) (rules []Rule) {
+	for _, r := range s.Rules {
+		if r.CodeOwners != nil && r.Selects(member) {
+			for _, entry := range r.CodeOwners.of(file) {
+				rules = append(rules, r.withEntry(member, file, entry))
+			}
+		}
+	}
+	return rules
+}
+
+// restoresFile is restores for the owners of a file, whichever line names them in each set.
+func (b Rulebook) restoresFile(unapproved Rule, member, file string, later RuleSet) bool {
+	return slices.ContainsFunc(b, func(s RuleSet) bool {
+		return slices.ContainsFunc(s.ownersOf(member, file), func(held Rule) bool {
+			return held.Name == unapproved.Name && !unapproved.asksAsMuch(held) &&
+				slices.ContainsFunc(later.ownersOf(member, file), func(now Rule) bool { return now.asksAsMuch(held) })
+		})
+	})
+}
+
 // fileChanges returns the owners of Inputs whom a later set no longer asks, once for each line.
-func (s RuleSet) fileChanges(later RuleSet) (changes []RuleChange) {
+func (s RuleSet) fileChanges(later RuleSet, earlier Rulebook) (changes []RuleChange) {
 	ofRoots, ofLaterRoots, ofLaterFiles := s.expand(s.Members), later.expand(later.Members), later.fileRules()
 	for _, r := range s.fileRules() {
 		if hasRule(ofLaterFiles, r) {
@@ -88,7 +110,8 @@ func (s RuleSet) fileChanges(later RuleSet) (changes []RuleChange) {
 					old := r.files.withEntry(member, entry.pattern, entry)
 					old.Roots = r.files.Roots
 					if slices.ContainsFunc(slices.Concat(asked, now), func(other Rule) bool { return other.asksAsMuch(old) }) ||
-						slices.ContainsFunc(changes, func(c RuleChange) bool { return hasRule([]Rule{c.Old}, old) }) {
+						slices.ContainsFunc(changes, func(c RuleChange) bool { return hasRule([]Rule{c.Old}, old) }) ||
+						earlier.restoresFile(r.files.withEntry(member, file, entry), member, file, later) {
 						continue
 					}
 					c := RuleChange{Old: old}

@@ -109,7 +109,10 @@ type RuleChange struct {
 }
 
 // Changes returns what the set's owners have to approve before a later set replaces it.
-func (s RuleSet) Changes(later RuleSet) (changes []RuleChange) {
+func (s RuleSet) Changes(later RuleSet) []RuleChange { return s.changes(later, nil) }
+
+// changes leaves out the files that get back their owners of an earlier set.
+func (s RuleSet) changes(later RuleSet, earlier Rulebook) (changes []RuleChange) {
 	now, moved := later.expand(later.Members), s.moved(later)
 	if later.Env != nil {
 		now = append(now, Rule{Name: "minApprovals", Approvers: later.Env.Approvers, MinApprovals: later.Env.MinApprovals})
@@ -123,7 +126,7 @@ func (s RuleSet) Changes(later RuleSet) (changes []RuleChange) {
 			changes = append(changes, c)
 		}
 	}
-	return slices.Concat(changes, s.fileChanges(later), s.weakenedSettings(later))
+	return slices.Concat(changes, s.fileChanges(later, earlier), s.weakenedSettings(later))
 }
 
 // Rulebook is the rules of the base branch, then those of earlier commits that still hold.
@@ -151,7 +154,7 @@ func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 // Changes returns those of all sets, and the commits whose rules hold unless they are approved.
 func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
 	for i, s := range b {
-		own := slices.DeleteFunc(s.Changes(later), func(c RuleChange) bool {
+		own := slices.DeleteFunc(s.changes(later, b[i+1:]), func(c RuleChange) bool {
 			return b[i+1:].restores(c.Old.Name, s, later) || slices.ContainsFunc(changes, func(known RuleChange) bool {
 				return hasRule([]Rule{known.Old}, c.Old) && slices.Equal(known.Moved, c.Moved) && known.From == c.From
 			})

@@ -70,6 +70,8 @@ func TestCodeOwners(t *testing.T) {
 		{"", "db/ @dba\n*.tf @all", "1 [@all]"},
 		{"", "* @all\ndb @dba", "1 [@dba]"},
 		{"", "* @all\n/db @dba\ninfra/* @top\ninfra/d @d", "1 [@all]"},
+		{"", "* @eng @dba @Eng", "1 [@dba @eng]"},
+		{"", "[Data] @eng @eng\n/infra/", "1 [@eng]"},
 		{"", "**/db/** @dba", "1 [@dba]"},
 		{"", "* @all\n/infra/db", ""},
 		{"", "* @all\n[Data team][2] @a @b\n/infra/\n^[Docs]\n* @writer", "1 [@all]2 [@a @b]"},
@@ -185,6 +187,36 @@ func TestChangingTheOwnersOfInputs(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%q: got %q, want %q", file, got, want)
+		}
+	}
+}
+
+func TestRevertingAnUnapprovedEditOfCodeOwners(t *testing.T) {
+	t.Parallel()
+	const start = "* @eng\n/db/ @dba\n"
+	const approved = start + "/modules/ @plat\n"
+	set := func(file string) project.RuleSet {
+		s := ruleSet(t, `"owners": [{"name": "c", "codeowners": "CODEOWNERS"}]`, file, "db=db")
+		s.Inputs = map[string][]string{"db": {"db/main.tf", "modules/m/main.tf", "prod.tfvars"}}
+		return s
+	}
+	for name, c := range map[string]struct{ unapproved, later, want string }{
+		"a deleted line":         {start, approved, ""},
+		"all lines but one":      {"* @eng", approved, ""},
+		"another name":           {start + "/modules/ @typo", approved, ""},
+		"another pattern":        {start + "/module/ @plat", approved, ""},
+		"an overriding line":     {approved + "/modules/m/ @me", approved, ""},
+		"other owners":           {start, start + "/modules/ @me", "[@eng][@plat]"},
+		"a revert and an edit":   {start, approved + "*.tfvars @me", "[@eng]"},
+		"a section added beside": {start + "[Audit]\n/modules/ @sec", approved, "[@sec]"},
+	} {
+		changes, held := project.Rulebook{set(c.unapproved), set(approved)}.Changes(set(c.later))
+		got := ""
+		for _, change := range changes {
+			got += fmt.Sprint(change.Old.Approvers)
+		}
+		if got != c.want || (len(held) == 0) != (c.want == "") {
+			t.Errorf("%s: asks %q and holds %d sets, want %q", name, got, len(held), c.want)
 		}
 	}
 }
