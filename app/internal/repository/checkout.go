@@ -110,9 +110,9 @@ func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 
 // Declaration reads the declaration as commit has it, without a checkout.
 func (s *Site) Declaration(ctx context.Context, commit string) (*project.Declaration, error) {
-	d, err := declare.LoadDeclaration(func(path string) ([]byte, bool, error) {
+	d, err := declare.LoadLinked(func(path string) ([]byte, bool, error) {
 		return s.Clone.ReadFile(ctx, commit, path)
-	})
+	}, func(path string) ([]byte, bool, error) { return readLinked(ctx, s.Clone, commit, path) })
 	if err != nil {
 		return nil, err
 	}

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -30,9 +32,53 @@ func entryOf(ctx context.Context, s *Client, commit, name string) (found git.Tre
 	return found, nil
 }
 
+const modeLink = "120000"
+
+func commitTree(ctx context.Context, clone *git.Clone, commit string) declare.Tree {
+	return declare.Tree{
+		List: func(dir string) (map[string]fs.FileMode, error) {
+			entries, err := clone.ListTree(ctx, commit, dir)
+			types, byMode := map[string]fs.FileMode{}, map[string]fs.FileMode{"040000": fs.ModeDir, modeLink: fs.ModeSymlink, "160000": fs.ModeIrregular}
+			for _, e := range entries {
+				types[path.Base(e.Path)] = byMode[e.Mode]
+			}
+			return types, err
+		},
+		ReadLink: func(name string) (string, error) {
+			ids, err := clone.ObjectIDs(ctx, commit, name)
+			if err != nil {
+				return "", err
+			}
+			target, err := clone.ReadBlob(ctx, ids[name])
+			return string(target), err
+		},
+	}
+}
+
+// readLinked reads a file of a commit through the symbolic links that stay inside it.
+func readLinked(ctx context.Context, clone *git.Clone, commit, name string) ([]byte, bool, error) {
+	target, err := commitTree(ctx, clone, commit).Resolve(name)
+	if err != nil {
+		return nil, false, err
+	}
+	data, found, err := clone.ReadFile(ctx, commit, target)
+	if err == nil && !found && target != name {
+		err = project.Problems{{Code: project.CodeInvalid, File: name, Message: "leads to " + target + ", which is missing or in a submodule", Next: "replace the link with a copy"}}
+	}
+	return data, found, err
+}
+
+// contentOf leaves a link that cannot be used for WritePolicy to report, so that a pull request can repair it.
 func contentOf(ctx context.Context, s *Client, c project.Check) (string, error) {
+	links, err := commitTree(ctx, s.Clone, c.Commit).Links(c.Paths())
+	if _, unusable := errors.AsType[project.Problems](err); err != nil && !unusable {
+		return "", err
+	}
 	var objects []string
-	for _, name := range c.Paths() {
+	for _, link := range slices.Sorted(maps.Keys(links.To)) {
+		objects = append(objects, fmt.Sprintf("%q->%q", link, links.To[link]))
+	}
+	for _, name := range slices.Concat(c.Paths(), links.Targets) {
 		e, err := entryOf(ctx, s, c.Commit, name)
 		if err != nil {
 			return "", err
@@ -42,14 +88,20 @@ func contentOf(ctx context.Context, s *Client, c project.Check) (string, error) 
 	return strings.Join(objects, " "), nil
 }
 
-// WritePolicy writes the files that a check lists, and no others, because only those need its owners' approval.
+// WritePolicy writes the files that a check lists or links to, and no others, because only those need its
+// owners' approval.
 func WritePolicy(ctx context.Context, s *Client, c project.Check, dir string) error {
 	w := policyWriter{site: s, commit: c.Commit, dir: dir}
 	defer func() { _ = git.RemoveWorktree(w.whole()) }()
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the sandbox's user reads it
 		return err
 	}
-	for _, name := range c.Paths() {
+	links, err := commitTree(ctx, s.Clone, c.Commit).Links(c.Paths())
+	if err != nil {
+		return err
+	}
+	w.links = links.To
+	for _, name := range slices.Concat(links.Targets, slices.Sorted(maps.Keys(links.To)), c.Paths()) {
 		e, err := entryOf(ctx, s, c.Commit, name)
 		if err == nil && e.Path != "" {
 			err = w.write(ctx, e)
@@ -67,6 +119,7 @@ func WritePolicy(ctx context.Context, s *Client, c project.Check, dir string) er
 type policyWriter struct {
 	site        *Client
 	commit, dir string
+	links       map[string]string
 }
 
 // whole is a checkout, which only a submodule needs.
@@ -96,8 +149,12 @@ func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {
 			}
 		}
 		return os.Rename(filepath.Join(w.whole(), e.Path), to)
-	case e.Mode == "120000":
-		return fmt.Errorf("%s is a symbolic link; list its target in the policy instead", e.Path)
+	case e.Mode == modeLink: // to its final target, because the directories on the way may not be written
+		target, err := filepath.Rel(path.Dir(e.Path), w.links[e.Path])
+		if err != nil {
+			return err
+		}
+		return os.Symlink(target, to)
 	}
 	data, err := w.site.Clone.ReadBlob(ctx, e.OID)
 	return errors.Join(err, os.WriteFile(to, data, 0o755)) //nolint:gosec // it may be a script

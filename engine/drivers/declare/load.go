@@ -51,6 +51,11 @@ func Find(from string) (string, error) {
 // read gives a file's content; false when it is not there. It returns
 // project.ErrNoDeclaration, project.Problems, or an error of read.
 func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Declaration, error) {
+	return LoadLinked(read, read)
+}
+
+// LoadLinked is LoadDeclaration for a read that follows no symbolic link. readLinked does, for conftest's settings.
+func LoadLinked(read, readLinked func(path string) ([]byte, bool, error)) (*project.Declaration, error) {
 	var found string
 	var content []byte
 	for _, name := range []string{declarationJSON, declarationJSONC} {
@@ -84,7 +89,7 @@ func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Dec
 		}
 	}
 	if err == nil {
-		if err := loadRuleFiles(d, read); err != nil {
+		if err := loadRuleFiles(d, read, readLinked); err != nil {
 			return nil, err
 		}
 	}

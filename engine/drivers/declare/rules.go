@@ -12,7 +12,7 @@ import (
 )
 
 // loadRuleFiles reads the files that complete the owners and policies.
-func loadRuleFiles(d *project.Declaration, read readFunc) error {
+func loadRuleFiles(d *project.Declaration, read, readLinked readFunc) error {
 	if d.Bot == nil {
 		return nil
 	}
@@ -33,7 +33,7 @@ func loadRuleFiles(d *project.Declaration, read readFunc) error {
 			return err
 		}
 	}
-	return loadConftest(d.Bot.Rules, read)
+	return loadConftest(d.Bot.Rules, readLinked)
 }
 
 // compileOwnersPattern accepts lookahead, as Gitea does. Only such a pattern can take long, and then it
@@ -55,8 +55,8 @@ func compileOwnersPattern(expr string) (func(file string) bool, error) {
 
 // RuleWarnings describes the rules that select nothing, or that no plan could pass. dir is the workspace's checkout.
 func RuleWarnings(dir string, w *project.Workspace) []string {
-	return project.RuleWarnings(w, func(name string) bool {
+	return append(project.RuleWarnings(w, func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dir, name))
 		return err == nil
-	})
+	}), linkWarnings(dir, w.Declaration)...)
 }
