@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
 // identity is who a data source says is planning.
@@ -26,7 +27,7 @@ const minIdentity = 8
 var awsCaller = regexp.MustCompile(`^arn:[\w-]+:\w+::(\d+):(?:assumed-(role)/([^/]+)/.*|(user)/(?:.*/)?([^/]+))$`)
 
 func identityOf(data digest.Value) identity {
-	id, values := identity{source: instanceKey.ReplaceAllString(textAt(data, "address"), "")}, data.Get("values")
+	id, values := identity{source: states.WithoutKeys(textAt(data, "address"))}, data.Get("values")
 	var spellings []string
 	for _, attribute := range rootconfig.Callers[textAt(data, "type")].Attributes {
 		value := textAt(values, attribute)

@@ -102,7 +102,7 @@ func TestAdviceForMissingRights(t *testing.T) {
 		"Error: failed to create limited child token: Error making API request":                   "SKIP_CHILD_TOKEN",
 		"User: u is not authorized to perform: sts:AssumeRoleWithWebIdentity on resource: a role": "",
 	} {
-		if got := missingRights(said); len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {
+		if got := adviceFor(said); len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {
 			t.Errorf("%s: got %q", said, got)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
 var _ engine.StateChecker = (*Driver)(nil)
@@ -92,8 +93,6 @@ func plannedReads(file, prefix string) ([]remoteRead, error) {
 	return remoteReads(state, prefix)
 }
 
-var instanceKey = regexp.MustCompile(`\[(\d+|"(\\.|[^"\\])*")\]`)
-
 // remoteReads returns the reads whose address starts with prefix, without it.
 func remoteReads(state io.Reader, prefix string) ([]remoteRead, error) {
 	text, err := readAtMost(state, maxState)
@@ -108,7 +107,7 @@ func remoteReads(state io.Reader, prefix string) ([]remoteRead, error) {
 	resources := v.Get("resources")
 	for i := range resources.Len() {
 		r, instances := plainTexts(resources.At(i)), resources.At(i).Get("instances")
-		module, within := strings.CutPrefix(strings.TrimPrefix(instanceKey.ReplaceAllString(r["module"], "")+".", "."), prefix)
+		module, within := strings.CutPrefix(strings.TrimPrefix(states.WithoutKeys(r["module"])+".", "."), prefix)
 		if !within || r["mode"]+"."+r["type"]+"." != remoteStateAddress {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
 // planIdentityUses finds where an initialised root would apply a saved plan with something of the
@@ -56,7 +57,7 @@ func writesOf(plan digest.Value) (writes []write) {
 	add := func(address string, change digest.Value) {
 		actions := scalarsIn(change.Get("actions"))
 		if creates := slices.Contains(actions, "create"); creates || slices.Contains(actions, "update") || slices.Contains(actions, "read") {
-			writes = append(writes, write{instanceKey.ReplaceAllString(address, ""), creates, change})
+			writes = append(writes, write{states.WithoutKeys(address), creates, change})
 		}
 	}
 	for _, r := range itemsOf(plan.Get("resource_changes")) {
@@ -67,7 +68,7 @@ func writesOf(plan digest.Value) (writes []write) {
 	}
 	for _, a := range itemsOf(plan.Get("action_invocations")) {
 		change := digest.ObjectOf(map[string]digest.Value{"after": digest.ObjectOf(map[string]digest.Value{"config": a.Get("config_values")})})
-		writes = append(writes, write{address: instanceKey.ReplaceAllString(textAt(a, "address"), ""), change: change})
+		writes = append(writes, write{address: states.WithoutKeys(textAt(a, "address")), change: change})
 	}
 	return writes
 }

@@ -368,10 +368,6 @@ func (w *workdir) succeed(ctx context.Context, c call) (exec.Result, error) {
 // readOnly is what the system says of a write outside a member's own directories.
 const readOnly = "read-only file system"
 
-// inPlaceOfTarget fits before and after the merge, because a driver does not know which it is.
-const inPlaceOfTarget = "chant has no `-target` or `-exclude`. Merge the resources that the unknown value comes from in a pull request of their own, " +
-	"and add what uses the value once they are applied. If both are merged already, first take out what uses it."
-
 // failure is a run that did not exit as wanted, in the tool's own words. Where
 // the checkout and the scratch directory are is nobody's business.
 func (w *workdir) failure(c call, res exec.Result) error {
@@ -386,13 +382,7 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	if w.t.Base != "" && says(text, readOnly) {
 		text = report.WithAdvice(text, fmt.Sprintf(`In the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with "../" in its configuration.`, w.t.Root.Name, strings.Join(w.t.Own, ", ")))
 	}
-	if w.config.Backend == "pg" && c.args[0] == "init" && (says(text, "permission denied for") || says(text, "must be owner of") || says(text, "read-only transaction")) {
-		text = report.WithAdvice(text, "For a role that only reads, set PG_SKIP_SCHEMA_CREATION, PG_SKIP_TABLE_CREATION and PG_SKIP_INDEX_CREATION to true in the plan credentials.")
-	}
-	if says(text, "use the -target") || says(text, "planning option -exclude") { // the latter is OpenTofu's
-		text = report.WithAdvice(text, inPlaceOfTarget)
-	}
-	for _, advice := range missingRights(text) {
+	for _, advice := range adviceFor(text) {
 		text = report.WithAdvice(text, advice)
 	}
 	if text != err.Error() {

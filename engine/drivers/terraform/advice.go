@@ -1,38 +1,23 @@
 package terraform
 
-import (
-	"bytes"
-	"regexp"
-	"slices"
+import "regexp"
 
-	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
-)
-
-// readerSettings keeps Azure's provider from registering resource providers in a plan, which a reader may not do.
-// The provider refuses this setting beside the older one, so any choice of the operator or of the root stays.
-func (w *workdir) readerSettings() []string {
-	const name = "ARM_RESOURCE_PROVIDER_REGISTRATIONS"
-	_, azure := w.lookupEnv("ARM_CLIENT_ID")
-	_, chosen := w.lookupEnv(name)
-	_, older := w.lookupEnv("ARM_SKIP_PROVIDER_REGISTRATION")
-	if !azure || chosen || older || !w.t.OtherIdentity {
-		return nil
-	}
-	for _, module := range w.modulesByKey() {
-		if slices.ContainsFunc(module, func(f tffiles.File) bool { return bytes.Contains(f.Text, []byte("skip_provider_registration")) }) {
-			return nil
-		}
-	}
-	return []string{name + "=none"}
-}
+// inPlaceOfTarget fits before and after the merge, because a driver does not know which it is.
+const inPlaceOfTarget = "chant has no `-target` or `-exclude`. Merge the resources that the unknown value comes from in a pull request of their own, " +
+	"and add what uses the value once they are applied. If both are merged already, first take out what uses it."
 
 const printedRoles = " in the Terraform that `chant oidc aws` prints"
 
-// refusals are the errors of rights that a first set-up lacks.
-var refusals = []struct {
+// knownErrors are those with a way out that Terraform does not name. Most are rights that a first set-up lacks.
+var knownErrors = []struct {
 	said   *regexp.Regexp
 	advice string
 }{
+	{regexp.MustCompile(`(?i)use the -target|planning option -exclude`), inPlaceOfTarget}, // the latter is OpenTofu's
+	{
+		regexp.MustCompile(`init exited with .*(permission denied for (database|schema)|must be owner of table|read-only transaction)`),
+		"For a PostgreSQL role that only reads, set PG_SKIP_SCHEMA_CREATION, PG_SKIP_TABLE_CREATION and PG_SKIP_INDEX_CREATION to true in the plan credentials.",
+	},
 	{
 		regexp.MustCompile(`not authorized to perform: kms:(Decrypt|GenerateDataKey)|Access to KMS is not allowed`),
 		"The AWS role may not use a KMS key. For plans, add the key to kms_keys" + printedRoles + "; every pull request can then decrypt with it. The key's policy must allow it too.",
@@ -63,10 +48,10 @@ var refusals = []struct {
 	},
 }
 
-// missingRights returns advice for the refusals in a failure's text.
-func missingRights(text string) (advice []string) {
+// adviceFor returns advice for the known errors in a failure's text.
+func adviceFor(text string) (advice []string) {
 	text = oneLine(text)
-	for _, r := range refusals {
+	for _, r := range knownErrors {
 		if r.said.MatchString(text) {
 			advice = append(advice, r.advice)
 		}
