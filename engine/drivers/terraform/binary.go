@@ -25,9 +25,6 @@ func (w *workdir) chooseBinary(ctx context.Context, planned string) (err error) 
 	own := *w.d
 	own.binary, own.planner = b.Path, b.Planner
 	w.d, w.engine, w.defaultTofu = &own, b.Engine(), b.Planner == "tofu" && !b.Named && own.cfg.ProjectBinary != "tofu"
-	if w.defaultTofu && planned == "" && own.cfg.ProjectBinary == "terraform" {
-		w.warnings = append(w.warnings, warning{text: `The project has "binary": "terraform", but the server's default is tofu, which made this plan. Change one of them.`})
-	}
 	return nil
 }
 

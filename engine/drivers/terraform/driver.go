@@ -30,7 +30,7 @@ type Config struct {
 	// Binary is terraform or tofu: a name on PATH or a path. Its base name
 	// tells which of the two it is.
 	Binary string
-	// ProjectBinary is the planner that the project's configuration names, if any.
+	// ProjectBinary is the project's setting. Only tofu there lets OpenTofu take over a state of Terraform.
 	ProjectBinary string
 	// BinaryDirs hold other versions that the operator installed, for roots that need them.
 	BinaryDirs []string

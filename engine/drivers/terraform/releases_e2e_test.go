@@ -64,7 +64,7 @@ func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 		s.apply(d, p)
 	}
 	ship(driver(testenv.Terraform(t, "1.15"), ""))
-	byDefault := driver("tofu", "")
+	byDefault := driver("tofu", "terraform") // as for a project without the setting
 	if _, err := byDefault.Plan(t.Context(), s.fresh(byDefault), nil); err == nil || !strings.Contains(err.Error(), "would move it to OpenTofu") {
 		t.Errorf("with tofu as the default: %v", err)
 	}
@@ -73,6 +73,4 @@ func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 		t.Fatalf("the state did not move: %v\n%s", err, state)
 	}
 	ship(byDefault)
-	overruled := driver("tofu", "terraform")
-	wantAll(t, strings.Join(s.replan(overruled).Warnings, "\n"), "the server's default is tofu")
 }
