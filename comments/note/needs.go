@@ -96,7 +96,7 @@ func (in Input) needsList(approve string) string {
 			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s. If no owner is left, an administrator can use the approve line with %s in place of `approve`.\n",
 				who, Inline(n.Rule), Inline("waive "+n.Finding)))
 		default:
-			owners.add(who+", by rule "+Inline(n.Rule), n.Member)
+			owners.add(who+", by rule "+Inline(n.Rule)+in.ifOwnersWrote(n), n.Member)
 		}
 	}
 	for i, who := range owners.words {
@@ -106,6 +106,18 @@ func (in Input) needsList(approve string) string {
 		rows = append(rows[:shown], fmt.Sprintf("And %d more, which appear here as these are resolved.\n", n))
 	}
 	return strings.Join(slices.Insert(rows, 0, ""), "\n")
+}
+
+// ifOwnersWrote gives the way out if too few of a rule's owners may approve, because they wrote the change.
+func (in Input) ifOwnersWrote(n gate.Need) string {
+	owners := Ask{Approvers: handles(n.Owners), MinApprovals: n.Count}
+	if owners.tooFew(nil) || !owners.tooFew(handles(in.Ask.Excluded)) {
+		return ""
+	}
+	if in.Report.Green != nil {
+		return ". Authors cannot approve, so no owner can: revert the change, and have someone else write it"
+	}
+	return ". Authors cannot approve, so no owner can: have someone else write this change, or first add another owner to the rule"
 }
 
 // otherCause warns that a policy judges a root's whole plan, also what an open pull request inherits.
