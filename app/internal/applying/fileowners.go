@@ -12,9 +12,10 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
-// requireFileOwners calls Range.RequireFileOwners for each unapplied merge that changed an owned input.
+// requireFileOwners calls Range.RequireFileOwners for each merge whose change to an owned input has not run.
 func (r approvals) requireFileOwners(ctx context.Context, plans []cover.Merge) error {
 	a := r.apply
 	if a.Set == nil || a.Set.Document == nil || len(plans) == 0 {
@@ -33,20 +34,16 @@ func (r approvals) requireFileOwners(ctx context.Context, plans []cover.Merge) e
 		return fresh.NeedsByRules(root, project.FileOwners(rules, root, files))
 	}
 	roots = slices.DeleteFunc(roots, func(root string) bool { return len(needsOf(root, fresh.ChangedInputs(root))) == 0 })
-	for _, m := range slices.Backward(included.Merges) {
-		changed := slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
-			c := rootstate.Concerns(m, root, nil)
-			return included.HasApplied(root, m.Commit) || c != rootstate.Direct && c != rootstate.Possible
-		})
-		if len(changed) == 0 {
-			continue
-		}
+	require := func(m record.Merge, root string) error {
 		files, err := r.site.Clone.ChangedFiles(ctx, cmp.Or(m.Base, m.Commit+"^"), m.Commit)
-		if err != nil {
-			return err
-		}
-		for _, root := range changed {
-			included.RequireFileOwners(plans, rootstate.FileChange{Merge: m, Root: root, Needs: needsOf(root, lists.Among(fresh.ChangedInputs(root), files))}, needsOf)
+		included.RequireFileOwners(plans, rootstate.FileChange{Merge: m, Root: root, Needs: needsOf(root, lists.Among(fresh.ChangedInputs(root), files))}, needsOf)
+		return err
+	}
+	for _, root := range roots {
+		for _, m := range included.NotRun(root, a.idle()[root]) {
+			if err := require(m, root); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

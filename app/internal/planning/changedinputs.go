@@ -6,12 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/internal/tfscan"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // addChangedInputs finds the changed inputs of each member that a CODEOWNERS file applies to.
@@ -20,6 +22,7 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 	r.scanning.Lock()
 	defer r.scanning.Unlock()
 	edits := map[string][]string{}
+	idle := sync.OnceValues(func() (map[string]record.Idle, error) { return s.idleMerges(ctx) })
 	for _, m := range members {
 		owner, step := s.owner(m.StepRef)
 		_, inputs := owner.in.scope.inputsOf(step)
@@ -46,9 +49,40 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 			}
 			changed = append(changed, files...)
 		}
+		if !m.planned.Planned.NoChanges {
+			passed, err := idle()
+			if err != nil {
+				return err
+			}
+			files, err := s.in.changedUnreviewed(ctx, passed[m.name].Merges, inputs)
+			if err != nil {
+				return err
+			}
+			changed = append(changed, files...)
+		}
 		m.planned.Planned.ChangedInputs = slices.Compact(slices.Sorted(slices.Values(changed)))
 	}
 	return nil
+}
+
+// changedUnreviewed returns the inputs that merges changed with an empty plan and without their owners. That
+// code takes effect with the root's next changes.
+func (in PlanInput) changedUnreviewed(ctx context.Context, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
+	for _, m := range merges {
+		if !m.Unreviewed {
+			continue
+		}
+		base := cmp.Or(m.Base, m.Commit+"^")
+		if _, err := in.Site.Clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack it
+			return inputs.Files(), context.Cause(ctx)
+		}
+		edited, err := in.Site.Clone.ChangedFiles(ctx, base, m.Commit)
+		if err != nil {
+			return nil, err
+		}
+		changed = append(changed, codeAmong(inputs, edited, func(file string) bool { return onlyLayout(ctx, in.Site.Clone, file, base, m.Commit) })...)
+	}
+	return changed, nil
 }
 
 // comparedWith returns the commits since which a member's changes need their owners: the base of a pull request,

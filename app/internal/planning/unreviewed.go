@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // nameUnreviewed warns about each unapproved merge whose code a set would run for the first time.
@@ -19,25 +20,33 @@ func (p *planner) nameUnreviewed(ctx context.Context, set *PlanSet) error {
 	if len(running) == 0 || in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
 		return nil
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	idle, err := p.idleMerges(ctx)
 	if err != nil {
-		return in.unlessWithoutRules(ctx, err)
+		return err
 	}
-	var env rootstate.Env
-	for _, name := range append([]string{in.Env.Name}, p.Former()...) {
-		records, err := repository.ReadStates(snap, project.LedgerPrefix(in.Project.Member), name)
-		if err != nil {
-			return err
-		}
-		env.Inherit(records)
-	}
-	if len(env.States.Idle) == 0 {
-		return nil
-	}
-	env.Follow(p.Identities())
-	for _, m := range (rootstate.Range{}).Unreviewed(env.States.Idle, running) {
+	for _, m := range (rootstate.Range{}).Unreviewed(idle, running) {
 		set.Warnings = append(set.Warnings, fmt.Sprintf("%s changed %s with nothing to apply, and nobody approved it; its code runs with this plan, so read commit %s before you approve",
 			m.Name, strings.Join(m.Members, ", "), project.Short(m.Commit)))
 	}
 	return nil
+}
+
+// idleMerges returns, by root, the merges that it has passed with an empty plan.
+func (s *Session) idleMerges(ctx context.Context) (map[string]record.Idle, error) {
+	snap, err := s.in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, s.in.unlessWithoutRules(ctx, err)
+	}
+	var env rootstate.Env
+	for _, name := range append([]string{s.in.Env.Name}, s.Former()...) {
+		records, err := repository.ReadStates(snap, project.LedgerPrefix(s.in.Project.Member), name)
+		if err != nil {
+			return nil, err
+		}
+		env.Inherit(records)
+	}
+	if len(env.States.Idle) > 0 {
+		env.Follow(s.Identities())
+	}
+	return env.States.Idle, nil
 }

@@ -17,11 +17,36 @@ type FileChange struct {
 	Needs []gate.Need
 }
 
+// NotRun returns, oldest first, the merges whose changes to a root take effect with its next apply: the unreviewed
+// ones that it has passed with an empty plan, and the unapplied ones.
+func (r Range) NotRun(root string, passed record.Idle) (merges []record.Merge) {
+	for _, idle := range passed.Merges {
+		if ahead := slices.Contains(r.Commits, idle.Commit) && !r.HasApplied(root, idle.Commit); ahead || !idle.Unreviewed {
+			continue
+		}
+		m := record.Merge{Commit: idle.Commit, Base: idle.Base}
+		if idle.PR != 0 {
+			m.PR = &idle.PR
+		}
+		merges = append(merges, m)
+	}
+	for _, m := range slices.Backward(r.Merges) {
+		if c := Concerns(m, root, nil); !r.HasApplied(root, m.Commit) && (c == Direct || c == Possible) {
+			merges = append(merges, m)
+		}
+	}
+	return merges
+}
+
 // RequireFileOwners keeps the approval of a later pull request from applying a change that lacks the owners of
 // its files. That pull request showed the change, but asked only for the owners of its own files. needsOf
 // returns what some changed inputs of a root need.
 func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func(root string, files []string) []gate.Need) {
 	at := slices.Index(r.Commits, c.Merge.Commit)
+	passed := at < 0 || r.HasApplied(c.Root, c.Merge.Commit) // so no later plan lists it as unapplied
+	if at < 0 {
+		at = len(r.Commits)
+	}
 	if c.Merge.SameCode[c.Root].After != "" || slices.Contains(c.Merge.Reviewed, c.Root) {
 		return
 	}
@@ -34,7 +59,7 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 			if !p.AtGate && p.Commit == c.Merge.Commit {
 				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root] != ""
 			}
-			return p.AtGate || slices.Contains(p.OnTopOf, c.Merge.Commit) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(name)), func(asked gate.Need) bool {
+			return p.AtGate || (passed || slices.Contains(p.OnTopOf, c.Merge.Commit)) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(name)), func(asked gate.Need) bool {
 				return asked.Count >= n.Count && slices.Equal(asked.Owners, n.Owners)
 			})
 		}

@@ -45,6 +45,16 @@ func TestRequireFileOwners(t *testing.T) {
 		}
 	}
 
+	for file, held := range map[string]bool{"vars": false, "module": true} {
+		plans, r := []cover.Merge{{Commit: "last", Side: changing(file)}}, Range{Commits: []string{"last"}}
+		for _, m := range r.NotRun("db", record.Idle{Merges: []record.IdleMerge{{Commit: "reviewed"}, {Commit: "empty", PR: 1, Unreviewed: true}}}) {
+			r.RequireFileOwners(plans, FileChange{Merge: m, Root: "db", Needs: needsOf("db", []string{map[string]string{"empty": "vars"}[m.Commit]})}, needsOf)
+		}
+		if lacks := plans[0].Lacks["db"]; (lacks != "") != held {
+			t.Errorf("after an empty plan, a merge that asked the owner of %s lacks %q", file, lacks)
+		}
+	}
+
 	plans := []cover.Merge{{Commit: "last"}, {Commit: "change", Side: side}}
 	merges := []record.Merge{{Commit: "last", Renamed: map[string]string{"db": "data"}}, {Commit: "change"}}
 	change := FileChange{Merge: merges[1], Root: "data", Needs: needsOf("data", []string{"vars"})}

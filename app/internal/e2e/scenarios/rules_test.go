@@ -56,6 +56,21 @@ var ruleScenarios = []struct {
 		w.holds("a", "third")
 		w.audited("sec for rule teams of roots/a/prod.tfvars")
 	}},
+	{"an empty plan does not stand in for a file owner", "server", `"applyBy": "root"`, byTeams, func(w *world) {
+		early := w.propose("a", "second") // approved before the owned file changes
+		w.say(early, remark{"dba", w.line(early, "prod", "pr-1"), counted("")})
+		idle := w.open(w.forge.User("bob"), "idle", map[string]string{"roots/a/prod.tfvars": "size = 1"})
+		w.merge(idle)
+		w.status(idle, "chant/apply", "success", "")
+		w.noted(w.propose("a", "third"), "prod", "1 of `@sec`, by rule `teams of roots/a/prod.tfvars`")
+		w.merge(early)
+		line := w.line(early, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:12])
+		w.say(early, remark{"dba", line, counted("")})
+		w.holds("a", "first")
+		w.say(early, remark{"sec", line, counted("")})
+		w.status(early, "chant/apply", "success", "applied")
+		w.holds("a", "second")
+	}},
 	{"a file owner approves only the merge that changed it", "server", `"applyBy": "environment"`, byTeams, func(w *world) {
 		blocker := w.propose("b", "second")
 		w.merge(blocker)
