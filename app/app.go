@@ -173,7 +173,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 	}
 	kept.Started = j.Reconciler.ApplyStarted
 	return j, j.Open(jobs.Config{
-		Settles: 8, Plans: max(2, s.config.Workers), Applies: max(2, s.config.Workers),
+		Settles: 8, Plans: jobs.Places(s.config.Workers), Applies: jobs.Places(s.config.Workers),
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
 		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(), DriftInterval: s.config.Drift.Interval.Std(),
 	})

@@ -143,7 +143,8 @@ writablePaths:
 # Default: generated in the state directory. Change it only while no apply runs.
 # groupKey: file:/etc/chant/secrets/group.key
 
-# Maximum number of concurrent plans, and separately of concurrent applies.
+# Number of Terraform commands that plan at once, and separately that apply.
+# Pull requests take turns, and a merge never waits for other work.
 workers: 2
 
 # terraform or tofu: a name on PATH, or an absolute path. none if every environment runs in CI.

@@ -37,7 +37,7 @@ type Config struct {
 	WritablePaths  []string        `yaml:"writablePaths" help:"Absolute paths outside the worktree that repository code may write, such as a local state directory. Never the state directory."`
 	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
 	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`
-	Workers        int             `yaml:"workers" help:"Maximum number of concurrent plans, and separately of concurrent applies."`
+	Workers        int             `yaml:"workers" help:"Number of Terraform commands that plan at once, and separately that apply. Pull requests take turns, and a merge never waits for other work."`
 	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path. none if every environment runs in CI. By default, tofu is used if terraform is not on PATH."`
 	Deliveries     Deliveries      `yaml:"deliveries" help:"Storage of webhook deliveries."`
 	Pages          Pages           `yaml:"pages" help:"The web interface."`

@@ -14,13 +14,14 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Queues. What plans and what applies has one each, so that neither keeps the
-// other waiting, nor a note from being written. Draining the inbox has one, so that
-// it waits for nothing and runs once at a time.
+// Each kind of long work has its own queue, so that it cannot keep another kind or a note waiting.
+// The inbox is drained by one job at a time. A job runs in whichever queue it was stored.
 const (
 	queueEvent  = "event"
 	queueSettle = river.QueueDefault
 	queuePlan   = "plan"
+	queueReplan = "replan"
+	queueRecord = "record"
 	queueApply  = "apply"
 )
 
@@ -73,11 +74,10 @@ func (PlanArgs) Kind() string { return "plan" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
 func (a PlanArgs) InsertOpts() river.InsertOpts {
-	opts := once(queuePlan)
 	if a.Replaces != 0 {
-		opts.Priority = lowestPriority
+		return once(queueReplan)
 	}
-	return opts
+	return once(queuePlan)
 }
 
 // RecordArgs records the merges of a branch up to its tip.
@@ -91,7 +91,7 @@ type RecordArgs struct {
 func (RecordArgs) Kind() string { return "record" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (RecordArgs) InsertOpts() river.InsertOpts { return once(queuePlan) }
+func (RecordArgs) InsertOpts() river.InsertOpts { return once(queueRecord) }
 
 // TickArgs judges the commits of a branch. It is not unique: a tick that runs
 // may have read a check before it moved.
@@ -201,6 +201,6 @@ func unhurried() river.InsertOpts {
 // Time limits of a job. The timeout of one step is added, so that it comes first.
 const (
 	settleTimeout = 5 * time.Minute
-	planTimeout   = 2 * time.Hour
+	planTimeout   = 8 * time.Hour // includes the turns of other jobs
 	applyTimeout  = 24 * time.Hour
 )

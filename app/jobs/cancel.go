@@ -41,7 +41,7 @@ func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change en
 	if change.State != engine.Open {
 		request.By = "closing the pull request"
 	}
-	list := river.NewJobListParams().Queues(queuePlan).States(rivertype.JobStateRunning)
+	list := river.NewJobListParams().Kinds(PlanArgs{}.Kind()).States(rivertype.JobStateRunning)
 	_, err := j.cancelJobs(ctx, list, request, func(_ *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == change.Number &&
 			(change.State != engine.Open || a.Head != change.Head || a.BaseBranch != change.BaseBranch)

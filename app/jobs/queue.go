@@ -131,13 +131,15 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &driftWorker{Jobs: j})
 	river.AddWorker(workers, &notifyWorker{Jobs: j})
 	config := queue.Config(j.Log)
-	config.Middleware = []rivertype.Middleware{&logged{jobs: j}}
+	config.Middleware = []rivertype.Middleware{&logged{jobs: j}, &sharing{}}
 	config.Workers = workers
 	config.RetryPolicy = soon{}
 	config.Queues = map[string]river.QueueConfig{
 		queueEvent:  {MaxWorkers: 1},
 		queueSettle: {MaxWorkers: c.Settles},
 		queuePlan:   {MaxWorkers: c.Plans},
+		queueReplan: {MaxWorkers: max(1, c.Plans/jobsPerWorker)},
+		queueRecord: {MaxWorkers: c.Applies},
 		queueApply:  {MaxWorkers: c.Applies},
 		queueDrift:  {MaxWorkers: 1},
 		queueNotify: {MaxWorkers: 4},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
 // Phase is what a step does.
@@ -27,7 +28,7 @@ type StepLog interface {
 	Close()
 }
 
-// Timeout limits the duration of one step.
+// Timeout limits the duration of one step, without its waits for a worker.
 type Timeout struct {
 	After   time.Duration // zero: no limit
 	Setting string        // the setting or flag that raises it
@@ -114,9 +115,10 @@ func Begin(ctx context.Context, phase Phase, name string) (context.Context, *Ste
 		cancel(err) // OnCancel is asynchronous
 	}
 	if timeout.After > 0 {
-		stops = append(stops, time.AfterFunc(timeout.After, func() {
+		c := startClock(timeout.After, func() {
 			cancel(engine.Tell(fmt.Errorf("%s %w after %s; raise %s", phase, ErrTimedOut, timeout.After, timeout.Setting)))
-		}).Stop)
+		})
+		ctx, stops = exec.OnWait(ctx, c.pause), append(stops, c.stop)
 	}
 	step := &Step{release: func() error {
 		defer cancel(nil)
