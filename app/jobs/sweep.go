@@ -52,6 +52,13 @@ func (w *sweepWorker) forget(ctx context.Context) error {
 		w.DB.InTx(ctx, func(tx *sql.Tx) error {
 			return store.NewCancels(w.DB).DeleteBefore(ctx, tx, now.Add(-runRetention))
 		}),
+		w.DB.InTx(ctx, func(tx *sql.Tx) error {
+			return store.NewComments(w.DB).DeleteBefore(ctx, tx, now.Add(-runRetention))
+		}),
+		w.DB.InTx(ctx, func(tx *sql.Tx) error {
+			return store.Retention{}.Subjects(ctx, tx, now.Add(-runRetention))
+		}),
+		store.NewPosts(w.DB).DeleteBefore(ctx, now.Add(-runRetention), reconciling.Expires),
 	}
 	if w.config.LogRetention > 0 {
 		errs = append(errs, store.NewStepLogs(w.DB).DeleteBefore(ctx, now.Add(-w.config.LogRetention)))

@@ -87,8 +87,9 @@ func mayBeCommand(c forges.Comment, self engine.Actor) bool {
 // unread queues the commands without an outcome that were written since the repository is
 // served. delivery is what hinted at them, "" for a sweep.
 func (j *Jobs) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
-	since, err := j.Facts.ServedSince(ctx, site.Repo)
-	if err != nil {
+	since, sinceErr := j.Facts.ServedSince(ctx, site.Repo)
+	horizon, err := j.Comments.Horizon(ctx)
+	if err := errors.Join(sinceErr, err); err != nil {
 		return err
 	}
 	self, err := site.Forge.Self(ctx)
@@ -96,7 +97,7 @@ func (j *Jobs) unread(ctx context.Context, site *repository.Client, comments []f
 		return err
 	}
 	for _, c := range comments {
-		if c.CreatedAt.Before(since) || !mayBeCommand(c, self) {
+		if c.CreatedAt.Before(since) || c.CreatedAt.Before(horizon) || !mayBeCommand(c, self) {
 			continue
 		}
 		outcome, _, err := j.Comments.Outcome(ctx, site.Repo.Key(), c.Ref)

@@ -340,7 +340,13 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	if err != nil {
 		return w.later(err)
 	}
-	result, err := parallel.Catch(func() (reconciling.Outcome, error) { return w.Reconciler.Handle(ctx, site, a.Ref, a.Delivery) })
+	horizon, err := w.Comments.Horizon(ctx)
+	if err != nil {
+		return err
+	}
+	result, err := parallel.Catch(func() (reconciling.Outcome, error) {
+		return reconciling.HandleSince(ctx, w.Reconciler, site, a.Ref, a.Delivery, horizon)
+	})
 	if rejected, ok := git.Forbidden(err); ok {
 		return errors.Join(err, w.Reconciler.CommentRejected(ctx, site, a.Ref, rejected))
 	}

@@ -26,6 +26,59 @@ func (q *Queries) DeleteOldAudit(ctx context.Context, db DBTX, arg DeleteOldAudi
 	return result.RowsAffected()
 }
 
+const deleteOldComments = `-- name: DeleteOldComments :many
+DELETE FROM comments WHERE (repo_key, kind, comment_id) IN (
+    SELECT c.repo_key, c.kind, c.comment_id FROM comments c
+    WHERE c.received_at < $1 AND c.outcome <> 'received'
+    LIMIT $2
+)
+RETURNING received_at
+`
+
+type DeleteOldCommentsParams struct {
+	ReceivedAt int64
+	Limit      int32
+}
+
+func (q *Queries) DeleteOldComments(ctx context.Context, db DBTX, arg DeleteOldCommentsParams) ([]int64, error) {
+	rows, err := db.QueryContext(ctx, deleteOldComments, arg.ReceivedAt, arg.Limit)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []int64
+	for rows.Next() {
+		var received_at int64
+		if err := rows.Scan(&received_at); err != nil {
+			return nil, err
+		}
+		items = append(items, received_at)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const deleteOldPlanRequests = `-- name: DeleteOldPlanRequests :execrows
+DELETE FROM settings
+WHERE settings.name LIKE 'plan-requested %' AND settings.updated_at < $1 AND NOT EXISTS (
+    SELECT 1 FROM subjects s
+    WHERE s.kind = 'pull' AND settings.name LIKE 'plan-requested ' || s.repo_key || ' ' || s.name || ' %'
+)
+`
+
+func (q *Queries) DeleteOldPlanRequests(ctx context.Context, db DBTX, updatedAt int64) (int64, error) {
+	result, err := db.ExecContext(ctx, deleteOldPlanRequests, updatedAt)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
 const deleteOldPlans = `-- name: DeleteOldPlans :execrows
 
 DELETE FROM plans WHERE id IN (
@@ -57,6 +110,51 @@ func (q *Queries) DeleteOldPlans(ctx context.Context, db DBTX, arg DeleteOldPlan
 	return result.RowsAffected()
 }
 
+const deleteOldPost = `-- name: DeleteOldPost :exec
+DELETE FROM posts
+WHERE posts.repo_key = $1 AND target = $2 AND posted_at < $3 AND NOT EXISTS (
+    SELECT 1 FROM subjects s WHERE s.repo_key = $1 AND s.kind = 'pull' AND s.name = $4
+)
+`
+
+type DeleteOldPostParams struct {
+	RepoKey string
+	Target  string
+	Before  int64
+	Pull    string
+}
+
+func (q *Queries) DeleteOldPost(ctx context.Context, db DBTX, arg DeleteOldPostParams) error {
+	_, err := db.ExecContext(ctx, deleteOldPost,
+		arg.RepoKey,
+		arg.Target,
+		arg.Before,
+		arg.Pull,
+	)
+	return err
+}
+
+const deleteOldSubjects = `-- name: DeleteOldSubjects :execrows
+DELETE FROM subjects WHERE (repo_key, kind, name) IN (
+    SELECT s.repo_key, s.kind, s.name FROM subjects s
+    WHERE s.updated_at < $1 AND NOT s.open AND s.generation <= s.settled_generation
+    LIMIT $2
+) AND subjects.updated_at < $1
+`
+
+type DeleteOldSubjectsParams struct {
+	UpdatedAt int64
+	Limit     int32
+}
+
+func (q *Queries) DeleteOldSubjects(ctx context.Context, db DBTX, arg DeleteOldSubjectsParams) (int64, error) {
+	result, err := db.ExecContext(ctx, deleteOldSubjects, arg.UpdatedAt, arg.Limit)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
 const deleteRun = `-- name: DeleteRun :exec
 DELETE FROM runs WHERE id = $1
 `
@@ -82,6 +180,53 @@ DELETE FROM run_merges WHERE run_id = $1
 func (q *Queries) DeleteRunMerges(ctx context.Context, db DBTX, runID int64) error {
 	_, err := db.ExecContext(ctx, deleteRunMerges, runID)
 	return err
+}
+
+const oldPosts = `-- name: OldPosts :many
+SELECT repo_key, target FROM posts
+WHERE posted_at < $1 AND (repo_key, target) > (CAST($2 AS TEXT), CAST($3 AS TEXT))
+ORDER BY repo_key, target
+LIMIT $4
+`
+
+type OldPostsParams struct {
+	Before      int64
+	AfterRepo   string
+	AfterTarget string
+	Count       int32
+}
+
+type OldPostsRow struct {
+	RepoKey string
+	Target  string
+}
+
+func (q *Queries) OldPosts(ctx context.Context, db DBTX, arg OldPostsParams) ([]OldPostsRow, error) {
+	rows, err := db.QueryContext(ctx, oldPosts,
+		arg.Before,
+		arg.AfterRepo,
+		arg.AfterTarget,
+		arg.Count,
+	)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []OldPostsRow
+	for rows.Next() {
+		var i OldPostsRow
+		if err := rows.Scan(&i.RepoKey, &i.Target); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
 }
 
 const oldRuns = `-- name: OldRuns :many

@@ -38,3 +38,37 @@ DELETE FROM run_merges WHERE run_id = $1;
 
 -- name: DeleteOldAudit :execrows
 DELETE FROM audit WHERE id IN (SELECT a.id FROM audit a WHERE a.at < $1 ORDER BY a.at LIMIT $2);
+
+-- name: DeleteOldSubjects :execrows
+DELETE FROM subjects WHERE (repo_key, kind, name) IN (
+    SELECT s.repo_key, s.kind, s.name FROM subjects s
+    WHERE s.updated_at < $1 AND NOT s.open AND s.generation <= s.settled_generation
+    LIMIT $2
+) AND subjects.updated_at < $1;
+
+-- name: DeleteOldPlanRequests :execrows
+DELETE FROM settings
+WHERE settings.name LIKE 'plan-requested %' AND settings.updated_at < $1 AND NOT EXISTS (
+    SELECT 1 FROM subjects s
+    WHERE s.kind = 'pull' AND settings.name LIKE 'plan-requested ' || s.repo_key || ' ' || s.name || ' %'
+);
+
+-- name: DeleteOldComments :many
+DELETE FROM comments WHERE (repo_key, kind, comment_id) IN (
+    SELECT c.repo_key, c.kind, c.comment_id FROM comments c
+    WHERE c.received_at < $1 AND c.outcome <> 'received'
+    LIMIT $2
+)
+RETURNING received_at;
+
+-- name: OldPosts :many
+SELECT repo_key, target FROM posts
+WHERE posted_at < sqlc.arg(before) AND (repo_key, target) > (CAST(sqlc.arg(after_repo) AS TEXT), CAST(sqlc.arg(after_target) AS TEXT))
+ORDER BY repo_key, target
+LIMIT sqlc.arg(count);
+
+-- name: DeleteOldPost :exec
+DELETE FROM posts
+WHERE posts.repo_key = sqlc.arg(repo_key) AND target = sqlc.arg(target) AND posted_at < sqlc.arg(before) AND NOT EXISTS (
+    SELECT 1 FROM subjects s WHERE s.repo_key = sqlc.arg(repo_key) AND s.kind = 'pull' AND s.name = sqlc.arg(pull)
+);

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
@@ -24,6 +25,7 @@ type Outcome string
 const (
 	NoCommand Outcome = "no command"
 	Gone      Outcome = "gone"
+	TooOld    Outcome = "too old"
 	Done      Outcome = "done"
 	Refused   Outcome = "refused"
 )
@@ -97,6 +99,11 @@ func (r *Reconciler) readComment(ctx context.Context, client *repository.Client,
 // Handle runs the commands of a comment as it is now. Running them twice is harmless, because
 // the ledger names the comment. delivery is for the audit, and may be empty.
 func (r *Reconciler) Handle(ctx context.Context, client *repository.Client, ref engine.CommentRef, delivery string) (Outcome, error) {
+	return HandleSince(ctx, r, client, ref, delivery, time.Time{})
+}
+
+// HandleSince is Handle, but ignores a comment that was written before a time.
+func HandleSince(ctx context.Context, r *Reconciler, client *repository.Client, ref engine.CommentRef, delivery string, since time.Time) (Outcome, error) {
 	q, parsed, err := r.readComment(ctx, client, ref)
 	switch {
 	case errors.Is(err, forges.ErrNotFound):
@@ -105,6 +112,8 @@ func (r *Reconciler) Handle(ctx context.Context, client *repository.Client, ref 
 		return "", err
 	case len(parsed.Commands)+len(parsed.Near) == 0:
 		return NoCommand, nil
+	case !q.comment.CreatedAt.IsZero() && q.comment.CreatedAt.Before(since):
+		return TooOld, nil
 	case repository.ByMachine(q.comment): // no reply, or two bots could answer each other forever
 		return Refused, q.respond(ctx, forges.Refused, "", "")
 	}
