@@ -192,9 +192,8 @@ func (s *Server) ready(ctx context.Context) error {
 	return errors.Join(append(errs, under("stateDir", err))...)
 }
 
-// Run serves until ctx is done, then stops taking deliveries, lets running jobs
-// end or parks them, and closes. listening is called with the address once
-// deliveries are taken.
+// Run serves until ctx is done and the steps that were applying then have ended. It starts
+// no further step meanwhile. listening is called with the address once deliveries are taken.
 func (s *Server) Run(ctx context.Context, listening func(addr string)) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", s.config.Listen)
 	if err != nil {
@@ -217,22 +216,10 @@ func (s *Server) serve(ctx context.Context, listener net.Listener, listening fun
 	case err = <-served:
 	case <-ctx.Done():
 	}
+	s.jobs.FinishSteps(ctx)
 	s.log.Info("stopping; unfinished jobs resume at the next start", "wait", stopGrace)
 	endGroups()
 	return errors.Join(err, s.close(context.WithoutCancel(ctx)))
-}
-
-// stopGrace is how long running jobs may take to end before they are cancelled;
-// an apply's child outlives us under its supervisor.
-const stopGrace = 30 * time.Second
-
-func (s *Server) close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, stopGrace)
-	defer cancel()
-	err := s.http.Shutdown(ctx)
-	err = errors.Join(err, s.inbox.Close(), explainStop(s.jobs.Stop(ctx)), s.db.Close())
-	s.lock.Unlock()
-	return err
 }
 
 // notTaken logs what the forge does not let us say.

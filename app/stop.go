@@ -3,14 +3,19 @@ package app
 import (
 	"context"
 	"errors"
-	"fmt"
+	"time"
 )
 
-// explainStop adds the consequences to a timeout while the server stops its jobs.
-func explainStop(err error) error {
-	if !errors.Is(err, context.DeadlineExceeded) {
-		return err
+// stopGrace is how long requests and jobs may take to end before they are cancelled. No apply runs by then.
+const stopGrace = 5 * time.Second
+
+func (s *Server) close(ctx context.Context) error {
+	defer s.lock.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, stopGrace)
+	defer cancel()
+	err := s.http.Shutdown(ctx)
+	if errors.Is(err, context.DeadlineExceeded) { // a slow client must not fail the stop
+		err = s.http.Close()
 	}
-	return fmt.Errorf("the server stopped before its jobs finished (%w). A running Terraform apply continues in its own process. "+
-		"Start the server again with the same state directory to record the result and resume the rest", err)
+	return errors.Join(err, s.inbox.Close(), s.jobs.Stop(ctx), s.db.Close())
 }

@@ -47,6 +47,11 @@ func (w *applyWorker) Timeout(*river.Job[ApplyArgs]) time.Duration {
 // carried.
 func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error {
 	a := job.Args
+	untilStop, leave, ok := w.applies.enter(ctx, job.ID)
+	if !ok {
+		return river.JobSnooze(handoverWait)
+	}
+	defer leave()
 	unlock, err := w.lock(ctx, "apply", a.RepoKey, project.LeaseKey(a.Env, a.Member))
 	if err != nil {
 		return err
@@ -56,16 +61,18 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	if err != nil {
 		return w.later(err)
 	}
-	ctx, control, err := w.control(ctx, job.JobRow)
+	steps, control, err := w.control(untilStop, job.JobRow)
 	if err != nil {
 		return err
 	}
 	defer control.stop()
 	start := time.Now()
-	done, journal, err := w.apply(ctx, site, a, control)
+	done, journal, err := w.apply(steps, site, a, control)
 	var held *lease.Held
 	var refusal *failure.Refusal
 	switch {
+	case err != nil && errors.Is(context.Cause(untilStop), errStopping):
+		return fmt.Errorf("%w: %w (%w)", errStopping, err, river.JobSnooze(handoverWait))
 	case errors.As(err, &held):
 		w.Log.InfoContext(ctx, "another apply holds the lease", "holder", held.Holder)
 		return river.JobSnooze(10 * time.Second)
@@ -78,7 +85,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
 	}
-	applying.MarkCancelled(done, runctl.Cancelled(ctx))
+	applying.MarkCancelled(done, runctl.Cancelled(steps))
 	return w.save(ctx, site, job, done, journal, time.Since(start))
 }
 

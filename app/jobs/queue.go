@@ -95,6 +95,7 @@ type Jobs struct {
 	textPlans *steplog.TextPlans
 	running   atomic.Int64 // plan and apply jobs
 	stopLogs  func()
+	applies   applyJobs
 }
 
 // Config is how many jobs run at once and how often the sweep comes.

@@ -28,7 +28,8 @@ func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a Appl
 		if dropRun(in.Dir); err != nil || result == nil {
 			return err
 		}
-		if err := errors.Join(w.announceRepair(ctx, in.Site, in.Member, *result), w.clearRepaired(ctx, a, result.Apply)); err != nil {
+		ended := context.WithoutCancel(ctx) // the server may be stopping
+		if err := errors.Join(w.announceRepair(ended, in.Site, in.Member, *result), w.clearRepaired(ended, a, result.Apply)); err != nil {
 			w.Stage.Fault(ctx, fmt.Errorf("announcing repair %d: %w", result.Number, err))
 		}
 	}

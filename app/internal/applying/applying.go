@@ -280,7 +280,7 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	session, err := planAll(ctx, st, in, a)
 	if err != nil {
 		problem := failure.ForUser(err)
-		if problem == nil {
+		if problem == nil || ctx.Err() != nil {
 			return nil, err
 		}
 		a.Report.Status, a.Report.Message = report.PlanFailed, problem.Error()

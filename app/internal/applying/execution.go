@@ -113,7 +113,7 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 		a.Passes().Cancel(cancelled.Error())
 		a.Waits, a.Report.Cancelled = cancelled.Error(), cancelled.Error()
 	} else if err != nil {
-		return err
+		return errors.Join(err, ex.storePause(context.WithoutCancel(ctx)))
 	}
 	return ex.finish(ctx)
 }

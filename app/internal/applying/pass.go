@@ -104,7 +104,8 @@ func (ex *execution) passes(ctx context.Context) error {
 		if err := steps.Run(ctx, ex.mayStart); err != nil {
 			return err
 		}
-		if err := ex.holdStaleReaders(ctx); err != nil {
+		// A stopping server still records an apply whose last step has ended.
+		if err := ex.holdStaleReaders(context.WithoutCancel(ctx)); err != nil {
 			return err
 		}
 		next, err := ex.nextPass(ctx)

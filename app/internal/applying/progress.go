@@ -61,7 +61,7 @@ func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		if env.Owns(a.Token) {
-			return nil, nil
+			return a.changesFiles(snap, false)
 		}
 		attempt := record.Attempt{
 			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
@@ -74,6 +74,14 @@ func (ex *execution) claim(ctx context.Context) error {
 			return nil, &failure.Refusal{Message: err.Error()}
 		}
 		return a.changesFiles(snap, false)
+	})))
+}
+
+// storePause records what an apply has changed so far, when it leaves the rest to a later run.
+func (ex *execution) storePause(ctx context.Context) error {
+	a := ex.apply
+	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, _ *rootstate.Env) ([]ledger.File, error) {
+		return a.changesFiles(snap, true)
 	})))
 }
 

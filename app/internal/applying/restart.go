@@ -23,7 +23,8 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*App
 		if err != nil {
 			return err
 		}
-		if err := recoverSteps(ctx, in, a, session); err != nil {
+		// A stopping server keeps the lease until these steps have ended too.
+		if err := recoverSteps(context.WithoutCancel(ctx), in, a, session); err != nil {
 			return err
 		}
 		if err := haltIfLocked(ctx, in, a, session); err != nil {

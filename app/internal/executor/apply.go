@@ -130,7 +130,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	}
 	plan, err := ex.load(ctx, unit)
 	defer plan.done()
-	if _, forUser := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && !forUser {
+	if _, forUser := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && (!forUser || ctx.Err() != nil) {
 		return nil, notStartedError{err}
 	} else if err != nil {
 		return nil, err

@@ -38,6 +38,7 @@ func (ex *Executor) onFailure(ctx context.Context, member string, end run.Outcom
 		return ""
 	}
 	name := t.Member() + "-on-failure"
+	ctx = context.WithoutCancel(ctx) // a stopping server waits for the whole step
 	ex.Session.Progress("running " + name)
 	stepCtx, log := runctl.Begin(ctx, runctl.Apply, name)
 	defer func() { _ = log.End() }() // a command that it stopped has said so

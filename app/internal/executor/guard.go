@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -36,11 +37,15 @@ type notStartedError struct{ error }
 func (ex *Executor) ask(ctx context.Context, unit []string) error {
 	ex.mu.Lock()
 	defer ex.mu.Unlock()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	tasks := make([]*Task, len(unit))
 	for i, name := range unit {
 		tasks[i] = ex.Tasks[name]
 	}
 	refusal, err := ex.guard(ctx, tasks)
+	err = cmp.Or(ctx.Err(), err) // a check that was cut short is no refusal
 	if err == nil && refusal.Effect == rootstate.Halt {
 		ex.State.Halt(refusal.Message)
 	}

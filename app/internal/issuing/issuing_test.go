@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -171,13 +172,14 @@ func TestTokensAreRenewedAfterARestart(t *testing.T) {
 	if _, _, err := i.Login(t.Context(), config.CredentialsSet{VaultRole: "other"}, a, own); !strings.Contains(fmt.Sprint(err), "could not be found") {
 		t.Errorf("another role: %v", err)
 	}
-	running, stop := context.WithCancel(t.Context())
-	pairs, done, err := i.Login(running, set, a, own)
-	stop()
+	pairs, done, err := i.Login(t.Context(), set, a, own)
 	check(t, err)
 	mounted := t.TempDir() + "/token" // a sandbox sees the file, not its name
-	check(t, os.Link(valueOf(pairs, "AWS_WEB_IDENTITY_TOKEN_FILE"), mounted))
+	file := valueOf(pairs, "AWS_WEB_IDENTITY_TOKEN_FILE")
+	check(t, os.Link(file, mounted))
 	done()
+	check(t, os.Mkdir(filepath.Dir(file), 0o700)) // as a killed server leaves it
+	check(t, os.Link(mounted, file))
 
 	i.renewEvery = 10 * time.Millisecond
 	pairs, done, err = i.Login(t.Context(), set, a, own)

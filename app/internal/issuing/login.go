@@ -44,9 +44,7 @@ func (i *Issuer) Login(ctx context.Context, set config.CredentialsSet, a stage.A
 	return pairs, func() {
 		stop()
 		wg.Wait()
-		if a.Kind != stage.ForApply || ctx.Err() == nil { // an apply outlives a stopping server
-			_ = os.RemoveAll(l.dir)
-		}
+		_ = os.RemoveAll(l.dir)
 	}, nil
 }
 
