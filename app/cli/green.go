@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/greentag"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
@@ -289,21 +290,13 @@ func (c *checkout) greenTip(ctx context.Context, out *lastGreen) (string, error)
 // newestGreen is the newest commit of a first-parent line with a counting green
 // tag, nil when there is none.
 func (c *checkout) newestGreen(ctx context.Context, line []git.Commit) (*lastGreenAt, error) {
-	refs, err := c.site.Clone.CITags(ctx)
-	if err != nil {
+	sha, err := repository.LastGreen(ctx, c.site, line)
+	if err != nil || sha == "" {
 		return nil, err
 	}
-	tags := make([]green.Tag, 0, len(refs))
-	for _, r := range refs {
-		tags = append(tags, green.Tag{Name: r.Name, Commit: r.Commit})
-	}
-	shas := make([]string, 0, len(line))
-	for _, commit := range line {
-		shas = append(shas, commit.SHA)
-	}
-	sha, ok := green.Last(shas, tags)
-	if !ok {
-		return nil, nil
+	refs, err := c.site.Clone.CITagsWhere(ctx, func(name string) bool { return name == green.GreenPrefix+sha })
+	if err != nil {
+		return nil, err
 	}
 	at := &lastGreenAt{SHA: sha, Tag: green.GreenPrefix + sha}
 	for _, r := range refs {

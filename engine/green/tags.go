@@ -56,15 +56,21 @@ func Due(g project.Green, commit, branch string, tags []Tag, v Verdict, at time.
 func TaggedSince(tags []Tag, since time.Time) map[string]bool {
 	commits := map[string]bool{}
 	for _, t := range tags {
-		var record struct {
-			At time.Time `json:"at"`
-		}
-		_, body, _ := strings.Cut(t.Message, "\n\n")
-		if t.Name == GreenPrefix+t.Commit && json.Unmarshal([]byte(body), &record) == nil && !record.At.Before(since) {
+		if at, recorded := TaggedAt(t); recorded && !at.Before(since) {
 			commits[t.Commit] = true
 		}
 	}
 	return commits
+}
+
+// TaggedAt returns the time that a valid green tag records. One that was made by hand has none.
+func TaggedAt(t Tag) (at time.Time, recorded bool) {
+	var record struct {
+		At time.Time `json:"at"`
+	}
+	_, body, _ := strings.Cut(t.Message, "\n\n")
+	recorded = t.Name == GreenPrefix+t.Commit && json.Unmarshal([]byte(body), &record) == nil && !record.At.IsZero()
+	return record.At, recorded
 }
 
 type runRecord struct {

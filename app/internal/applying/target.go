@@ -65,27 +65,29 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	if err != nil {
 		return t, err
 	}
-	tags, err := in.Site.GreenTags(ctx)
+	if t.Commit = in.Commit; t.Commit == "" {
+		if t.Commit, err = repository.LastGreen(ctx, in.Site, t.line); err != nil {
+			return t, err
+		}
+	}
+	if t.Commit == "" {
+		t.absent = declaration.Green != nil
+		return t, failure.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
+	}
+	counting, err := repository.CountOne(ctx, in.Site, t.line, t.Commit)
 	if err != nil {
 		return t, err
-	}
-	counting := green.Count(tags, repository.SHAs(t.line))
-	if t.Commit = in.Commit; t.Commit == "" {
-		if t.Commit, _ = green.Last(repository.SHAs(t.line), tags); t.Commit == "" {
-			t.absent = declaration.Green != nil
-			return t, failure.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
-		}
 	}
 	if !counting.Green[t.Commit] {
 		t.Refusal = notGreen(t.Commit, in.Branch, counting)
 		t.base = t.Commit
 		return t, t.bind(in, st.DefaultEnv, declaration)
 	}
-	return t, measure(ctx, st, in, &t, declaration, counting)
+	return t, measure(ctx, st, in, &t, declaration)
 }
 
 // measure finds the base and the policy of a green commit.
-func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration, counting green.Counting) error {
+func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration) error {
 	t.Prefix, t.member = project.LedgerPrefix(in.Member), in.Member
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -104,7 +106,11 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 			return err
 		}
 	}
-	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, counting.Green)
+	previous, err := repository.LastGreen(ctx, in.Site, t.line[slices.Index(line, t.Commit)+1:])
+	if err != nil {
+		return err
+	}
+	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, map[string]bool{previous: true})
 	if t.absent = t.base == ""; t.absent {
 		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}

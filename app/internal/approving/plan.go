@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -207,7 +208,11 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	if len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Env != waiting[0].Env }) {
 		env = cmp.Or(env, waiting[0].Env)
 	}
-	since, err := in.commitsSinceMerge(ctx, snap, env, number)
+	var after time.Time
+	if len(waiting) == 0 { // then the search can only explain why the approval would not count
+		after = in.earliestMerge(ctx)
+	}
+	since, err := in.commitsSinceMerge(ctx, snap, env, number, after)
 	if err != nil || len(since) == 0 {
 		return a, err
 	}
@@ -235,9 +240,20 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	return a, nil
 }
 
+// earliestMerge returns a time before any merge of the planned head, or the zero time. The margin
+// is for wrong clocks, and for a push to a branch that was already merged.
+func (in HandApproval) earliestMerge(ctx context.Context) time.Time {
+	const margin = 7 * 24 * time.Hour
+	head, err := in.Site.Clone.Commit(ctx, cmp.Or(in.Approval.Head, planning.OriginOf(in.Shown).Head))
+	if err != nil {
+		return time.Time{}
+	}
+	return head.CommitterTime.Add(-margin)
+}
+
 // commitsSinceMerge lists the branch from its tip down to a pull request's merge. It is empty
-// if the pull request is not known to be merged.
-func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snapshot, env string, number int) ([]git.Commit, error) {
+// if the pull request is not known to be merged. It reads no record of a commit from before after.
+func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snapshot, env string, number int, after time.Time) ([]git.Commit, error) {
 	tip, err := in.tipOf(ctx, env)
 	if errors.Is(err, repository.ErrGone) || env == "" {
 		return nil, nil
@@ -253,6 +269,9 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 	}
 	line, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Max: recording.SearchDepth})
 	for i, c := range line {
+		if c.CommitterTime.Before(after) && c.SHA != change.MergeCommit {
+			continue
+		}
 		m, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), env, c.SHA)
 		if err != nil || c.SHA == change.MergeCommit || m != nil && m.PR != nil && *m.PR == number {
 			return line[:i+1], err

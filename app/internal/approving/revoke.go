@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -58,7 +59,7 @@ func (in HandApproval) greenOpsOf(ctx context.Context, snap *ledger.Snapshot, ac
 	var ops []string
 	for _, dir := range envs {
 		env := strings.TrimSuffix(dir, "/")
-		since, err := in.commitsSinceMerge(ctx, snap, env, number)
+		since, err := in.commitsSinceMerge(ctx, snap, env, number, time.Time{})
 		if err != nil {
 			return nil, err
 		}

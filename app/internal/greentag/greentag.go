@@ -62,11 +62,7 @@ func tagsOf(judged []Judged, err error) ([]green.TagDue, error) {
 
 func tick(ctx context.Context, st *stage.Stage, in TickInput) ([]Judged, error) {
 	now := st.Now()
-	tags, err := in.Site.GreenTags(ctx)
-	if err != nil {
-		return nil, err
-	}
-	commits, err := in.candidates(ctx, tags, now)
+	commits, tags, err := in.candidates(ctx, now)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -148,7 +147,7 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		return nil
 	}
 	_, commits, lineErr := site.History(ctx, branch)
-	tags, tagsErr := site.GreenTags(ctx)
+	lastGreen, tagsErr := repository.LastGreen(ctx, site, commits)
 	snap, err := site.Snapshot(ctx)
 	if err := errors.Join(lineErr, tagsErr, err); err != nil {
 		return err
@@ -163,7 +162,6 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		c.tip, c.envs = bound.Commit, envs
 	}
 	line := rootstate.NewLine(repository.SHAs(commits))
-	lastGreen, _ := green.Last(line.IDs, tags)
 	for _, env := range c.envs {
 		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
 		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}

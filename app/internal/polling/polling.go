@@ -127,7 +127,7 @@ func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) e
 	if !p.ticks(d) {
 		return nil
 	}
-	tags, err := p.Client.GreenTags(ctx)
+	tags, err := repository.TagsOf(ctx, p.Client, tip)
 	if err != nil || slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Commit == tip }) {
 		return err
 	}

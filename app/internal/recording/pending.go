@@ -10,7 +10,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -80,12 +79,11 @@ func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, er
 // Since, whichever is older, plus older merges of pull requests that have a gate. The first apply
 // starts where the records do, so it would lose a merge that is left out here.
 func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
-	tags, err := in.Site.GreenTags(ctx)
+	previous, err := repository.LastGreen(ctx, in.Site, line[1:])
 	if err != nil {
 		return nil, err
 	}
 	commits := repository.SHAs(line)
-	previous, _ := green.Last(commits[1:], tags)
 	newest := max(slices.Index(commits, previous), slices.Index(commits, in.Since))
 	if newest < 0 {
 		newest = 1

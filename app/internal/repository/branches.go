@@ -33,12 +33,8 @@ func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, err
 	if err != nil {
 		return false, err
 	}
-	tags, err := s.GreenTags(ctx)
-	if err != nil {
-		return false, err
-	}
-	last, found := green.Last(SHAs(line), tags)
-	return found && (last == commit || Older(line, commit, last)), nil
+	last, err := LastGreen(ctx, s, line)
+	return last != "" && (last == commit || Older(line, commit, last)), err
 }
 
 // PlannedCommit returns the merge that a plan of a pull request was made of. It is "" on a
@@ -108,21 +104,13 @@ func (s *Site) CheckRuns(ctx context.Context, g project.Green, sha string) ([]gr
 	if err != nil || !slices.ContainsFunc(runs, func(r green.CheckRun) bool { return r.PushID != 0 }) {
 		return runs, err
 	}
-	tags, err := s.GreenTags(ctx)
+	tags, err := TagsOf(ctx, s, sha)
 	return green.BeforeTag(sha, tags, runs), err
 }
 
 // GreenTags are the ci tags of the clone, as the green package reads them.
 func (s *Site) GreenTags(ctx context.Context) ([]green.Tag, error) {
-	refs, err := s.Clone.CITags(ctx)
-	if err != nil {
-		return nil, err
-	}
-	tags := make([]green.Tag, 0, len(refs))
-	for _, r := range refs {
-		tags = append(tags, green.Tag{Name: r.Name, Commit: r.Commit, Message: r.Message})
-	}
-	return tags, nil
+	return greenTags(s.Clone.CITags(ctx))
 }
 
 // BranchRef is the remote-tracking ref of a branch where there is a remote, and
@@ -246,6 +234,6 @@ func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit
 		return nil, green.Counting{}, err
 	}
 	line = line[:slices.Index(SHAs(line), merge)+1]
-	tags, err := s.GreenTags(ctx)
+	tags, err := TagsOf(ctx, s, SHAs(line)...)
 	return line, green.Count(tags, SHAs(line)), err
 }

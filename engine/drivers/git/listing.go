@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -102,12 +101,33 @@ func (c *Clone) fetchMoved(ctx context.Context, refspecs []string, a answer) err
 		return nil
 	}
 	if !c.point(ctx, refspecs, before, a.now) {
-		if err := c.fetch(ctx, refspecs); err != nil {
+		if err := c.fetchOutdated(ctx, refspecs, a.now); err != nil {
 			return err
 		}
 	}
 	c.listed.remember(refspecs, a.now, a.moves)
 	return nil
+}
+
+// fetchOutdated leaves out, in a crowded clone, the refspecs that would bring nothing.
+func (c *Clone) fetchOutdated(ctx context.Context, refspecs []string, now []listing) (err error) {
+	var outdated []string
+	switch {
+	case !c.crowded():
+		outdated = refspecs
+	case now == nil:
+		outdated, err = c.outdated(ctx, refspecs)
+	default:
+		for i, spec := range refspecs {
+			if !c.holds(ctx, spec, now[i]) {
+				outdated = append(outdated, spec)
+			}
+		}
+	}
+	if err != nil || len(outdated) == 0 {
+		return err
+	}
+	return c.fetch(ctx, outdated)
 }
 
 // recall fills in what is not known of before, and what was made to be forgotten,
@@ -131,13 +151,15 @@ func (c *Clone) holds(ctx context.Context, spec string, now listing) bool {
 		return err == nil && here != "" && here == now.object()
 	}
 	here, err := c.localRefs(ctx, target)
-	there := map[string]string{}
 	for line := range strings.Lines(now.lines) {
 		object, rest, _ := strings.Cut(line, " ")
 		name, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
-		there[target+strings.TrimPrefix(name, source)] = object
+		if name = target + strings.TrimPrefix(name, source); here[name] != object {
+			return false
+		}
+		delete(here, name)
 	}
-	return err == nil && maps.Equal(here, there)
+	return err == nil && len(here) == 0
 }
 
 // object is what the only ref of a listing points at, "" where there is none.

@@ -13,26 +13,32 @@ import (
 
 // localRefs returns the object of each ref whose name starts with prefix, as it is now.
 func (c *Clone) localRefs(ctx context.Context, prefix string) (map[string]string, error) {
+	return c.localRefsWhere(ctx, prefix, func(string) bool { return true })
+}
+
+// localRefsWhere is localRefs for only the refs that want accepts.
+func (c *Clone) localRefsWhere(ctx context.Context, prefix string, want func(ref string) bool) (map[string]string, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
 	refs := map[string]string{}
 	// Packing moves refs from files into packed-refs, so this order misses none.
-	if isRepository(c.gitDir()) && !hasSetting(c.config, "extensions.refstorage", "") && c.looseRefs(path.Dir(prefix), prefix, refs) && c.packedRefs(prefix, refs) {
+	if isRepository(c.gitDir()) && !hasSetting(c.config, "extensions.refstorage", "") && c.looseRefs(path.Dir(prefix), prefix, want, refs) && c.packedRefs(prefix, want, refs) {
 		return refs, nil
 	}
 	clear(refs)
 	out, err := c.git(ctx, "for-each-ref", "--format=%(objectname) %(refname)", prefix+"*", prefix+"*/**")
 	for line := range strings.Lines(string(out)) {
-		oid, ref, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		refs[ref] = oid
+		if oid, ref, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); want(ref) {
+			refs[ref] = oid
+		}
 	}
 	return refs, err
 }
 
 // looseRefs adds the refs that have a file below dir. It reports false if git must read one,
 // such as a symbolic ref.
-func (c *Clone) looseRefs(dir, prefix string, refs map[string]string) bool {
+func (c *Clone) looseRefs(dir, prefix string, want func(string) bool, refs map[string]string) bool {
 	entries, err := os.ReadDir(filepath.Join(c.gitDir(), dir))
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)
@@ -42,10 +48,10 @@ func (c *Clone) looseRefs(dir, prefix string, refs map[string]string) bool {
 		switch {
 		case !strings.HasPrefix(ref, prefix):
 		case e.IsDir():
-			if !c.looseRefs(ref, prefix, refs) {
+			if !c.looseRefs(ref, prefix, want, refs) {
 				return false
 			}
-		case validRef(ref): // a lock file is not
+		case want(ref) && validRef(ref): // a lock file is not
 			data, err := os.ReadFile(filepath.Join(c.gitDir(), ref))
 			oid := strings.TrimSuffix(string(data), "\n")
 			if err != nil || !e.Type().IsRegular() || !IsCommitID(oid) || oid == c.hash.none() {
@@ -58,7 +64,7 @@ func (c *Clone) looseRefs(dir, prefix string, refs map[string]string) bool {
 }
 
 // packedRefs adds the packed refs that have no file.
-func (c *Clone) packedRefs(prefix string, refs map[string]string) bool {
+func (c *Clone) packedRefs(prefix string, want func(string) bool, refs map[string]string) bool {
 	data, err := os.ReadFile(filepath.Join(c.gitDir(), "packed-refs"))
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)
@@ -70,6 +76,9 @@ func (c *Clone) packedRefs(prefix string, refs map[string]string) bool {
 			continue
 		}
 		ref, whole := strings.CutSuffix(string(name), "\n")
+		if whole && !want(ref) {
+			continue
+		}
 		if !whole || !IsCommitID(string(oid)) || !validRef(ref) {
 			return false
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 )
 
@@ -28,7 +30,12 @@ func (c *Clone) push(ctx context.Context, sha, ref, expected, option string, set
 		args = append(args, "--push-option="+option)
 	}
 	args = append(args, "--force-with-lease="+ref+":"+expected, "--", c.remote, sha+":"+ref)
-	res, err := c.run(ctx, call{remote: true, args: args, settings: settings})
+	push := call{remote: true, args: args, settings: settings, objects: c.openOutbox(ctx, sha, expected)}
+	if push.objects != "" {
+		defer os.RemoveAll(push.objects)
+		push.settings = append(slices.Clip(settings), setting{"push.negotiate", "false"})
+	}
+	res, err := c.run(ctx, push)
 	if err != nil {
 		return fmt.Errorf("pushing %s: %w", ref, err)
 	}

@@ -22,6 +22,7 @@ type call struct {
 	settings []setting // added to the clone's own
 	large    bool      // its output may have a repository's files
 	index    string    // replaces the index file
+	objects  string    // replaces the object directory
 	remote   bool      // talks to the remote: credentials and a time limit
 }
 
@@ -44,6 +45,9 @@ func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
 	}
 	if k.index != "" {
 		cmd.Env = append([]string{"GIT_INDEX_FILE=" + k.index}, cmd.Env...)
+	}
+	if k.objects != "" {
+		cmd.Env = append([]string{"GIT_OBJECT_DIRECTORY=" + k.objects}, cmd.Env...)
 	}
 	if len(k.settings) > 0 {
 		cmd.Env = withSettings(cmd.Env, k.settings)

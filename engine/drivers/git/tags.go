@@ -17,7 +17,12 @@ const maxTagDepth = 8
 // CITags lists the tags under ci/ that are here, sorted by name. A tag that
 // peels to no commit is listed with an empty Commit.
 func (c *Clone) CITags(ctx context.Context) ([]TagRef, error) {
-	refs, err := c.localRefs(ctx, "refs/tags/ci/")
+	return c.CITagsWhere(ctx, func(string) bool { return true })
+}
+
+// CITagsWhere is CITags for only the names that want accepts. It reads no other tag.
+func (c *Clone) CITagsWhere(ctx context.Context, want func(name string) bool) ([]TagRef, error) {
+	refs, err := c.localRefsWhere(ctx, "refs/tags/ci/", func(ref string) bool { return want(strings.TrimPrefix(ref, "refs/tags/")) })
 	if err != nil {
 		return nil, fmt.Errorf("listing ci tags: %w", err)
 	}

@@ -1,0 +1,57 @@
+package repository
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/green"
+)
+
+// TagsOf returns the green and revoked tags that name some commits. No other tag says anything about them.
+func TagsOf(ctx context.Context, s *Site, commits ...string) ([]green.Tag, error) {
+	wanted := make(map[string]bool, len(commits))
+	for _, sha := range commits {
+		wanted[sha] = true
+	}
+	return greenTags(s.Clone.CITagsWhere(ctx, func(name string) bool { return wanted[path.Base(name)] }))
+}
+
+// TagsUntil returns the tags of a line's newest commits. It reads further down until they are enough.
+func TagsUntil(ctx context.Context, s *Site, line []git.Commit, enough func(commits []string, tags []green.Tag) bool) ([]green.Tag, error) {
+	for n := 8; ; n *= 8 {
+		commits := SHAs(line[:min(n, len(line))])
+		if tags, err := TagsOf(ctx, s, commits...); err != nil || enough(commits, tags) || n >= len(line) {
+			return tags, err
+		}
+	}
+}
+
+// LastGreen returns the newest green commit of a first-parent line, or "".
+func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, err error) {
+	_, err = TagsUntil(ctx, s, line, func(commits []string, tags []green.Tag) (found bool) {
+		last, found = green.Last(commits, tags)
+		return found
+	})
+	return last, err
+}
+
+// CountOne tells whether one commit is green on a first-parent line.
+func CountOne(ctx context.Context, s *Site, line []git.Commit, commit string) (green.Counting, error) {
+	tags, err := TagsOf(ctx, s, commit)
+	return green.Count(tags, SHAs(line[:IndexOf(line, commit)+1])), err
+}
+
+// IndexOf returns the position of a commit in a line, or -1.
+func IndexOf(line []git.Commit, commit string) int {
+	return slices.IndexFunc(line, func(c git.Commit) bool { return c.SHA == commit })
+}
+
+func greenTags(refs []git.TagRef, err error) ([]green.Tag, error) {
+	tags := make([]green.Tag, 0, len(refs))
+	for _, r := range refs {
+		tags = append(tags, green.Tag{Name: r.Name, Commit: r.Commit, Message: r.Message})
+	}
+	return tags, err
+}

@@ -1,0 +1,172 @@
+package git
+
+import (
+	"compress/zlib"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// git fetch parses the object of every local ref, even if it brings nothing, and git push that of every
+// ref that the remote lists. With a tag for each merge, that soon costs more than the rest of a run.
+
+// crowd is roughly the number of refs from which avoiding that work pays.
+const crowd = 256
+
+// crowded reports whether the clone has many refs.
+func (c *Clone) crowded() bool {
+	const packedBytes = 128 // of an annotated tag
+	if info, err := os.Stat(filepath.Join(c.gitDir(), "packed-refs")); err == nil && info.Size() >= crowd*packedBytes {
+		return true
+	}
+	dir, err := os.Open(filepath.Join(c.gitDir(), "refs", "tags", "ci", "green"))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = dir.Close() }()
+	names, _ := dir.Readdirnames(crowd)
+	return len(names) == crowd
+}
+
+// outdated returns the refspecs whose refs here are not the remote's. In doubt that is all of them.
+func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, error) {
+	args := []string{"ls-remote", "--quiet", "--refs"}
+	for _, spec := range refspecs {
+		switch {
+		case strings.HasPrefix(spec, "+refs/heads/"):
+			args = append(args, "--heads") // unlike a pattern, this limits what the remote sends
+		case strings.HasPrefix(spec, "+refs/tags/"):
+			args = append(args, "--tags")
+		default:
+			return refspecs, nil
+		}
+	}
+	res, err := c.run(ctx, call{remote: true, large: true, args: append(args, "--", c.remote)})
+	if err == nil {
+		err = failure("git ls-remote", res)
+	}
+	if errors.Is(err, ErrUnreachable) {
+		return nil, fmt.Errorf("fetching %s: %w", strings.Join(refspecs, " "), err)
+	}
+	if err != nil {
+		return refspecs, nil //nolint:nilerr // the fetch reports it
+	}
+	text := strings.ReplaceAll(string(res.Stdout), "\t", " ")
+	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool {
+		source, _, _ := strings.Cut(spec[1:], ":")
+		var lines strings.Builder
+		for line := range strings.Lines(text) {
+			if _, ref, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); matches(source, ref) {
+				lines.WriteString(line)
+			}
+		}
+		return c.holds(ctx, spec, listing{known: true, lines: lines.String()})
+	}), nil
+}
+
+// outbox is a temporary object directory with only what one push needs, so that git skips all other refs.
+type outbox struct {
+	clone *Clone
+	dir   string
+}
+
+// openOutbox returns the directory for a deletion, a commit without parents, or a child of what the remote
+// holds. For anything else it returns "". The caller removes the directory.
+func (c *Clone) openOutbox(ctx context.Context, sha, expected string) string {
+	if !c.crowded() || c.grafted() || hasSetting(c.config, "remote.", ".promisor") || hasSetting(c.config, "extensions.partialclone", "") {
+		return ""
+	}
+	dir, err := os.MkdirTemp("", "chant-push-")
+	if err != nil {
+		return ""
+	}
+	if sha != "" && (outbox{c, dir}).addCommit(ctx, sha, expected) != nil {
+		_ = os.RemoveAll(dir)
+		return ""
+	}
+	return dir
+}
+
+var errNotOneCommit = errors.New("the push is not of one commit")
+
+func (o outbox) addCommit(ctx context.Context, sha, expected string) error {
+	commit, ok := o.clone.readCommit(ctx, sha)
+	if !ok || !IsCommitID(sha) || len(commit.Parents) > 1 || commit.Parent != "" && commit.Parent != expected {
+		return errNotOneCommit
+	}
+	var parent Commit
+	if commit.Parent != "" {
+		if parent, ok = o.clone.readCommit(ctx, commit.Parent); !ok {
+			return errNotOneCommit
+		}
+	}
+	return errors.Join(o.copy(ctx, sha), o.copy(ctx, commit.Parent), o.addTree(ctx, commit.Tree, parent.Tree))
+}
+
+// addTree adds what a tree has and its old version lacks. The old trees tell git what not to send.
+func (o outbox) addTree(ctx context.Context, id, oldID string) error {
+	now, nowErr := o.clone.readTree(ctx, id)
+	old, oldErr := o.clone.readTree(ctx, oldID)
+	if err := errors.Join(nowErr, oldErr); err != nil {
+		return err
+	}
+	err := errors.Join(o.write(id, "tree", now.raw), o.write(oldID, "tree", old.raw))
+	for i, j := 0, 0; i < len(now.starts) && err == nil; i++ {
+		for now.against(i, old, j) > 0 {
+			j++
+		}
+		var before string
+		if now.against(i, old, j) == 0 {
+			if slices.Equal(now.line(i), old.line(j)) {
+				continue
+			}
+			before = old.entry(j).oid
+		}
+		if e := now.entry(i); e.isTree() {
+			err = o.addTree(ctx, e.oid, before)
+		} else {
+			err = errors.Join(o.copy(ctx, e.oid), o.copy(ctx, before))
+		}
+	}
+	return err
+}
+
+func (o outbox) copy(ctx context.Context, id string) error {
+	if id == "" {
+		return nil
+	}
+	object, err := o.clone.cat.contents(ctx, id)
+	if err != nil {
+		return err
+	}
+	return o.write(id, object.kind, object.data)
+}
+
+func (o outbox) write(id, kind string, data []byte) error {
+	if id == "" {
+		return nil
+	}
+	path := filepath.Join(o.dir, id[:2], id[2:])
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	if os.Link(filepath.Join(o.clone.objects, id[:2], id[2:]), path) == nil {
+		return nil
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	z, _ := zlib.NewWriterLevel(f, zlib.NoCompression) // the level is valid
+	_, headErr := io.WriteString(z, objectHeader(kind, data))
+	_, dataErr := z.Write(data)
+	return errors.Join(headErr, dataErr, z.Close(), f.Close())
+}
