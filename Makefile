@@ -80,14 +80,15 @@ e2e: runner $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API)) ## Run the i
 	$(INSTALL) $(E2E_PROGRAMS)
 	$(SUITE) e2e $(PKG)
 
-.PHONY: histories soak soak-matrix soak-random soak-mutants
+.PHONY: histories soak soak-matrix soak-random soak-fuzz soak-mutants
 histories: ## After a change to approvals or the executor: scenarios on every host, and random histories
-soak: ## Run the three parts below (SEED=N repeats a random run)
+soak: ## Run the four parts below (SEED=N repeats a random run)
 soak-matrix: ## Repeat the integration tests on every host, forge and planner
 soak-random: ## Run the random tests for longer, with a new seed
+soak-fuzz: ## Run each fuzz target for FUZZTIME (30s)
 soak-mutants: ## Check that removing a guard fails a test
 histories: export HISTORIES ?= 60
-histories soak soak-matrix soak-random soak-mutants: runner
+histories soak soak-matrix soak-random soak-fuzz soak-mutants: runner
 	$(INSTALL) $(if $(filter histories,$@),planner,$(E2E_PROGRAMS)) $(if $(filter soak soak-matrix,$@),terraform-newest)
 	RAPID_SEED=$(NEW_SEED) $(SUITE) $@ $(PKG)
 

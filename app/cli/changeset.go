@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -31,12 +30,9 @@ func (h *Host) input(path string) ([]byte, error) {
 		defer func() { _ = f.Close() }()
 		in, shown = f, path
 	}
-	data, err := io.ReadAll(io.LimitReader(in, maxInput+1))
+	data, err := declare.ReadAll(in, shown, maxInput)
 	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", shown, err)
-	}
-	if len(data) > maxInput {
-		return nil, fmt.Errorf("reading %s: it is larger than %d bytes", shown, maxInput)
+		return nil, err
 	}
 	return declare.UTF8(data), nil
 }

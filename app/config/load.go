@@ -34,6 +34,17 @@ type Source struct {
 // line and before any other.
 func Load(src Source) (*Config, error) { return load(src, nil) }
 
+const maxFile = 4 << 20
+
+func readFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	return declare.ReadAll(f, path, maxFile)
+}
+
 func load(src Source, server *ServerSource) (*Config, error) {
 	c := Default()
 	if server != nil {
@@ -42,7 +53,7 @@ func load(src Source, server *ServerSource) (*Config, error) {
 	what := "configuration without a file (--config or CHANT_CONFIG names one)"
 	if src.Path != "" {
 		what = "configuration " + src.Path
-		text, err := os.ReadFile(src.Path)
+		text, err := readFile(src.Path)
 		if err != nil {
 			return nil, fmt.Errorf("reading the configuration: %w", err)
 		}

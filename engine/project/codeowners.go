@@ -56,6 +56,7 @@ func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches f
 		return nil
 	}
 	var section ownersEntry
+	budget := maxExpressions
 	for i, line := range strings.Split(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text), "\n") {
 		if line = c.plainLine(i+1, line); line == "" {
 			continue
@@ -73,6 +74,10 @@ func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches f
 			e.Owners = owners
 		}
 		if c.Regexp {
+			if budget -= expandedSize(e.pattern); budget < 0 {
+				r.fail(i+1, "", "use fewer or smaller {n} repetitions", "the regular expressions exceed the limit of %d characters with their repetitions written out", maxExpressions)
+				break
+			}
 			var err error
 			if e.expression, err = compile("^" + strings.TrimPrefix(e.pattern, "/") + "$"); err != nil {
 				r.fail(i+1, "", `correct it, or set "syntax": "glob"`, "%q is not a regular expression", e.pattern)
@@ -83,6 +88,22 @@ func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches f
 		}
 	}
 	return r.problems.Err()
+}
+
+// maxExpressions bounds the memory of a file's compiled expressions.
+const maxExpressions = 2_000_000
+
+var repeatCount = regexp.MustCompile(`(\d+),?\}`)
+
+// expandedSize assumes that every repetition covers the whole expression. Go refuses more than 1000 copies.
+func expandedSize(expression string) int {
+	const most = 1000
+	copies := 1
+	for _, m := range repeatCount.FindAllStringSubmatch(expression, -1) {
+		n, _ := strconv.Atoi(m[1])
+		copies = min(most, copies*min(most, max(n, 1)))
+	}
+	return len(expression) * copies
 }
 
 // OnGitLab returns the file as it is read in a repository on GitLab.

@@ -13,6 +13,9 @@ import (
 // MaxRoots bounds the roots of a project that has rules.
 const MaxRoots = 20_000
 
+// maxExpanded bounds the bytes of all entries that the rules write out, and so their time and memory.
+const maxExpanded = 128 << 20
+
 // Tree is what rules are matched against. Its paths are relative to the project.
 type Tree struct {
 	Files map[string]bool
@@ -52,6 +55,7 @@ type expander struct {
 	tokens  map[*Node][][]int // where the placeholders of a string are
 	// tried counts the combinations. own and shadowed count the roots of the present rule.
 	tried, own, shadowed int
+	expanded             int // bytes
 }
 
 // Expand adds the roots of the rules to c. dir is the project's. components may declare further explicit roots.
@@ -234,10 +238,29 @@ func (x *expander) count(rule RootRule) bool {
 	return x.tried <= MaxRoots
 }
 
+func (x *expander) spend(rule RootRule, bytes int) bool {
+	if x.expanded += bytes; x.expanded > maxExpanded && len(x.problems) == 0 {
+		x.fail(rule.node.Line, rule.field, "shorten its values or its lists", "brings the roots of the rules, written out, over the limit of %d MiB", maxExpanded>>20)
+	}
+	return x.expanded <= maxExpanded
+}
+
+func (x *expander) spendOn(rule RootRule, n *Node) bool {
+	const perValue = 64
+	fits := x.spend(rule, perValue+len(n.Text))
+	for _, item := range n.Items {
+		fits = fits && x.spendOn(rule, item)
+	}
+	for _, f := range n.Fields {
+		fits = fits && x.spend(rule, len(f.Name)) && x.spendOn(rule, f.Value)
+	}
+	return fits
+}
+
 // add declares the root of an instance, unless an earlier rule or an explicit root replaces it.
 func (x *expander) add(rule RootRule, in instance) {
 	entry := x.entry(rule, in)
-	if len(x.problems) > 0 {
+	if len(x.problems) > 0 || !x.spendOn(rule, entry) {
 		return
 	}
 	root, _ := x.root(Field{Name: x.name(rule, in, entry), Line: rule.node.Line, Value: entry}, rule.field, x.Binary)
@@ -390,7 +413,9 @@ func (x *expander) fill(rule RootRule, in instance, n *Node) *Node {
 		end := 0
 		for _, at := range x.tokens[text] {
 			b.WriteString(text.Text[end:at[0]])
-			b.WriteString(x.valueOf(rule, in, text.Text[at[0]:at[1]], text))
+			if value := x.valueOf(rule, in, text.Text[at[0]:at[1]], text); x.spend(rule, len(value)) {
+				b.WriteString(value)
+			}
 			end = at[1]
 		}
 		out := *text

@@ -226,6 +226,9 @@ func (s *scope) refuseRoot(name string) error {
 	if s.roots[name] == nil {
 		return nil
 	}
+	if problem := s.roots[name].OverLimit; problem != "" {
+		return failure.Refusef("%s", problem)
+	}
 	if links := s.roots[name].Inputs.OutsideLinks(); len(links) > 0 {
 		return failure.Refusef("root %s uses %s, a symbolic link that leads outside the repository; commit the file itself or link to a path inside", name, links[0])
 	}

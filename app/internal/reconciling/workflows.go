@@ -47,7 +47,7 @@ func workflowFile(ctx context.Context, client *repository.Client, commit, name s
 			var workflow struct {
 				Name string `yaml:"name"`
 			}
-			if yaml.Unmarshal(data, &workflow) == nil && workflow.Name == name {
+			if len(data) <= maxWorkflow && yaml.Unmarshal(data, &workflow) == nil && workflow.Name == name {
 				return path.Base(entry.Path), false, nil
 			}
 		}
@@ -75,3 +75,6 @@ func whyNoPlanJob(ctx context.Context, client *repository.Client, change engine.
 	}
 	return "", err
 }
+
+// maxWorkflow is the size of the largest workflow file that is parsed, in bytes.
+const maxWorkflow = 1 << 20

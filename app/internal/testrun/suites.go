@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -60,8 +61,11 @@ var suites = map[string]func(packages) []goTest{
 	"histories":    histories,
 	"soak-matrix":  soakMatrix,
 	"soak-random":  soakRandom,
+	"soak-fuzz":    soakFuzz,
 	"soak-mutants": soakMutants,
-	"soak":         func(all packages) []goTest { return slices.Concat(soakMatrix(all), soakRandom(all), soakMutants(all)) },
+	"soak": func(all packages) []goTest {
+		return slices.Concat(soakMatrix(all), soakRandom(all), soakFuzz(all), soakMutants(all))
+	},
 }
 
 func plan(ctx context.Context, suite string, patterns []string) ([]goTest, error) {
@@ -114,6 +118,19 @@ func soakMatrix(all packages) []goTest {
 func soakRandom(all packages) []goTest {
 	random := all.without(matrices).without(mutants).where(func(p goPackage) bool { return p.random || len(p.tests["soak"]) > 0 })
 	return []goTest{soaking(goTest{env: []string{"RAPID_CHECKS=1000"}, flags: []string{"-tags=soak"}, packages: random})}
+}
+
+// soakFuzz runs each fuzz target by itself, as go test requires.
+func soakFuzz(all packages) (runs []goTest) {
+	for _, p := range all {
+		for _, name := range p.tests[""] {
+			if strings.HasPrefix(name, "Fuzz") {
+				flags := []string{"-run=^$", "-fuzz=^" + name + "$", "-fuzztime=" + cmp.Or(os.Getenv("FUZZTIME"), "30s"), "-fuzzminimizetime=5s"}
+				runs = append(runs, goTest{flags: flags, packages: packages{p}})
+			}
+		}
+	}
+	return runs
 }
 
 func soakMutants(all packages) []goTest {

@@ -1,6 +1,7 @@
 package tfscan
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -17,8 +18,10 @@ import (
 type config struct {
 	files    []string
 	unparsed []string
-	blocks   map[string]*block // by kind and name
-	order    []*block
+	// overLimit is about the first file that is too large or too deep to parse.
+	overLimit string
+	blocks    map[string]*block // by kind and name
+	order     []*block
 
 	backend     hclsyntax.Expression // an object with the backend's type as its key
 	backendFile string
@@ -66,8 +69,8 @@ func (t *Tree) config(dir string) *config {
 	for _, name := range tffiles.ConfigFiles(t.names(dir), tffiles.AnyPlanner) {
 		file := path.Join(dir, name)
 		c.files = append(c.files, file)
-		if body, ok := t.parse(file); !ok || !c.addFile(file, body) {
-			c.unparsed = append(c.unparsed, file)
+		if body, diags := tffiles.Parse(file, t.text(file)); diags.HasErrors() || !c.addFile(file, body) {
+			c.unparsed, c.overLimit = append(c.unparsed, file), cmp.Or(c.overLimit, tffiles.OverLimit(diags))
 		}
 	}
 	c.sort()
@@ -172,9 +175,9 @@ func fromJSON(e hcl.Expression) hclsyntax.Expression {
 		}
 		return tuple
 	}
-	v, _ := e.Value(nil)
+	v, _ := tffiles.Value(e)
 	if v.Type() == cty.String {
-		if template, diags := hclsyntax.ParseTemplate([]byte(v.AsString()), "", hcl.InitialPos); !diags.HasErrors() {
+		if template, diags := tffiles.ParseTemplate("", v.AsString()); !diags.HasErrors() {
 			return template
 		}
 	}

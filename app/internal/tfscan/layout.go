@@ -5,9 +5,9 @@ import (
 	"path"
 	"slices"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -25,13 +25,10 @@ func SameCode(a, b []byte) bool {
 
 // codeOf leaves out line ends too. They only separate items, so no two valid texts differ in them alone.
 func codeOf(text []byte) (_ hclsyntax.Tokens, valid bool) {
-	if _, problems := hclsyntax.ParseConfig(text, "", hcl.InitialPos); problems.HasErrors() {
-		return nil, false
-	}
-	tokens, _ := hclsyntax.LexConfig(text, "", hcl.InitialPos)
+	tokens, valid := tffiles.Tokens(text)
 	return slices.DeleteFunc(tokens, func(t hclsyntax.Token) bool {
 		return t.Type == hclsyntax.TokenComment || t.Type == hclsyntax.TokenNewline
-	}), true
+	}), valid
 }
 
 // ReadsAsData reports whether the root may use the text of a file, because it names or watches the file

@@ -32,7 +32,7 @@ type module struct {
 
 func (s *scan) newModule(dir string) *module {
 	m := &module{scan: s, dir: dir, config: s.tree.config(dir), values: map[string]value{}, children: map[string][]*module{}}
-	s.modules = append(s.modules, m)
+	s.modules, s.overLimit = append(s.modules, m), cmp.Or(s.overLimit, m.config.overLimit)
 	for _, file := range m.config.files {
 		s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true
 	}
@@ -57,8 +57,9 @@ func (s *scan) rootModule() *module {
 			continue
 		}
 		s.varFiles = append(s.varFiles, file)
-		body, ok := s.tree.parse(file)
-		if !ok {
+		body, diags := tffiles.Parse(file, s.tree.text(file))
+		if diags.HasErrors() {
+			s.overLimit = cmp.Or(s.overLimit, tffiles.OverLimit(diags))
 			s.inputs.addUnparsed(file)
 			m.unparsedVars = append(m.unparsedVars, file)
 			continue

@@ -2,10 +2,11 @@ package tfscan
 
 import (
 	"bytes"
-	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // Needs is what a root needs beyond its files. The lists are sorted.
@@ -50,7 +51,7 @@ func (s *scan) needs() Needs {
 	}
 	for _, file := range s.varFiles {
 		target, _ := s.tree.resolve(file)
-		text, _ := fs.ReadFile(s.tree.fsys, target) // a missing file is not encrypted
+		text, _ := tffiles.Read(s.tree.fsys, target) // a missing file is not encrypted
 		if bytes.HasPrefix(text, []byte("\x00GITCRYPT")) || sopsFile.Match(text) {
 			n.Encrypted = append(n.Encrypted, file)
 		}

@@ -52,6 +52,8 @@ type Root struct {
 	UsesGit, UsesName bool
 	// SelectsWorkspace says that one of its files has a command that does.
 	SelectsWorkspace bool
+	// OverLimit names a file that is too large or too deep to parse, and the limit. The root must not be planned.
+	OverLimit string
 
 	// computedState says that any input can change State. Otherwise backendTarget, which is
 	// BackendFile without links, has literal settings.
@@ -175,7 +177,7 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 	root.Uses = s.uses()
 	s.scanHooks(root)
 	in.expand()
-	root.UsesName = s.usesName
+	root.UsesName, root.OverLimit = s.usesName, s.overLimit
 	t.findCommands(root)
 	return root, s
 }
@@ -211,6 +213,8 @@ type scan struct {
 	depth    int
 	usesName bool
 	consumed map[consumption]bool
+
+	overLimit string
 
 	// These are for needs.
 	found    Needs

@@ -171,6 +171,9 @@ func (t *Tree) exists(name string) bool {
 	return found || len(links) > 0
 }
 
+// maxSearched is how many bytes of a file are searched for the names of other files.
+const maxSearched = 64 << 20
+
 // text returns the content of a text file, and nil for anything else.
 func (t *Tree) text(name string) []byte {
 	t.note(readText, name)
@@ -190,7 +193,7 @@ func (t *Tree) text(name string) []byte {
 	if head, _ := r.Peek(r.Size()); bytes.IndexByte(head, 0) >= 0 && !tffiles.IsConfig(name) {
 		return nil
 	}
-	data, err := io.ReadAll(r)
+	data, err := io.ReadAll(io.LimitReader(r, maxSearched))
 	t.ok(err)
 	return data
 }

@@ -192,15 +192,16 @@ func field(v value, name string) value {
 
 // markStates counts every output as used of the dependencies that a setting has as a whole.
 func markStates(v value, seen map[*term]bool) {
-	for _, t := range v {
-		if seen[t] {
+	for due := slices.Clone(v); len(due) > 0; {
+		t := due[0]
+		if due = due[1:]; seen[t] {
 			continue
 		}
 		if seen[t] = true; t.state != nil {
 			t.state.all = true
 		}
 		for _, item := range t.items {
-			markStates(item, seen)
+			due = append(due, item...)
 		}
 	}
 }

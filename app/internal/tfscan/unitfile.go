@@ -1,6 +1,7 @@
 package tfscan
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -67,13 +68,14 @@ func (u *unitScan) load(file string) *unitConfig {
 }
 
 func (c *unitConfig) parse(file string) *module {
-	m := &module{scan: c.scan, dir: path.Dir(c.file), config: &config{blocks: map[string]*block{}}, values: map[string]value{}}
+	m := &module{scan: c.scan, dir: path.Dir(c.file), config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
 	m.unit = &unitFile{unitConfig: c, top: &block{kind: "file"}, parentDir: path.Dir(file), included: file != c.file}
 	file = c.copied.original(file)
 	c.inputs.parsed[c.inputs.require(file, withoutDocs)] = true
 	body, diags := tffiles.Parse(file, c.tree.text(file))
 	if diags.HasErrors() {
 		c.inputs.addUnparsed(file)
+		c.overLimit = cmp.Or(c.overLimit, tffiles.OverLimit(diags))
 		c.refuse("%v; correct the file", diags)
 		return m
 	}

@@ -248,6 +248,11 @@ type consumption struct {
 
 // consume records the paths and remote states in a value that leaves the evaluator.
 func (m *module) consume(v value, use usage) {
+	m.depth++ // values that contain each other can be deeper than any expression
+	defer func() { m.depth-- }()
+	if m.depth > 2*maxDepth {
+		m.budget = -1
+	}
 	for _, t := range v {
 		switch {
 		case !m.spend(stepCost + len(t.text)):

@@ -66,7 +66,7 @@ func ParseBackendFile(data []byte, file string) (map[string]string, error) {
 	attributes, diags := body.JustAttributes()
 	settings := map[string]string{}
 	for name, a := range attributes {
-		value, more := a.Expr.Value(nil)
+		value, more := tffiles.Value(a.Expr)
 		if diags = append(diags, more...); more.HasErrors() || value.IsNull() {
 			continue
 		}

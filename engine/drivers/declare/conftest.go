@@ -126,9 +126,12 @@ func readConftestSettings(named string, read readFunc) (file string, _ conftestS
 }
 
 func decodeConftestSettings(ext string, text []byte) (conftestSettings, error) {
-	decode := map[string]func([]byte, any) error{".toml": toml.Unmarshal, ".json": json.Unmarshal, ".yaml": yaml.Unmarshal, ".yml": yaml.Unmarshal}[ext]
+	decode := map[string]func([]byte, any) error{".toml": toml.Unmarshal, ".json": json.Unmarshal, ".yaml": decodeYAML, ".yml": decodeYAML}[ext]
 	if decode == nil {
 		return nil, errors.New("this format is not supported")
+	}
+	if len(text) > maxBytes {
+		return nil, fmt.Errorf("is larger than the limit of %d MiB", maxBytes>>20)
 	}
 	var fields map[string]any
 	if err := decode(text, &fields); err != nil {
@@ -147,6 +150,17 @@ func decodeConftestSettings(ext string, text []byte) (conftestSettings, error) {
 		}
 	}
 	return settings, nil
+}
+
+func decodeYAML(text []byte, into any) error {
+	var doc yaml.Node
+	if err := yaml.Unmarshal(text, &doc); err != nil {
+		return err
+	}
+	if err := new(Expansion).Add(&doc); err != nil {
+		return err
+	}
+	return doc.Decode(into)
 }
 
 // resolveConftest completes c.Conftest. declared has the paths of all policies.

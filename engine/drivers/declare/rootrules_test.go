@@ -22,19 +22,28 @@ var ruledFiles = strings.Fields(`
 
 func loadRules(t *testing.T, block string, more ...string) (project.Project, error) {
 	t.Helper()
-	dir := t.TempDir()
+	return loadRulesIn(ruledCheckout(t, more...), block)
+}
+
+func ruledCheckout(tb testing.TB, more ...string) string {
+	tb.Helper()
+	dir := tb.TempDir()
 	for _, file := range slices.Concat(ruledFiles, more) {
 		name, text, _ := strings.Cut(file, "=")
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
-			t.Fatal(err)
+			tb.Fatal(err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
+			tb.Fatal(err)
 		}
 	}
 	if err := os.Symlink("tenants.json", filepath.Join(dir, "linked.yaml")); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
+	return dir
+}
+
+func loadRulesIn(dir, block string) (project.Project, error) {
 	w, err := Options{
 		Pending: map[string][]byte{
 			declarationJSON:     []byte(`{"name": "x", "schema": 1, "x-init": {"exclude": ["old"]}, "x-bot": {"envs": [{"name": "dev", "gate": "dev", "components": ["listed"]}, {"name": "prod"}]}}`),

@@ -40,6 +40,9 @@ func parseYAML(data []byte, file string) (*project.Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := new(Expansion).Add(&doc); err != nil {
+		return nil, unparseable(file, 0, "use fewer aliases", "%s", err)
+	}
 	return n, nil
 }
 

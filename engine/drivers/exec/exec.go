@@ -157,6 +157,9 @@ func (c Cmd) name() string {
 	if len(c.Args) == 0 {
 		return "an empty command"
 	}
+	if c.Launcher || c.Args[0] == "/proc/self/exe" {
+		return "the sandboxed command"
+	}
 	return c.Args[0]
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 const lockFileName = ".terraform.lock.hcl"
@@ -17,7 +18,7 @@ func (w *workdir) readLock() (providers.Lock, error) {
 	name := filepath.Join(w.rel, lockFileName)
 	text, found, err := w.readSmall(name)
 	if _, notLink := w.tree.Readlink(name); err == nil && !found && notLink == nil {
-		text, err = w.base.ReadFile(name) // the link leaves the root's own directories
+		text, err = tffiles.Read(w.base.FS(), name) // the link leaves the root's own directories
 	}
 	var lock providers.Lock
 	if err == nil {

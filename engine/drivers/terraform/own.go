@@ -69,7 +69,7 @@ func writesAbove(tree fs.FS, dir string) bool {
 }
 
 func namesParent(tree fs.FS, file string) bool {
-	text, _ := fs.ReadFile(tree, file) // Terraform reports what cannot be read
+	text, _ := tffiles.Read(tree, file) // Terraform reports what cannot be read
 	return parentPath.Match(text) && parentPath.Match(onlyReads.ReplaceAll(text, nil))
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -91,7 +92,7 @@ func textMatches(tree fs.FS, dir string, scans []scan) ([]string, error) {
 			if e.IsDir() || !sc.wanted(e.Name()) {
 				continue
 			}
-			text, err := fs.ReadFile(tree, path.Join(dir, e.Name()))
+			text, err := tffiles.Read(tree, path.Join(dir, e.Name()))
 			if err != nil {
 				continue // a link out of the checkout, or to nothing
 			}

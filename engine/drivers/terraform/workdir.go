@@ -187,6 +187,9 @@ func (w *workdir) readConfig() error {
 		}
 	}
 	w.config = rootconfig.Read(w.base.FS(), filepath.ToSlash(w.rel), w.d.planner, w.varFiles(), w.env)
+	if w.config.OverLimit != "" {
+		return engine.Tell(errors.New(w.config.OverLimit))
+	}
 	if w.config.Files == 0 {
 		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s has no configuration files that %s reads; correct \"dir\"", root.File, root.Line, root.Dir, root.Name, w.d.planner))
 	}

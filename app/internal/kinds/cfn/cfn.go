@@ -4,6 +4,7 @@ package cfn
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
 const (
@@ -100,7 +102,10 @@ func stepOf(t engine.Target) (step, error) {
 // read returns the template's path in the repository, and its content.
 func (s step) read(repo fs.FS, projectDir string) (string, []byte, error) {
 	name := path.Join(projectDir, s.Template)
-	data, err := fs.ReadFile(repo, name)
+	data, err := declare.ReadFile(repo, name)
+	if errors.As(err, new(*engine.Told)) {
+		return "", nil, err
+	}
 	if err != nil || path.IsAbs(s.Template) {
 		return "", nil, userError(`cannot read the template %q; set "template" to a committed file, relative to the project`, s.Template)
 	}

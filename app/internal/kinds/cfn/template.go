@@ -48,6 +48,9 @@ func parseTemplate(file string, data []byte) (*template, error) {
 		at := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "yaml:"), " line ")
 		return nil, userError("%s:%s; correct the template's syntax", file, at)
 	}
+	if err := new(declare.Expansion).Add(&doc); err != nil {
+		return nil, userError("%s: %v", file, err)
+	}
 	return t, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
 const (
@@ -126,7 +127,7 @@ func stepOf(t engine.Target, repo fs.FS, projectDir string) (step, error) {
 func refuseDefaults(s step, repo fs.FS, projectDir string) error {
 	for _, ext := range extensions {
 		name := path.Join(projectDir, "chant.config"+ext)
-		data, _ := fs.ReadFile(repo, name) // loading the project reports errors in this file
+		data, _ := declare.ReadFile(repo, name) // loading the project reports errors in this file
 		docs, _ := parseDocuments(name, data)
 		for _, doc := range docs {
 			if s.Context == "" && doc.Get("k8s").Get("profiles").Len() > 0 {

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
 var (
@@ -85,7 +87,7 @@ func (s *source) add(dir, ref string) error {
 	if isDir {
 		return s.addKustomization(name)
 	}
-	s.files[name], err = fs.ReadFile(s.repo, name)
+	s.files[name], err = declare.ReadFile(s.repo, name)
 	return err
 }
 

@@ -33,12 +33,16 @@ func parseDocuments(name string, data []byte) ([]document, error) {
 		return expand(v, name), nil
 	}
 	var docs []document
+	var size declare.Expansion
 	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var node yaml.Node
 		var v digest.Value
 		err := decoder.Decode(&node)
 		if errors.Is(err, io.EOF) {
 			return docs, nil
+		}
+		if err == nil {
+			err = size.Add(&node)
 		}
 		if err == nil {
 			v, err = nodeValue(&node)

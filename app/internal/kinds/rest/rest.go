@@ -170,7 +170,7 @@ func readFiles(repo fs.FS, top string) (files []File, err error) {
 		if err != nil || e.IsDir() || name != top && !slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(path.Ext(name))) {
 			return err
 		}
-		data, err := fs.ReadFile(repo, name)
+		data, err := declare.ReadFile(repo, name)
 		files = append(files, File{name, declare.UTF8(data)})
 		return err
 	})

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/hashicorp/hcl/v2/hclwrite"
 
 	"github.com/chant-bot/chant/engine/digest"
@@ -119,11 +118,11 @@ func fromText(kind Parsing, text string) (string, error) {
 	if kind == Untyped || kind == Primitive {
 		return quote(text), nil
 	}
-	e, diags := hclsyntax.ParseExpression([]byte(text), "value", startOf)
+	e, diags := tffiles.ParseExpression("value", text)
 	if diags.HasErrors() {
 		return "", errors.New(diags[0].Summary) // the detail may quote a secret
 	}
-	v, diags := e.Value(nil)
+	v, diags := tffiles.Value(e)
 	if diags.HasErrors() {
 		return "", errors.New(diags[0].Summary)
 	}
@@ -154,7 +153,7 @@ func (c Config) fromFile(file File, arguments map[string]string) error {
 		return fmt.Errorf("reading %s: %w", file.Name, diags)
 	}
 	for name, a := range attributes {
-		v, diags := a.Expr.Value(nil)
+		v, diags := tffiles.Value(a.Expr)
 		if diags.HasErrors() {
 			return fmt.Errorf("reading %s of %s: %w", name, file.Name, diags)
 		}

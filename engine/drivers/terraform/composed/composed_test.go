@@ -8,9 +8,9 @@ import (
 	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 func filesOf(files map[string]string) fstest.MapFS {
@@ -215,7 +215,7 @@ func TestArgumentsAreWhatTheVariablesGetAlone(t *testing.T) {
 			t.Errorf("%s: %v (-want +got):\n%s", name, err, diff)
 		}
 		for _, expression := range got {
-			if _, diags := hclsyntax.ParseExpression([]byte(expression), "x", startOf); diags.HasErrors() {
+			if _, diags := tffiles.ParseExpression("x", expression); diags.HasErrors() {
 				t.Errorf("%s: %s is no expression: %v", name, expression, diags)
 			}
 		}
@@ -225,7 +225,7 @@ func TestArgumentsAreWhatTheVariablesGetAlone(t *testing.T) {
 func TestQuotedTextsReadAsThemselves(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"", "${a}", "$${a}", "$$${a", "%{if}", "%%{", "${", "$", "%", "a\"b\\n", "\n\r\t\x00\x7f", "é 世 \U0001F600", "{{}}"} {
-		e, diags := hclsyntax.ParseExpression([]byte(quote(text)), "x", startOf)
+		e, diags := tffiles.ParseExpression("x", quote(text))
 		if diags.HasErrors() {
 			t.Errorf("%q: %v", text, diags)
 			continue

@@ -151,7 +151,7 @@ func isTrue(e hcl.Expression) bool {
 	if e == nil {
 		return false
 	}
-	v, diags := e.Value(nil)
+	v, diags := tffiles.Value(e)
 	return diags.HasErrors() || !v.IsKnown() || v.IsNull() || v.Type().FriendlyName() != "bool" || v.True()
 }
 
@@ -160,7 +160,7 @@ func plainText(e hcl.Expression) (string, bool) {
 	if e == nil {
 		return "", false
 	}
-	v, diags := e.Value(nil)
+	v, diags := tffiles.Value(e)
 	if diags.HasErrors() || !v.IsKnown() || v.IsNull() || v.Type().FriendlyName() != "string" {
 		return "", false
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // selection is what a lock file holds of one provider.
@@ -58,8 +60,8 @@ func MergeLocks(files []LockFile) ([]byte, error) {
 }
 
 func selections(file LockFile) (map[string]*selection, error) {
-	parsed, diags := hclsyntax.ParseConfig(file.Text, ".terraform.lock.hcl", startOf)
-	body, ok := parsed.Body.(*hclsyntax.Body)
+	parsed, diags := tffiles.Parse(".terraform.lock.hcl", file.Text)
+	body, ok := parsed.(*hclsyntax.Body)
 	if diags.HasErrors() || !ok {
 		return nil, fmt.Errorf("reading the lock file of %s: %w", file.Member, diags)
 	}

@@ -7,14 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
-
-// startOf is where the text of an expression or a file starts.
-var startOf = hcl.InitialPos
 
 // Call is one module call of the root.
 type Call struct {

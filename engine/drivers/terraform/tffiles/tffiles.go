@@ -1,5 +1,6 @@
 // Package tffiles finds and parses the files of a Terraform or OpenTofu module. All readers of
-// configuration use it, so that they agree with each other and with the planner.
+// configuration use it, so that they agree with each other and with the planner. It is the only caller of the
+// HCL parser and evaluator, and keeps both within limits.
 package tffiles
 
 import (
@@ -15,19 +16,6 @@ import (
 	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 )
-
-// Parse parses native syntax, or JSON if the name says so. After an error the body has what could be read.
-func Parse(name string, text []byte) (hcl.Body, hcl.Diagnostics) {
-	text = withoutMark(text)
-	if strings.HasSuffix(name, ".json") {
-		file, diags := json.Parse(text, name)
-		return file.Body, diags
-	}
-	file, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
-	return file.Body, diags
-}
-
-func withoutMark(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
 // File is one configuration file.
 type File struct {
@@ -57,7 +45,7 @@ func Load(tree fs.FS, dir, planner string) (Module, error) {
 	var module Module
 	for _, name := range ConfigFiles(names, planner) {
 		file := path.Join(dir, name)
-		text, err := fs.ReadFile(tree, file)
+		text, err := Read(tree, file)
 		text, failed = withoutMark(text), errors.Join(failed, err)
 		module = append(module, File{file, text, sync.OnceValues(func() (hcl.Body, hcl.Diagnostics) { return Parse(file, text) })})
 	}
@@ -119,3 +107,6 @@ func Literal(e hcl.Expression) (string, bool) {
 	}
 	return "", false
 }
+
+// Limits returns the error of a file that exceeds a limit. It parses only a long file.
+func (f File) Limits() hcl.Diagnostics { return check(f.Path, f.Text) }

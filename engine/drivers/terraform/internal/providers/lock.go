@@ -13,8 +13,9 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/gohcl"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/hashicorp/hcl/v2/hclwrite"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 const platform = runtime.GOOS + "_" + runtime.GOARCH
@@ -39,9 +40,9 @@ func ParseLock(name string, text []byte) (Lock, error) {
 		Pins []Pin    `hcl:"provider,block"`
 		Rest hcl.Body `hcl:",remain"`
 	}
-	file, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
+	body, diags := tffiles.Parse(name, text)
 	if !diags.HasErrors() {
-		diags = gohcl.DecodeBody(file.Body, nil, &content)
+		diags = tffiles.Decode(body, &content)
 	}
 	if diags.HasErrors() {
 		return nil, diags

@@ -111,6 +111,7 @@ type flow struct {
 	known  map[question]string
 	// certain leaves out references that a condition may discard, such as a default that is overridden.
 	certain bool
+	depth   int // of lookups
 }
 
 type question struct {
@@ -193,10 +194,14 @@ func (f flow) follow(in scope, names []string) string {
 // maxPath bounds the work for definitions that refer to themselves.
 const maxPath = 2
 
+// maxChain bounds the stack for definitions that each refer to the next.
+const maxChain = 10_000
+
 func (f flow) lookup(name symbol, path []string) string {
 	path = path[:min(len(path), maxPath)]
 	key := question{name, strings.Join(path, ".")}
-	if _, asked := f.known[key]; !asked {
+	f.depth++
+	if _, asked := f.known[key]; !asked && f.depth <= maxChain {
 		f.known[key] = "" // ends a cycle
 		for _, d := range f.symbols[name] {
 			if f.known[key] == "" {

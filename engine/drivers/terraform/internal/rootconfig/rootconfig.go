@@ -3,15 +3,16 @@
 package rootconfig
 
 import (
+	"cmp"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/gohcl"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
@@ -33,6 +34,8 @@ type Root struct {
 	// Secrets are the strings and numbers that defaults, variable files and the
 	// environment give to sensitive and ephemeral variables.
 	Secrets []string
+	// OverLimit names a file that exceeds a limit. The other fields are then incomplete.
+	OverLimit string
 }
 
 // Variable is a declared input variable.
@@ -60,19 +63,19 @@ func Read(tree fs.FS, dir, planner string, varFiles, env []string) Root {
 	module, _ := tffiles.Load(tree, dir, planner)
 	names, _ := tffiles.Names(tree, dir)
 	r.config(module)
-	r.estate(parse(tree, path.Join(dir, "estate.chdf.hcl")))
+	r.estate(r.parse(tree, path.Join(dir, "estate.chdf.hcl")))
 	for _, file := range slices.Concat(tffiles.VarFiles(names), varFiles) {
-		attributes, _ := parse(tree, path.Join(dir, file)).JustAttributes()
+		attributes, _ := r.parse(tree, path.Join(dir, file)).JustAttributes()
 		for name, a := range attributes {
 			if _, ok := r.Variables[name]; !ok {
 				r.Undeclared = append(r.Undeclared, Assignment{file, name})
 			}
-			r.values[name] = append(r.values[name], leaves(a.Expr)...)
+			r.values[name] = append(r.values[name], leaves(r.value(a.Expr))...)
 		}
 	}
 	for name, v := range r.Variables {
 		if v.Secret() {
-			r.Secrets = slices.Concat(r.Secrets, r.values[name], fromEnv(env, name))
+			r.Secrets = slices.Concat(r.Secrets, r.values[name], r.fromEnv(env, name))
 		}
 	}
 	return r.Root
@@ -83,14 +86,35 @@ type reader struct {
 	values map[string][]string // by variable
 }
 
-func parse(tree fs.FS, name string) hcl.Body {
-	text, _ := fs.ReadFile(tree, name)
-	body, _ := tffiles.Parse(name, text)
+func (r *reader) parse(tree fs.FS, name string) hcl.Body {
+	text, _ := tffiles.Read(tree, name)
+	body, diags := tffiles.Parse(name, text)
+	r.note(diags)
 	return body
+}
+
+func (r *reader) note(diags hcl.Diagnostics) {
+	r.OverLimit = cmp.Or(r.OverLimit, tffiles.OverLimit(diags))
+}
+
+func (r *reader) value(e hcl.Expression) cty.Value {
+	v, diags := tffiles.Value(e)
+	r.note(diags)
+	return v
+}
+
+// flag reads a boolean, which may be written as a string.
+func (r *reader) flag(e hcl.Expression, into *bool) {
+	if v, err := convert.Convert(r.value(e), cty.Bool); err == nil && v.IsKnown() && !v.IsNull() {
+		*into = v.True()
+	}
 }
 
 func (r *reader) config(module tffiles.Module) {
 	r.Files = len(module)
+	for _, file := range module {
+		r.note(file.Limits())
+	}
 	r.Early = len(module.Blocks("module")) > 0 || slices.ContainsFunc(slices.Concat(module.Blocks("terraform"), module.Blocks("provider")), hasReference)
 	for settings := range slices.Chunk(module.Blocks("terraform"), 1) {
 		for _, b := range tffiles.Nested(settings, "backend", "type") {
@@ -110,16 +134,16 @@ func (r *reader) config(module tffiles.Module) {
 		for key, a := range content.Attributes {
 			switch key {
 			case "sensitive":
-				_ = gohcl.DecodeExpression(a.Expr, nil, &v.Sensitive)
+				r.flag(a.Expr, &v.Sensitive)
 			case "ephemeral":
-				_ = gohcl.DecodeExpression(a.Expr, nil, &v.Ephemeral)
+				r.flag(a.Expr, &v.Ephemeral)
 			case "const":
 				var isConst bool
-				if _ = gohcl.DecodeExpression(a.Expr, nil, &isConst); isConst {
+				if r.flag(a.Expr, &isConst); isConst {
 					r.Const = append(r.Const, name)
 				}
 			default:
-				r.values[name] = append(r.values[name], leaves(a.Expr)...)
+				r.values[name] = append(r.values[name], leaves(r.value(a.Expr))...)
 			}
 		}
 		r.Variables[name] = v
@@ -153,22 +177,21 @@ func hasReference(b *hcl.Block) (found bool) {
 	return found
 }
 
-func fromEnv(env []string, name string) []string {
+func (r *reader) fromEnv(env []string, name string) []string {
 	var found []string
 	for _, pair := range env {
 		if text, ok := strings.CutPrefix(pair, "TF_VAR_"+name+"="); ok {
 			found = append(found, text)
-			if e, diags := hclsyntax.ParseExpression([]byte(text), name, hcl.InitialPos); !diags.HasErrors() {
-				found = append(found, leaves(e)...)
+			if e, diags := tffiles.ParseExpression("TF_VAR_"+name, text); !diags.HasErrors() {
+				found = append(found, leaves(r.value(e))...)
 			}
 		}
 	}
 	return found
 }
 
-// leaves are the strings and numbers in a constant expression.
-func leaves(e hcl.Expression) []string {
-	value, _ := e.Value(nil)
+// leaves are the strings and numbers in a value.
+func leaves(value cty.Value) []string {
 	var found []string
 	for _, v := range cty.DeepValues(value) {
 		switch {
@@ -184,6 +207,6 @@ func leaves(e hcl.Expression) []string {
 
 func (r *reader) estate(body hcl.Body) {
 	if e := tffiles.Argument(body, "estate"); e != nil {
-		r.Estate = strings.Join(leaves(e), "")
+		r.Estate = strings.Join(leaves(r.value(e)), "")
 	}
 }

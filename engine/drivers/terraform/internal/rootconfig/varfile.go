@@ -19,7 +19,11 @@ func (r Root) VarFile(name string, text []byte) (public string, values []string,
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(attributes)) {
 		e := attributes[key].Expr
-		values = append(values, leaves(e)...)
+		value, diags := tffiles.Value(e)
+		if tffiles.OverLimit(diags) != "" {
+			return "", nil, false
+		}
+		values = append(values, leaves(value)...)
 		if v, declared := r.Variables[key]; declared && !v.Secret() {
 			fmt.Fprintf(&b, "%s = %s\n", key, e.Range().SliceBytes(text))
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/go-version"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
 // requirement is what a root asks for.
@@ -99,7 +101,7 @@ func nearestPin(files fs.FS, dir string, planners []string) (pin, error) {
 	for ; ; dir = path.Dir(dir) {
 		for _, planner := range planners {
 			file := path.Join(dir, versionFiles[planner])
-			data, err := fs.ReadFile(files, file)
+			data, err := tffiles.Read(files, file)
 			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
