@@ -65,6 +65,8 @@ type named struct {
 	Subject    store.SubjectKind `json:"subject"`
 	Name       string            `json:"name"`
 	Branch     string            `json:"branch"`
+	Commit     string            `json:"commit"`
+	Tip        string            `json:"tip"`
 	Env        string            `json:"env"`
 	Member     string            `json:"member"`
 	Delivery   string            `json:"delivery"`

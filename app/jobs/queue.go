@@ -132,7 +132,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &driftWorker{Jobs: j})
 	river.AddWorker(workers, &notifyWorker{Jobs: j})
 	config := queue.Config(j.Log)
-	config.Middleware = []rivertype.Middleware{&logged{jobs: j}, &sharing{}}
+	config.Middleware = []rivertype.Middleware{&logged{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
 	config.Workers = workers
 	config.RetryPolicy = soon{}
 	config.Queues = map[string]river.QueueConfig{
@@ -195,7 +195,10 @@ func (j *Jobs) Stop(ctx context.Context) error {
 	if err != nil {
 		err = j.client.StopAndCancel(hard)
 	}
-	return errors.Join(err, j.replica.Stop(hard))
+	// A job may have used up hard, and a replica that does not leave counts as crashed.
+	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+	defer cancel()
+	return errors.Join(err, j.replica.Stop(leaving))
 }
 
 // Wake queues the job that drains the inbox, in the transaction that stores the

@@ -133,7 +133,12 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	defer os.RemoveAll(dir)
 	start := time.Now()
 	wish := reconciling.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
-	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) { return w.Reconciler.PlanChange(ctx, site, wish, dir) })
+	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) {
+		if aside, is := ctx.Value(asideKey{}).(reconciling.Aside); is {
+			return w.Reconciler.PlanSetAside(ctx, site, wish, aside)
+		}
+		return w.Reconciler.PlanChange(ctx, site, wish, dir)
+	})
 	if done != nil {
 		defer done.Wait()
 	}

@@ -77,9 +77,12 @@ WHERE state = 'running'`
 // resume takes up the jobs a killed process left running in an SQLite database,
 // and the leadership it held; the queue itself waits an hour. It returns the
 // number of jobs.
-func resume(ctx context.Context, d *store.DB) (int64, error) {
+func resume(ctx context.Context, d *store.DB, id string) (int64, error) {
 	var jobs int64
 	err := d.InTx(ctx, func(tx *sql.Tx) error {
+		if _, err := tx.ExecContext(ctx, countCrash, id, Suspect); err != nil {
+			return err
+		}
 		done, err := tx.ExecContext(ctx, resumeJobs)
 		if err != nil {
 			return err
@@ -87,7 +90,10 @@ func resume(ctx context.Context, d *store.DB) (int64, error) {
 		if jobs, err = done.RowsAffected(); err != nil {
 			return err
 		}
-		_, err = tx.ExecContext(ctx, `DELETE FROM river_leader`)
+		if _, err := tx.ExecContext(ctx, `DELETE FROM river_leader; DELETE FROM replicas`); err != nil {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, `INSERT INTO replicas (id, seen_at) VALUES ($1, 0)`, id)
 		return err
 	})
 	if err != nil {

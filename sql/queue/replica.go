@@ -40,7 +40,7 @@ const (
 var ErrSilent = errors.New("the database was unreachable for so long that other replicas may have taken over this work")
 
 // Replica is this process among those that share a PostgreSQL database. Alone on
-// an SQLite database it needs no table: its locks are in memory.
+// an SQLite database its locks are in memory.
 type Replica struct {
 	db      *store.DB
 	log     *slog.Logger
@@ -83,7 +83,7 @@ func NewReplica(d *store.DB, log *slog.Logger, lasting ...string) (*Replica, err
 func (r *Replica) Start(ctx context.Context) (int64, error) {
 	if r.db.Postgres == nil {
 		close(r.stopped)
-		return resume(ctx, r.db)
+		return resume(ctx, r.db, r.id)
 	}
 	said := time.Now()
 	if err := r.say(ctx); err != nil {
@@ -103,9 +103,6 @@ func (r *Replica) Start(ctx context.Context) (int64, error) {
 func (r *Replica) Stop(ctx context.Context) error {
 	r.stop()
 	<-r.stopped
-	if r.db.Postgres == nil {
-		return nil
-	}
 	return r.db.InTx(ctx, func(tx *sql.Tx) error {
 		for _, leave := range []string{`DELETE FROM job_locks WHERE replica_id = $1`, `DELETE FROM replicas WHERE id = $1`} {
 			if _, err := tx.ExecContext(ctx, leave, r.id); err != nil {
@@ -239,6 +236,9 @@ func (r *Replica) takeOver(ctx context.Context) (jobs int64, err error) {
 		}
 		dead := deadAfter.Milliseconds()
 		if _, err := tx.ExecContext(ctx, dropLocks, dead); err != nil {
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, countSharedCrash, dead, Suspect); err != nil {
 			return err
 		}
 		done, err := tx.ExecContext(ctx, takeJobs, dead, r.id, r.working(), endedAfter.Milliseconds())

@@ -103,6 +103,19 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 	return plans, trust, nil
 }
 
+// Fail returns a failed plan for each environment and project. It reads only the base branch's declaration.
+func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([]PullPlan, Trust, error) {
+	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return nil, Trust{}, err
+	}
+	base, err := in.Site.Declaration(ctx, in.BaseTip)
+	if err != nil && failure.ForUser(err) == nil {
+		return nil, Trust{}, err
+	}
+	return in.failedPlans(ctx, Trust{Declaration: base, commit: in.BaseTip}, st.DefaultEnv, mergeBase, problem)
+}
+
 // envProject is one env and project to plan.
 type envProject struct {
 	env     project.Env

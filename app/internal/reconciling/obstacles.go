@@ -27,11 +27,12 @@ type obstacle struct {
 	Ledger string `json:"ledger,omitempty"`
 }
 
-// rejection is the stored form of a rejected push.
+// rejection is the stored form of a rejected push, or of a job that is set aside.
 type rejection struct {
 	Ref    string `json:"ref"`
 	Reason string `json:"reason"`
 	Remote string `json:"remote,omitempty"`
+	Aside  *Aside `json:"aside,omitempty"`
 }
 
 func rejectionOf(r *git.Rejected) *rejection {
@@ -108,6 +109,10 @@ func (r *Reconciler) setApplyStatus(ctx context.Context, client *repository.Clie
 // PushRejected reports that a stage could not push the ledger or a lease, on the commit
 // and on its pull request. An empty sha means the tip of the branch.
 func (r *Reconciler) PushRejected(ctx context.Context, client *repository.Client, sha, branch, stageName string, rejected *git.Rejected) error {
+	return r.stopped(ctx, client, sha, branch, stageName, rejectionOf(rejected))
+}
+
+func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha, branch, stageName string, why *rejection) error {
 	tip, err := client.TipOf(ctx, branch)
 	if err != nil {
 		return unlessGone(err)
@@ -117,7 +122,7 @@ func (r *Reconciler) PushRejected(ctx context.Context, client *repository.Client
 	if err != nil {
 		return err
 	}
-	o := obstacle{Rejected: rejectionOf(rejected), Ledger: snap.Tip()}
+	o := obstacle{Rejected: why, Ledger: snap.Tip()}
 	if _, err := r.saveObstacle(ctx, client, rejectedTarget(branch), sha, o, false); err != nil {
 		return err
 	}
@@ -146,6 +151,9 @@ func (r *Reconciler) rejectedWrite(ctx context.Context, client *repository.Clien
 func blockedByPush(r *rejection) blocked {
 	if r == nil {
 		return blocked{}
+	}
+	if r.Aside != nil {
+		return r.Aside.blocked()
 	}
 	kind := "lease"
 	switch {

@@ -200,6 +200,14 @@ func (p PlanRequest) satisfiedBy(stored []Plan) bool {
 // PlanChange plans a pull request against the tip of its base branch. It is the last check before
 // the code runs, and returns nil if it may not or need not.
 func (r *Reconciler) PlanChange(ctx context.Context, client *repository.Client, request PlanRequest, dir string) (*PlannedChange, error) {
+	return r.planChange(ctx, client, request, dir, func(in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
+		return planning.PlanPull(ctx, r.Stage, in)
+	})
+}
+
+type pullPlanner func(planning.PullInput) ([]planning.PullPlan, planning.Trust, error)
+
+func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, request PlanRequest, dir string, plan pullPlanner) (*PlannedChange, error) {
 	read, may, err := r.mayPlan(ctx, client, request)
 	if err != nil || !may {
 		return nil, err
@@ -223,7 +231,7 @@ func (r *Reconciler) PlanChange(ctx context.Context, client *repository.Client, 
 			r.prefetch(ctx, client, change, r.stored(base.Places(change.BaseBranch, r.DefaultEnv)), done.prefetched)
 		},
 	}
-	if done.Plans, done.Trust, err = planning.PlanPull(ctx, r.Stage, in); err == nil && len(done.Plans) == 0 {
+	if done.Plans, done.Trust, err = plan(in); err == nil && len(done.Plans) == 0 {
 		done.Plans, err = r.emptyPlan(ctx, in, done.Trust.Declaration)
 	}
 	if err != nil {

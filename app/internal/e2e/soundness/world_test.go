@@ -2,6 +2,7 @@ package soundness_test
 
 import (
 	"context"
+	"database/sql"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -196,8 +197,20 @@ func (w *world) configure() {
 // start runs the server, again after it was killed or stopped.
 func (w *world) start() {
 	w.t.Helper()
+	w.forgetCrash()
 	w.server, w.listen = start(w.t, w.config, w.logPath(), w.settings.env...)
 	w.App.Deliver("http://"+w.listen+"/webhooks/github", w.Secret)
+}
+
+// forgetCrash keeps a test's many kills from setting the job aside that they are aimed at.
+func (w *world) forgetCrash() {
+	w.t.Helper()
+	if _, err := os.Stat(w.watch.Database); err != nil || w.server == nil {
+		return
+	}
+	db := must(sql.Open("sqlite", "file:"+w.watch.Database+"?_pragma=busy_timeout(30000)"))(w.t)
+	defer db.Close()
+	must(db.ExecContext(w.ctx, `UPDATE river_job SET metadata = jsonb_remove(metadata, '$.crashes') WHERE state = 'running'`))(w.t)
 }
 
 func (w *world) logPath() string { return filepath.Join(w.Dir, "server.log") }

@@ -1,0 +1,174 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/sql/queue"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// Suspects run one at a time, so the next crash has one of them to blame. An apply does not wait
+// for its turn, because it must renew its lease, and is therefore allowed more crashes.
+const (
+	crashLimit      = queue.Suspect + 1
+	applyCrashLimit = queue.Suspect + 3
+	firstAside      = time.Hour // doubles with each further crash
+	longestAside    = 24 * time.Hour
+)
+
+var _ reconciling.Retrier = (*Jobs)(nil)
+
+// crashGuard keeps a job that crashes the server from doing so at every start.
+type crashGuard struct {
+	river.MiddlewareDefaults
+	*Jobs
+}
+
+// Work implements rivertype.WorkerMiddleware.
+func (g *crashGuard) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+	c, limit, isApply := queue.CrashesOf(job), crashLimit, job.Kind == ApplyArgs{}.Kind()
+	if isApply {
+		limit = applyCrashLimit
+	}
+	switch left := c.Left(g.Stage.Now()); {
+	case c.Count < queue.Suspect:
+		return do(ctx)
+	case left > 0:
+		return river.JobSnooze(left)
+	case c.Count >= limit && c.AsideAt != c.Count:
+		if applying, err := g.stepRuns(ctx, job); err != nil {
+			return g.later(err)
+		} else if !applying {
+			return g.setAside(ctx, job, c, min(firstAside<<min(c.Count-limit, 5), longestAside), do)
+		}
+	}
+	if !isApply {
+		unlock, err := g.lock(ctx, "suspect")
+		if err != nil {
+			return err
+		}
+		defer unlock()
+	}
+	return g.try(ctx, job, c, do)
+}
+
+func (g *crashGuard) try(ctx context.Context, job *rivertype.JobRow, c queue.Crashes, do func(context.Context) error) error {
+	c.OnTrial = true
+	if err := g.replica.SaveCrashes(ctx, job.ID, c); err != nil {
+		return err
+	}
+	result := do(ctx)
+	c.OnTrial = false
+	if err := g.replica.SaveCrashes(context.WithoutCancel(ctx), job.ID, c); err != nil {
+		g.Log.WarnContext(ctx, "ending a job's trial", "error", err)
+	}
+	return result
+}
+
+// stepRuns reports whether an apply job has a step that outlived the crash. Somebody must hold its lease.
+func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool, error) {
+	if job.Kind != (ApplyArgs{}).Kind() {
+		return false, nil
+	}
+	a := argsOf(job)
+	site, err := g.Sites.Open(ctx, a.repoKey())
+	if err != nil {
+		return false, err
+	}
+	run, found, err := g.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
+	if err != nil || !found || run.Status != reconciling.RunRunning {
+		return false, err
+	}
+	return supervisorRuns(run.Apply.Dir), nil
+}
+
+func supervisorRuns(runDir string) bool {
+	steps, _ := fs.Glob(os.DirFS(runDir), "*/*/apply") // of members and of groups
+	return slices.ContainsFunc(steps, func(step string) bool {
+		st, err := exec.Recover(filepath.Join(runDir, step))
+		return err == nil && st.State == exec.Running
+	})
+}
+
+type asideKey struct{}
+
+// setAside postpones a job and shows why. It stores that first, because showing it may crash too.
+// A plan fails instead, and its pull request can ask for another.
+func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before queue.Crashes, wait time.Duration, do func(context.Context) error) error {
+	aside := reconciling.Aside{Kind: job.Kind, Crashes: before.Count, Until: g.Stage.Now().Add(wait), Ref: fmt.Sprintf("job-%d", job.ID)}
+	if err := g.replica.SaveCrashes(ctx, job.ID, queue.Crashes{Count: before.Count, AsideAt: before.Count, Until: aside.Until.Unix()}); err != nil {
+		return err
+	}
+	g.Log.ErrorContext(ctx, "job set aside, because the server crashed repeatedly while it ran", "crashes", aside.Crashes)
+	var err error
+	if job.Kind == (PlanArgs{}).Kind() {
+		if err = do(context.WithValue(ctx, asideKey{}, aside)); err == nil {
+			return nil
+		}
+	} else if err = g.showAside(ctx, argsOf(job), aside); err == nil {
+		return river.JobSnooze(wait)
+	}
+	return errors.Join(g.later(err), g.replica.SaveCrashes(context.WithoutCancel(ctx), job.ID, before))
+}
+
+func (g *crashGuard) showAside(ctx context.Context, a named, aside reconciling.Aside) error {
+	if a.Subject == store.SubjectBranch {
+		a.Branch = a.Name
+	}
+	if a.Branch == "" && a.Subject != store.SubjectPull {
+		return nil // nobody waits for it at a commit
+	}
+	site, err := g.Sites.Open(ctx, a.repoKey())
+	if err != nil {
+		return err
+	}
+	if a.Branch != "" {
+		return g.Reconciler.BranchSetAside(ctx, site, cmp.Or(a.Commit, a.Tip), a.Branch, aside)
+	}
+	number, err := numberOf(a.Name)
+	if err != nil {
+		return err
+	}
+	return g.Reconciler.PullSetAside(ctx, site, number, aside)
+}
+
+// RetrySetAside implements reconciling.Retrier.
+func (j *Jobs) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int, _ error) {
+	waiting, err := j.listJobs(ctx, river.NewJobListParams().States(rivertype.JobStateScheduled))
+	if err != nil {
+		return 0, err
+	}
+	for _, job := range waiting {
+		c := queue.CrashesOf(job)
+		if c.Until == 0 || argsOf(job).repoKey() != repo.Key() {
+			continue
+		}
+		c.Until = 0
+		if err := j.replica.SaveCrashes(ctx, job.ID, c); err != nil {
+			return retried, err
+		}
+		if err := j.DB.InTx(ctx, func(tx *sql.Tx) error {
+			_, err := j.client.JobRetryTx(ctx, tx, job.ID)
+			return err
+		}); err != nil {
+			return retried, err
+		}
+		retried++
+	}
+	return retried, nil
+}
