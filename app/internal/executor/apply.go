@@ -128,6 +128,16 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 			return nil, err
 		}
 	}
+	var ends map[string]stepEnd
+	err := runctl.Retry(ctx, func() (err error) { ends, err = ex.applySaved(ctx, unit); return err })
+	if ex.Rounds && ctx.Err() != nil && errors.Is(err, ctx.Err()) { // the next server tries again
+		return nil, notStartedError{err}
+	}
+	return ends, err
+}
+
+// applySaved loads a unit's plan into a fresh checkout and applies it. After an error, nothing has started.
+func (ex *Executor) applySaved(ctx context.Context, unit []string) (map[string]stepEnd, error) {
 	plan, err := ex.load(ctx, unit)
 	defer plan.done()
 	if _, forUser := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && (!forUser || ctx.Err() != nil) {

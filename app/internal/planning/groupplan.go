@@ -92,7 +92,7 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 	var planned engine.PlannedGroup
 	if err == nil {
 		stepCtx, step := runctl.Begin(ctx, runctl.Plan, plan.Name())
-		planned, err = grouper.PlanGroup(stepCtx, target, step.Line)
+		err = runctl.Retry(stepCtx, func() (err error) { planned, err = grouper.PlanGroup(stepCtx, target, step.Line); return err })
 		if interrupted := step.End(); interrupted != nil && (err != nil || len(planned.Fallbacks) > 0) {
 			err = interrupted
 		}

@@ -105,7 +105,8 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 	target.Secrets = p.in.scope.secrets(m.StepRef, u)
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
-	planned, err := plan(stepCtx, target, step.Line)
+	var planned engine.Planned
+	err = runctl.Retry(stepCtx, func() (err error) { planned, err = plan(stepCtx, target, step.Line); return err })
 	if interrupted := step.End(); err != nil {
 		userErr, forUser := errors.AsType[*engine.Told](err)
 		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
