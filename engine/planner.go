@@ -208,7 +208,8 @@ type Outcome struct {
 type Applier interface {
 	Apply(ctx context.Context, p Planned, sink Sink) (Outcome, error)
 	// Recover tells how an apply that this process did not see end went:
-	// found is false when none was started for the run directory.
+	// found is false when none was started for the run directory. If that
+	// directory is missing, the outcome is Unknown.
 	Recover(ctx context.Context, p Planned) (out Outcome, found bool, err error)
 	// Keeps tells that the kept state by that id is here: nothing of its member is planned
 	// then before it is where it belongs.

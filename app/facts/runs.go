@@ -117,6 +117,9 @@ func (f *Facts) Reopen(repo engine.Repo, k reconciling.Run) *Journal {
 	return j
 }
 
+// Shared reports whether replicas on other machines can use the same database.
+func (j *Journal) Shared() bool { return j.facts.DB.Postgres != nil }
+
 // Kept tells whether the apply is stored, so that a later job carries it on.
 func (j *Journal) Kept() bool { return j.ID() != 0 }
 

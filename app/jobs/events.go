@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/drift"
+	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -16,7 +20,7 @@ import (
 func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root string) []int) (events []notify.Event) {
 	total := a.Total().ChangeSet
 	add := func(eventType string, roots []string) {
-		e := notify.Event{Type: eventType, Commit: a.Report.Head}
+		e := notify.Event{ID: eventID(a.Token, eventType), Type: eventType, Commit: a.Report.Head}
 		for _, root := range roots {
 			pulls := slices.Sorted(slices.Values(pullsOf(root)))
 			if e.PullRequests = append(e.PullRequests, pulls...); root == "" {
@@ -33,10 +37,34 @@ func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root 
 			events = append(events, e)
 		}
 	}
-	add(notify.Applied, appliedRoots(a.Report))
+	add(notify.Applied, lists.Union(appliedRoots(a.Report), applying.Confirmed(a)))
 	add(notify.Failed, failed)
 	add(notify.Waiting, waiting)
 	return events
+}
+
+// eventID is the same if an event of a run is sent again after the database was restored.
+func eventID(token, eventType string) string {
+	return uuid.NewSHA1(uuid.NameSpaceOID, []byte(token+" "+eventType)).String()
+}
+
+// recordedEvent is the applied event of a run that only the ledger has.
+func recordedEvent(token string, run record.Changes) notify.Event {
+	e := notify.Event{ID: eventID(token, notify.Applied), Type: notify.Applied, Env: run.Env, Commit: run.Commit, Correction: run.Cause == record.ForDrift}
+	for _, root := range run.Roots {
+		if root.Outcome != record.OutcomeApplied {
+			continue
+		}
+		var doc changeset.Document
+		var pulls []int
+		for _, r := range root.Resources {
+			doc.Entries, pulls = append(doc.Entries, changeset.Entry{Member: root.Root, Address: r.Address, Action: changeset.Action(r.Action)}), append(pulls, r.Pulls...)
+		}
+		pulls = slices.Compact(slices.Sorted(slices.Values(pulls)))
+		e.Roots, e.Changes = append(e.Roots, root.Root), append(e.Changes, rootChange(&doc, root.Root, pulls))
+		e.PullRequests = slices.Compact(slices.Sorted(slices.Values(append(e.PullRequests, pulls...))))
+	}
+	return e
 }
 
 // waitingPlan returns the plan that a root waits with, which in a later round is not its first one.

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -19,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -65,7 +67,7 @@ func (w *notifyWorker) Work(ctx context.Context, job *river.Job[notifyArgs]) err
 
 // notifyTx queues an event in the transaction that stores what it is about.
 func (j *Jobs) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e notify.Event) error {
-	e.ID, e.Time, e.Repository = j.Stage.NewID(), j.Stage.Now().UTC().Truncate(time.Second), repo.Instance.Host+"/"+repo.FullName()
+	e.ID, e.Time, e.Repository = cmp.Or(e.ID, j.Stage.NewID()), j.Stage.Now().UTC().Truncate(time.Second), repo.Instance.Host+"/"+repo.FullName()
 	for _, to := range j.Notifier.Channels(e.Type) {
 		if _, err := j.client.InsertTx(ctx, tx, notifyArgs{To: to, Event: e}, nil); err != nil {
 			return err
@@ -100,6 +102,9 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	if rep.Status == report.Planned || j.Notifier.SlackURL+j.Notifier.WebhookURL == "" {
 		return func(*sql.Tx, int64) error { return nil }, nil
 	}
+	if announced, err := j.Reconciler.WasAnnounced(ctx, site, a); err != nil || announced {
+		return func(*sql.Tx, int64) error { return nil }, err
+	}
 	target, reasons := "notified:"+rep.Env+":"+a.Member, reconciling.ReasonsOf(a)
 	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, target)
 	if err != nil {
@@ -124,6 +129,25 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 		}
 		return j.Facts.Said.Put(ctx, tx, site.Repo.Key(), target, store.Post{Hash: string(stored), PostedAt: j.Stage.Now()})
 	}, err
+}
+
+// AnnounceRecorded implements reconciling.Announcer.
+func (j *Jobs) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
+	events, target := []notify.Event{recordedEvent(token, changes)}, "announced:"+changes.Env+":"+member
+	last, _, err := j.Facts.Post(ctx, repo, target)
+	if err != nil || last.Hash == token || len(events[0].Roots) == 0 {
+		return err
+	}
+	if err := j.addPulls(ctx, repo, events); err != nil {
+		return err
+	}
+	events[0].Member, events[0].URL = member, j.Reconciler.Pages+"/"
+	return j.DB.InTx(ctx, func(tx *sql.Tx) error {
+		if err := j.notifyTx(ctx, tx, repo, events[0]); err != nil {
+			return err
+		}
+		return j.Facts.Said.Put(ctx, tx, repo.Key(), target, store.Post{Hash: token, PostedAt: j.Stage.Now()})
+	})
 }
 
 // addPulls describes the pull requests of events. It reads what reconciliation stored, not the forge.

@@ -83,11 +83,17 @@ func WithObstacles(in Input, state, description string) (newState, newDescriptio
 func StoppedStatus(forge engine.Instance, stops map[string]record.Stop) (state, description string) {
 	state = Pending
 	var parts []string
+	hint := ""
 	for _, root := range slices.Sorted(maps.Keys(stops)) {
 		parts = append(parts, root+" "+unmarked(Input{Forge: forge}.stopWords(stops[root])))
 		if c := stops[root].Cause; c == record.Failed || c == record.PlanFailed || c == record.Cancelled {
 			state = Failure
+		} else if c == record.Unreachable {
+			hint = "once it has ended, comment `chant apply`"
 		}
+	}
+	if hint != "" {
+		return state, WithHint(strings.Join(parts, "; "), hint)
 	}
 	return state, cut(strings.Join(parts, "; "))
 }
@@ -205,6 +211,9 @@ func refusedStatus(r report.Report) (state, description string) {
 }
 
 func waitingStatus(r report.Report) string {
+	if lost := lostRoots(r); len(lost) > 0 {
+		return WithHint("waits: "+strings.Join(lost, ", ")+" may still be applying on a lost machine", "once it has ended, comment `"+releaseCommand(r)+"`")
+	}
 	for _, w := range r.Waves {
 		if w.Status == report.WaveWaiting {
 			return fmt.Sprintf("waits: wave %d needs approval at %s, plan %s", w.Wave, w.Gate, w.Digest.Short())

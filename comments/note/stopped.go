@@ -13,6 +13,8 @@ type Stop struct {
 	Roots []string
 	// Failed is false if the roots wait for an approval.
 	Failed, InPlan bool
+	// Lost reports that their steps may still be running on another machine.
+	Lost bool
 }
 
 // Stopped is the comment that mentions who has to act: the author after a failure, and the approvers at a gate.
@@ -31,6 +33,8 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 			roots = " of " + nameList(s.Roots, 10)
 		}
 		switch {
+		case s.Lost:
+			what = "may still be running on a machine that was lost"
 		case s.InPlan:
 			what = "failed to plan"
 		case s.Failed:

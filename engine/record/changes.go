@@ -15,6 +15,8 @@ type Changes struct {
 	// Cause is empty for the apply of merges.
 	Cause string        `json:"cause,omitempty"`
 	Roots []RootChanges `json:"roots,omitempty"`
+	// Ended reports that the run is over. Earlier releases did not write it.
+	Ended bool `json:"ended,omitempty"`
 }
 
 // The causes of a run.

@@ -21,6 +21,8 @@ type Holds struct {
 	Stopped map[string]Stop `json:"stopped,omitempty"`
 	Commit  string          `json:"commit,omitempty"`
 	Seen    []string        `json:"seen,omitempty"`
+	// Running has the steps that may be running, also if their apply has lost its lease.
+	Running []Running `json:"running,omitempty"`
 	// Repairs has the numbers of the open repairs.
 	Repairs []int `json:"repairs,omitempty"`
 	// Inherited names the former environments whose freezes this one has taken over.
@@ -46,6 +48,8 @@ const (
 	PlanFailed  Cause = "plan-failed"
 	// After means that an earlier environment has not applied the change, or not long enough ago.
 	After Cause = "after"
+	// Unreachable means that an earlier step of the member may still be running on the host in By.
+	Unreachable Cause = "unreachable"
 	// Dependency means that the member depends on one that is stopped.
 	Dependency Cause = "dependency"
 	// NotStarted means that the apply ended before it reached the member.
@@ -96,6 +100,8 @@ func (s Stop) String() string {
 	switch s.Cause {
 	case Frozen:
 		return "is frozen by " + s.By
+	case Unreachable:
+		return "may still be applying on " + s.By + ", which was lost during an earlier apply"
 	case Cancelled:
 		return "was cancelled"
 	case Failed:

@@ -97,6 +97,24 @@ func (p Passes) FailHeld(member, message string) {
 	p.Spread()
 }
 
+// Adopt ends a member whose outcome is known from elsewhere, and reports whether it had not ended yet.
+func (p Passes) Adopt(member string, o Outcome) bool {
+	for _, s := range slices.Backward(p) {
+		m := s.Members[member]
+		if m == nil {
+			continue
+		}
+		if m.Status.Final() && m.Status != Held {
+			return false
+		}
+		if m.Status, m.BlockedBy, m.Reads = Running, "", nil; m.Started == 0 {
+			m.Started = s.tick()
+		}
+		return s.Settle(member, o) == nil
+	}
+	return false
+}
+
 // Spread blocks the held members of which a later pass failed what they depend
 // on. The main state knows every dependency, and its order goes dependencies
 // first, so one look reaches everything.

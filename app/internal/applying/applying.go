@@ -148,6 +148,9 @@ type Apply struct {
 	revoked    map[string]rootstate.Revocation
 	hotfixes   map[string]*cover.Merge
 	decided    rootstate.Stops
+	machine    stage.Machine
+	// caughtUp is the result of CaughtUp. restored says that the stored state may be from a backup.
+	caughtUp, restored bool
 }
 
 // Journal stores an apply across restarts. Save returns only when it is durable.
@@ -219,7 +222,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := storeBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
-	if err := a.readAttempted(ctx, in.Site); err != nil {
+	if err := errors.Join(a.readAttempted(ctx, in.Site), in.releaseLost(ctx, &t, st.Now())); err != nil {
 		return nil, nil, err
 	}
 	a.Unfinished = t.records.Unfinished(repository.SHAs(t.line))
@@ -339,6 +342,7 @@ func sessionOf(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, di
 	})
 	if err == nil {
 		a.components, a.identities = session.Components(), session.Identities()
+		a.machine, err = st.Machine()
 	}
 	return session, err
 }

@@ -2,6 +2,7 @@ package applying
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/lists"
@@ -15,9 +16,24 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// changesFiles records what the run is about to change, or has changed once it has ended.
-func (a *Apply) changesFiles(snap *ledger.Snapshot, ended bool) ([]ledger.File, error) {
-	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Report.Head, Timestamp: a.StartedAt, Cause: a.cause()}
+// progress is how far a run is when it records its changes.
+type progress int
+
+const (
+	starting progress = iota
+	paused            // no step runs, and a later job continues it
+	ended
+)
+
+// changesFiles records what the run is about to change or has changed, and what it has confirmed.
+func (a *Apply) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	_, confirmed, confirmErr := a.confirm(snap)
+	own, err := a.ownChangesFiles(snap, at)
+	return append(confirmed, own...), errors.Join(confirmErr, err)
+}
+
+func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Report.Head, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended}
 	origins, err := ReadOrigins(snap, a.Prefix, a.Merges)
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err
@@ -25,7 +41,7 @@ func (a *Apply) changesFiles(snap *ledger.Snapshot, ended bool) ([]ledger.File, 
 	included := RangeOf(a)
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
-			if outcome := a.outcomeOf(p.State.Members[name], ended); outcome != "" {
+			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
 				own := slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !included.Affects(o.Merge, name, a.changes) })
 				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, own)})
 			}
@@ -51,13 +67,13 @@ func (a *Apply) cause() string {
 }
 
 // outcomeOf returns "" for a member that changes nothing in a pass.
-func (a *Apply) outcomeOf(m *run.MemberState, ended bool) record.Outcome {
+func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	switch {
 	case m.Status == run.Applied:
 		return record.OutcomeApplied
 	case m.Status == run.Failed && m.Started > 0 && !m.Moved:
 		return record.OutcomeFailed
-	case m.Status == run.Unknown, m.Status == run.Running, m.Status == run.Pending && !ended && a.Stops[m.Member].Cause == "":
+	case m.Status == run.Unknown, m.Status == run.Running, m.Status == run.Pending && !idle && a.Stops[m.Member].Cause == "":
 		return record.OutcomeUnknown
 	}
 	return ""

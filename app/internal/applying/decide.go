@@ -24,6 +24,9 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 	if err != nil {
 		return err
 	}
+	if err := a.noteConfirmed(snap); err != nil {
+		return err
+	}
 	var merges []cover.Merge
 	if a.Release == nil { // otherwise merge approvals do not count
 		merges, err = readMerges(ctx, st, in, snap, t, a)

@@ -45,7 +45,7 @@ func (a *Apply) path() rootstate.Path {
 func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
-		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories,
+		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories, Machine: a.machine.ID,
 	}
 	if a.Set == nil {
 		return f
@@ -56,6 +56,7 @@ func (a *Apply) facts() rootstate.Apply {
 		f.Plans[name] = rootstate.Plan{
 			Empty: nothing[name], Runs: !notRun[name], Failed: m.Error != "", Hole: m.IsHole(), Source: a.Set.Sources[name],
 			Wave: cmp.Or(a.State.Members[name], &run.MemberState{}).Wave, Group: a.Set.WithGroups([]string{name}), Hotfix: a.hotfixes[name] != nil,
+			Locks: m.Planned.Stored != nil && m.Planned.Stored.Locks,
 		}
 	}
 	return f

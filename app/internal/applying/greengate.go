@@ -147,5 +147,6 @@ func nothingToApply(ctx context.Context, st *stage.Stage, in ApplyInput, t Targe
 		return err
 	}
 	a.Report.Status, a.Report.Message = report.Nothing, "nothing to apply"
+	a.reportConfirmed()
 	return nil
 }

@@ -38,7 +38,7 @@ func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *plannin
 			env.Inherit(former)
 		}
 		env.Follow(a.identities)
-		if a.Holds.Holds = env.Holds.Holds; a.Correction != nil {
+		if a.Holds.Holds, a.Holds.Running = env.Holds.Holds, env.Holds.Running; a.Correction != nil {
 			a.Correction.Idle = env.States.Idle
 		} else {
 			a.States.Idle = env.States.Idle
@@ -60,8 +60,8 @@ func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *plannin
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if env.Owns(a.Token) {
-			return a.changesFiles(snap, false)
+		if a.trackSteps(env); env.Owns(a.Token) {
+			return a.changesFiles(snap, starting)
 		}
 		attempt := record.Attempt{
 			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
@@ -73,15 +73,16 @@ func (ex *execution) claim(ctx context.Context) error {
 		case err != nil:
 			return nil, &failure.Refusal{Message: err.Error()}
 		}
-		return a.changesFiles(snap, false)
+		return a.changesFiles(snap, starting)
 	})))
 }
 
 // storePause records what an apply has changed so far, when it leaves the rest to a later run.
 func (ex *execution) storePause(ctx context.Context) error {
 	a := ex.apply
-	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, _ *rootstate.Env) ([]ledger.File, error) {
-		return a.changesFiles(snap, true)
+	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		a.untrackSteps(env)
+		return a.changesFiles(snap, paused)
 	})))
 }
 
@@ -90,9 +91,10 @@ func storeStops(ctx context.Context, in ApplyInput, a *Apply) error {
 	if a.decided == nil || a.Report.Status == report.Nothing || WaveSkipped(a) {
 		return nil
 	}
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		env.After(a.facts(), rootstate.End{Stops: a.decided, Seen: a.Seen, Retry: a.Retry})
-		return nil, nil
+		_, confirmed, err := a.confirm(snap)
+		return confirmed, err
 	})))
 }
 
@@ -108,7 +110,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		end.Cancelled = cancelled.Error()
 	}
 	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) (part []ledger.File, err error) {
-		if !env.Owns(a.Token) {
+		if a.untrackSteps(env); !env.Owns(a.Token) {
 			return nil, nil
 		}
 		if a.byComponents() {
@@ -121,7 +123,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		if a.byRoot() {
 			part, err = a.partFiles(snap, slices.Sorted(maps.Keys(facts.Left(end))), ex.Now())
 		}
-		changes, changesErr := a.changesFiles(snap, true)
+		changes, changesErr := a.changesFiles(snap, ended)
 		return append(part, changes...), errors.Join(err, changesErr)
 	})))
 }
@@ -159,8 +161,9 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		token = ""
 	}
 	return repository.Pushed(site.Ledger.UpdateFetched(ctx, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		a.untrackSteps(env)
 		files, err := a.recordFiles(snap, done, *env)
-		changes, changesErr := a.changesFiles(snap, true)
+		changes, changesErr := a.changesFiles(snap, ended)
 		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
 			env.Ran(end.Ran)
 			return changes, err

@@ -17,9 +17,12 @@ func Resumption(t Target, ask rootstate.Request) (rootstate.Resumption, error) {
 	return t.records.Resume(RangeOf(a), t.Policy.Env.ByRoot, ask), nil
 }
 
-// EndHolds ends the holds after a cancel or a failure, because a person has asked for an apply.
+// EndHolds ends the holds after a cancel, a failure or a lost step, because a person has asked for an apply.
 func EndHolds(ctx context.Context, site *repository.Site, member, env string, scope rootstate.Scope) error {
-	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(member), env, func(e *rootstate.Env) { e.Retry(scope) })
+	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(member), env, func(e *rootstate.Env) {
+		e.Retry(scope)
+		e.ReleaseLost(scope)
+	})
 }
 
 // MarkRequested makes the apply of a target due until a job runs it. That job ends no holds itself.

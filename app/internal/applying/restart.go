@@ -18,7 +18,17 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*App
 		if err := in.Site.FetchBranch(ctx, a.Branch); err != nil {
 			return err
 		}
+		if err := a.catchUp(ctx, in.Site, st.Now()); err != nil {
+			return err
+		}
+		if a.caughtUp {
+			resumed = a
+			return nil
+		}
 		plans := a.plansMissing()
+		// Only a backup brings a database that is not shared to another machine.
+		shared, tells := in.Journal.(interface{ Shared() bool })
+		a.restored = !tells || !shared.Shared()
 		session, err := sessionOf(ctx, st, in, a, "tree-"+st.NewID())
 		if err != nil {
 			return err

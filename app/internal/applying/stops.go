@@ -3,6 +3,7 @@ package applying
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,7 +66,10 @@ func (a *Apply) reportStops() string {
 		if freeze := a.Holds.Freeze(m.Member); stop.Cause == record.Frozen && freeze != nil {
 			row.Reason += fmt.Sprintf(" (%q), until `chant unfreeze %s %s`", freeze.Reason, a.Report.Env, m.Member)
 		}
-		if stop.Cause == record.Frozen || stop.Cause == record.After || stop.Cause == record.Dependency {
+		if stop.Cause == record.Unreachable {
+			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
+		}
+		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable}, stop.Cause) {
 			sentences = append(sentences, m.Member+" "+row.Reason+".")
 		}
 	}

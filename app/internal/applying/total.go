@@ -19,6 +19,8 @@ type AppliedPlan struct {
 	Cover   *report.Cover     `json:"cover,omitempty"`
 	// Tried replaces Entries for a member that did not finish. Its next plan shows which of them are left.
 	Tried []changeset.Entry `json:"tried,omitempty"`
+	// ConfirmedBy is the token of the apply whose plan showed that an unknown outcome was a success.
+	ConfirmedBy string `json:"confirmedBy,omitempty"`
 }
 
 // appliedPlans lists what this run applied or tried to, each member from the pass that started it.

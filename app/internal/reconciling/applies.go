@@ -64,13 +64,20 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 		if err = errors.Join(dueErr, err); err == nil && current && !due {
 			queue, err = r.CorrectionDue(ctx, client, run)
 		}
+		if err == nil && !queue && found && run.Status == RunRunning { // its job may be lost, and the ledger be ahead
+			commit, queue = run.Apply.Report.Head, true
+		}
 		if err == nil && queue && !includes(unrecorded[at.Env.Name], commit) {
 			err = r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
 		}
 		if err == nil {
 			err = r.queueRepair(ctx, client, at)
 		}
-		if err == nil && found {
+		behind := false
+		if err == nil {
+			behind, err = r.catchUp(ctx, client, at, run)
+		}
+		if err == nil && found && !behind {
 			s := run.status(strings.Replace(retryHint, "chant apply", "chant apply "+at.Env.Name, 1)) // which works on any pull request
 			if due && current && run.stopped() {
 				s.state, s.description = note.Pending, startingDescription(commit)
@@ -136,6 +143,9 @@ func (r *Reconciler) targetDue(ctx context.Context, client *repository.Client, t
 	run, found, err := r.Store.NewestRun(ctx, client.Repo, t.Policy.Env.Name, member)
 	if found && run.Apply.Report.Head == t.Commit {
 		apply, err = r.ofRun(ctx, client, run)
+	}
+	if found && applying.Abandoned(t, run.Apply) {
+		apply.Last = reconcile.Interrupted
 	}
 	if err == nil && !apply.Due() && !applying.OpenCorrection(run.Apply) {
 		apply.Changed, err = applying.Resumable(ctx, client, t, r.Now())

@@ -68,6 +68,10 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 		if err == nil && r.Starts {
 			a.rule = ruleApply
 			a.start, err = q.resume(ctx, at, t, r.Scope)
+		} else if err == nil && t.Done {
+			if r, err = q.releaseLost(ctx, at, t, ask.Roots); r.Starts {
+				a.rule = ruleApply
+			}
 		}
 		if err != nil {
 			return a, err

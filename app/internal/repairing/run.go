@@ -44,6 +44,9 @@ func Due(ctx context.Context, client *repository.Client, member, env string, now
 				frozen = append(frozen, slices.Concat(hold.Members, hold.Except, []string{hold.Timestamp}))
 			}
 		}
+		if lost := records.Lost(); len(approvals) > 0 && len(lost) > 0 {
+			frozen = append(frozen, lost)
+		}
 		if seen := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, r.Number, r.Status, len(approvals), frozen, r.Expired(now)))); seen != r.Seen {
 			r.Seen = seen
 			return &r, nil

@@ -15,6 +15,7 @@ type Apply struct {
 
 	Path         Path
 	Commit, Base string
+	Machine      string // the ID of the one that applies
 	// ByRoot reports that roots advance separately. Otherwise the apply is a whole, and Approved
 	// reports that its approvals or its gate let it start.
 	ByRoot, Approved bool
@@ -39,6 +40,8 @@ type Plan struct {
 	Source string
 	Wave   int
 	Group  []string
+	// Locks reports that its backend has a lock which excludes other machines.
+	Locks bool
 	// Hotfix reports that an approval lets this plan go ahead of the earlier environments.
 	Hotfix bool
 }

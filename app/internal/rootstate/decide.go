@@ -13,11 +13,11 @@ import (
 // Stops says by root why it may not start, or did not finish. A root that is not listed has no reason.
 type Stops map[string]record.Stop
 
-// Waits returns the stops that no approval ends: freezes and earlier environments.
+// Waits returns the stops that no approval ends: freezes, earlier environments and unreachable steps.
 func (s Stops) Waits() Stops {
 	waits := maps.Clone(s)
 	maps.DeleteFunc(waits, func(_ string, stop record.Stop) bool {
-		return stop.Cause != record.Frozen && stop.Cause != record.After
+		return stop.Cause != record.Frozen && stop.Cause != record.After && stop.Cause != record.Unreachable
 	})
 	return waits
 }
@@ -59,11 +59,14 @@ func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop 
 	return record.Stop{}
 }
 
-// wait returns the freeze or the earlier environment that a root waits for, or the zero Stop.
+// wait returns the freeze, the unreachable step or the earlier environment that a root waits for, or the zero Stop.
 func (a Apply) wait(root string, now time.Time) record.Stop {
 	p, h := a.Plans[root], a.Histories[root]
 	if freeze := a.Holds.Freeze(root); freeze != nil && p.Runs {
 		return record.Stop{Cause: record.Frozen, By: freeze.By}
+	}
+	if stop := a.unreachable(root); stop.Cause != "" {
+		return stop
 	}
 	if a.Path != GreenApply || p.Hotfix {
 		return record.Stop{}
@@ -71,7 +74,7 @@ func (a Apply) wait(root string, now time.Time) record.Stop {
 	return a.Earlier.stop(lists.Union(slices.Clone(h.Awaits), h.Reads), now)
 }
 
-// Waits reports whether any root is frozen or waits for an earlier environment.
+// Waits reports whether any root has a reason to wait that no approval ends.
 func (a Apply) Waits(now time.Time) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(a.Plans)), func(root string) bool { return a.wait(root, now).Cause != "" })
 }

@@ -100,6 +100,7 @@ func (a Apply) Left(end End) Stops {
 // After records the end of an apply. One that has started must own the attempt. A correction advances
 // no root, because its commit counts as applied already.
 func (e *Env) After(a Apply, end End) {
+	e.recordRunning(a, end)
 	if e.Ran(end.Ran); a.Path == Correction {
 		return
 	}

@@ -28,6 +28,7 @@ func (e *Env) Follow(roots []Identity) {
 			e.Holds.Holds[i] = followFreeze(hold, roots)
 		}
 	}
+	e.Holds.Running = followRunning(e.Holds.Running, roots)
 	e.States.Idle = followIdle(e.States.Idle, roots)
 }
 

@@ -33,7 +33,7 @@ func StateOf(cause record.Cause) State {
 		return Frozen
 	case record.Failed, record.PlanFailed, record.Cancelled:
 		return Failed
-	case record.NotApproved, record.ReadChanged:
+	case record.NotApproved, record.ReadChanged, record.Unreachable:
 		return Waiting
 	default:
 		return Blocked

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/chant-bot/chant/app/internal/lists"
 )
 
 // Path is a way in which steps come to run.
@@ -122,6 +124,9 @@ func (e Env) checkAttempt(s Step) Check {
 }
 
 func (e Env) checkFreezes(s Step) Check {
+	if lost := lists.Among(e.Lost(), s.Roots); s.Path == Manual && len(lost) > 0 { // the other paths have decided that
+		return Checked(fmt.Sprintf("%s may still be applying on another machine; once that has ended, comment `chant apply %s %[1]s` or run the apply again", lost[0], e.Name))
+	}
 	i := slices.IndexFunc(s.Roots, func(root string) bool { return e.Root(root).Freeze != nil })
 	if i < 0 {
 		return Checked("")

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/chant-bot/chant/engine"
@@ -157,6 +158,9 @@ func (d *Driver) unknown(ctx context.Context, t engine.Target) engine.Outcome {
 // unread is an apply whose outputs could not be read after it.
 func unread(err error) engine.Outcome {
 	const what = "applied, but its outputs can't be read"
+	if says(err.Error(), syscall.ENOSPC.Error()) {
+		return engine.Outcome{} // a step that needs them reads them again
+	}
 	if told, ok := errors.AsType[*engine.Told](err); ok {
 		return engine.Outcome{Error: what + ": " + told.Error()}
 	}
@@ -194,6 +198,9 @@ func (w *workdir) settle(ctx context.Context, res exec.Result, interrupted error
 // it ended. When ctx ends first the apply is left alone.
 func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome, bool, error) {
 	name := p.Target.Root.Name
+	if isGone(p.Target.RunDir) { // it may be on another machine
+		return engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the files of its apply are not on this machine, so the outcome is unknown", name)}, true, nil
+	}
 	st, err := exec.AwaitRecovered(ctx, filepath.Join(p.Target.RunDir, applyDir))
 	switch {
 	case errors.Is(err, exec.ErrNotStarted):

@@ -294,7 +294,7 @@ func (grp *group) describe(p *engine.PlannedGroup, plan digest.Value, all []*sur
 		planned.Warnings = slices.Concat(identityWarnings(m.Target, m.w.planIdentityUses().Identities, plan, own[i]), grp.warningsOf(m), planned.Warnings)
 		stored := plans.StoredIn(all[i].state)
 		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
-		planned.Stored.Empty = stored.Empty
+		planned.Stored.Empty, planned.Stored.Locks = stored.Empty, m.w.locksState()
 		p.Members = append(p.Members, planned)
 	}
 	return nil

@@ -76,6 +76,7 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	}
 	if !w.live() {
 		p.Stored = plans.StoredBefore(made.json, lineageOf(made.file))
+		p.Stored.Locks = w.locksState()
 	}
 	p.Warnings = append(w.render(append(w.variableWarnings(), w.warnings...)), p.Warnings...)
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)

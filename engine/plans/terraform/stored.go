@@ -15,6 +15,8 @@ type Stored struct {
 	After     int `json:"after"`
 	// Empty says that the state has neither resources nor outputs.
 	Empty bool `json:"empty,omitempty"`
+	// Locks says that the backend has a lock which excludes applies on other machines.
+	Locks bool `json:"locks,omitempty"`
 	// Objects and Imports map the identities of real objects to their addresses. An identity may be secret.
 	Objects map[string]string `json:"-"`
 	Imports map[string]string `json:"-"`

@@ -1,11 +1,20 @@
 package soundness_test
 
 import (
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/notify"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -21,7 +30,18 @@ func chain(applyBy string) project {
 // applyingNet merges a change to both roots of a chain, and returns while net is at a place in its apply.
 func (w *world) applyingNet(place string) (pr *forgetest.Pull, merge string, at *stop) {
 	w.t.Helper()
-	pr = w.propose("both", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": plain("two")})
+	return w.applying(map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": plain("two")}, place)
+}
+
+// applyingApp is applyingNet for oneRoot.
+func (w *world) applyingApp(place string) (pr *forgetest.Pull, merge string, at *stop) {
+	w.t.Helper()
+	return w.applying(tf("app", plain("two")), place)
+}
+
+func (w *world) applying(files map[string]string, place string) (pr *forgetest.Pull, merge string, at *stop) {
+	w.t.Helper()
+	pr = w.propose("two", files)
 	w.approved(pr)
 	merge = w.merged(pr, "merge")
 	at = w.tool.at(w.t, "apply", place)
@@ -84,16 +104,180 @@ func TestAStoppingServerRecordsAnApplyWhoseLastStepEnds(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
 	w.start()
-	pr := w.propose("two", tf("app", plain("two")))
-	w.approved(pr)
-	merge := w.merged(pr, "merge")
-	app := w.tool.at(t, "apply", "start")
-	w.green(merge)
-	app.wait(w.ctx)
+	_, merge, app := w.applyingApp("start")
 	w.terminate(w.server)
 	app.release()
 	<-w.server.exited
 	if got := w.applied("prod"); got != merge {
 		t.Errorf("the ledger says that %q is applied, want %s", got, merge)
+	}
+}
+
+func killAll(t *testing.T, s *server) {
+	t.Helper()
+	below := descendants(t, s.cmd.Process.Pid)
+	s.kill()
+	for _, pid := range below {
+		_ = syscall.Kill(pid, syscall.SIGKILL)
+	}
+}
+
+// loseMachine kills a server with all its processes, takes its disk away and lets its lease lapse.
+func (w *world) loseMachine(s *server, stateDir string, at *stop) {
+	w.t.Helper()
+	killAll(w.t.(*testing.T), s)
+	at.release()
+	must(0, os.Rename(stateDir, stateDir+".lost"))(w.t)
+	w.git("update-ref", "-d", "refs/chant/lease/ci-apply/prod")
+}
+
+func (w *world) stateDir() string { return filepath.Join(w.Dir, "server") }
+
+// backUp copies the database, and returns what restores it into an empty state directory.
+func (w *world) backUp() (restore func()) {
+	w.t.Helper()
+	backup := filepath.Join(w.t.TempDir(), "chant.db")
+	db := must(sql.Open("sqlite", "file:"+w.watch.Database+"?mode=ro&_pragma=busy_timeout(60000)"))(w.t)
+	must(db.ExecContext(w.ctx, "VACUUM INTO ?", backup))(w.t)
+	must(0, db.Close())(w.t)
+	return func() {
+		must(0, errors.Join(os.RemoveAll(w.stateDir()), os.Mkdir(w.stateDir(), 0o700)))(w.t)
+		must(0, os.WriteFile(w.watch.Database, must(os.ReadFile(backup))(w.t), 0o600))(w.t)
+	}
+}
+
+// receiver collects notifications.
+type receiver struct {
+	settings
+
+	mu     sync.Mutex
+	events []string
+}
+
+func newReceiver(t *testing.T) *receiver {
+	t.Helper()
+	r := &receiver{}
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
+		var e notify.Event
+		if err := json.NewDecoder(request.Body).Decode(&e); err != nil {
+			t.Error(err)
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.events = append(r.events, fmt.Sprint(e.Type, e.Roots, e.PullRequests))
+	}))
+	t.Cleanup(server.Close)
+	r.more = "notifications: {webhookUrl: '" + server.URL + "', webhookSecret: test-secret-0123456789}\n"
+	return r
+}
+
+// expect checks all events so far, once the server has none left to send.
+func (r *receiver) expect(w *world, want string) {
+	w.t.Helper()
+	w.idle()
+	w.watch.Busy = true
+	w.await("the notifications", func() bool {
+		return w.count(`SELECT count(*) FROM river_job WHERE kind = 'notify' AND state <> 'completed'`) == 0
+	})
+	w.watch.Busy = false
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if got := strings.Join(r.events, " "); got != want {
+		w.t.Errorf("events: %s, want %s", got, want)
+	}
+}
+
+func TestAStepOnALostMachineWaitsForAPerson(t *testing.T) {
+	t.Parallel()
+	for _, applyBy := range []string{"root", "environment"} {
+		t.Run(applyBy, func(t *testing.T) {
+			t.Parallel()
+			events := newReceiver(t)
+			w := newWorld(t, chain(applyBy), events.settings)
+			w.start()
+			pr, merge, net := w.applyingNet("start")
+			w.loseMachine(w.server, w.stateDir(), net)
+
+			w.start()
+			w.awaitStatus(merge, "chant/apply", "pending", "may still be applying on a lost machine; once it has ended, comment `chant apply prod ")
+			w.awaitNote(pr, "No state lock shows that it has ended")
+			w.sweep()
+			if n := w.tool.runs("apply"); n != 1 {
+				t.Fatalf("terraform applied %d times before anyone checked the lost step", n)
+			}
+			must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
+			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 2 roots")
+			w.holds("app", "two")
+			events.expect(w, "failed[app net] [1] applied[app net] [1]")
+			if holds := w.git("show", ledgerRef+":"+record.HoldsPath("", "prod")); strings.Contains(holds, "running") {
+				t.Errorf("steps are still listed: %s", holds)
+			}
+		})
+	}
+}
+
+// The step ends, but neither its supervisor nor the server can record that, as on a full disk.
+func TestAnApplyThatNobodySawSucceedIsAnnounced(t *testing.T) {
+	t.Parallel()
+	events := newReceiver(t)
+	w := newWorld(t, oneRoot(), events.settings)
+	w.start()
+	pr, merge, app := w.applyingApp("end")
+	killAll(t, w.server)
+	app.release()
+	w.start()
+	w.awaitStatus(merge, "chant/apply", "success", "applied: 1 root, 1 resource changed")
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 1 root")
+	events.expect(w, "applied[app] [1]")
+	if got, n := w.outcomes(), w.tool.runs("apply"); got != "app applied" || n != 1 {
+		t.Errorf("the ledger has %q, after %d applies", got, n)
+	}
+}
+
+func TestARestoredDatabaseCatchesUpWithTheLedger(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name              string
+		hasRun, announced bool
+	}{
+		{name: "from before the run"},
+		{name: "from during the run", hasRun: true},
+		{name: "from during a run that was announced", hasRun: true, announced: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			events := newReceiver(t)
+			w := newWorld(t, oneRoot(), events.settings)
+			w.start()
+			w.idle()
+			restore := w.backUp()
+			pr, merge, app := w.applyingApp("start")
+			w.awaitStatus(merge, "chant/apply", "pending", "applying")
+			w.awaitStatus(pr.Head(), "chant/apply", "pending", "applying")
+			if c.hasRun {
+				restore = w.backUp()
+			}
+			if c.announced {
+				app.release()
+				events.expect(w, "applied[app] [1]")
+				w.server.kill()
+			} else {
+				released := w.proxy.at(after, removal(leaseRefs))
+				app.release()
+				released.wait(w.ctx, t)
+				w.server.kill()
+				released.on <- drop
+			}
+			restore()
+
+			w.start()
+			w.awaitStatus(merge, "chant/apply", "success", "applied")
+			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 1 root")
+			w.sweep()
+			events.expect(w, "applied[app] [1]")
+			if got, n := w.outcomes(), w.tool.runs("apply"); got != "app applied" || n != 1 {
+				t.Errorf("the ledger has %q, after %d applies", got, n)
+			}
+		})
 	}
 }

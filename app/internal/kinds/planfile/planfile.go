@@ -82,10 +82,14 @@ func Apply(p engine.Planned, apply func() engine.Outcome) (engine.Outcome, error
 	return out, nil
 }
 
-// Recover returns what Apply recorded. The outcome is Unknown if only the start was recorded.
+// Recover returns what Apply recorded. The outcome is Unknown if only the start was recorded, or if the
+// plan is not on this machine.
 func Recover(p engine.Planned) (out engine.Outcome, found bool, err error) {
 	data, err := os.ReadFile(journal(p))
 	if errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(p.File); p.File != "" && errors.Is(err, fs.ErrNotExist) {
+			return engine.Outcome{Unknown: true, Error: "the files of the apply of " + p.Target.Member + " are not on this machine, so its outcome is unknown"}, true, nil
+		}
 		return out, false, nil
 	}
 	if err != nil {

@@ -1,0 +1,17 @@
+package stage
+
+// Machine is where steps run.
+type Machine struct {
+	// ID is the same for the processes that can see each other's steps, because they share a state directory.
+	ID string
+	// Host is its name for people.
+	Host string
+}
+
+// Machine returns this machine. It is zero if Drivers does not identify one.
+func (st *Stage) Machine() (Machine, error) {
+	if host, ok := st.Drivers.(interface{ Machine() (Machine, error) }); ok {
+		return host.Machine()
+	}
+	return Machine{}, nil
+}

@@ -1,0 +1,20 @@
+package record
+
+// Running is a step that an apply may have started, and whose end is not recorded. It is written before
+// any step of that apply starts.
+type Running struct {
+	Member string `json:"member"`
+	// Token and Commit are those of the apply's attempt.
+	Token  string `json:"token"`
+	Commit string `json:"commit"`
+	// Machine identifies the state directory that can tell whether the step runs. Host names it for people.
+	Machine string `json:"machine"`
+	Host    string `json:"host"`
+	// Source is the hash of the member's inputs, and State that of its state's location.
+	Source string `json:"source,omitempty"`
+	State  string `json:"state,omitempty"`
+	// Locks reports that the step holds its backend's lock while it runs.
+	Locks bool `json:"locks,omitempty"`
+	// Lost reports that a later apply has stopped for the step, and asked a person to check it.
+	Lost bool `json:"lost,omitempty"`
+}
