@@ -59,6 +59,15 @@ func (w *world) timeApply(ctx context.Context, value string, roots int) (time.Du
 
 // timeCheck passes a merge's check, releases the held deliveries and times the apply.
 func (w *world) timeCheck(ctx context.Context, pr *forgetest.Pull, merge string) (time.Duration, error) {
+	took, err := w.timeBusyCheck(ctx, pr, merge)
+	if err != nil {
+		return 0, err
+	}
+	return took, w.rendered(ctx)
+}
+
+// timeBusyCheck is timeCheck for a server that has other work.
+func (w *world) timeBusyCheck(ctx context.Context, pr *forgetest.Pull, merge string) (time.Duration, error) {
 	if _, err := w.repo.SetCheck(merge, "unit", "completed", "success"); err != nil {
 		return 0, err
 	}
@@ -72,18 +81,18 @@ func (w *world) timeCheck(ctx context.Context, pr *forgetest.Pull, merge string)
 			return 0, err
 		}
 	}
-	err := w.await(ctx, "the apply of "+merge, func() (bool, error) {
+	err := w.awaitApplied(ctx, pr)
+	return time.Since(begin), err
+}
+
+func (w *world) awaitApplied(ctx context.Context, pr *forgetest.Pull) error {
+	return w.await(ctx, "the apply of "+pr.Head(), func() (bool, error) {
 		s := w.repo.Status(pr.Head(), "chant/apply")
 		if s.State == "failure" || s.State == "error" {
 			return false, fmt.Errorf("the apply is %s: %s", s.State, s.Description)
 		}
 		return s.State == "success" && strings.Contains(s.Description, "applied") && !strings.Contains(s.Description, "before the merge"), nil
 	})
-	took := time.Since(begin)
-	if err != nil {
-		return 0, err
-	}
-	return took, w.rendered(ctx)
 }
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}$`)
@@ -94,8 +103,12 @@ func (w *world) approved(ctx context.Context, value string, roots int) (*forgete
 	if err != nil {
 		return nil, err
 	}
+	return pr, w.approve(ctx, pr, value)
+}
+
+func (w *world) approve(ctx context.Context, pr *forgetest.Pull, value string) error {
 	line := ""
-	err = w.await(ctx, "the note of "+value, func() (bool, error) {
+	err := w.await(ctx, "the note of "+value, func() (bool, error) {
 		for _, c := range w.repo.Comments(pr.Number) {
 			if found := approveLine.FindString(c.Body); found != "" {
 				line = found
@@ -107,10 +120,10 @@ func (w *world) approved(ctx context.Context, value string, roots int) (*forgete
 		return line != "", nil
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if _, err := w.forge.As(w.alice).Review(pr, "APPROVE", line); err != nil {
-		return nil, err
+		return err
 	}
 	err = w.await(ctx, "the approval of "+value, func() (bool, error) {
 		for _, c := range w.repo.Comments(pr.Number) {
@@ -121,7 +134,7 @@ func (w *world) approved(ctx context.Context, value string, roots int) (*forgete
 		return false, nil
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return pr, w.rendered(ctx)
+	return w.rendered(ctx)
 }

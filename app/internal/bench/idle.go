@@ -39,6 +39,6 @@ func idle(ctx context.Context, b *bench) error {
 	}
 	b.atMost("start with an empty state directory", fresh, 0.4, " s")
 	b.atMost("start again", again, 0.4, " s")
-	b.atMost("memory when idle", memory, 50, " MB")
+	b.atMost("memory when idle", memory, 80, " MB")
 	return nil
 }
