@@ -83,6 +83,12 @@ func (h *Host) printAudit(report auditing.Report) {
 		}
 		h.sayf("%s: %s %s %s at %s%s", place(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
 	}
+	for _, r := range report.Redactions {
+		h.sayf("ledger: %s redacted values at %s: %q, %s", r.By, r.At, r.Reason, describeSignature(r.Key, r.Listed))
+		for _, file := range r.Files {
+			h.sayf("  %s", file)
+		}
+	}
 	for _, g := range report.Gaps {
 		h.sayf("gap: %s: %s (%s)", cmp.Or(place(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
 	}
@@ -91,12 +97,7 @@ func (h *Host) printAudit(report auditing.Report) {
 
 func (h *Host) printApprovals(approvals []auditing.Approval) {
 	for _, approval := range approvals {
-		signature := "not signed"
-		if approval.Listed {
-			signature = "signed with " + approval.Key
-		} else if approval.Key != "" {
-			signature = "signed with " + approval.Key + ", whose owner was not checked"
-		}
+		signature := describeSignature(approval.Key, approval.Listed)
 		switch {
 		case approval.Approver == gate.Nobody:
 			approval.Approver, signature = "nobody approved", "merged with minApprovals 0"
@@ -115,4 +116,14 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 		}
 		h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
 	}
+}
+
+func describeSignature(key string, listed bool) string {
+	switch {
+	case listed:
+		return "signed with " + key
+	case key != "":
+		return "signed with " + key + ", whose owner was not checked"
+	}
+	return "not signed"
 }

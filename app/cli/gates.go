@@ -227,7 +227,8 @@ func AcceptLedger(ctx context.Context, h *Host) error {
 	if err != nil {
 		return err
 	}
-	if err := c.site.Ledger.Accept(ctx); err != nil {
+	purged, err := c.site.Ledger.AcceptAndPurge(ctx)
+	if err != nil {
 		return err
 	}
 	snap, err := c.site.Ledger.Snapshot(ctx)
@@ -239,5 +240,5 @@ func AcceptLedger(ctx context.Context, h *Host) error {
 		return nil
 	}
 	h.sayf("accepted: %s is at %s", ledger.Branch, snap.Tip())
-	return nil
+	return printPurged(h, purged)
 }

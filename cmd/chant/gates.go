@@ -42,7 +42,15 @@ func (c *gatesCmd) Run(ctx context.Context, h *cli.Host) error {
 }
 
 type ledgerCmd struct {
-	Accept ledgerAcceptCmd `cmd:"" help:"Accept the remote ledger after it was rewound or diverged. Find the cause first."`
+	Accept ledgerAcceptCmd `cmd:"" help:"Accept the remote ledger after it was rewound or diverged. Find the cause first. After a redaction, it also deletes the earlier history from the clone."`
+	Redact ledgerRedactCmd `cmd:"" help:"Rewrite the ledger's history without the values on standard input, one on each line."`
+}
+
+type ledgerRedactCmd struct{ cli.RedactOptions }
+
+// Run implements the command.
+func (c *ledgerRedactCmd) Run(ctx context.Context, h *cli.Host) error {
+	return cli.RedactLedger(ctx, h, c.RedactOptions)
 }
 
 // ledgerAcceptCmd accepts in the checkout it runs in, or in the clone of a

@@ -27,6 +27,8 @@ type Report struct {
 	Gaps    []Gap    `json:"gaps"`
 	Freezes []Freeze `json:"freezes,omitempty"`
 	Repairs []Repair `json:"repairs,omitempty"`
+
+	Redactions []Redaction `json:"redactions,omitempty"`
 }
 
 // Apply is one applied commit.
@@ -89,6 +91,8 @@ type auditor struct {
 	snap    *ledger.Snapshot
 	current *project.Declaration
 	report  Report
+
+	redacted redacted
 }
 
 // Run audits every apply on the clone's copy of the ledger. current gives the environments' branches.
@@ -114,7 +118,7 @@ func eachEnvironment(ctx context.Context, site *repository.Site, current *projec
 	}
 	a := &auditor{site: site, snap: snap, current: current, report: Report{Ledger: snap.Tip(), Applies: []Apply{}, Gaps: []Gap{}}}
 	members, err := snap.List("_members")
-	if err != nil {
+	if err := errors.Join(err, a.readRedactions(ctx)); err != nil {
 		return nil, err
 	}
 	for _, dir := range append([]string{""}, members...) {

@@ -46,6 +46,7 @@ func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 		t.declaredByRoot = slices.ContainsFunc(d.Envs(e.name), func(env project.Env) bool { return env.Name == e.name && env.ByRoot })
 	}
 	if t.policy, err = e.policyOf(ctx, r); err == nil {
+		t.trustRedactions(t.policy.Identity)
 		t.members, err = t.finished()
 	}
 	if err == nil {

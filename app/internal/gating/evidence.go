@@ -63,7 +63,7 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, error) {
 	if err != nil {
 		return Shown{}, nil //nolint:nilerr // invalid content counts as missing
 	}
-	data, found, err := snap.Read(path)
+	data, found, vouched, err := readPlanFile(snap, path)
 	if err != nil || !found {
 		return Shown{}, err
 	}
@@ -71,7 +71,7 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, error) {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return Shown{}, nil //nolint:nilerr // invalid content counts as missing
 	}
-	if s.Hash() != hash {
+	if s.Hash() != hash && !vouched {
 		return Shown{}, nil
 	}
 	return s, nil

@@ -140,12 +140,12 @@ func Decide(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Qu
 // ApprovedSide loads an approved document and its sources. Doc is nil if the document is missing or
 // invalid. Missing sources match no plan's.
 func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash string) (side cover.Side, err error) {
-	data, found, err := snap.Read(record.DocumentPath(prefix, d))
+	data, found, vouched, err := readPlanFile(snap, record.DocumentPath(prefix, d))
 	if err != nil || !found {
 		return side, err
 	}
 	doc, err := changeset.Parse(data)
-	if err != nil || !doc.Verify() || !digest.Same(doc.Digest, d) {
+	if err != nil || !doc.Verify() && !vouched || !digest.Same(doc.Digest, d) {
 		return side, nil //nolint:nilerr // an invalid document counts as missing
 	}
 	side.Doc = doc

@@ -225,7 +225,7 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	if err != nil {
 		return report.Approval{Status: report.Pending}, err
 	}
-	a := v.approval(ctx, q)
+	a := v.approval(ctx, q, snap)
 	if v.query.Rule.MergeApproves && !q.Policy.ReviewRules {
 		a = a.OrByMerge()
 	}
@@ -233,7 +233,7 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	return a, nil
 }
 
-func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Approval {
+func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger.Snapshot) report.Approval {
 	a := report.ApprovalOf(v.Verdict)
 	switch {
 	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
@@ -246,7 +246,7 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion) report.Appro
 			a.Approved = &v.Basis.PlanDigest
 		}
 		return a
-	case v.ByDigest.Satisfied && gating.Withheld(q.Plan.Document) != "":
+	case v.ByDigest.Satisfied && (gating.Withheld(q.Plan.Document) != "" || gating.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
 		// Approving again cannot help, and blockMerge must be able to open.
 		v.facts.Pull, v.facts.Owners.ByMember = nil, false
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))

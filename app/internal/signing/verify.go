@@ -13,11 +13,16 @@ import (
 // Verify returns the fingerprint of the key that signed an approval, or "" if the approval has no
 // valid signature. It does not check who owns the key.
 func Verify(r gate.Record, member string) string {
-	sig, err := sshsig.Unarmor([]byte(r.Signature()))
+	payload, err := r.Payload(member)
 	if err != nil {
 		return ""
 	}
-	payload, err := r.Payload(member)
+	return VerifyPayload(r.Signature(), payload)
+}
+
+// VerifyPayload is Verify for any armored signature.
+func VerifyPayload(signature string, payload []byte) string {
+	sig, err := sshsig.Unarmor([]byte(signature))
 	if err != nil || sshsig.Verify(bytes.NewReader(payload), sig, sig.PublicKey, sig.HashAlgorithm, gate.Namespace) != nil {
 		return ""
 	}

@@ -19,6 +19,8 @@ type Snapshot struct {
 	tip   string
 	tree  string
 	added map[string][]byte // by writers before this one in the same group
+
+	vouched map[string]bool // see Vouching
 }
 
 // Snapshot fetches, refuses a ledger that can't be trusted, and pins the tip.

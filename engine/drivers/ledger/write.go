@@ -169,6 +169,9 @@ func (s *Snapshot) after(files []File) (map[string][]byte, error) {
 			}
 			content = gate.AppendLine(old, f.Content)
 		}
+		if !f.Append && next.isRedacted(f.Path) {
+			continue
+		}
 		next.added[f.Path] = content
 	}
 	return next.added, nil

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/redacting"
+	"github.com/chant-bot/chant/app/internal/signing"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+)
+
+// RedactOptions are those of `chant ledger redact`.
+type RedactOptions struct {
+	Reason   string   `placeholder:"TEXT" help:"Why the values are removed. It is stored on the ledger."`
+	Approver string   `placeholder:"WHO" help:"Your account, such as github:alice. Default: the job's actor, or else USER."`
+	Sign     SignFlag `placeholder:"KEYFILE" help:"Sign the record with an SSH key. Needed if any gate requires signed approvals."`
+	DryRun   bool     `help:"Only list the files that have a value."`
+}
+
+// RedactLedger removes the values on standard input from the ledger's history.
+func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
+	if strings.TrimSpace(o.Reason) == "" && !o.DryRun {
+		return Misuse("say why the values are removed with --reason")
+	}
+	c, err := h.openWith(ctx, "")
+	if err == nil {
+		err = c.shallow
+	}
+	if err != nil {
+		return err
+	}
+	text, err := io.ReadAll(h.Stdin)
+	if err != nil {
+		return fmt.Errorf("reading the values: %w", err)
+	}
+	in := redacting.Input{Site: c.site, Reason: o.Reason, At: h.Now(), DryRun: o.DryRun}
+	if in.Values, err = redacting.ParseValues(string(text)); err != nil {
+		return err
+	}
+	if in.By, err = h.account(c.job, o.Approver); err != nil {
+		return err
+	}
+	if in.Declaration, err = c.atBase(ctx); err != nil {
+		return err
+	}
+	if o.Sign.Set {
+		in.Sign = signing.Keygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
+	}
+	result, err := redacting.Run(ctx, in)
+	if err != nil {
+		return err
+	}
+	for _, file := range result.Record.Files {
+		h.sayf("%s", file)
+	}
+	where := fmt.Sprintf("files %d, commit messages and names %d", len(result.Record.Files), result.Texts)
+	switch {
+	case o.DryRun:
+		h.sayf("found: %s", where)
+		return nil
+	case !result.Found():
+		return &ExitError{Code: Failed, Err: fmt.Errorf("%s has none of the values, so nothing was changed; compare them with the ledger's files", ledger.Branch)}
+	}
+	h.sayf("redacted: %s", where)
+	h.sayf("run chant ledger accept for every server, poller and other clone; until then they approve and apply nothing")
+	return AcceptLedger(ctx, h)
+}
+
+// printPurged says what became of a clone's history from before a redaction.
+func printPurged(h *Host, p ledger.Purged) error {
+	if len(p.Holders) > 0 {
+		return &ExitError{Code: Failed, Err: fmt.Errorf("the history from before the redaction is still in %s; delete those refs, "+
+			"then run git reflog expire --expire=now --all and git gc --prune=now", strings.Join(p.Holders, ", "))}
+	}
+	if p.Done {
+		h.sayf("deleted this clone's history from before the redaction")
+	}
+	return nil
+}
