@@ -109,6 +109,7 @@ func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.Cred
 		Scope: repo.Key() + " " + env, Wall: d.wall, Pool: d.pools[kind], Limits: exec.DefaultLimits(),
 		Writable: d.config.WritablePaths, CacheDir: d.cacheDir(repo, env, kind), Mirror: d.config.ProviderMirror,
 		PeerCaches: filepath.Dir(d.cacheDir(repo, env, kind)), NoSchemaCache: d.config.NoSchemaCache, PolicyNetwork: d.config.PolicyNetwork,
+		AllCaches: filepath.Join(d.config.StateDir, "providers"), CacheLimit: int64(d.config.ProviderCacheMegabytes) * 1e6,
 		BinaryDirs: d.config.TerraformDirs, DownloadDir: downloads, DownloadMirror: d.config.TerraformMirror, Private: d.config.PrivatePaths(),
 		Env:  exec.NetworkEnv(os.Environ()), //nolint:forbidigo // the same proxy and CA settings as net/http reads
 		Path: os.Getenv("PATH"),             //nolint:forbidigo // the same as exec.LookPath reads

@@ -161,6 +161,9 @@ terraformDownload: false
 # Start providers directly, without the proxy that caches their schemas. See schema-cache.md.
 noSchemaCache: false
 
+# Size limit of all cached providers. The least recently used are removed first. 0: no limit.
+providerCacheMegabytes: 8000
+
 # Let policy checks use the network. They read whole plans, with their secrets. See policies.md.
 policyNetwork: false
 

@@ -41,6 +41,8 @@ type RunOptions struct {
 	NoSchemaCache     bool     `env:"CHANT_NO_SCHEMA_CACHE" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
 	PolicyNetwork     bool     `env:"CHANT_POLICY_NETWORK" help:"Let policy checks use the network. They read whole plans, with their secrets."`
 
+	ProviderCacheMegabytes uint32 `default:"8000" env:"CHANT_PROVIDER_CACHE_MEGABYTES" placeholder:"N" help:"Size limit of all cached providers. The least recently used are removed first. 0: no limit."`
+
 	PlanOutput   string        `placeholder:"WHEN" help:"Print the log and text of each plan to standard error: auto, always or never. Default: auto, which prints them in CI."`
 	PlanTimeout  time.Duration `placeholder:"DURATION" help:"Interrupt the plan of a root or group after this time, such as 30m. Default: no limit."`
 	ApplyTimeout time.Duration `placeholder:"DURATION" help:"Interrupt the apply of a root or group after this time, such as 2h. Default: no limit."`
@@ -183,6 +185,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
 		PeerCaches: filepath.Dir(d.cacheDir(env, kind)), NoSchemaCache: d.options.NoSchemaCache, PolicyNetwork: d.options.PolicyNetwork,
+		AllCaches: filepath.Join(d.state, "providers"), CacheLimit: int64(d.options.ProviderCacheMegabytes) * 1e6,
 		BinaryDirs: d.binaryDirs, DownloadDir: d.downloads, DownloadMirror: d.options.TerraformMirror, Private: []string{d.state},
 	}
 }

@@ -55,6 +55,8 @@ type Config struct {
 	NoSchemaCache     bool     `yaml:"noSchemaCache" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
 	PolicyNetwork     bool     `yaml:"policyNetwork" help:"Let policy checks use the network. They read whole plans, with their secrets."`
 
+	ProviderCacheMegabytes int `yaml:"providerCacheMegabytes" help:"Size limit of all cached providers. The least recently used are removed first. 0: no limit."`
+
 	Logs     Logs     `yaml:"logs" help:"Stored output of plans and applies."`
 	Timeouts Timeouts `yaml:"timeouts" help:"Time limits of plans and applies."`
 	Drift    Drift    `yaml:"drift" help:"Scheduled drift checks."`
@@ -134,6 +136,8 @@ func Default() Config {
 		LogLevel:      "info",
 		Logs:          Logs{MaxBytes: 4 << 20, Retention: Duration(30 * 24 * time.Hour)},
 		Timeouts:      Timeouts{Plan: Duration(2 * time.Hour)},
+
+		ProviderCacheMegabytes: 8000,
 	}
 }
 

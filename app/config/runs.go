@@ -22,6 +22,7 @@ const minLogBytes = 64 << 10
 
 func (c *Config) runLimits(v *validator) {
 	v.check(c.Logs.MaxBytes >= minLogBytes, "logs.maxBytes", "want at least %d", minLogBytes)
+	v.check(c.ProviderCacheMegabytes >= 0, "providerCacheMegabytes", "want a positive size, or 0 for no limit")
 	v.check(c.Logs.Retention > 0, "logs.retention", "want a positive duration, such as 720h")
 	v.check(c.Timeouts.Plan > 0, "timeouts.plan", "want a positive duration, such as 2h")
 	v.check(c.Timeouts.Apply >= 0, "timeouts.apply", "want a positive duration, or 0s for no limit")

@@ -21,7 +21,22 @@ import (
 const placeholderDir = "placeholders"
 
 func (d *Driver) cache() providers.Cache {
-	return providers.Cache{Dir: d.cfg.CacheDir, Mirror: d.cfg.Mirror}
+	return providers.Cache{Dir: d.cfg.CacheDir, Mirror: d.cfg.Mirror, Top: d.cfg.AllCaches}
+}
+
+// holdCache keeps every cached package until done is called, which then enforces the size limit.
+func (w *workdir) holdCache() (done func()) {
+	cache := w.d.cache()
+	if cache.Dir == "" {
+		return func() {}
+	}
+	release, err := cache.Hold()
+	return func() {
+		if err == nil { // otherwise link fails too, if it needs the cache
+			release()
+		}
+		_ = cache.Trim(w.d.cfg.CacheLimit) // the next run tries again
+	}
 }
 
 func (w *workdir) providersDir() string { return filepath.Join(w.rel, dataDir, "providers") }
@@ -32,6 +47,9 @@ func (w *workdir) borrowProviders(ctx context.Context) error {
 	cache, peers := w.d.cache(), w.d.cfg.PeerCaches
 	if cache.Dir == "" || peers == "" {
 		return nil
+	}
+	if release, err := cache.Hold(); err == nil { // a new package is not claimed yet, so nothing is trimmed here
+		defer release()
 	}
 	committed, err := w.readLock()
 	if err != nil || cache.Allowed(committed).Cover(committed) {
@@ -147,7 +165,7 @@ func (w *workdir) link(cached providers.Packages) error {
 	w.linked = cached
 	for _, pin := range w.pins {
 		if cached.Has(pin) {
-			err = errors.Join(err, w.linkProvider(pin))
+			err = errors.Join(err, w.linkProvider(pin), w.d.cache().Claim(cached[pin.Path()], w.t.RunDir))
 		}
 	}
 	if err != nil {

@@ -54,6 +54,10 @@ type Config struct {
 	// PeerCaches is the parent directory of the repository's other caches, or empty. A
 	// package is copied from them only if it matches a checksum in the committed lock file.
 	PeerCaches string
+	// AllCaches is the directory, one or two levels above CacheDir, whose caches together are limited
+	// to CacheLimit bytes. Without either, nothing is removed.
+	AllCaches  string
+	CacheLimit int64
 	// Mirror is a filesystem mirror, then the only source of providers.
 	Mirror string
 	// NoSchemaCache starts every provider directly. Otherwise large schemas are stored in

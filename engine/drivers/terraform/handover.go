@@ -199,6 +199,7 @@ func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
 	if err != nil {
 		return fmt.Errorf("restoring the modules of root %s: %w", w.t.Root.Name, err)
 	}
+	defer w.holdCache()()
 	if err := w.borrowProviders(ctx); err != nil {
 		return err
 	}

@@ -48,6 +48,7 @@ func (w *workdir) initialise(ctx context.Context, sink engine.Sink) error {
 
 // runInit is initialise without removing the installed modules.
 func (w *workdir) runInit(ctx context.Context, sink engine.Sink) error {
+	defer w.holdCache()()
 	settings, err := w.backendConfig()
 	if err == nil && w.pins == nil {
 		w.pins, err = w.readLock()

@@ -100,6 +100,7 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 // installPinned gives an empty directory the pinned providers. The cache can lack some: it
 // is filled without the backend, so not with those that only the state needs.
 func (w *workdir) installPinned(ctx context.Context) error {
+	defer w.holdCache()()
 	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) {
 		return w.link(cached)
 	}

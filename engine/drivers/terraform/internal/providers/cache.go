@@ -18,7 +18,8 @@ import (
 
 // Cache holds packages and a record of each one's checksums. Packages that Mirror has
 // unpacked stay there. Planned code must be able to write to neither directory.
-type Cache struct{ Dir, Mirror string }
+// Top has all the caches that share a size limit, and may be empty.
+type Cache struct{ Dir, Mirror, Top string }
 
 // Package is the record of one unpacked provider.
 type Package struct {
@@ -130,6 +131,7 @@ func hashOf(dir string) (string, error) {
 // signed says that init added the zh: checksums from the registry to got. Calls must
 // not overlap.
 func (c Cache) Add(tree *os.Root, name string, asked, got Pin, signed bool) error {
+	defer c.grew()
 	p := Package{Address: got.Address, Version: got.Version}
 	var err error
 	if _, notLink := tree.Readlink(name); notLink == nil && c.Mirror != "" {
