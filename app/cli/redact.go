@@ -37,7 +37,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 	}
 	in := redacting.Input{Site: c.site, Reason: o.Reason, At: h.Now(), DryRun: o.DryRun}
 	if in.Values, err = redacting.ParseValues(string(text)); err != nil {
-		return err
+		return Misuse("%v", err)
 	}
 	if in.By, err = h.account(c.job, o.Approver); err != nil {
 		return err
@@ -50,7 +50,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 	}
 	result, err := redacting.Run(ctx, in)
 	if err != nil {
-		return err
+		return &ExitError{Code: Failed, Err: err}
 	}
 	for _, file := range result.Record.Files {
 		h.sayf("%s", file)

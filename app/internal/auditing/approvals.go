@@ -51,6 +51,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 		if f = gating.WithNeeds(t.snap, t.prefix, q, f, t.rulesAt(q)); project.OfChange(q.Op) {
 			approvals = file.all // an owner may have approved an earlier plan
 		}
+		f.Owners.NeedsOf = t.redacted.withWaivedIDs(f.Owners.NeedsOf)
 		if _, _, ofPull := project.PullOf(q.Op); err == nil && project.OfChange(q.Op) && !ofPull && t.record.Correction == 0 {
 			f.Owners.Related, err = t.relatedLines()
 		}

@@ -1,9 +1,11 @@
 package auditing
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/redacting"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -24,7 +26,11 @@ type Redaction struct {
 }
 
 // redacted has the plan files that stand for their originals: by any redaction, and by one of a listed signer.
-type redacted struct{ all, signed map[string]bool }
+type redacted struct {
+	all, signed map[string]bool
+	// findings has the ID that each reworded objection was waived under.
+	findings map[string]string
+}
 
 // readRedactions lists the redactions. They excuse nothing: applies are still checked against the redacted plans.
 func (a *auditor) readRedactions(ctx context.Context) error {
@@ -32,7 +38,7 @@ func (a *auditor) readRedactions(ctx context.Context) error {
 	for _, file := range invalid {
 		a.report.Gaps = append(a.report.Gaps, Gap{Code: codeUnreadable, Message: file + " is not the record of a redaction"})
 	}
-	a.redacted = redacted{all: map[string]bool{}, signed: map[string]bool{}}
+	a.redacted = redacted{all: map[string]bool{}, signed: map[string]bool{}, findings: map[string]string{}}
 	for i := 0; i < len(records) && err == nil; i++ {
 		r := records[i]
 		shown := Redaction{Number: r.Number, By: r.By, Reason: r.Reason, At: r.At, Files: r.Files, Key: r.Key()}
@@ -41,6 +47,11 @@ func (a *auditor) readRedactions(ctx context.Context) error {
 		}
 		shown.Listed = shown.Key != "" && redacting.SignedByListed(ctx, a.site, r, a.current)
 		a.report.Redactions = append(a.report.Redactions, shown)
+		for now, before := range r.Findings {
+			if shown.Listed || !redacting.NeedsSignature(a.current.Identity) {
+				a.redacted.findings[now] = cmp.Or(a.redacted.findings[before], before)
+			}
+		}
 		err = a.vouch(ctx, r, shown.Listed)
 	}
 	a.trustRedactions(a.current.Identity)
@@ -79,5 +90,21 @@ func (a *auditor) trustRedactions(id *project.Identity) {
 	a.snap = a.snap.Vouching(a.redacted.all)
 	if redacting.NeedsSignature(id) && redacting.NeedsSignature(a.current.Identity) {
 		a.snap = a.snap.Vouching(a.redacted.signed)
+	}
+}
+
+// withWaivedIDs gives the needs of redacted plans the IDs that their waivers name.
+func (r redacted) withWaivedIDs(needsOf func(gate.Record) []gate.Need) func(gate.Record) []gate.Need {
+	if needsOf == nil || len(r.findings) == 0 {
+		return needsOf
+	}
+	return func(approval gate.Record) []gate.Need {
+		needs := slices.Clone(needsOf(approval))
+		for i, n := range needs {
+			if strings.Contains(n.Message, "[redacted ") { // a record cannot rename any other objection
+				needs[i].Finding = cmp.Or(r.findings[n.Finding], n.Finding)
+			}
+		}
+		return needs
 	}
 }

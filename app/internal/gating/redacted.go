@@ -41,3 +41,21 @@ func Redacted(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash
 	}
 	return false
 }
+
+// ChangedFindings returns, by the ID of each objection that a redaction reworded, the ID that it had before.
+func ChangedFindings(before, after []byte) map[string]string {
+	var then, now Shown
+	findings := map[string]string{}
+	if json.Unmarshal(before, &then) != nil || json.Unmarshal(after, &now) != nil {
+		return findings
+	}
+	for member := range now.Evidence {
+		old := then.Side(nil).Objections(member)
+		for i, o := range now.Side(nil).Objections(member) {
+			if i < len(old) && o.ID(member) != old[i].ID(member) {
+				findings[o.ID(member)] = old[i].ID(member)
+			}
+		}
+	}
+	return findings
+}

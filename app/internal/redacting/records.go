@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Record says who redacted which files, and why. It has nothing that was derived from a value.
+// Record says who redacted which files, and why. It adds nothing to the ledger that was derived from a value.
 type Record struct {
 	Version int    `json:"version"`
 	Number  int    `json:"number"`
@@ -23,7 +23,9 @@ type Record struct {
 	Commit string   `json:"commit,omitempty"`
 	Files  []string `json:"files"`
 	// Plans has the hash of each redacted plan file whose original matched its digest.
-	Plans     map[string]string `json:"plans,omitempty"`
+	Plans map[string]string `json:"plans,omitempty"`
+	// Findings has, by its new ID, the ID under which a reworded objection was waived.
+	Findings  map[string]string `json:"findings,omitempty"`
 	Signature string            `json:"signature,omitempty"`
 }
 
@@ -33,8 +35,7 @@ func hashOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) 
 
 // payload leaves out the reason and the files, from which a later redaction may remove a value.
 func (r Record) payload() []byte {
-	plans, _ := json.Marshal(r.Plans) //nolint:errchkjson // strings always encode
-	return fmt.Appendf(nil, "chant-redaction 1 %d %q %q %q %s", r.Number, r.By, r.At, r.Commit, plans)
+	return fmt.Appendf(nil, "chant-redaction 1 %d %q %q %q %q %q", r.Number, r.By, r.At, r.Commit, r.Plans, r.Findings) // maps print sorted
 }
 
 // Key returns the fingerprint of the key that signed the record, or "".

@@ -54,7 +54,7 @@ func Run(ctx context.Context, in Input) (Result, error) {
 		return Result{}, err
 	}
 	r := Record{Version: 1, Number: len(earlier) + len(invalid) + 1, By: in.By, Reason: in.Reason, At: gate.Timestamp(in.At), Commit: in.Declaration.Commit}
-	w := &rewriter{replacer: newReplacer(r.Number, in.Values), files: map[string]bool{}, plans: map[string]string{}}
+	w := &rewriter{replacer: newReplacer(r.Number, in.Values), files: map[string]bool{}, plans: map[string]string{}, findings: map[string]string{}}
 	if w.has(in.By + "\n" + in.Reason) {
 		return Result{}, failure.Refusef("--reason or --approver contains a value, and both are stored; reword it")
 	}
@@ -62,7 +62,7 @@ func Run(ctx context.Context, in Input) (Result, error) {
 	w.earlier = slices.DeleteFunc(earlier, func(e Record) bool { return NeedsSignature(id) && !SignedByListed(ctx, in.Site, e, in.Declaration) })
 	var result Result
 	err = in.Site.Ledger.Redact(ctx, snap, w, func() (ledger.File, error) {
-		r.Files, r.Plans = append([]string{}, slices.Sorted(maps.Keys(w.files))...), w.plans
+		r.Files, r.Plans, r.Findings = append([]string{}, slices.Sorted(maps.Keys(w.files))...), w.plans, w.findings
 		if result = (Result{Record: r, Texts: w.texts}); in.DryRun || !result.Found() {
 			return ledger.File{}, nil
 		}
@@ -92,9 +92,6 @@ func SignedByListed(ctx context.Context, site *repository.Site, r Record, curren
 }
 
 func (in Input) file(ctx context.Context, r Record) (_ ledger.File, err error) {
-	if len(r.Plans) == 0 {
-		r.Plans = nil // as it is read back
-	}
 	id := in.Declaration.Identity
 	if in.Sign != nil {
 		if r.Signature, err = in.Sign(ctx, r.payload(), keysOf(id, r.By)); err != nil {
@@ -113,9 +110,10 @@ type rewriter struct {
 	replacer *strings.Replacer
 	earlier  []Record
 
-	files map[string]bool
-	plans map[string]string
-	texts int
+	files    map[string]bool
+	plans    map[string]string
+	findings map[string]string
+	texts    int
 }
 
 func (w *rewriter) has(text string) bool { return w.replacer.Replace(text) != text }
@@ -153,6 +151,7 @@ func (w *rewriter) File(path string, old []byte) ([]byte, error) {
 	if w.files[path] = true; !isPlan && !wrapped {
 		return data, nil
 	}
+	maps.Copy(w.findings, gating.ChangedFindings(inner, data))
 	data = ledger.Wrap(data)
 	delete(w.plans, path)
 	if gating.IsIntact(path, old) || slices.ContainsFunc(w.earlier, func(r Record) bool { return r.Vouches(path, old) }) {
