@@ -65,6 +65,13 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	if printed := h.printTick(o, result, err != nil); printed != nil {
 		return errors.Join(err, printed)
 	}
+	if err == nil && !o.DryRun {
+		var pruned int
+		if pruned, err = greentag.Prune(ctx, st, c.site, g.Branch); pruned > 0 {
+			h.progress(fmt.Sprintf("old green tags pruned: %d", pruned))
+		}
+		return err
+	}
 	return h.withRulesetHint(withTokenHint(err))
 }
 

@@ -322,7 +322,13 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 			w.Log.WarnContext(ctx, "a tag was rejected", "error", j.Rejected)
 		}
 	}
-	return w.later(errors.Join(err, w.Reconciler.Ticked(ctx, site, a.Branch, judged)))
+	if err := errors.Join(err, w.Reconciler.Ticked(ctx, site, a.Branch, judged)); err != nil {
+		return w.later(err)
+	}
+	if _, err := greentag.Prune(ctx, w.Reconciler.Stage, site, a.Branch); err != nil { // the next tick tries again
+		w.Log.WarnContext(ctx, "old green tags were not pruned", "error", err)
+	}
+	return nil
 }
 
 // commandWorker reads comments.

@@ -22,7 +22,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "owners", "policies")
+	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies")
 	if !ok {
 		return nil
 	}
@@ -31,6 +31,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if o.has("gitlabTagPipelines") {
 		b.GitLabTagPipelines = new(o.boolean("gitlabTagPipelines", false))
 	}
+	b.GreenTagRetention = tagRetention(o, green)
 	if o.has("components") {
 		o.nonEmpty("components", "list the globs of component files or leave the field out")
 		b.Components = o.words("components", badGlob)

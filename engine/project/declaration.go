@@ -81,6 +81,8 @@ type Bot struct {
 	GreenOnMerge bool
 	// GitLabTagPipelines says whether ci tags start pipelines on GitLab. Nil means not declared.
 	GitLabTagPipelines *bool
+	// GreenTagRetention is how long green tags stay. Zero keeps them all.
+	GreenTagRetention time.Duration
 	// Rules are the owners and the policies.
 	Rules []Rule
 }

@@ -56,3 +56,30 @@ func (d *Declaration) TagPipelines(server bool) bool {
 	}
 	return !server
 }
+
+// tagRetention reads x-bot.greenTagRetention. Within the window, the next tick would make a pruned tag again.
+func tagRetention(bot object, g *Green) time.Duration {
+	const field = "greenTagRetention"
+	if !bot.has(field) {
+		return 0
+	}
+	text := bot.text(field)
+	retention, fine := parseWindow(text)
+	switch {
+	case !fine:
+		bot.fail(field, "write a number and m, h or d, such as 90d", "%q is not allowed", text)
+	case g == nil:
+		bot.fail(field, "declare ci.green or x-bot.greenOnMerge, or remove it", "has no green tags to prune")
+	case retention < g.Window:
+		bot.fail(field, "make it at least as long as the window", "is shorter than ci.green.window")
+	}
+	return retention
+}
+
+// GreenTagRetention returns how long green tags stay, or zero if they are never pruned.
+func (d *Declaration) GreenTagRetention() time.Duration {
+	if d.Bot == nil || d.Green == nil {
+		return 0
+	}
+	return d.Bot.GreenTagRetention
+}

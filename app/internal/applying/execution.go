@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
-	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -166,11 +165,11 @@ func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	tags, err := site.GreenTags(ctx)
+	counting, err := repository.CountOne(ctx, site, ex.line, a.State.Commit)
 	if err != nil {
 		return "", err
 	}
-	if counting := green.Count(tags, repository.SHAs(ex.line)); !counting.Green[a.State.Commit] {
+	if !counting.Green[a.State.Commit] {
 		return notGreen(a.State.Commit, a.Branch, counting), nil
 	}
 	declaration, err := site.Declaration(ctx, tip)

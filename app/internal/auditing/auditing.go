@@ -103,7 +103,7 @@ func Run(ctx context.Context, site *repository.Site, current *project.Declaratio
 	if err != nil {
 		return Report{}, err
 	}
-	err = a.checkDeletions(ctx)
+	err = errors.Join(a.checkDeletions(ctx), a.checkGreen(ctx))
 	return a.report, err
 }
 

@@ -140,7 +140,13 @@ func (p *Poller) judge(ctx context.Context) error {
 	for _, tag := range made {
 		p.Progress("tagged " + tag.Name)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	if _, err := greentag.Prune(ctx, p.Stage, p.Client, p.Branch); err != nil { // it must not hold up an apply
+		p.Progress("warning: " + err.Error())
+	}
+	return nil
 }
 
 func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) error {

@@ -168,3 +168,29 @@ func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at 
 	return c.writeObject("tag", fmt.Appendf(nil, "object %s\ntype commit\ntag %s\ntagger %s\n\n%s",
 		sha, name, Signature{Person: who, At: at}.line(), message))
 }
+
+// DeleteTags deletes tags on the remote, each only if it is still the same.
+func (c *Clone) DeleteTags(ctx context.Context, tags []TagRef) error {
+	defer c.listed.forget()
+	args := []string{"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no"}
+	deletions := []string{"--", c.remote}
+	for _, t := range tags {
+		args = append(args, "--force-with-lease=refs/tags/"+t.Name+":"+t.Object)
+		deletions = append(deletions, ":refs/tags/"+t.Name)
+	}
+	if len(tags) == 0 {
+		return nil
+	}
+	res, err := c.run(ctx, call{remote: true, args: append(args, deletions...)})
+	if err != nil {
+		return err
+	}
+	reason, refused := rejection(string(res.Stdout))
+	switch {
+	case refused && isStale(reason): // another writer was faster
+		return nil
+	case refused:
+		return &Rejected{Ref: "refs/tags/" + tags[0].Name, Reason: printable(reason), Remote: remoteLines(string(res.Stderr))}
+	}
+	return failure("git push", res)
+}
