@@ -34,7 +34,7 @@ var notRules = map[string]string{
 	"follows from other fields":           "Env.Rules Env.AlsoApprovers Identity.Named",
 	"says what is applied":                "Bot.Components Env.Components Env.Vars",
 	"moves states, which needs approvals": "Env.Name Env.Branch",
-	"says which commits are green":        "Declaration.Green Bot.Tick Bot.GreenOnMerge Bot.GitLabTagPipelines",
+	"says which commits are green":        "Declaration.Green Bot.Tick Bot.GreenOnMerge Bot.GitLabTagPipelines Bot.GreenTagRetention",
 	"says what runs, and where":           "Bot.Plan Env.ApplyOnMerge Env.Execution Env.ByRoot",
 	"leaves the apply's gate as it is":    "Env.BlockMerge",
 }

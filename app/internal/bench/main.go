@@ -36,6 +36,7 @@ func bars() []bar {
 		{"rules", "planning 1 changed root among 10 and 2,000 that a rule declares", scaleByRule},
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
+		{"age", "CPU for one pull request after 5,000 merges and after 5", age},
 		{"roots", "the list of 100 and 1,000 roots, with ten runs for each", rootList},
 		{"notes", "delivery to note without a provider", notes},
 		{"policies", "what a conftest policy adds to a note", policies},

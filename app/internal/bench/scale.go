@@ -75,6 +75,7 @@ type monorepo struct {
 	ruled bool
 	dir   string
 	cpu   []float64 // seconds, by plan
+	env   []string  // more variables for its commands
 }
 
 func (m *monorepo) root(i, value int) (file, text string) {
@@ -163,6 +164,7 @@ func (m *monorepo) run(ctx context.Context, dir string, args ...string) (out []b
 		systemPath, "HOME=" + m.dir, "CHECKPOINT_DISABLE=1",
 		"GIT_AUTHOR_NAME=bench", "GIT_COMMITTER_NAME=bench", "EMAIL=bench@example.com",
 	}
+	cmd.Env = append(cmd.Env, m.env...)
 	if out, err = cmd.Output(); err != nil {
 		return nil, 0, fmt.Errorf("%s: %w\n%s%s", strings.Join(args, " "), err, out, &stderr)
 	}

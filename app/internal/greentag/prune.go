@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -116,13 +115,11 @@ func neededCommits(snap *ledger.Snapshot, b repository.Bound, defaultEnv string)
 			names = append(names, env.Name)
 		}
 		if !b.HasEnvs() {
-			files, err := snap.List(path.Dir(record.GreenApplyPath(prefix, defaultEnv)))
+			deployed, err := repository.DeployedEnvs(snap, prefix)
 			if err != nil {
 				return nil, err
 			}
-			for _, file := range files {
-				names = append(names, strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(file, ".json"), ".base"), ".attempt"))
-			}
+			names = append(names, deployed...)
 		}
 		for _, name := range names {
 			env, err := repository.ReadEnv(snap, prefix, name)
