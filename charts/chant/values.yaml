@@ -52,8 +52,9 @@ resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 4Gi}
 
-# Maximum number of seconds that a terminating pod waits for running applies.
-terminationGracePeriodSeconds: 3600
+# Maximum number of seconds that a terminating pod waits for running steps. Kubernetes then kills them.
+# An idle pod stops at once.
+terminationGracePeriodSeconds: 21600
 
 serviceAccount:
   # For cloud workload identity. No service account token is mounted.

@@ -142,7 +142,7 @@ spec:
       serviceAccountName: chant
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 3600
+      terminationGracePeriodSeconds: 21600
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -176,6 +176,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10
+            timeoutSeconds: 5 # an apply can keep the machine busy
+            failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 10

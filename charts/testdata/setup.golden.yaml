@@ -77,6 +77,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
 spec:
+  # A terminating pod serves until its steps end, and there is no other.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: chant
     app.kubernetes.io/instance: chant
@@ -118,7 +120,7 @@ spec:
       serviceAccountName: chant
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 3600
+      terminationGracePeriodSeconds: 21600
       hostUsers: false
       securityContext:
         runAsNonRoot: true
@@ -154,6 +156,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10
+            timeoutSeconds: 5 # an apply can keep the machine busy
+            failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 10

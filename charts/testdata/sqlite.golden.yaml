@@ -93,6 +93,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
 spec:
+  # A terminating pod serves until its steps end, and there is no other.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: chant
     app.kubernetes.io/instance: chant
@@ -134,7 +136,7 @@ spec:
       serviceAccountName: chant
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 3600
+      terminationGracePeriodSeconds: 21600
       hostUsers: false
       securityContext:
         runAsNonRoot: true
@@ -170,6 +172,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10
+            timeoutSeconds: 5 # an apply can keep the machine busy
+            failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 10
