@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,8 @@ type ApplyOptions struct {
 	OnlyProject   bool   `help:"Record merges only for the project in the working directory, not for all workspace members."`
 
 	served bool // by ci serve
+	// onStop calls a function when ci serve is told to stop. It is nil for other commands.
+	onStop func(func()) (remove func() bool)
 }
 
 // ApplyGreen applies a green commit and writes pr-apply.json, change-set.json
@@ -117,8 +120,17 @@ func (h *Host) applyMerges(ctx context.Context, c *checkout, st *stage.Stage, in
 	if err != nil {
 		return err
 	}
-	a, err := h.applyUntilSettled(ctx, c, st, in)
+	steps, stop := context.WithCancel(ctx)
+	defer stop()
+	if o.onStop != nil {
+		defer o.onStop(stop)()
+	}
+	a, err := h.applyUntilSettled(steps, c, st, in)
 	f.close()
+	if err != nil && steps.Err() != nil && ctx.Err() == nil {
+		h.progress("stopped; the next poller continues this apply")
+		return cmp.Or(applying.MarkPaused(ctx, in), steps.Err())
+	}
 	if o.Wave > 0 && !errors.Is(err, applying.ErrNotDue) {
 		err = refusedIsFailed(err) // a wave that its record does not let go on
 	}

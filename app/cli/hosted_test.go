@@ -32,6 +32,8 @@ type hosted struct {
 	opened      atomic.Int64
 	credentials atomic.Pointer[[]string]
 	failing     atomic.Bool // the apply of b
+	// beforeApply may be nil.
+	beforeApply func(member string)
 }
 
 type watchedDriver struct {
@@ -46,6 +48,10 @@ func (d watchedDriver) Plan(ctx context.Context, t engine.Target, sink engine.Si
 }
 
 func (d watchedDriver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
+	if d.w.beforeApply != nil {
+		ready := p.Target.Ready
+		p.Target.Ready = func() error { defer d.w.beforeApply(p.Target.Member); return ready() }
+	}
 	if d.w.failing.Load() && p.Target.Member == "b" {
 		return engine.Outcome{Error: "quota exceeded"}, nil
 	}

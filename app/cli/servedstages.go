@@ -70,7 +70,9 @@ func (s servedStages) Apply(ctx context.Context, commit string, flags polling.Ap
 		o.ResumeKey = "file:" + key
 	}
 	s.host.progress("applying " + project.Short(commit))
-	if err := s.run(ctx, func(ctx context.Context, h *Host) error { return h.apply(ctx, o, true, nil) }); err != nil {
+	// A signal is a restart, not a cancel: running steps finish, and no other starts.
+	o.onStop = func(stop func()) func() bool { return context.AfterFunc(ctx, stop) }
+	if err := s.run(context.WithoutCancel(ctx), func(ctx context.Context, h *Host) error { return h.apply(ctx, o, true, nil) }); err != nil {
 		if errors.Is(err, applying.ErrNotDue) { // another process was first
 			return errors.Join(&ExitError{Code: Done}, polling.ErrReported)
 		}

@@ -30,3 +30,8 @@ func MarkRequested(ctx context.Context, client *repository.Client, t Target) err
 	defer repository.SetSnapshot(client, nil)
 	return storeMark(ctx, ApplyInput{Site: client, Env: t.Policy.Env.Name, Member: t.member}, new(rootstate.RequestMark(t.Commit)))
 }
+
+// MarkPaused is MarkRequested for the commit of an apply that its host has stopped between two steps.
+func MarkPaused(ctx context.Context, in ApplyInput) error {
+	return storeMark(ctx, in, new(rootstate.RequestMark(in.Commit)))
+}
