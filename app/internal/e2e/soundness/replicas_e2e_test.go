@@ -4,6 +4,7 @@ package soundness_test
 
 import (
 	"bytes"
+	"database/sql"
 	"fmt"
 	"io"
 	"net/http"
@@ -207,4 +208,52 @@ func (r *replicas) appliedOnce(pulls []*forgetest.Pull, names []string, newest s
 		}
 	}
 	r.settled()
+}
+
+// applier returns the replica that has a step on its disk.
+func (r *replicas) applier() (i int, stateDir string) {
+	r.t.Helper()
+	for i := range r.running {
+		stateDir = filepath.Join(r.Dir, fmt.Sprintf("server-%d", i))
+		if len(must(filepath.Glob(filepath.Join(stateDir, "runs/apply-*/members/*/apply")))(r.t)) > 0 {
+			return i, stateDir
+		}
+	}
+	r.t.Fatal("no replica is applying")
+	return 0, ""
+}
+
+func TestAnotherReplicaFinishesTheApplyOfOneThatStops(t *testing.T) {
+	t.Parallel()
+	r := newReplicas(t, chain("root"), settings{})
+	pr, _, net := r.applyingNet("start")
+	i, stateDir := r.applier()
+	r.terminate(r.running[i])
+	net.release()
+	<-r.running[i].exited
+	must(0, os.RemoveAll(filepath.Join(stateDir, "runs")))(t) // the other one has its own disk
+	r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 2 roots")
+	r.holds("app", "two")
+	if n := r.tool.runs("apply"); n != 2 {
+		t.Errorf("terraform applied %d times, want once for each root", n)
+	}
+}
+
+func TestAnotherReplicaStopsOnlyTheStepThatWasLost(t *testing.T) {
+	t.Parallel()
+	r := newReplicas(t, chain("root"), settings{})
+	pr, merge, net := r.applyingNet("start")
+	i, stateDir := r.applier()
+	r.loseMachine(r.running[i], stateDir, net)
+	db := must(sql.Open("pgx", r.database.URL))(t)
+	must(db.ExecContext(r.ctx, `UPDATE replicas SET seen_at = 0 WHERE id LIKE $1`, fmt.Sprintf("%%:%d:%%", r.running[i].cmd.Process.Pid)))(t)
+	must(0, db.Close())(t)
+
+	r.awaitStatus(merge, "chant/apply", "pending", "waits: net may still be applying on a lost machine; once it has ended, comment `chant apply prod net`")
+	if n := r.tool.runs("apply"); n != 1 {
+		t.Fatalf("terraform applied %d times before anyone checked the lost step", n)
+	}
+	must(r.Forge.As(r.Alice).Comment(pr, "chant apply prod net"))(t)
+	r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 2 roots")
+	r.holds("app", "two")
 }

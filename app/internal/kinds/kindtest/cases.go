@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -154,6 +155,12 @@ func (s *suite) notStarted() {
 	s.wantDeployed(p.Target, "")
 	if _, found, err := s.driver().Recover(s.Context(), p); found || err != nil {
 		s.Errorf("Recover = %t, %v for an apply that never started", found, err)
+	}
+	elsewhere := p
+	elsewhere.Target.RunDir = filepath.Join(p.Target.RunDir, "elsewhere")
+	elsewhere.File = filepath.Join(elsewhere.Target.RunDir, filepath.Base(p.File))
+	if out, found, err := s.driver().Recover(s.Context(), elsewhere); !found || !out.Unknown || err != nil {
+		s.Errorf("Recover = %+v, %t, %v without the run directory, want an unknown outcome", out, found, err)
 	}
 	p.Target.Ready = nil
 	s.check(os.Rename(s.plan(s.target("two")).File, p.File))
