@@ -125,7 +125,7 @@ func soakFuzz(all packages) (runs []goTest) {
 	for _, p := range all {
 		for _, name := range p.tests[""] {
 			if strings.HasPrefix(name, "Fuzz") {
-				flags := []string{"-run=^$", "-fuzz=^" + name + "$", "-fuzztime=" + cmp.Or(os.Getenv("FUZZTIME"), "30s"), "-fuzzminimizetime=5s"}
+				flags := []string{"-run=^$", "-fuzz=^" + name + "$", "-fuzztime=" + cmp.Or(os.Getenv("FUZZTIME"), "30s"), "-fuzzminimizetime=20x"}
 				runs = append(runs, goTest{flags: flags, packages: packages{p}})
 			}
 		}
