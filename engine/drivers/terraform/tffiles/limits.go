@@ -257,8 +257,8 @@ func stringSize(text []byte) int {
 
 func checkString(name string, quoted []byte) hcl.Diagnostics {
 	var text string
-	if len(quoted) <= maxDepth || json.Unmarshal(quoted, &text) != nil { // the parser reports an invalid one
-		return nil
+	if len(quoted) <= maxDepth || json.Unmarshal(quoted, &text) != nil {
+		return nil //nolint:nilerr // the parser reports an invalid string
 	}
 	return checkNative(name, []byte(text), hclsyntax.LexTemplate, false)
 }
