@@ -10,4 +10,5 @@ var aged = []mutant{
 	{name: "a redaction renames an author", function: "File", old: "isPlan || isFree(path, at)", new: "true", killers: "./app/internal/redacting", run: "TestValues"},
 	{name: "a redacted plan is stored again", function: "after", old: "next.isRedacted(f.Path)", new: "false", killers: "./app/internal/auditing", run: "TestARedactedValue"},
 	{name: "an ordinary push counts as a redaction", function: "vouch", old: "_, sound = ledger.Unwrap(data)", new: "_, _ = ledger.Unwrap(data)", killers: "./app/internal/auditing", run: "TestARedactionHides"},
+	{name: "a redaction loses a waiver", function: "withWaivedIDs", old: "len(r.findings) == 0", new: "true", killers: "./app/internal/auditing", run: "TestAWaiverStill"},
 }

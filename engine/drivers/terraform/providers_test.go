@@ -72,8 +72,8 @@ func TestProvidersOfTheCheckoutNeverGetIntoTheCache(t *testing.T) {
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot, planted: "planted"})
 	cache := t.TempDir()
 	s.plan(s.driver(func(c *Config) { c.CacheDir = cache }))
-	if files := filesIn(t, cache); len(files) != 0 {
-		t.Errorf("the cache holds %v", files)
+	if files := filesIn(t, cache); len(files) != 1 || filepath.Base(files[0]) != ".use" {
+		t.Errorf("the cache holds %v, want only its lock", files)
 	}
 }
 
