@@ -3,7 +3,6 @@ package app_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -74,13 +73,7 @@ func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
 	w.watch.Busy = true
 	stopped := make(chan struct{})
 	go func() { defer close(stopped); stop() }()
-	w.await("the server to listen no more", func() bool {
-		conn, err := net.Dial("tcp", w.addr)
-		if err == nil {
-			_ = conn.Close()
-		}
-		return err != nil
-	})
+	w.await("the server to begin its stop", func() bool { return w.logged("stopping once the running steps have ended") > 0 })
 	if _, err := on.WriteString("on\n"); err != nil {
 		t.Fatal(err)
 	}
