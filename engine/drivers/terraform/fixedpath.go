@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -9,7 +10,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
@@ -22,7 +25,12 @@ const mountedCheckout = "/chant-work"
 type fixedPath struct {
 	dir  string
 	lock *exec.FileLock
+	// spare is set if it stands in for the root's own path, which an apply is using.
+	spare bool
 }
+
+// errShowsPath means that a plan made in the spare path has that path in a value.
+var errShowsPath = errors.New("the plan depends on its working directory")
 
 // fixPath gives the following runs the paths that every plan and apply of the root has.
 func (w *workdir) fixPath(ctx context.Context) error {
@@ -30,19 +38,60 @@ func (w *workdir) fixPath(ctx context.Context) error {
 	if cfg.Wall.Mounts() || w.fixed != nil {
 		return nil
 	}
-	name := fmt.Sprintf("chant-%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %q %q %q %q", os.Geteuid(), cfg.StateDir, cfg.Scope, w.rel, w.t.Root.Workspace)))
-	temp := filepath.Dir(w.scratch)
-	lockFile := filepath.Join(cmp.Or(cfg.StateDir, temp), name+".lock")
-	lock, err := exec.LockFile(ctx, lockFile)
-	if err == nil {
-		fixed := &fixedPath{dir: filepath.Join(temp, name), lock: lock}
-		if err = w.recreate(ctx, fixed.dir, lockFile); err == nil {
-			w.fixed = fixed
-			return nil
-		}
-		lock.Unlock()
+	id := fmt.Sprintf("%d %q %q %q %q", os.Geteuid(), cfg.StateDir, cfg.Scope, w.rel, w.t.Root.Workspace)
+	err := w.takePath(ctx, id, false)
+	if errors.Is(err, exec.ErrRunning) {
+		err = w.takePath(ctx, id+" spare", true)
 	}
-	return fmt.Errorf("preparing the working directory of root %s: %w", w.t.Root.Name, err)
+	if err != nil {
+		return fmt.Errorf("preparing the working directory of root %s: %w", w.t.Root.Name, err)
+	}
+	return nil
+}
+
+func (w *workdir) takePath(ctx context.Context, id string, spare bool) error {
+	name, temp := fmt.Sprintf("chant-%.8x", sha256.Sum256([]byte(id))), filepath.Dir(w.scratch)
+	lockFile := filepath.Join(cmp.Or(w.d.cfg.StateDir, temp), name+".lock")
+	lock, err := w.lockPath(ctx, lockFile)
+	if err != nil {
+		return err
+	}
+	fixed := &fixedPath{dir: filepath.Join(temp, name), lock: lock, spare: spare}
+	if err := w.recreate(ctx, fixed.dir, lockFile); err != nil {
+		lock.Unlock()
+		return err
+	}
+	w.fixed = fixed
+	return nil
+}
+
+// lockPath waits for a path. A plan that may use the spare one gets exec.ErrRunning instead of waiting for an apply.
+func (w *workdir) lockPath(ctx context.Context, lockFile string) (*exec.FileLock, error) {
+	for w.maySpare && ctx.Err() == nil {
+		if last, _ := os.ReadFile(lockFile); len(last) > 0 {
+			if status, err := exec.Recover(filepath.Join(string(last), applyDir)); err == nil && status.State == exec.Running {
+				return nil, exec.ErrRunning
+			}
+		}
+		briefly, cancel := context.WithTimeout(ctx, time.Second)
+		lock, err := exec.LockFile(briefly, lockFile)
+		if cancel(); !errors.Is(err, context.DeadlineExceeded) {
+			return lock, err
+		}
+	}
+	return exec.LockFile(ctx, lockFile)
+}
+
+// checkSpare returns errShowsPath if a plan would differ in the root's own path.
+func (w *workdir) checkSpare(plan digest.Value) error {
+	if w.fixed == nil || !w.fixed.spare {
+		return nil
+	}
+	text, err := plan.MarshalJSON()
+	if bytes.Contains(text, []byte(filepath.Base(w.fixed.dir))) {
+		return errShowsPath
+	}
+	return err
 }
 
 // recreate points the links at this run. An apply can outlive the server and its lock,

@@ -27,7 +27,16 @@ const savedPlan = "saved.tfplan"
 // Plan runs init, plan and show. The saved plan is copied out of reach at once
 // and shown from there, so that what is shown is what is hashed.
 func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
-	w, err := d.openFor(ctx, engine.Planned{Target: t}, sink)
+	p, err := d.planIn(ctx, t, t.PlanOnly, sink)
+	if errors.Is(err, errShowsPath) {
+		return d.planIn(ctx, t, false, sink)
+	}
+	return p, err
+}
+
+// planIn is Plan. With maySpare, it does not wait for an apply that has the root's fixed path.
+func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sink engine.Sink) (engine.Planned, error) {
+	w, err := (&workdir{d: d, t: t, maySpare: maySpare}).openFor(ctx, engine.Planned{Target: t}, sink)
 	if err != nil {
 		return engine.Planned{}, err
 	}
@@ -61,6 +70,9 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 		return engine.Planned{}, err
 	}
 	made, err := w.plan(ctx, planFile, sink)
+	if err == nil {
+		err = w.checkSpare(made.json)
+	}
 	if err != nil {
 		return engine.Planned{}, err
 	}

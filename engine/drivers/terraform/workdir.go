@@ -40,6 +40,7 @@ type workdir struct {
 	config       rootconfig.Root
 	readable     []string // files that the environment names
 	fixed        *fixedPath
+	maySpare     bool               // see planIn
 	pins         providers.Lock     // the selected providers with their checksums; nil before init
 	committed    providers.Lock     // the repository's lock file
 	linked       providers.Packages // the cached packages that the directory may use
@@ -69,8 +70,11 @@ func (d *Driver) openWith(ctx context.Context, t engine.Target, planned string) 
 
 // openFor opens the target of a plan that is to be made or applied. sink gets the output of hooks.
 func (d *Driver) openFor(ctx context.Context, p engine.Planned, sink engine.Sink) (*workdir, error) {
-	t := p.Target
-	w := &workdir{d: d, t: t}
+	return (&workdir{d: d, t: p.Target}).openFor(ctx, p, sink)
+}
+
+func (w *workdir) openFor(ctx context.Context, p engine.Planned, sink engine.Sink) (*workdir, error) {
+	d, t := w.d, w.t
 	for _, secret := range t.Secrets {
 		w.secrets = append(w.secrets, textsIn(secret)...)
 	}
