@@ -55,6 +55,8 @@ type State struct {
 	Halted string `json:"halted,omitempty"`
 	// Seq counts what happened; see Events.
 	Seq int `json:"seq"`
+	// Independent reports that a member waits only for what it depends on, not for whole waves.
+	Independent bool `json:"independent,omitempty"`
 }
 
 // MemberState is one member of an apply. The member is one step of its
@@ -80,6 +82,18 @@ type MemberState struct {
 	Reads     []InputRead `json:"reads,omitempty"` // on a held member: the reads that moved
 	Started   int         `json:"started,omitempty"`
 	Ended     int         `json:"ended,omitempty"`
+	// Links is set in an Independent state.
+	Links Links `json:"links,omitzero"`
+}
+
+// Links is what ties a member to others.
+type Links struct {
+	// Upstream are the members that it depends on or reads, directly or not.
+	Upstream []string `json:"upstream,omitempty"`
+	// State is a hash of its state's location, or "".
+	State string `json:"state,omitempty"`
+	// Gated reports that a gate follows it, which the apply checks when it ends.
+	Gated bool `json:"gated,omitempty"`
 }
 
 // Unit is one member to apply.
@@ -106,6 +120,8 @@ type Config struct {
 	Units []Unit
 	// Positions are by member. Steps without one run in order.
 	Positions map[string]project.Position
+	// Links are by member. If they are not nil, the state is Independent.
+	Links map[string]Links
 }
 
 // New is an apply of which nothing has started. It refuses a component that
@@ -115,7 +131,7 @@ type Config struct {
 func New(c Config) (State, error) {
 	s := State{
 		Commit: c.Commit, Base: c.Base, Env: c.Env, Member: c.Member, Digest: c.Digest, Via: c.Via,
-		Waves: c.Waves, DependsOn: make(map[string][]string), Members: make(map[string]*MemberState),
+		Waves: c.Waves, DependsOn: make(map[string][]string), Members: make(map[string]*MemberState), Independent: c.Links != nil,
 	}
 	wave := make(map[string]int)
 	for i, components := range c.Waves {
@@ -151,7 +167,7 @@ func New(c Config) (State, error) {
 		}
 	}
 	for name, m := range s.Members {
-		m.Position = c.Positions[name]
+		m.Position, m.Links = c.Positions[name], c.Links[name]
 	}
 	return s, nil
 }
@@ -201,7 +217,7 @@ func (s *State) current() int {
 
 // Next are the members that may start now, in order: those of the current wave
 // whose dependencies all ended well. A wave is current once every member of the
-// waves before it is final.
+// waves before it is final. In an Independent state, only a member's own upstream has to be.
 func (s *State) Next() []string {
 	if s.Halted != "" {
 		return nil
@@ -210,7 +226,7 @@ func (s *State) Next() []string {
 	wave := s.current()
 	for _, name := range s.Order {
 		m := s.Members[name]
-		if m.Status != Pending || m.Wave != wave {
+		if m.Status != Pending || m.Wave != wave && !s.mayPass(m) {
 			continue
 		}
 		if s.ready(m) {
@@ -218,6 +234,15 @@ func (s *State) Next() []string {
 		}
 	}
 	return out
+}
+
+// mayPass reports whether a member and its group may start before the earlier waves have ended.
+func (s *State) mayPass(m *MemberState) bool {
+	isOpen := func(name string) bool {
+		upstream := s.Members[name]
+		return upstream != nil && upstream.Wave < m.Wave && !upstream.Status.Final()
+	}
+	return s.Independent && !slices.ContainsFunc(s.group(m), func(m *MemberState) bool { return slices.ContainsFunc(m.Links.Upstream, isOpen) })
 }
 
 // Result is how an apply ended, in the words of its report.

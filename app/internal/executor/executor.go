@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/parallel"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/runctl"
@@ -70,35 +69,6 @@ func TasksOf(s *planning.Session, set *planning.PlanSet) map[string]*Task {
 		tasks[name] = &Task{StepRef: planning.StepRef{Component: s.Components()[m.Component], Index: m.Step}, Set: set}
 	}
 	return tasks
-}
-
-// Run returns when no more steps may start. A failed step is recorded in State and is not an
-// error. After an error, the steps that did not start are still pending.
-func (ex *Executor) Run(ctx context.Context, guard Guard) error {
-	ex.guard = guard
-	for next := ex.State.Next(); len(next) > 0; next = ex.State.Next() {
-		if err := ex.ask(ctx, nil); errors.Is(err, errHalted) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		var units [][]string
-		for _, name := range next {
-			if unit := ex.State.Group(name); unit[0] == name {
-				units = append(units, unit)
-			}
-		}
-		var errs parallel.Errors
-		parallel.Each(ex.Session.Parallel(), units, func(unit []string) {
-			if err := ex.runUnit(ctx, unit); !errors.Is(err, errHalted) {
-				errs.Add(err)
-			}
-		})
-		if err := errs.First(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Interrupted returns why no more steps may start: a cancel request or a shutdown.
