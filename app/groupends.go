@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/app/internal/recovery"
 	"github.com/chant-bot/chant/app/internal/stage"
 	"github.com/chant-bot/chant/app/logs"
@@ -78,8 +77,7 @@ func (g *groupEnder) end(ctx context.Context, left recovery.LeftGroup) error {
 		return err
 	}
 	ctx = logs.With(ctx, slog.String(logs.Repository, site.Repo.FullName()), slog.String("env", left.Env))
-	run, found, err := g.facts.NewestRun(ctx, site.Repo, left.Env, left.Member)
-	if err != nil || found && run.Status == reconciling.RunRunning {
+	if running, err := g.facts.RunningIDs(ctx, left.Repo, left.Env, left.Member); err != nil || len(running) > 0 {
 		return err
 	}
 	dir := filepath.Join(g.stage.Dir, "apply-"+g.stage.NewID()) // one of a run, when it is left

@@ -170,7 +170,7 @@ func (j *Journal) save(ctx context.Context, tx *sql.Tx, a *applying.Apply) error
 	if j.id == 0 {
 		id, err := j.facts.Runs.Create(ctx, tx, j.target, a.Report.Head, state, now)
 		if err == nil {
-			err = j.facts.Runs.Carries(ctx, tx, j.target, id, mergesOf(a))
+			err = j.facts.Runs.Carries(ctx, tx, j.target, id, applying.Shows(a))
 		}
 		if err != nil {
 			return err
@@ -216,15 +216,4 @@ func stateOf(a *applying.Apply) (store.RunState, error) {
 // eventsOf is what happened in the apply so far.
 func eventsOf(a *applying.Apply) []run.Event {
 	return a.Passes().Events(a.Report.Status != report.Planned)
-}
-
-// mergesOf are the commits of the apply's range.
-func mergesOf(a *applying.Apply) []string {
-	var out []string
-	if g := a.Report.Green; g != nil {
-		for _, m := range g.Merges {
-			out = append(out, m.Commit)
-		}
-	}
-	return out
 }

@@ -27,7 +27,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -36,6 +35,8 @@ import (
 type applyWorker struct {
 	river.WorkerDefaults[ApplyArgs]
 	*Jobs
+
+	crews crews
 }
 
 // Timeout implements river.Worker.
@@ -52,11 +53,11 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return river.JobSnooze(handoverWait)
 	}
 	defer leave()
-	unlock, err := w.lock(ctx, "apply", a.RepoKey, project.LeaseKey(a.Env, a.Member))
+	seat, err := w.takeSeat(ctx, job)
 	if err != nil {
 		return err
 	}
-	defer unlock()
+	defer seat.leave()
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return w.later(err)
@@ -67,12 +68,16 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	}
 	defer control.stop()
 	start := time.Now()
-	done, journal, err := w.apply(steps, site, a, control)
+	done, journal, err := w.apply(steps, site, a, seat, control)
 	var held *lease.Held
 	var refusal *failure.Refusal
 	switch {
 	case err != nil && errors.Is(context.Cause(untilStop), errStopping):
 		return fmt.Errorf("%w: %w (%w)", errStopping, err, river.JobSnooze(handoverWait))
+	case errors.Is(err, errOthersRun):
+		return river.JobSnooze(lockWait)
+	case errors.Is(err, applying.ErrAlone):
+		return river.JobSnooze(10 * time.Second)
 	case errors.As(err, &held):
 		w.Log.InfoContext(ctx, "another apply holds the lease", "holder", held.Holder)
 		return river.JobSnooze(10 * time.Second)
@@ -153,29 +158,56 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 	return w.Facts.AuditTx(ctx, tx, site.Repo, row)
 }
 
-func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, c *control) (*applying.Apply, *facts.Journal, error) {
-	in := applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}
-	kept, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
+// apply resumes an interrupted apply of the environment, or else starts one.
+func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *seat, c *control) (*applying.Apply, *facts.Journal, error) {
+	in := applying.Beside(applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}, applying.Overlap{Lease: &s.crew.lease})
+	running, err := w.runningIDs(ctx, a)
 	if err != nil {
 		return nil, nil, err
 	}
-	if found && kept.Status == reconciling.RunRunning {
-		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, kept.Apply.Report.Head)
-		dir := kept.Apply.Dir
-		defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
-		return w.resume(ctx, in, kept)
+	id := s.interrupted(running)
+	if id == 0 {
+		return w.start(ctx, in, a, s, c)
+	}
+	kept, err := w.Facts.Run(ctx, id)
+	if err == nil && kept.Status != reconciling.RunRunning { // its job has just ended
+		err = errOthersRun
+	}
+	if err == nil {
+		err = w.adopt(ctx, s, id)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, kept.Apply.Report.Head)
+	dir := kept.Apply.Dir
+	defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
+	return w.resume(ctx, in, s, kept)
+}
+
+func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a ApplyArgs, s *seat, c *control) (*applying.Apply, *facts.Journal, error) {
+	site := in.Site
+	overlap, overlapErr := w.overlap(ctx, site, a, s)
+	kept, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
+	if err := errors.Join(overlapErr, err); err != nil {
+		return nil, nil, err
 	}
 	in.Found = func(commit string) error {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
 		return nil
 	}
-	if err := w.repair(ctx, in, a); err != nil {
-		return nil, nil, err
-	}
-	if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
-		return nil, nil, err
+	if len(overlap.Running) == 0 { // repairs and corrections run alone
+		if err := w.repair(ctx, in, a); err != nil {
+			return nil, nil, err
+		}
+		if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
+			return nil, nil, err
+		}
 	}
 	if err := w.Reconciler.Ready(ctx, in, a.asked() || len(in.Correct) > 0); err != nil {
+		return nil, nil, err
+	}
+	if in, err = w.join(ctx, in, overlap, kept); err != nil {
 		return nil, nil, err
 	}
 	if a.asked() {
@@ -192,7 +224,7 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))
-	in.Journal, in.Dir = j, filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
+	in.Journal, in.Dir = w.journal(j, s, site), filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
 	if found {
 		in.Earlier = kept.Apply
 	}
@@ -211,10 +243,10 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 // asks to wait does not count.
 const resumes = 20
 
-func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, kept reconciling.Run) (*applying.Apply, *facts.Journal, error) {
+func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *seat, kept reconciling.Run) (*applying.Apply, *facts.Journal, error) {
 	a, j := kept.Apply, w.Facts.Reopen(in.Site.Repo, kept)
 	logs.Add(ctx, slog.Any(logs.Run, j))
-	in.Journal, in.Dir = j, a.Dir
+	in.Journal, in.Dir = w.journal(j, s, in.Site), a.Dir
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Reconciler.Stage, in, a) })
 	var held *lease.Held
 	var refusal *failure.Refusal

@@ -116,6 +116,8 @@ type ApplyArgs struct {
 	// Only limits a request to the holds of Roots. It has one a line, so that ApplyArgs stays comparable.
 	Only  bool   `json:"only,omitempty"`
 	Roots string `json:"roots,omitempty"`
+	// Beside is set for an apply that does not wait for the running ones. It is the newest run when it was found due.
+	Beside int64 `json:"beside,omitempty"`
 }
 
 func (a ApplyArgs) scope() rootstate.Scope {

@@ -31,7 +31,7 @@ func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which reconciling.C
 	return j.cancelJobs(ctx, list, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == which.Number &&
 			(which.Branch == "" || a.Branch == which.Branch) && (which.Env == "" || a.Env == which.Env) &&
-			(which.Member == nil || a.Member == *which.Member) && (which.Before.IsZero() || job.CreatedAt.Before(which.Before))
+			(which.Run == 0 || runOf(job) == which.Run) && (which.Member == nil || a.Member == *which.Member) && (which.Before.IsZero() || job.CreatedAt.Before(which.Before))
 	})
 }
 

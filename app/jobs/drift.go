@@ -126,8 +126,9 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 // check stores one environment's result and queues its correction. It stores nothing while an apply
 // runs, so that a later sweep checks again.
 func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch string, at repository.StatusPlace) error {
-	last, _, err := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
-	if err != nil || last.Status == reconciling.RunRunning {
+	last, _, lastErr := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
+	running, err := w.Facts.RunningIDs(ctx, site.Repo.Key(), at.Env.Name, at.Member)
+	if err := errors.Join(lastErr, err); err != nil || len(running) > 0 {
 		return err
 	}
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -115,6 +116,10 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 		failed, _ = reasons.Split()
 	}
 	events := applyEvents(a, failed, waiting, applying.RangeOf(a).Pulls)
+	if applying.HandedOver(a) { // a newer apply has told of the other roots
+		maps.DeleteFunc(told, func(root string, _ reconciling.Reason) bool { return reasons[root].Cause != "" })
+		maps.Copy(reasons, told)
+	}
 	stored, err := json.Marshal(reasons)
 	err = errors.Join(err, j.addPulls(ctx, site.Repo, events))
 	return func(tx *sql.Tx, runID int64) error {

@@ -165,6 +165,9 @@ func waitsAt(in Input) string {
 	if words := stoppedWords(in.Report); words != "" {
 		return words
 	}
+	if busyWords(in.Report) != "" {
+		return "queued behind another apply"
+	}
 	for _, w := range in.Report.Waves {
 		if w.Wave > 1 && w.Status == report.WaveNotStarted {
 			return fmt.Sprintf("wave %d has not started", w.Wave)

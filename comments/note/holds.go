@@ -45,6 +45,7 @@ func heldLine(in Input) string {
 		case freeze != nil && !h.has(root):
 			stopped.add(in.frozenBy(*freeze), root)
 		case freeze != nil, stop.Cause == record.Frozen: // listed above, or ended since the apply
+		case stop.Busy(): // it ends by itself
 		case stop.Cause != record.NotStarted || h.ByRoot:
 			stopped.add(in.stopWords(stop), root)
 		}

@@ -98,7 +98,7 @@ func hotfixBlock(r report.Report) string {
 }
 
 func waitsOutside(c record.Cause) bool {
-	return c == record.Frozen || c == record.After || c == record.Dependency || c == record.Unreachable
+	return slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable, record.Applying, record.Queued}, c)
 }
 
 // bullets is a list of the first few lines, with a blank line after it.
@@ -146,6 +146,23 @@ func stoppedWords(r report.Report) string {
 		parts = append(parts, plural(n, "root")+" waiting for an earlier environment")
 	}
 	return strings.Join(parts, ", ")
+}
+
+// busyWords says which roots wait for another apply, or is "". It is not escaped.
+func busyWords(r report.Report) string {
+	const shown = 3
+	var parts []string
+	for _, cause := range []record.Cause{record.Applying, record.Queued} {
+		for _, m := range r.Members {
+			if m.Cause == cause {
+				parts = append(parts, m.Member+" "+m.Reason)
+			}
+		}
+	}
+	if rest := len(parts) - shown; rest > 0 {
+		parts = append(parts[:shown], fmt.Sprintf("and %d more", rest))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // rootsBlock says why roots need an approval and what they change, with the line for all and for each.

@@ -230,6 +230,9 @@ func waitingStatus(r report.Report) string {
 	if words := stoppedWords(r); words != "" {
 		return "waits: " + words
 	}
+	if words := busyWords(r); words != "" {
+		return "queued: " + words
+	}
 	if r.Message != "" {
 		return "waits: " + oneLineOf(r.Message)
 	}

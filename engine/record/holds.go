@@ -54,6 +54,10 @@ const (
 	Dependency Cause = "dependency"
 	// NotStarted means that the apply ended before it reached the member.
 	NotStarted Cause = "not-started"
+	// Applying means that another apply, of the commit in Started, has not finished the member.
+	Applying Cause = "applying"
+	// Queued means that the member reads one that is Applying, or is read by it.
+	Queued Cause = "queued"
 )
 
 // Hold stops some members from applying.
@@ -84,7 +88,8 @@ func (h Hold) Has(member string) bool {
 // Stop is why the last apply did not finish a member. It has no text from a plan or a log.
 type Stop struct {
 	Cause Cause `json:"cause"`
-	// By is the component of a Dependency, the environment of After, or who froze the member.
+	// By is the component of a Dependency, the member that a Queued one waits for, the environment of After,
+	// or who froze the member.
 	By string `json:"by,omitempty"`
 	// Merges are the commits that the earlier environment must apply. Until ends the wait after that.
 	Merges []string  `json:"merges,omitempty"`
@@ -117,10 +122,17 @@ func (s Stop) String() string {
 		return "waits for " + s.By + " to apply the same change"
 	case Dependency:
 		return "waits for " + s.By
+	case Applying:
+		return fmt.Sprintf("is still in the apply of %.12s", s.Started)
+	case Queued:
+		return "waits until " + s.By + " has applied"
 	case NotStarted:
 	}
 	return "has not started"
 }
+
+// Busy reports whether the member waits only for another apply that is running.
+func (s Stop) Busy() bool { return s.Cause == Applying || s.Cause == Queued }
 
 // Freeze returns the newest freeze of a member, or nil.
 func (h Holds) Freeze(member string) *Hold {

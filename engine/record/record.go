@@ -175,6 +175,14 @@ type Attempt struct {
 	Settled bool `json:"settled,omitempty"`
 	// Passed are the finished members of components with commands, which have no state to show that.
 	Passed []string `json:"passed,omitempty"`
+	// Beside has, by token, the applies that continue with some members while newer ones start.
+	Beside map[string]Reservation `json:"beside,omitempty"`
+}
+
+// Reservation is the members that only one apply may change. It has none once that apply has ended.
+type Reservation struct {
+	Commit  string   `json:"commit"`
+	Members []string `json:"members,omitempty"`
 }
 
 // JSON is the record as stored: 2 spaces, final LF, no null lists.

@@ -71,6 +71,88 @@ func (q *Queries) RunCarrying(ctx context.Context, db DBTX, arg RunCarryingParam
 	return i, err
 }
 
+const runIDsAt = `-- name: RunIDsAt :many
+SELECT id FROM runs
+WHERE repo_key = $1 AND env = $2 AND member = $3 AND commit_sha = $4
+ORDER BY id
+`
+
+type RunIDsAtParams struct {
+	RepoKey   string
+	Env       string
+	Member    string
+	CommitSha string
+}
+
+func (q *Queries) RunIDsAt(ctx context.Context, db DBTX, arg RunIDsAtParams) ([]int64, error) {
+	rows, err := db.QueryContext(ctx, runIDsAt,
+		arg.RepoKey,
+		arg.Env,
+		arg.Member,
+		arg.CommitSha,
+	)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []int64
+	for rows.Next() {
+		var id int64
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		items = append(items, id)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+const runIDsInStatus = `-- name: RunIDsInStatus :many
+SELECT id FROM runs
+WHERE repo_key = $1 AND env = $2 AND member = $3 AND status = $4
+ORDER BY id
+`
+
+type RunIDsInStatusParams struct {
+	RepoKey string
+	Env     string
+	Member  string
+	Status  string
+}
+
+func (q *Queries) RunIDsInStatus(ctx context.Context, db DBTX, arg RunIDsInStatusParams) ([]int64, error) {
+	rows, err := db.QueryContext(ctx, runIDsInStatus,
+		arg.RepoKey,
+		arg.Env,
+		arg.Member,
+		arg.Status,
+	)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []int64
+	for rows.Next() {
+		var id int64
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		items = append(items, id)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const runsInStatus = `-- name: RunsInStatus :many
 SELECT id, repo_key, env, member, commit_sha, status, created_at, updated_at, state, saves, summary FROM runs
 WHERE status = $1

@@ -12,3 +12,13 @@ WHERE m.repo_key = $1 AND m.env = $2 AND m.member = $3 AND m.commit_sha = $4;
 SELECT * FROM runs
 WHERE status = $1
 ORDER BY id;
+
+-- name: RunIDsInStatus :many
+SELECT id FROM runs
+WHERE repo_key = $1 AND env = $2 AND member = $3 AND status = $4
+ORDER BY id;
+
+-- name: RunIDsAt :many
+SELECT id FROM runs
+WHERE repo_key = $1 AND env = $2 AND member = $3 AND commit_sha = $4
+ORDER BY id;

@@ -43,3 +43,21 @@ func (s Runs) InStatus(ctx context.Context, status string) ([]Run, error) {
 	}
 	return out, nil
 }
+
+// IDsInStatus lists the runs of a target that have a status, oldest first.
+func (s Runs) IDsInStatus(ctx context.Context, t RunTarget, status string) ([]int64, error) {
+	ids, err := new(db.Queries).RunIDsInStatus(ctx, s.db.Read, db.RunIDsInStatusParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, Status: status})
+	if err != nil {
+		return nil, fmt.Errorf("listing the runs of %s that are %s: %w", t.Env, status, err)
+	}
+	return ids, nil
+}
+
+// IDsAt lists the runs of a target at a commit, oldest first.
+func (s Runs) IDsAt(ctx context.Context, t RunTarget, commit string) ([]int64, error) {
+	ids, err := new(db.Queries).RunIDsAt(ctx, s.db.Read, db.RunIDsAtParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, CommitSha: commit})
+	if err != nil {
+		return nil, fmt.Errorf("listing the runs of %s: %w", commit, err)
+	}
+	return ids, nil
+}

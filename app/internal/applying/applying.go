@@ -60,7 +60,8 @@ type ApplyInput struct {
 	// Found is called as soon as the commit is known. It may be nil.
 	Found func(commit string) error
 
-	repair *record.Repair
+	repair  *record.Repair
+	overlap Overlap
 }
 
 // Apply is the state of one apply. It is stored as JSON, to resume after a crash.
@@ -151,6 +152,7 @@ type Apply struct {
 	machine    stage.Machine
 	// caughtUp is the result of CaughtUp. restored says that the stored state may be from a backup.
 	caughtUp, restored bool
+	handedOver         bool
 }
 
 // Journal stores an apply across restarts. Save returns only when it is durable.
@@ -162,7 +164,7 @@ type Journal interface {
 // The result is in the apply's report. After an error, the caller should retry.
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
-	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		if err := repository.FetchForStage(ctx, in.Site, in.Branch); err != nil {
 			return err
 		}
@@ -219,6 +221,9 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := in.waveRecord(); err != nil && !a.byRoot() { // by root, the ledger has the earlier waves
 		return nil, nil, err
 	}
+	if err := in.overlap.admits(t.Policy.Env); err != nil {
+		return nil, nil, err
+	}
 	if err := storeBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
@@ -242,6 +247,9 @@ func planAndDecide(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	}
 	if err != nil || a.Report.Status == report.PlanFailed {
 		return a, nil, err
+	}
+	if a.isQueued() {
+		return a, nil, waitForOthers(ctx, st, in, t, a)
 	}
 	if err := readApplyComments(ctx, st, in, t); err != nil {
 		return nil, nil, err
@@ -280,7 +288,7 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	if _, a.Merges, err = MergesOf(t.snap, t); err != nil {
 		return nil, err
 	}
-	session, err := planAll(ctx, st, in, a)
+	session, err := planAll(ctx, st, in, t, a)
 	if err != nil {
 		problem := failure.ForUser(err)
 		if problem == nil || ctx.Err() != nil {
@@ -314,7 +322,7 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	return session, nil
 }
 
-func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*planning.Session, error) {
+func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) (*planning.Session, error) {
 	session, err := sessionOf(ctx, st, in, a, "tree")
 	if err != nil {
 		return nil, err
@@ -323,12 +331,19 @@ func planAll(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*pl
 	if err := a.Correction.narrow(session, &plan); err != nil {
 		return nil, err
 	}
-	if plan.Open, err = in.recovery(session).Run(ctx, ""); err != nil {
+	busy, err := in.overlap.busy(ctx, session, t.records)
+	if err != nil {
+		return nil, err
+	}
+	groups := in.recovery(session)
+	groups.Others = func(member string) bool { return busy[member].Cause == record.Applying }
+	if plan.Open, err = groups.Run(ctx, ""); err != nil {
 		return nil, err
 	}
 	plan.Applied, plan.Passed = a.appliedBefore(in.Resume), a.passedBefore()
+	planning.LeaveOut(&plan, busy)
 	if a.Set, err = planning.PlanMembers(ctx, st, plan); err == nil {
-		a.FanOut = a.Set.FanOut
+		a.FanOut, a.Stops = a.Set.FanOut, busy
 	}
 	return session, err
 }
@@ -355,6 +370,6 @@ func (in ApplyInput) recovery(session *planning.Session) recovery.Recovery {
 func (a *Apply) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
 	return run.New(run.Config{
 		Commit: a.Report.Head, Base: a.Report.Base, Env: a.Report.Env, Member: a.Member, Digest: d,
-		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions,
+		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions, Links: a.links(set),
 	})
 }

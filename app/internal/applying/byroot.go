@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // byRoot reports whether members advance separately. A release or a correction applies as a whole.
@@ -44,7 +45,7 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 		return err
 	}
 	a.stopMembers(st.Now())
-	a.inheritErrors(in.Earlier)
+	a.inheritErrors(in)
 	if err := a.holdStopped(); err != nil {
 		return err
 	}
@@ -141,18 +142,23 @@ func (a *Apply) coverByGate(covered cover.Report, waiting []string, p *Pass, out
 	return found
 }
 
-// inheritErrors copies why members failed from the previous run, because the ledger has no text from a log.
-func (a *Apply) inheritErrors(earlier *Apply) {
+// inheritErrors copies why members failed from the earlier runs, because the ledger has no text from a log.
+func (a *Apply) inheritErrors(in ApplyInput) {
 	a.Errors = map[string]string{}
-	for _, m := range cmp.Or(earlier, &Apply{}).Report.Members {
-		switch {
-		case a.Stops[m.Member].Cause != record.Failed:
-		case earlier.Stops[m.Member].Cause == "":
-			a.Errors[m.Member] = m.Error
-		default:
-			a.Errors[m.Member] = earlier.Errors[m.Member]
+	for _, earlier := range slices.Concat([]*Apply{cmp.Or(in.Earlier, &Apply{})}, in.overlap.Ended, in.overlap.Running) {
+		for _, m := range earlier.Report.Members {
+			if stop := a.Stops[m.Member]; stop.Cause == record.Failed || stop.Busy() {
+				a.Errors[m.Member] = cmp.Or(earlier.errorOf(m), a.Errors[m.Member])
+			}
 		}
 	}
+}
+
+func (a *Apply) errorOf(m report.Member) string {
+	if a.Stops[m.Member].Cause != "" {
+		return a.Errors[m.Member]
+	}
+	return cmp.Or(m.Error, cmp.Or(a.Passes().Member(m.Member), &run.MemberState{}).Error) // a running apply has not filled in its report
 }
 
 // reportRootGates adds the closed gates of the waiting members to the report's rounds, and returns

@@ -113,11 +113,8 @@ func Confirmed(a *Apply) (roots []string) {
 	return roots
 }
 
-// reportConfirmed reports an apply with nothing left to do as applied, if it has confirmed some root.
-func (a *Apply) reportConfirmed() {
-	if a.Report.Status != report.Nothing || len(Confirmed(a)) == 0 {
-		return
-	}
+// reportApplied reports an apply with nothing left to do as applied, for what earlier runs have done.
+func (a *Apply) reportApplied() {
 	a.Report.Status, a.Report.Message = report.Applied, ""
 	for i := range a.Report.Members {
 		a.Report.Members[i].Status = report.MemberApplied

@@ -53,7 +53,7 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 // hasNothingLeft reports whether the commit can be recorded as applied at once.
 func (a *Apply) hasNothingLeft(covered cover.Report, now time.Time) bool {
 	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
-	return len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now)
+	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
 }
 
 // approveWhole authorises a whole plan by the merges' approvals or the green gate. An empty plan needs neither.

@@ -74,9 +74,14 @@ func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, root
 // readNews returns the environment's records, and what has happened since the target's last apply.
 func (a *Apply) readNews(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
 	env, envErr := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
+	news, err := a.newsIn(snap, t, env, now)
+	return env, news, errors.Join(envErr, err)
+}
+
+func (a *Apply) newsIn(snap *ledger.Snapshot, t Target, env rootstate.Env, now time.Time) (rootstate.News, error) {
 	approvals, approvalsErr := a.listApprovals(snap, t, env)
 	earlier, err := repository.ReadChain(snap, t.Prefix, t.earlier, t.Policy.Env.Wait, t.line, env.Awaited())
-	return env, env.News(t.Commit, approvals, earlier, now), errors.Join(envErr, approvalsErr, err)
+	return env.News(t.Commit, approvals, earlier, now), errors.Join(approvalsErr, err)
 }
 
 // listApprovals returns those of the range's merges, and those at the gates of its commits.

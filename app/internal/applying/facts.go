@@ -45,7 +45,7 @@ func (a *Apply) path() rootstate.Path {
 func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
-		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories, Machine: a.machine.ID,
+		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories, Machine: a.machine.ID, Busy: a.Stops,
 	}
 	if a.Set == nil {
 		return f
@@ -64,7 +64,9 @@ func (a *Apply) facts() rootstate.Apply {
 
 // cover decides each member of a set by the approved plans since its own commit.
 func (a *Apply) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
-	return a.facts().Cover(approved, a.sideOf(set), set.NotRun())
+	covered := a.facts().Cover(approved, a.sideOf(set), set.NotRun())
+	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Busy() })
+	return covered
 }
 
 // sideOf returns a fresh plan for comparison. Signed approvals are only for the sources that they name.
@@ -86,7 +88,7 @@ func (a *Apply) verdicts() (covered cover.Report) {
 
 // end describes the end of an apply that has started, or that had nothing to apply.
 func (a *Apply) end(now time.Time) rootstate.End {
-	end := rootstate.End{Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: a.stateUses()}
+	end := rootstate.End{Token: a.Token, Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: a.stateUses()}
 	end.Results, end.Idle = a.results(a.State.Order), a.idle()
 	for name, r := range end.Results {
 		if r.Status == run.Applied {

@@ -8,13 +8,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/gating"
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/planning"
 	"github.com/chant-bot/chant/app/internal/runctl"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -131,10 +129,10 @@ func (a *Apply) hasUnknown() bool {
 }
 
 // applyRecord describes the apply for the ledger.
-func (a *Apply) applyRecord(via string, now time.Time) record.Apply {
+func (a *Apply) applyRecord(via, timestamp string) record.Apply {
 	done := record.Apply{
 		Env: a.Policy.Env.Name, Commit: a.Report.Head, Base: a.Report.Base, Digest: a.Report.Digest,
-		ApprovedBy: a.approvers(), Via: via, Timestamp: gate.Timestamp(now),
+		ApprovedBy: a.approvers(), Via: via, Timestamp: timestamp,
 	}
 	if tip := a.Policy.Env.DeclaredAt; tip != done.Commit {
 		done.Rules = tip

@@ -147,6 +147,9 @@ func nothingToApply(ctx context.Context, st *stage.Stage, in ApplyInput, t Targe
 		return err
 	}
 	a.Report.Status, a.Report.Message = report.Nothing, "nothing to apply"
-	a.reportConfirmed()
+	// The rest of a commit may have been in an older apply, which has ended since.
+	if len(Confirmed(a)) > 0 || in.Earlier != nil && HasBusy(in.Earlier) && len(a.Before.Plans) > 0 {
+		a.reportApplied()
+	}
 	return nil
 }

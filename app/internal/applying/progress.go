@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/failure"
 	"github.com/chant-bot/chant/app/internal/gating"
@@ -60,14 +59,14 @@ func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *plannin
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if a.trackSteps(env); env.Owns(a.Token) {
+		if a.trackSteps(env); env.Owns(a.Token) || env.Continues(a.Token) {
 			return a.changesFiles(snap, starting)
 		}
 		attempt := record.Attempt{
 			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
 			StartedAt: gate.Timestamp(ex.Now()), Rounds: a.heldForRounds(), ApprovedBy: a.earlierApprovers(),
 		}
-		switch err := env.Claim(a.path(), attempt, a.Follows, repository.SHAs(ex.line)); {
+		switch err := env.Claim(a.path(), attempt, a.Follows, repository.SHAs(ex.line), ex.in.overlap.tokens()...); {
 		case errors.Is(err, record.ErrTaken):
 			return nil, err
 		case err != nil:
@@ -88,7 +87,7 @@ func (ex *execution) storePause(ctx context.Context) error {
 
 // storeStops records why an apply that did not start has ended.
 func storeStops(ctx context.Context, in ApplyInput, a *Apply) error {
-	if a.decided == nil || a.Report.Status == report.Nothing || WaveSkipped(a) {
+	if a.decided == nil || a.Report.Status == report.Nothing || WaveSkipped(a) || len(in.overlap.Running) > 0 {
 		return nil
 	}
 	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
@@ -105,37 +104,52 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 	if complete && !a.byComponents() {
 		return nil
 	}
-	facts, end := a.facts(), a.end(ex.Now())
+	end := a.end(ex.Now())
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil {
 		end.Cancelled = cancelled.Error()
 	}
-	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) (part []ledger.File, err error) {
-		if a.untrackSteps(env); !env.Owns(a.Token) {
+	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		if a.untrackSteps(env); env.Continues(a.Token) {
+			return a.endBeside(snap, env, end)
+		}
+		if !env.Owns(a.Token) {
 			return nil, nil
 		}
 		if a.byComponents() {
 			env.Attempt.Rounds = a.heldForRounds()
 		}
-		if !complete {
-			env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, a.usedApprovers()), a.passed()
-			env.After(facts, end)
+		if complete {
+			return a.changesFiles(snap, ended)
 		}
-		if a.byRoot() {
-			part, err = a.partFiles(snap, slices.Sorted(maps.Keys(facts.Left(end))), ex.Now())
-		}
-		changes, changesErr := a.changesFiles(snap, ended)
-		return append(part, changes...), errors.Join(err, changesErr)
+		env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, a.usedApprovers()), a.passed()
+		return a.recordPart(snap, env, end)
 	})))
 }
 
-// partFiles records an apply by root that left some members behind, unless it repeats the last such record.
-func (a *Apply) partFiles(snap *ledger.Snapshot, behind []string, now time.Time) ([]ledger.File, error) {
-	part := a.applyRecord(record.ViaNothing, now)
+// recordPart records how far an apply has got with its own members, without counting its commit as applied.
+func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
+	facts := a.facts()
+	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
+	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
+	if env.After(facts, end); a.byRoot() {
+		part, err = a.partFiles(snap, finished, behind, end.EndedAt)
+	}
+	at := ended
+	if len(end.Reserved) > 0 {
+		at = starting
+	}
+	changes, changesErr := a.changesFiles(snap, at)
+	return append(part, changes...), errors.Join(err, changesErr)
+}
+
+// partFiles records an apply by root that finished only some members, unless it repeats the last such record.
+func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
+	part := a.applyRecord(record.ViaNothing, timestamp)
 	if len(a.usedApprovers()) > 0 {
-		part = a.applyRecord(a.State.Via, now)
+		part = a.applyRecord(a.State.Via, timestamp)
 	}
 	a.Pending = RangeOf(a).Carried(behind...)
-	part.Members, part.Behind, part.Pending = lists.Without(a.State.Order, behind), behind, a.Pending
+	part.Members, part.Behind, part.Pending = finished, behind, a.Pending
 	parts, err := repository.ReadParts(snap, a.Prefix, part.Env, part.Commit)
 	if n := len(parts); err != nil || n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
 		return nil, err
@@ -156,12 +170,15 @@ func (a *Apply) planFiles(via string) ([]ledger.File, error) {
 
 // writeApplied records that every member is up to date, with the plan, unless that is recorded.
 func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
-	done, end, token := a.applyRecord(via, st.Now()), a.end(st.Now()), a.Token
+	end, token := a.end(st.Now()), a.Token
+	done := a.applyRecord(via, end.EndedAt)
 	if end.Record = &done; via == record.ViaNothing { // it has claimed no attempt
 		token = ""
 	}
 	return repository.Pushed(site.Ledger.UpdateFetched(ctx, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		a.untrackSteps(env)
+		if a.untrackSteps(env); env.Continues(a.Token) { // a newer commit has started, whose record follows
+			return a.endBeside(snap, env, a.end(st.Now()))
+		}
 		files, err := a.recordFiles(snap, done, *env)
 		changes, changesErr := a.changesFiles(snap, ended)
 		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {

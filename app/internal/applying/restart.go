@@ -14,7 +14,7 @@ import (
 // plans are missing, it requests a fresh apply.
 func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*Apply, error) {
 	var resumed *Apply
-	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		if err := in.Site.FetchBranch(ctx, a.Branch); err != nil {
 			return err
 		}
@@ -73,7 +73,11 @@ func (a *Apply) plansMissing() bool {
 
 // haltIfLocked halts the run if another run has since locked a pending member or one that it reads.
 func haltIfLocked(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session) error {
-	open, err := in.recovery(session).Run(ctx, a.Token)
+	groups := in.recovery(session)
+	if a.State.Independent {
+		groups.Others = a.mayBeOfOthers()
+	}
+	open, err := groups.Run(ctx, a.Token)
 	if err != nil {
 		return err
 	}

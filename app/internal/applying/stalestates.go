@@ -34,16 +34,19 @@ func (ex *execution) holdStaleReaders(ctx context.Context) error {
 	controls := runctl.From(ctx)
 	controls.Cancel = nil // every step has run, so a late cancel must not prevent the record
 	ctx = runctl.With(ctx, controls)
+	own, err := ex.ownMembers(ctx)
+	if err != nil {
+		return err
+	}
 	var names []string
 	stale, tasks := map[string][]run.InputRead{}, executor.TasksOf(ex.session, a.Set)
-	for _, name := range a.State.Order {
+	for _, name := range own {
 		set := a.Set
 		for _, p := range a.Later {
 			if p.Set.Members[name] != nil {
 				set = p.Set
 			}
 		}
-		var err error
 		if stale[name], err = ex.session.StaleStates(ctx, tasks[name].StepRef, set); err != nil {
 			return err
 		}

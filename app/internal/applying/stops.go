@@ -69,7 +69,7 @@ func (a *Apply) reportStops() string {
 		if stop.Cause == record.Unreachable {
 			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
 		}
-		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable}, stop.Cause) {
+		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable}, stop.Cause) || stop.Busy() {
 			sentences = append(sentences, m.Member+" "+row.Reason+".")
 		}
 	}

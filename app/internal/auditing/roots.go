@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-func isPart(r record.Apply) bool { return len(r.Behind) > 0 }
+func isPart(r record.Apply) bool { return len(r.Behind)+len(r.Members) > 0 }
 
 // byRoot reports whether members advanced separately. The mode at the branch's tip decided that, so
 // the records count as well as the declaration.

@@ -70,7 +70,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "group: its mark is not looked at", function: "recoverAll",
-		old: `case here, run != "" && o.Run == run:`, new: `case here, o.ID != "":`, killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
+		old: `case here, run != "" && o.Run == run, e.ofOthers(o.Members):`, new: `case here, o.ID != "":`, killers: "./app/internal/e2e/soundness", run: "TestAGroupWhoseMachineIsGone",
 	},
 	{
 		name: "kept state: its mark is not looked at", function: "storedHere",

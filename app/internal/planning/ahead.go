@@ -67,16 +67,23 @@ func (s *Session) Members() (names []string) {
 func (s *Session) Upstream(set *PlanSet) map[string][]string {
 	all := map[string][]string{}
 	for name, m := range set.Members {
-		components := []string{m.Component}
-		for i := 0; i < len(components); i++ {
-			c := cmp.Or(s.components[components[i]], &project.Component{})
-			components = lists.Union(components, slices.Concat(c.Dependencies(), s.in.scope.unordered[c.Name]))
-			for _, ref := range MembersOf(c) {
-				if i > 0 || ref.Index != m.Step && (StepRef{c, m.Step}).Step().IsCommand() {
-					all[name] = append(all[name], ref.Member())
-				}
-			}
+		if upstream := s.upstreamOf(m.Component, m.Step); upstream != nil {
+			all[name] = upstream
 		}
 	}
 	return all
+}
+
+func (s *Session) upstreamOf(component string, step int) (members []string) {
+	components := []string{component}
+	for i := 0; i < len(components); i++ {
+		c := cmp.Or(s.components[components[i]], &project.Component{})
+		components = lists.Union(components, slices.Concat(c.Dependencies(), s.in.scope.unordered[c.Name]))
+		for _, ref := range MembersOf(c) {
+			if i > 0 || ref.Index != step && (StepRef{c, step}).Step().IsCommand() {
+				members = append(members, ref.Member())
+			}
+		}
+	}
+	return members
 }

@@ -78,11 +78,12 @@ type PlanInput struct {
 	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 
-	planOnly  bool   // no apply follows
-	destroy   string // a root
-	unapplied string // see removal
-	survey    bool   // see Survey
-	unnamed   bool   // no checkout has the repository's name
+	busy      map[string]record.Stop // see LeaveOut
+	planOnly  bool                   // no apply follows
+	destroy   string                 // a root
+	unapplied string                 // see removal
+	survey    bool                   // see Survey
+	unnamed   bool                   // no checkout has the repository's name
 }
 
 // PlanMembers plans the selected components against current outputs. A member's failure is recorded

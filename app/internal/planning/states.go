@@ -32,7 +32,9 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 		return nil, nil
 	}
 	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, notices: slices.Clone(p.in.scope.notices)}
-	members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return m.planned.Error != "" || m.Step().RootOf() == "" })
+	members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool {
+		return m.planned.Error != "" || m.Step().RootOf() == "" || p.in.busy[m.name].Busy()
+	})
 	for _, m := range members {
 		if m.planned.Planned.Stored != nil {
 			c.found[m.name] = m.planned.Planned

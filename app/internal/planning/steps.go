@@ -37,6 +37,9 @@ func newMember(ref StepRef) *member {
 // planStep plans one step against the current outputs. If it reads one that has no value, it
 // only sets Unknown.
 func (p *planner) planStep(ctx context.Context, m *member) error {
+	if stop, busy := p.in.busy[m.name]; busy {
+		return p.leaveOut(m, stop)
+	}
 	if m.IsGate() {
 		m.planned.Planned.NoChanges = true
 		return p.planComposition(m, "")

@@ -1,8 +1,10 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -58,55 +60,79 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 		if !at.Env.ApplyOnMerge {
 			continue
 		}
-		commit, due, dueErr := r.applyDue(ctx, client, at)
-		run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
-		current, queue := found && run.Apply.Report.Head == commit, due
-		if err = errors.Join(dueErr, err); err == nil && current && !due {
-			queue, err = r.CorrectionDue(ctx, client, run)
-		}
-		if err == nil && !queue && found && run.Status == RunRunning { // its job may be lost, and the ledger be ahead
-			commit, queue = run.Apply.Report.Head, true
-		}
-		if err == nil && queue && !includes(unrecorded[at.Env.Name], commit) {
-			err = r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
-		}
-		if err == nil {
-			err = r.queueRepair(ctx, client, at)
-		}
-		behind := false
-		if err == nil {
-			behind, err = r.catchUp(ctx, client, at, run)
-		}
-		if err == nil && found && !behind {
-			s := run.status(strings.Replace(retryHint, "chant apply", "chant apply "+at.Env.Name, 1)) // which works on any pull request
-			if due && current && run.stopped() {
-				s.state, s.description = note.Pending, startingDescription(commit)
-			}
-			retrying, readErr := r.retrying(ctx, client.Repo, run)
-			if retrying {
-				s.state, s.description = note.Pending, retryDescription(run.Apply.Report.Head)
-			}
-			err = errors.Join(readErr, r.setStatus(ctx, client, run.Apply.Report.Head, at, s, r.pageURL("runs", run.ID)), r.endOvertaken(ctx, client, at, run, s))
-		}
-		if err != nil {
+		if err := r.queueApply(ctx, client, at, unrecorded[at.Env.Name]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// endOvertaken tracks the commits whose status s is pending, and ends it once a later commit has applied.
-func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, s status) error {
+func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, at place, unrecorded []git.Commit) error {
+	commit, due, dueErr := r.applyDue(ctx, client, at)
+	running, runningErr := r.running(ctx, client.Repo, at.Env.Name, at.Member)
+	run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
+	queue := due
+	if err = errors.Join(dueErr, runningErr, err); err == nil && found && run.Apply.Report.Head == commit && !due {
+		queue, err = r.CorrectionDue(ctx, client, run)
+	}
+	switch {
+	case err != nil || includes(unrecorded, commit):
+	case len(running) > 0:
+		err = r.queueWhileRunning(ctx, client, at, cmp.Or(commit, run.Apply.Report.Head), due, run, running)
+	case queue:
+		err = r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
+	}
+	if err == nil {
+		err = r.queueRepair(ctx, client, at)
+	}
+	behind := false
+	if err == nil {
+		behind, err = r.catchUp(ctx, client, at, run)
+	}
+	if err != nil || !found || behind {
+		return err
+	}
+	if !due {
+		commit = ""
+	}
+	return r.showRuns(ctx, client, at, run, commit, running)
+}
+
+// showRuns shows the newest run on its commit, and those that it overlaps on theirs. due is the commit whose apply is due, or "".
+func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest Run, due string, running []Run) error {
+	hint, head := strings.Replace(retryHint, "chant apply", "chant apply "+at.Env.Name, 1), newest.Apply.Report.Head // which works on any pull request
+	awaited, awaitedErr := r.Awaited(ctx, client.Repo, newest.Apply)
+	retrying, err := r.retrying(ctx, client.Repo, newest)
+	if err := errors.Join(awaitedErr, err); err != nil {
+		return err
+	}
+	shown, runs := map[string]status{}, map[string]int64{}
+	for _, run := range append(awaited, newest) {
+		shown[run.Apply.Report.Head], runs[run.Apply.Report.Head] = run.status(hint), run.ID
+	}
+	switch {
+	case retrying:
+		shown[head] = status{project.StageApply, note.Pending, retryDescription(head)}
+	case due == head && newest.stopped(), due != "" && due != head && len(running) > 0:
+		shown[due] = status{project.StageApply, note.Pending, note.Description(startOf(due, at, running))}
+	}
+	for _, commit := range slices.Sorted(maps.Keys(shown)) {
+		err = errors.Join(err, r.setStatus(ctx, client, commit, at, shown[commit], r.pageURL("runs", cmp.Or(runs[commit], newest.ID))))
+	}
+	return errors.Join(err, r.endOvertaken(ctx, client, at, newest, shown))
+}
+
+// endOvertaken tracks the commits whose status is pending, and ends it once a later commit has applied.
+func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, shown map[string]status) error {
 	target, head := "pending:"+at.Env.Name+":"+at.Member, run.Apply.Report.Head
 	before, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, target)
-	pending := lists.Without(before, []string{head})
-	if s.state == note.Pending {
-		pending = append(pending, head)
-	}
-	for ; err == nil && s.state == note.Success && len(pending) > 0; pending = pending[1:] {
+	commits := slices.Sorted(maps.Keys(shown))
+	pending := lists.Without(before, commits)
+	for ; err == nil && shown[head].state == note.Success && len(pending) > 0; pending = pending[1:] {
 		ended := status{project.StageApply, note.Success, "included in the apply of " + project.Short(head)}
 		err = r.setStatus(ctx, client, pending[0], at, ended, r.pageURL("runs", run.ID))
 	}
+	pending = append(pending, slices.DeleteFunc(commits, func(commit string) bool { return shown[commit].state != note.Pending })...)
 	if err != nil || slices.Equal(before, pending) {
 		return err
 	}
@@ -126,7 +152,7 @@ func (r *Reconciler) queueRepair(ctx context.Context, client *repository.Client,
 	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, tip)
 }
 
-// applyDue returns the newest green commit of a place, and whether to apply it now.
+// applyDue returns the newest green commit of a place, and whether it needs a new run.
 func (r *Reconciler) applyDue(ctx context.Context, client *repository.Client, at place) (commit string, due bool, err error) {
 	t, err := r.greenTarget(ctx, client, at)
 	if err == nil && t.Commit != "" {
@@ -140,14 +166,25 @@ func (r *Reconciler) targetDue(ctx context.Context, client *repository.Client, t
 	if !apply.Unapplied {
 		return false, nil
 	}
+	running, runningErr := r.running(ctx, client.Repo, t.Policy.Env.Name, member)
 	run, found, err := r.Store.NewestRun(ctx, client.Repo, t.Policy.Env.Name, member)
-	if found && run.Apply.Report.Head == t.Commit {
+	switch err = errors.Join(runningErr, err); {
+	case err != nil || !found || run.Apply.Report.Head != t.Commit:
+	case run.Status == RunRunning:
+		apply.Last = reconcile.Stopped
+	default:
 		apply, err = r.ofRun(ctx, client, run)
 	}
 	if found && applying.Abandoned(t, run.Apply) {
 		apply.Last = reconcile.Interrupted
 	}
-	if err == nil && !apply.Due() && !applying.OpenCorrection(run.Apply) {
+	switch {
+	case err != nil || apply.Due() || applying.OpenCorrection(run.Apply):
+	case len(running) > 0:
+		apply.Changed, err = applying.DueBeside(ctx, client, t, run.Apply, Applies(running), r.Now())
+	case applying.HasBusy(run.Apply): // what it left to other applies has ended
+		apply.Changed = true
+	default:
 		apply.Changed, err = applying.Resumable(ctx, client, t, r.Now())
 	}
 	return err == nil && apply.Due(), err

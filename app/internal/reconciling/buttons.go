@@ -3,7 +3,9 @@ package reconciling
 import (
 	"cmp"
 	"context"
+	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -121,16 +123,21 @@ func (q *request) pressCommand(ctx context.Context, p Press) (answer, error) {
 	return q.run(ctx, command.Parsed{})
 }
 
-// pressOnRun acts on one environment and project, and only while the run is its newest.
+// pressOnRun acts on one environment and project, and only while the run is its newest or is running.
 func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 	a := p.Run.Apply
 	newest, _, err := q.Store.NewestRun(ctx, q.client.Repo, a.Report.Env, a.Member)
+	running, runningErr := q.running(ctx, q.client.Repo, a.Report.Env, a.Member)
 	branch := cmp.Or(a.Branch, q.client.DefaultBranch)
-	switch {
+	switch err = errors.Join(err, runningErr); {
+	case err == nil && p.Cancel && slices.ContainsFunc(running, func(run Run) bool { return run.ID == p.Run.ID }):
+		which := CancelFilter{Branch: branch, Env: a.Report.Env, Member: &a.Member}
+		if len(running) > 1 {
+			which.Run = p.Run.ID
+		}
+		return q.cancelJobs(ctx, which)
 	case err != nil || newest.ID != p.Run.ID:
 		return answer{rule: ruleOutdated, reply: "There is a later run of this environment."}, err
-	case p.Cancel && newest.Status == RunRunning:
-		return q.cancelJobs(ctx, CancelFilter{Branch: branch, Env: a.Report.Env, Member: &a.Member})
 	case p.Cancel:
 		return answer{rule: ruleOutdated, reply: "This run has already ended."}, nil
 	case !newest.CanRetry():

@@ -2,9 +2,11 @@ package reconciling
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 )
@@ -15,6 +17,7 @@ type CancelFilter struct {
 	Branch, Env string    // of applies; empty matches all
 	Before      time.Time // only jobs queued earlier; zero matches all
 	Member      *string   // the project of applies; nil matches all
+	Run         int64     // the stored run of one apply; zero matches all
 }
 
 // Canceller is a Queue that can cancel queued and running jobs.
@@ -37,13 +40,41 @@ func (q *request) cancel(ctx context.Context) (answer, error) {
 		which = CancelFilter{Number: q.change.Number}
 	}
 	which.Before = q.comment.CreatedAt.Add(clockSkew) // a comment that is read late must not cancel later work
-	return q.onlyStored(note.CancelInCI, func() (answer, error) { return q.cancelJobs(ctx, which) })
+	return q.onlyStored(note.CancelInCI, func() (answer, error) {
+		filters, err := q.ownApplies(ctx, which)
+		if err != nil {
+			return answer{}, err
+		}
+		return q.cancelJobs(ctx, filters...)
+	})
 }
 
-func (q *request) cancelJobs(ctx context.Context, which CancelFilter) (_ answer, err error) {
+// ownApplies narrows a filter so that, where several applies run at once, it spares those of other pull requests.
+func (q *request) ownApplies(ctx context.Context, all CancelFilter) (filters []CancelFilter, _ error) {
+	if q.change.State != engine.Merged {
+		return []CancelFilter{all}, nil
+	}
+	merge, err := recording.MergeCommit(ctx, q.client, q.change)
+	for _, at := range q.stored(q.places) {
+		one := all
+		if one.Env, one.Member = at.Env.Name, &at.Member; err == nil {
+			one.Run, err = q.runOf(ctx, q.client.Repo, at, merge)
+		}
+		filters = append(filters, one)
+	}
+	if !slices.ContainsFunc(filters, func(f CancelFilter) bool { return f.Run != 0 }) {
+		return []CancelFilter{all}, err
+	}
+	return filters, err
+}
+
+func (q *request) cancelJobs(ctx context.Context, filters ...CancelFilter) (_ answer, err error) {
 	var names []string
-	if jobs, can := q.Queue.(Canceller); can {
-		names, err = jobs.Cancel(ctx, q.client.Repo, which, q.principal())
+	jobs, can := q.Queue.(Canceller)
+	for i := 0; can && err == nil && i < len(filters); i++ {
+		var more []string
+		more, err = jobs.Cancel(ctx, q.client.Repo, filters[i], q.principal())
+		names = append(names, more...)
 	}
 	if err != nil || len(names) == 0 {
 		return answer{rule: ruleNothingToCancel, reply: "Nothing to cancel: no plan or apply was queued or running.\n"}, err

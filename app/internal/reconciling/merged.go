@@ -252,7 +252,8 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 				return v, err
 			}
 		}
-		return m.planningView(m.starting, startingDescription(m.starting)), nil
+		running, err := m.running(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+		return m.planningView(m.starting, note.Description(startOf(m.starting, m.at, running))), err
 	case reconcile.InRun:
 		if !m.facts.ByJob {
 			return m.storedRunView(ctx)

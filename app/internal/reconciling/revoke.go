@@ -106,7 +106,7 @@ func (q *request) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (
 	return out, err
 }
 
-// runRevocations are at the gates that the newest stored run waits at or has passed.
+// runRevocations are at the gates that the newest stored run, or one that is running, waits at or has passed.
 func (q *request) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
 	if q.Job != nil {
 		return nil, nil
@@ -115,17 +115,21 @@ func (q *request) runRevocations(ctx context.Context, at place) (out []approving
 	if err != nil || !found || run.Apply.Branch != q.branch {
 		return nil, err
 	}
-	gates := run.Apply.Opened()
-	for waits := range run.Apply.AllWaiting() {
-		gates = slices.Insert(gates, 0, waits)
+	running, err := q.running(ctx, q.client.Repo, at.Env.Name, at.Member)
+	others := slices.DeleteFunc(running, func(other Run) bool { return other.ID == run.ID })
+	for _, a := range Applies(append([]Run{run}, others...)) {
+		gates := a.Opened()
+		for waits := range a.AllWaiting() {
+			gates = slices.Insert(gates, 0, waits)
+		}
+		for _, g := range gates {
+			out = append(out, q.revocation(at.Member, a.Op, g.Gate, at.Env.Name))
+		}
+		for _, g := range a.Earlier {
+			out = append(out, q.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
+		}
 	}
-	for _, g := range gates {
-		out = append(out, q.revocation(at.Member, run.Apply.Op, g.Gate, at.Env.Name))
-	}
-	for _, g := range run.Apply.Earlier {
-		out = append(out, q.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
-	}
-	return out, nil
+	return out, err
 }
 
 // jobRevocations are at the gates of the unapplied commits, and of the one that a job was last started for.

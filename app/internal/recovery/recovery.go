@@ -24,6 +24,8 @@ import (
 type Recovery struct {
 	Session *planning.Session
 	DryRun  bool
+	// Others reports whether a member may be in another apply that is running. Its group is left alone. It may be nil.
+	Others func(member string) bool
 	// Reopen is set for a pull request environment, whose commit has to be merged again.
 	Reopen func(ctx context.Context, memo Memo) (*planning.Session, error)
 }
@@ -89,7 +91,7 @@ func (e *recoverer) recoverAll(ctx context.Context, run string) (statelock.Locke
 		switch {
 		case err != nil:
 			return nil, err
-		case here, run != "" && o.Run == run:
+		case here, run != "" && o.Run == run, e.ofOthers(o.Members):
 		case o.Kept:
 			e.locked.Add(o.Members, o.ID, e.storedElsewhere(o))
 		default:
@@ -98,6 +100,10 @@ func (e *recoverer) recoverAll(ctx context.Context, run string) (statelock.Locke
 	}
 	e.locked.Spread(membersOf(e.in.Project))
 	return e.locked, nil
+}
+
+func (e *recoverer) ofOthers(members []string) bool {
+	return e.Others != nil && !slices.ContainsFunc(members, func(name string) bool { return !e.Others(name) })
 }
 
 // journals returns the valid local journals. Those of unlocked groups must never be pushed, so they
@@ -167,8 +173,8 @@ func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 			}
 			continue
 		}
-		if memo.Member != e.in.Project.Member {
-			continue // another lease's
+		if memo.Member != e.in.Project.Member || e.ofOthers(memo.Plan.Members) {
+			continue // another lease's, or another run's
 		}
 		if e.DryRun {
 			return found, failure.Refusef("the apply of %s at commit %s was interrupted. Its states must be recovered before planning, which a dry run does not do; run this without --dry-run", memo.Plan, project.Short(memo.Commit))

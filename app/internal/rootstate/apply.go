@@ -27,6 +27,8 @@ type Apply struct {
 	Earlier  Chain
 	// Histories is the result of Trace.
 	Histories map[string]History
+	// Busy includes the result of [Env.Busy]. Those roots are in Plans, but were not planned.
+	Busy Stops
 }
 
 // Plan is the facts about one root's plan.
@@ -103,7 +105,7 @@ func (a Apply) HoldOn(root string) record.Hold {
 // NeedsApproval reports whether a root is uncovered, and an approval of its present plan would let it
 // start. By root, a hole is approved once its upstream has applied.
 func (a Apply) NeedsApproval(v cover.Verdict) bool {
-	if p := a.Plans[v.Member]; v.Status != cover.Uncovered || p.Failed || p.Hole && a.ByRoot {
+	if p := a.Plans[v.Member]; v.Status != cover.Uncovered || p.Failed || p.Hole && a.ByRoot || a.Busy[v.Member].Busy() {
 		return false
 	}
 	return v.Code != cover.CodeHeld || !needsRetry(a.HoldOn(v.Member).Cause)

@@ -43,6 +43,8 @@ func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
 func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop {
 	p, hold, wait := a.Plans[root], a.HoldOn(root), a.wait(root, now)
 	switch {
+	case a.Busy[root].Busy():
+		return a.Busy[root]
 	case a.Approved:
 		return wait
 	case p.Failed:

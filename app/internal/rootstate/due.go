@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/lists"
@@ -83,7 +84,7 @@ func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.T
 func (e Env) releaseOf(name string) string {
 	stop := e.Root(name).Stop
 	if stop.Cause != record.Frozen {
-		return stop.By + stop.Until.String()
+		return stop.By + stop.Until.String() + strings.Join(stop.Merges, "")
 	}
 	for _, act := range slices.Backward(e.Holds.Acts) {
 		if act.Ends && (record.Hold{Members: act.Members}).Has(name) {

@@ -11,6 +11,10 @@ import (
 
 // End is the facts about how an apply ended.
 type End struct {
+	// Token identifies the apply's attempt.
+	Token string
+	// Reserved is set if the apply has not ended, but hands the environment over and continues with these roots.
+	Reserved []string
 	// Stops is the result of Decide. Results has every planned root, and is nil if the apply did not start.
 	Stops   Stops
 	Results map[string]Result
@@ -86,7 +90,9 @@ func (a Apply) Left(end End) Stops {
 	left := Stops{}
 	for root := range a.Plans {
 		stop := end.Stops[root]
-		if stop.Cause == "" && end.Results != nil {
+		if slices.Contains(end.Reserved, root) {
+			stop = record.Stop{Cause: record.Applying, Started: a.Commit}
+		} else if stop.Cause == "" && end.Results != nil {
 			stop = end.Results[root].stop(a.Commit, end.Cancelled != "")
 		}
 		if stop.Cause != "" {
@@ -97,40 +103,57 @@ func (a Apply) Left(end End) Stops {
 	return left
 }
 
-// After records the end of an apply. One that has started must own the attempt. A correction advances
-// no root, because its commit counts as applied already.
+// After records the end of an apply. One that has started must own the attempt, or continue beside its
+// owner. A correction advances no root, because its commit counts as applied already.
 func (e *Env) After(a Apply, end End) {
-	e.recordRunning(a, end)
-	if e.Ran(end.Ran); a.Path == Correction {
+	own, left := e.Own(a, end.Token), a.Left(end)
+	e.recordRunning(a, end, own)
+	if e.Ran(slices.DeleteFunc(slices.Clone(end.Ran), func(root string) bool { return !own(root) })); a.Path == Correction {
 		return
 	}
-	left := a.Left(end)
-	e.recordStops(a, end, left)
-	if end.States != nil {
-		e.recordStates(a, end)
+	if !e.Continues(end.Token) {
+		e.recordRun(a, end, left)
 	}
+	e.recordStops(a, end, left, own)
+	if end.States != nil {
+		e.recordStates(a, end, own)
+	}
+	finished := func(root string) bool { return own(root) && left[root].Cause == "" }
 	switch {
 	case end.Record != nil:
 		e.Applied = end.Record
-		e.recordIdle(a, end, left)
+		e.recordIdle(a, end, finished)
 	case a.ByRoot && end.Results != nil:
-		e.advance(a, left)
-		e.recordIdle(a, end, left)
+		e.advance(a, finished)
+		e.recordIdle(a, end, finished)
+		e.settle(a, end)
 	}
 }
 
-// recordStops stores the roots that are left. It ends the holds of the others, and holds those that the
-// run has cancelled, failed or sent to a round.
-func (e *Env) recordStops(a Apply, end End, left Stops) {
+// recordRun stores what the newest apply has read, to tell when another one is due.
+func (e *Env) recordRun(a Apply, end End, left Stops) {
 	h := &e.Holds
-	if h.Stopped, h.Commit, h.Seen = left, a.Commit, end.Seen; len(left) == 0 && a.Plans != nil {
+	if h.Commit, h.Seen = a.Commit, end.Seen; len(left) == 0 && a.Plans != nil {
 		h.Commit, h.Seen = "", nil
 	}
 	if end.Retry {
 		e.Retry(Scope{All: true})
 	}
+}
+
+// recordStops stores which of its own roots the run has left. It ends the holds of the others, and holds
+// those that the run has cancelled, failed or sent to a round.
+func (e *Env) recordStops(a Apply, end End, left Stops, own func(root string) bool) {
+	h := &e.Holds
+	others, left := maps.Clone(h.Stopped), maps.Clone(left)
+	maps.DeleteFunc(others, func(root string, _ record.Stop) bool { return own(root) })
+	maps.DeleteFunc(left, func(root string, _ record.Stop) bool { return !own(root) })
+	if h.Stopped = left; len(others) > 0 {
+		maps.Copy(others, left)
+		h.Stopped = others
+	}
 	for _, hold := range h.Holds {
-		finished := slices.DeleteFunc(slices.Clone(hold.Members), func(root string) bool { return left[root].Cause != "" })
+		finished := slices.DeleteFunc(slices.Clone(hold.Members), func(root string) bool { return !own(root) || left[root].Cause != "" })
 		if hold.Cause != record.Frozen && len(finished) > 0 {
 			h.Release(finished, hold.Cause)
 		}
@@ -161,12 +184,12 @@ func (a Apply) newHold(root string, cause record.Cause, end End) (_ record.Hold,
 	return hold, true
 }
 
-// advance moves the roots that are not left to the apply's commit.
-func (e *Env) advance(a Apply, left Stops) {
+// advance moves the finished roots to the apply's commit.
+func (e *Env) advance(a Apply, finished func(root string) bool) {
 	ahead := map[string]string{}
-	maps.Copy(ahead, a.Ahead)
+	maps.Copy(ahead, e.Commits().Ahead)
 	for _, root := range a.Roots {
-		if left[root].Cause == "" {
+		if finished(root) {
 			ahead[root] = a.Commit
 		}
 	}
@@ -175,7 +198,6 @@ func (e *Env) advance(a Apply, left Stops) {
 	} else {
 		e.First = &record.FirstRoots{Base: record.Base{Env: e.Name, Commit: a.Base}, Ahead: ahead}
 	}
-	e.Attempt.Settled, e.Attempt.Started = true, nil
 }
 
 // AfterCommands records which commands of a correction have not passed. Their commit counts as applied

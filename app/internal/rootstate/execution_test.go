@@ -21,43 +21,56 @@ type execution struct {
 	end     End
 	token   string
 	state   run.State
+	planned int // the world's lookup at that time
 	// started and died are the judge's own knowledge.
-	started map[string]bool
-	died    bool
+	started          map[string]bool
+	died, superseded bool
+	// applying are the roots of its running step. pause lets the world move on, and resume continues it.
+	applying []string
+	pause    func(again bool) bool
+	resume   func() (again, ended bool)
 }
 
 // run reports whether the commit must be planned again.
-func (x *execution) run(roots []string) (again bool) {
+func (x *execution) run(roots []string, beside []*execution) (again bool) {
 	e, a := x.env, x.facts
-	if err := e.Claim(GreenApply, record.Attempt{Commit: a.Commit, Base: a.Base, Token: x.token}, e.token(), x.line()); err != nil {
+	if err := e.Claim(GreenApply, record.Attempt{Commit: a.Commit, Base: a.Base, Token: x.token}, e.token(), x.line(), tokensOf(beside)...); err != nil {
 		x.fault("the attempt was refused: " + err.Error())
 		return false
+	}
+	for _, other := range e.running {
+		other.superseded = other.superseded || other != x && !slices.Contains(beside, other)
 	}
 	e.newest, x.started = x, map[string]bool{}
 	x.schedule(roots)
 	for next := x.state.Next(); len(next) > 0 && x.end.Cancelled == ""; next = x.state.Next() {
 		root := x.pick(next)
+		x.linger()
 		if x.interfere(root); x.end.Cancelled == "" && !x.step(root) {
 			return false
 		}
 	}
-	if !e.Owns(x.token) {
+	if !e.Owns(x.token) && !e.Continues(x.token) {
 		return false
 	}
-	x.end.Results = map[string]Result{}
-	for root, m := range x.state.Members {
-		x.end.Results[root] = Result{Status: m.Status, Started: m.Started > 0 && m.Status != run.NoChanges, BlockedBy: m.BlockedBy}
-		again = again || m.Status == run.Unknown
+	x.note("the apply of " + a.Commit + " ends")
+	end := x.soFar()
+	left := a.Left(end)
+	if len(left) == 0 && !e.Continues(x.token) {
+		end.Record = &record.Apply{Commit: a.Commit}
 	}
-	x.note("the apply ends")
-	x.end.EndedAt = gate.Timestamp(x.now)
-	left := a.Left(x.end)
-	if len(left) == 0 {
-		x.end.Record = &record.Apply{Commit: a.Commit}
-	}
-	e.After(a, x.end)
+	e.After(a, end)
 	x.logApplied(left)
-	return again || x.state.Halted != ""
+	return x.state.Halted != "" || slices.ContainsFunc(roots, func(root string) bool { return end.Results[root].Status == run.Unknown })
+}
+
+func (x *execution) soFar() End {
+	end := x.end
+	end.Token, end.EndedAt, end.Results = x.token, gate.Timestamp(x.now), map[string]Result{}
+	for root, m := range x.state.Members {
+		end.Results[root] = Result{Status: m.Status, Started: m.Started > 0 && m.Status != run.NoChanges, BlockedBy: m.BlockedBy}
+	}
+	return end
 }
 
 func (x *execution) must(err error) {
@@ -69,7 +82,13 @@ func (x *execution) must(err error) {
 
 func (x *execution) schedule(roots []string) {
 	config := run.Config{Waves: [][]string{nil}, DependsOn: upstream}
+	if x.facts.ByRoot {
+		config.Commit, config.Links = x.commit.id, map[string]run.Links{}
+	}
 	for _, root := range roots {
+		if x.facts.ByRoot {
+			config.Links[root] = run.Links{Upstream: upstream[root], State: root}
+		}
 		unit := run.Unit{Member: root, Component: root}
 		if x.facts.Plans[root].Group != nil {
 			unit.Group = "group"
@@ -84,7 +103,7 @@ func (x *execution) schedule(roots []string) {
 	x.state, err = run.New(config)
 	x.must(err)
 	for _, root := range roots {
-		if cause := x.end.Stops[root].Cause; cause != "" && cause != record.Dependency {
+		if cause := x.end.Stops[root].Cause; cause != "" && cause != record.Dependency && x.state.Members[root].Status == run.Pending {
 			x.must(x.state.HoldBack(root, nil))
 		}
 	}
@@ -127,7 +146,7 @@ func (x *execution) interfere(root string) {
 			x.merge()
 		}
 		x.note("another job takes the lease")
-		x.applyTip(x.env)
+		x.applyTip(x.env, nil)
 	}
 }
 
@@ -155,7 +174,9 @@ func (x *execution) step(root string) bool {
 			failure = x.change(name)
 		}
 	}
-	if x.unlucky(12) {
+	x.applying = roots
+	x.linger()
+	if x.applying = nil; x.unlucky(12) {
 		return x.crash()
 	}
 	for _, name := range roots {
@@ -186,7 +207,7 @@ func (x *execution) change(root string) string {
 func (x *execution) crash() bool {
 	x.note("the job dies")
 	x.counts["crash"]++
-	if x.died = x.chance(2); x.died {
+	if x.died = x.chance(2) && len(x.env.running) == 1; x.died {
 		return false
 	}
 	stored, err := json.Marshal(x.state)

@@ -30,7 +30,7 @@ func TestRandomHistories(t *testing.T) {
 	}
 	for _, event := range []string{
 		"applied", "crash", "not-approved", "frozen", "after", "failed", "cancelled", "dependency", "not-started", "guard green", "guard freezes", "guard approvals",
-		"guard attempt", "revert", "unreviewed", "group", "resumed",
+		"guard attempt", "revert", "unreviewed", "group", "resumed", "beside", "applying", "queued", "started beside",
 	} {
 		if counts[event] < 100 {
 			t.Errorf("%q happened only %d times", event, counts[event])
@@ -56,11 +56,15 @@ func (w *world) reach(e *environment, root string, c *commit) {
 // judgeStep checks a root that is about to apply.
 func (x *execution) judgeStep(root string) {
 	e := x.env
-	if x.started[root] || e.newest != x {
+	if x.started[root] || x.superseded {
 		x.fault(root + " starts its plan again, or after another job has taken over")
 	}
-	x.started[root], e.started = true, x.index(x.commit.id)
+	x.judgeOverlap(root)
+	x.started[root], e.started = true, max(e.started, x.index(x.commit.id))
+	now := x.lookup
+	x.lookup = x.planned // a saved plan keeps what it read
 	x.judgeChange(e, root, x.commit)
+	x.lookup = now
 }
 
 func (w *world) judgeChange(e *environment, root string, c *commit) {
@@ -143,6 +147,11 @@ func (w *world) judgeHook(e *environment, root string) {
 // settle ends the faults. People then do only what the records ask of them, and jobs run only when due.
 func (w *world) settle() {
 	w.calm = true
+	for _, e := range w.envs {
+		for len(e.running) > 0 {
+			w.proceed(e.running[0])
+		}
+	}
 	if !w.tip().green {
 		w.merge()
 	}

@@ -84,12 +84,12 @@ func (e *Env) Ran(roots []string) {
 }
 
 // recordIdle stores the record of each root that has advanced without running.
-func (e *Env) recordIdle(a Apply, end End, left Stops) {
+func (e *Env) recordIdle(a Apply, end End, finished func(root string) bool) {
 	if e.States.Idle == nil {
 		e.States.Idle = map[string]record.Idle{}
 	}
 	for root := range a.Plans {
-		if left[root].Cause != "" {
+		if !finished(root) {
 			continue
 		}
 		if delete(e.States.Idle, root); len(end.Idle[root].Merges) > 0 && !slices.Contains(end.Ran, root) {

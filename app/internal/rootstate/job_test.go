@@ -23,18 +23,22 @@ func (w *world) job(e *environment) bool {
 		return false
 	}
 	news := w.news(e)
-	if !e.Due(news, e.mark).Due() {
+	if !e.Due(news, e.mark).Due() && !e.leftBusy && len(e.running) == 0 || !w.handOver(e) {
 		return false
 	}
-	e.mark = new(news.Mark())
-	w.applyTip(e)
+	e.mark, e.leftBusy = new(news.Mark()), false
+	w.applyTip(e, slices.Clone(e.running))
 	return true
 }
 
-func (w *world) applyTip(e *environment) {
+func (w *world) applyTip(e *environment, beside []*execution) {
 	c := w.tip()
 	for range 20 {
-		if !c.green || c != w.tip() || e.IsApplied(c.id) || !w.apply(e, c) {
+		if !c.green || c != w.tip() || e.IsApplied(c.id) || !w.apply(e, c, beside) {
+			return
+		}
+		if len(beside) > 0 {
+			e.leftBusy = true
 			return
 		}
 	}
@@ -113,15 +117,21 @@ func (w *world) facts(e *environment, c *commit) (Apply, []string) {
 }
 
 // apply reports whether the commit must be planned again, because a guard halted it or a step's result was lost.
-func (w *world) apply(e *environment, c *commit) (again bool) {
+func (w *world) apply(e *environment, c *commit, beside []*execution) (again bool) {
 	w.note("apply " + c.id + " in " + e.Name)
 	a, selected := w.facts(e, c)
+	if a.Busy = w.busy(e, selected, beside); len(a.Busy) > 0 {
+		if e.leftBusy = true; len(a.Busy) == len(selected) {
+			return false
+		}
+		w.counts["beside"]++
+	}
 	plan, empty := w.plan(c.files, selected), map[string]bool{}
 	for _, root := range selected {
-		empty[root] = w.isUpToDate(root, c)
+		empty[root] = w.isUpToDate(root, c) && !a.Busy[root].Busy()
 		a.Plans[root] = Plan{Empty: empty[root], Runs: !empty[root], Source: plan.Sources[root]}
 	}
-	if !empty["net"] && !empty["app"] && len(lists.Among(group, selected)) == len(group) && w.chance(2) {
+	if !empty["net"] && !empty["app"] && len(lists.Among(group, selected)) == len(group) && !a.Busy["net"].Busy() && !a.Busy["app"].Busy() && w.chance(2) {
 		for _, root := range group {
 			p := a.Plans[root]
 			p.Group = group
@@ -148,6 +158,6 @@ func (w *world) apply(e *environment, c *commit) (again bool) {
 		e.After(a, end)
 		return false
 	}
-	x := &execution{world: w, env: e, facts: a, commit: c, covered: covered, end: end, token: strconv.Itoa(len(w.log))}
-	return x.run(selected)
+	x := &execution{world: w, env: e, facts: a, commit: c, covered: covered, end: end, planned: w.lookup, token: strconv.Itoa(len(w.log))}
+	return x.begin(selected, beside)
 }

@@ -35,6 +35,8 @@ func StateOf(cause record.Cause) State {
 		return Failed
 	case record.NotApproved, record.ReadChanged, record.Unreachable:
 		return Waiting
+	case record.Applying:
+		return Applying
 	default:
 		return Blocked
 	}
@@ -108,6 +110,8 @@ func (o Overview) Explain(name, applied, pending string) (State, string) {
 		return Frozen, fmt.Sprintf("frozen by %s: %q", root.Freeze.By, root.Freeze.Reason)
 	case at != "" && o.Age(at) == len(o.IDs):
 		return Unknown, "its applied commit " + project.Short(at) + " is not on " + o.Settings.Branch
+	case root.Stop.Cause == record.Applying:
+		return Applying, "an apply of " + project.Short(root.Stop.Started) + " is running"
 	case o.Run.Status == "running" && stopped:
 		return Applying, "an apply is running; before it: " + root.Stop.String()
 	case o.Run.Status == "running" && inRun:

@@ -108,7 +108,8 @@ func (e Env) Unfinished(line []string) *record.Attempt {
 
 // Claim records the start of an attempt, which blocks older commits. follows is the token of the
 // attempt that the apply found. If another run has claimed one since, Claim returns [record.ErrTaken].
-func (e *Env) Claim(path Path, attempt record.Attempt, follows string, line []string) error {
+// Only the applies whose tokens are in beside keep their reservations.
+func (e *Env) Claim(path Path, attempt record.Attempt, follows string, line []string, beside ...string) error {
 	if e.Attempt != nil && e.Attempt.Token != follows {
 		return fmt.Errorf("%w, at %s", record.ErrTaken, e.Attempt.StartedAt)
 	}
@@ -117,6 +118,7 @@ func (e *Env) Claim(path Path, attempt record.Attempt, follows string, line []st
 	}
 	attempt.Started = e.Tried(attempt.Commit, line)
 	attempt.Settled = path == Correction && e.Attempt != nil && e.Attempt.Settled
+	attempt.Beside = e.reservations(beside)
 	e.Attempt = &attempt
 	return nil
 }
@@ -129,8 +131,10 @@ func (e Env) Attempted() string {
 	return e.Attempt.Commit
 }
 
-// Owns reports whether a token is that of the last attempt.
-func (e Env) Owns(token string) bool { return e.Attempt != nil && e.Attempt.Token == token }
+// Owns reports whether a token is that of the last attempt, and its apply has not handed the environment over.
+func (e Env) Owns(token string) bool {
+	return e.Attempt != nil && e.Attempt.Token == token && !e.Continues(token)
+}
 
 // older reports whether a and b are both on a line, and a is the older one.
 func older(line []string, a, b string) bool {

@@ -33,15 +33,15 @@ func (e *Env) Track(token, machine string, steps []record.Running, unknown []str
 
 // recordRunning forgets the steps of the roots that an apply has brought up to date or no longer has, and
 // marks those that have stopped it.
-func (e *Env) recordRunning(a Apply, end End) {
+func (e *Env) recordRunning(a Apply, end End, own func(root string) bool) {
 	left, ran := a.Left(end), end.Record != nil || end.Results != nil
 	e.Holds.Running = e.runningWithout(func(s record.Running) bool {
 		_, planned := a.Plans[s.Member]
 		included := s.Commit == a.Commit || s.Commit == a.Base || slices.Contains(a.Commits, s.Commit) // a newer apply may be running
-		return ran && included && left[s.Member].Cause == "" && (planned || end.Record != nil && !slices.Contains(a.Roots, s.Member))
+		return ran && included && own(s.Member) && left[s.Member].Cause == "" && (planned || end.Record != nil && !slices.Contains(a.Roots, s.Member))
 	})
 	for i, s := range e.Holds.Running {
-		e.Holds.Running[i].Lost = s.Lost || left[s.Member].Cause == record.Unreachable
+		e.Holds.Running[i].Lost = s.Lost || own(s.Member) && left[s.Member].Cause == record.Unreachable
 	}
 }
 

@@ -22,14 +22,19 @@ type StateUse struct {
 }
 
 // recordStates records the state of each root that the apply reached.
-func (e *Env) recordStates(a Apply, end End) {
+func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 	if e.States.Roots == nil {
 		e.States.Roots = map[string]record.State{}
 	}
 	roots := e.States.Roots
 	for _, use := range end.States {
 		s, code := roots[use.Root], cmp.Or(use.RemovedAt, a.Commit)
+		if slices.Contains(end.Reserved, use.Root) { // it can start at any time
+			use.Started, use.Done = true, false
+		}
 		switch {
+		case !own(use.Root):
+			continue
 		case use.Read && use.Done:
 			s = record.State{Lineage: use.Lineage, Resources: use.Resources, Started: code, Destroyed: use.RemovedAt != ""}
 		case use.RemovedAt != "", use.Read && use.Started:

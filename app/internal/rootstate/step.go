@@ -117,6 +117,9 @@ func (e Env) check(guard Guard, s Step) Check {
 }
 
 func (e Env) checkAttempt(s Step) Check {
+	if e.Continues(s.Token) {
+		return e.checkReserved(s)
+	}
 	if err := e.Fence(s.Commit, s.Line, s.Token); err != nil {
 		return Checked(err.Error())
 	}

@@ -69,8 +69,12 @@ type environment struct {
 	frozen  map[string]bool
 	reached map[string]map[string]time.Time
 	// newest is the last attempt, and started the newest commit at which a root has started.
-	newest  *execution
-	started int
+	newest    *execution
+	started   int
+	startedAt map[string]int // by root
+	// running are the applies that have not ended. leftBusy is what a server knows from its newest run.
+	running  []*execution
+	leftBusy bool
 }
 
 func newWorld(seed uint64, counts map[string]int) *world {
@@ -85,7 +89,7 @@ func newWorld(seed uint64, counts map[string]int) *world {
 func (w *world) newEnvironment(name string, roots ...string) *environment {
 	e := &environment{
 		Env: Env{Name: name, Applied: &record.Apply{Commit: "c0"}}, roots: roots, byRoot: w.chance(2),
-		applied: map[string]time.Time{}, revoked: map[string]Revocation{}, frozen: map[string]bool{}, reached: map[string]map[string]time.Time{},
+		applied: map[string]time.Time{}, revoked: map[string]Revocation{}, frozen: map[string]bool{}, startedAt: map[string]int{}, reached: map[string]map[string]time.Time{},
 	}
 	for _, root := range roots {
 		w.cloud[root], e.reached[root] = values{}, map[string]time.Time{}
@@ -116,6 +120,15 @@ func (w *world) index(id string) int {
 // move is one thing that a person or a job does.
 func (w *world) move() {
 	e := w.envs[[]int{0, 0, 1, 2, 2, 2}[w.rand.IntN(6)]]
+	if len(e.running) > 0 && w.chance(3) {
+		w.proceed(e.running[w.rand.IntN(len(e.running))])
+		return
+	}
+	if len(e.running) > 0 && w.chance(3) {
+		w.merge()
+		w.job(e)
+		return
+	}
 	switch n := w.rand.IntN(20); {
 	case n < 5:
 		w.merge()

@@ -1,9 +1,11 @@
 package stage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -16,19 +18,60 @@ const leaseTTL = 5 * time.Minute
 
 // WithLease runs do while it holds an environment's lease. The error is a *lease.Held if another
 // run has it.
-func (st *Stage) WithLease(ctx context.Context, site *repository.Site, env, member string, do func(*lease.Lease) error) error {
+func (*Stage) WithLease(ctx context.Context, site *repository.Site, env, member string, do func(*lease.Lease) error) error {
+	return new(SharedLease).With(ctx, site, env, member, do)
+}
+
+// SharedLease is the lease of one environment, which several applies of a process hold together. The first takes
+// it and the last releases it, so other hosts stay excluded.
+type SharedLease struct {
+	mu      sync.Mutex
+	users   int
+	held    *lease.Lease
+	release func()
+}
+
+// With is [Stage.WithLease] for one of the applies. If s is nil, nothing shares the lease.
+func (s *SharedLease) With(ctx context.Context, site *repository.Site, env, member string, do func(*lease.Lease) error) error {
+	s = cmp.Or(s, new(SharedLease))
+	held, err := s.join(ctx, site, env, member)
+	if err != nil {
+		return err
+	}
+	defer s.leave()
+	return do(held)
+}
+
+func (s *SharedLease) join(ctx context.Context, site *repository.Site, env, member string) (*lease.Lease, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	key := project.LeaseKey(env, member)
+	if s.users > 0 {
+		if s.held.Live() != nil { // it can be taken again when the running steps have ended
+			return nil, &lease.Held{Key: key, Holder: "an apply of this server that has lost it"}
+		}
+		s.users++
+		return s.held, nil
+	}
 	held, err := site.Leases.Acquire(ctx, key, "apply-"+env, leaseTTL)
 	if other, ok := errors.AsType[*lease.Held](err); ok {
-		return other
+		return nil, other
 	}
 	if err != nil {
-		return fmt.Errorf("taking the lease %s: %w", key, err)
+		return nil, fmt.Errorf("taking the lease %s: %w", key, err)
 	}
-	defer func() { _ = held.Release(context.WithoutCancel(ctx)) }()
-	// Steps outlive a cancelled job, and so must the lease.
-	defer keepRenewed(context.WithoutCancel(ctx), held.Renew, leaseTTL/3)()
-	return do(held)
+	ctx = context.WithoutCancel(ctx) // steps outlive a cancelled job, and so must the lease
+	stop := keepRenewed(ctx, held.Renew, leaseTTL/3)
+	s.users, s.held, s.release = 1, held, func() { stop(); _ = held.Release(ctx) }
+	return held, nil
+}
+
+func (s *SharedLease) leave() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.users--; s.users == 0 {
+		s.release()
+	}
 }
 
 // keepRenewed renews a lease until stop is called, and retries failures. It never interrupts work:
