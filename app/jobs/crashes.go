@@ -90,11 +90,8 @@ func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool,
 	if err != nil {
 		return false, err
 	}
-	run, found, err := g.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
-	if err != nil || !found || run.Status != reconciling.RunRunning {
-		return false, err
-	}
-	return supervisorRuns(run.Apply.Dir), nil
+	running, err := g.Facts.Running(ctx, site.Repo, a.Env, a.Member)
+	return slices.ContainsFunc(running, func(run reconciling.Run) bool { return supervisorRuns(run.Apply.Dir) }), err
 }
 
 func supervisorRuns(runDir string) bool {

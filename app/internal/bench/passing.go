@@ -64,7 +64,7 @@ func (w *world) timeHotfix(ctx context.Context, value string) (time.Duration, er
 		return 0, err
 	}
 	block := filepath.Join(w.state, "block-"+value)
-	defer os.RemoveAll(block)
+	defer func() { _ = os.RemoveAll(block) }()
 	slow, err := w.startBlocked(ctx, value, block)
 	if err != nil {
 		return 0, err
