@@ -3,6 +3,7 @@
 package applying
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -164,6 +165,7 @@ type Journal interface {
 // The result is in the apply's report. After an error, the caller should retry.
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	var a *Apply
+	in.overlap.Lease = cmp.Or(in.overlap.Lease, new(stage.SharedLease))
 	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		if err := repository.FetchForStage(ctx, in.Site, in.Branch); err != nil {
 			return err

@@ -120,12 +120,7 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 // mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.
 func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
 	a, site := ex.apply, ex.in.Site
-	if len(tasks) == 0 {
-		if err := ex.lease.Renew(ctx); err != nil {
-			return refusal, fmt.Errorf("renewing the lease of env %s: %w", ex.in.Env, err)
-		}
-	}
-	if err := repository.FetchWithLedger(ctx, site, a.Branch); err != nil {
+	if err := ex.fetch(ctx, len(tasks) == 0); err != nil {
 		return refusal, err
 	}
 	snap, snapErr := site.Ledger.Fetched(ctx)
@@ -147,6 +142,20 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.StepRef) })
 	}
 	return env.MayStart(step), err
+}
+
+// fetch reads the branch, its tags and the ledger again. Before a batch it also verifies the lease.
+func (ex *execution) fetch(ctx context.Context, batch bool) error {
+	if !batch {
+		return repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch)
+	}
+	if err := repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch, ex.lease.Refspec()); err != nil {
+		return err
+	}
+	if err := ex.lease.Verify(ctx); err != nil {
+		return fmt.Errorf("checking the lease of env %s: %w", ex.in.Env, err)
+	}
+	return nil
 }
 
 // unfinished returns the members of the current pass whose code is running, or has yet to run.

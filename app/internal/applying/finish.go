@@ -29,7 +29,7 @@ func (ex *execution) finish(ctx context.Context) error {
 	}
 	if open && a.Passes().Complete() {
 		a.reportComponentGates() // for their approvers
-		if err := writeApplied(ctx, ex.Stage, ex.in.Site, a, ex.line, a.State.Via); err != nil {
+		if err := writeApplied(ctx, ex.Stage, ex.in.Site, a, ex.line, a.State.Via, ex.in.overlap.Lease); err != nil {
 			return err
 		}
 	}

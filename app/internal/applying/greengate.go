@@ -143,7 +143,7 @@ func (a *Apply) describe() string {
 
 // nothingToApply records a commit without changes as applied.
 func nothingToApply(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
-	if err := writeApplied(ctx, st, in.Site, a, t.line, record.ViaNothing); err != nil {
+	if err := writeApplied(ctx, st, in.Site, a, t.line, record.ViaNothing, nil); err != nil {
 		return err
 	}
 	a.Report.Status, a.Report.Message = report.Nothing, "nothing to apply"

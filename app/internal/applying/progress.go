@@ -168,14 +168,15 @@ func (a *Apply) planFiles(via string) ([]ledger.File, error) {
 	return files, err
 }
 
-// writeApplied records that every member is up to date, with the plan, unless that is recorded.
-func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string) error {
+// writeApplied records that every member is up to date, with the plan, unless that is recorded. It may
+// release held, which can be nil.
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
 	done := a.applyRecord(via, end.EndedAt)
 	if end.Record = &done; via == record.ViaNothing { // it has claimed no attempt
 		token = ""
 	}
-	return repository.Pushed(site.Ledger.UpdateFetched(ctx, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(held.WriteLast(ctx, site.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		if a.untrackSteps(env); env.Continues(a.Token) { // a newer commit has started, whose record follows
 			return a.endBeside(snap, env, a.end(st.Now()))
 		}

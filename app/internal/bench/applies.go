@@ -37,7 +37,7 @@ func applies(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	b.atMost("10 roots: merge to applied, of terraform by hand", over(taken[0], taken[1]), 4, ratio)
+	b.atMost("10 roots: merge to applied, of terraform by hand", over(taken[0], taken[1]), 2.2, ratio)
 	b.note("10 roots: merge to applied", taken[0], " s")
 	return nil
 }
@@ -137,4 +137,24 @@ func (w *world) approve(ctx context.Context, pr *forgetest.Pull, value string) e
 		return err
 	}
 	return w.rendered(ctx)
+}
+
+// gitPushes counts the server's pushes for a pull request of one root, from its plan to applied.
+func gitPushes(ctx context.Context, b *bench) error {
+	w, err := newWorld(ctx, b, settings{roots: 1, terraform: b.terraform})
+	if err != nil {
+		return err
+	}
+	defer w.close()
+	var counts []float64
+	for round := range 1 + b.of(3, 1) {
+		if _, err := w.timeApply(ctx, fmt.Sprintf("value-%d", round), 1); err != nil {
+			return err
+		}
+		counts = append(counts, float64(w.forge.Count("GIT", "git-receive-pack git-receive-pack")))
+		w.forge.ResetCounts()
+	}
+	b.note("pushes for the first start and the first pull request", counts[:1], "")
+	b.atMost("pushes for one pull request", counts[1:], 7, "")
+	return nil
 }

@@ -41,6 +41,7 @@ func bars() []bar {
 		{"notes", "delivery to note without a provider", notes},
 		{"policies", "what a conftest policy adds to a note", policies},
 		{"apply", "merge to applied", applies},
+		{"git", "pushes to the forge for one pull request", gitPushes},
 		{"hotfix", "merge to applied beside a blocked apply", hotfix},
 		{"small", "the note of 1 root beside two plans of 200", smallPlan},
 		{"aws1", "1 root with the AWS provider: note, apply, memory, first plan and downloads", awsLoad{roots: 1, note: 0.15, applied: 0.30, memory: 0.55, cold: 1.1}.measure},

@@ -175,12 +175,12 @@ func FetchForStage(ctx context.Context, s *Site, branch string) error {
 	return err
 }
 
-// FetchWithLedger fetches a branch, the ci tags and the ledger, even if the stage has done so before.
-func FetchWithLedger(ctx context.Context, s *Site, branch string) error {
+// FetchWithLedger fetches a branch, the ci tags, the ledger and more refspecs, even if the stage has done so before.
+func FetchWithLedger(ctx context.Context, s *Site, branch string, more ...string) error {
 	if s.Clone.Remote() == "" {
 		return nil
 	}
-	if err := s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...); err != nil {
+	if err := s.Clone.Fetch(ctx, slices.Concat(s.branchSpecs(branch), []string{s.Ledger.Refspec()}, more)...); err != nil {
 		return err
 	}
 	if !s.fetched[branch] { // running steps may be reading the map

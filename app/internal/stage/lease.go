@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -46,7 +47,7 @@ func (s *SharedLease) join(ctx context.Context, site *repository.Site, env, memb
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := project.LeaseKey(env, member)
-	if s.users > 0 {
+	if s.held != nil {
 		if s.held.Live() != nil { // it can be taken again when the running steps have ended
 			return nil, &lease.Held{Key: key, Holder: "an apply of this server that has lost it"}
 		}
@@ -62,16 +63,42 @@ func (s *SharedLease) join(ctx context.Context, site *repository.Site, env, memb
 	}
 	ctx = context.WithoutCancel(ctx) // steps outlive a cancelled job, and so must the lease
 	stop := keepRenewed(ctx, held.Renew, leaseTTL/3)
-	s.users, s.held, s.release = 1, held, func() { stop(); _ = held.Release(ctx) }
+	s.users, s.held, s.release = s.users+1, held, func() { stop(); _ = held.Release(ctx) }
 	return held, nil
 }
 
 func (s *SharedLease) leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.users--; s.users == 0 {
-		s.release()
+	if s.users--; s.users == 0 && s.held != nil {
+		s.drop()
 	}
+}
+
+func (s *SharedLease) drop() {
+	s.release()
+	s.held, s.release = nil, nil
+}
+
+// WriteLast is the last ledger update of an apply. If no other apply shares the lease, the same push releases
+// it, because forges limit how often a repository is pushed to. If s is nil, it is an ordinary update.
+func (s *SharedLease) WriteLast(ctx context.Context, l *ledger.Ledger, message string, decide ledger.Decide) (written ledger.Written, err error) {
+	if s == nil {
+		return l.UpdateFetched(ctx, message, decide)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.users != 1 || s.held == nil {
+		return l.UpdateFetched(ctx, message, decide)
+	}
+	push := func(ref, expected string) bool {
+		written, err = l.UpdateAndDelete(ctx, message, decide, ref, expected)
+		return written.Deleted
+	}
+	if s.held.ReleaseWith(ctx, push) {
+		s.drop()
+	}
+	return written, err
 }
 
 // keepRenewed renews a lease until stop is called, and retries failures. It never interrupts work:

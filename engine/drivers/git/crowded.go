@@ -35,18 +35,25 @@ func (c *Clone) crowded() bool {
 
 // outdated returns the refspecs whose refs here are not the remote's. In doubt that is all of them.
 func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, error) {
-	args := []string{"ls-remote", "--quiet", "--refs"}
+	var kinds []string // unlike a pattern, these limit what the remote sends
 	for _, spec := range refspecs {
 		switch {
 		case strings.HasPrefix(spec, "+refs/heads/"):
-			args = append(args, "--heads") // unlike a pattern, this limits what the remote sends
+			kinds = append(kinds, "--heads")
 		case strings.HasPrefix(spec, "+refs/tags/"):
-			args = append(args, "--tags")
-		default:
+			kinds = append(kinds, "--tags")
+		case !strings.HasPrefix(spec, "+refs/"):
 			return refspecs, nil
 		}
 	}
-	res, err := c.run(ctx, call{remote: true, large: true, args: append(args, "--", c.remote)})
+	switch len(kinds) {
+	case 0:
+		return refspecs, nil
+	case len(refspecs):
+	default:
+		kinds = nil
+	}
+	res, err := c.run(ctx, call{remote: true, large: true, args: slices.Concat([]string{"ls-remote", "--quiet", "--refs"}, kinds, []string{"--", c.remote})})
 	if err == nil {
 		err = failure("git ls-remote", res)
 	}

@@ -15,11 +15,17 @@ import (
 // ErrUnreachable when there was no answer: then the push may have landed.
 // Pushing what the remote holds already is no error.
 func (c *Clone) PushRef(ctx context.Context, sha, ref, expected string) error {
-	return c.push(ctx, sha, ref, expected, "")
+	return c.push(ctx, []Move{{Ref: ref, Old: expected, New: sha}}, "")
 }
 
-// push is PushRef with a push option, which is dropped if the remote accepts none.
-func (c *Clone) push(ctx context.Context, sha, ref, expected, option string, settings ...setting) error {
+// PushAndDelete is PushRef for move, and deletes another ref in the same push. The remote does both or neither.
+func (c *Clone) PushAndDelete(ctx context.Context, move Move, ref, expected string) error {
+	return c.push(ctx, []Move{move, {Ref: ref, Old: expected}}, "")
+}
+
+// push is PushRef with a push option, which is dropped if the remote accepts none. Only the first move sends objects.
+func (c *Clone) push(ctx context.Context, moves []Move, option string, settings ...setting) error {
+	sha, ref, expected := moves[0].New, moves[0].Ref, moves[0].Old
 	if c.remote == "" {
 		return fmt.Errorf("pushing %s: the repository has no remote", ref)
 	}
@@ -29,7 +35,14 @@ func (c *Clone) push(ctx context.Context, sha, ref, expected, option string, set
 	if option != "" {
 		args = append(args, "--push-option="+option)
 	}
-	args = append(args, "--force-with-lease="+ref+":"+expected, "--", c.remote, sha+":"+ref)
+	if len(moves) > 1 {
+		args = append(args, "--atomic")
+	}
+	operands := []string{"--", c.remote}
+	for _, m := range moves {
+		args, operands = append(args, "--force-with-lease="+m.Ref+":"+m.Old), append(operands, m.New+":"+m.Ref)
+	}
+	args = append(args, operands...)
 	push := call{remote: true, args: args, settings: settings, objects: c.openOutbox(ctx, sha, expected)}
 	if push.objects != "" {
 		defer os.RemoveAll(push.objects)
@@ -53,7 +66,7 @@ func (c *Clone) push(ctx context.Context, sha, ref, expected, option string, set
 		return &Rejected{Ref: ref, Reason: "no permission to push (HTTP 403)", Remote: remoteLines(stderr)}
 	}
 	if option != "" && strings.Contains(stderr, "does not support push options") {
-		return c.push(ctx, sha, ref, expected, "", settings...)
+		return c.push(ctx, moves, "", settings...)
 	}
 	if sha == "" && strings.Contains(stderr, "remote ref does not exist") {
 		return nil

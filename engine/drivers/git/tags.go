@@ -135,7 +135,7 @@ func (c *Clone) PushTagOption(ctx context.Context, name, commit, message string,
 	}
 	ref := "refs/tags/" + name
 	// With this refspec, git push also writes the tag here.
-	err = c.push(ctx, oid, ref, "", option, setting{"remote." + c.remote + ".fetch", ref + ":" + ref})
+	err = c.push(ctx, []Move{{Ref: ref, New: oid}}, option, setting{"remote." + c.remote + ".fetch", ref + ":" + ref})
 	if refused, ok := errors.AsType[*Rejected](err); ok && refused.Stale {
 		return fmt.Errorf("tagging %s: %w", name, ErrTagExists)
 	}

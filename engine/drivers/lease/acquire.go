@@ -155,6 +155,23 @@ func (x *Lease) check(ctx context.Context) (standing, error) {
 	return at, nil
 }
 
+// Refspec fetches what Verify reads.
+func (x *Lease) Refspec() string { return refspecOf(x.key) }
+
+// Verify is Live, and also checks that the remote had this lease when Refspec was last fetched.
+func (x *Lease) Verify(ctx context.Context) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.live(); err != nil {
+		return err
+	}
+	at, err := x.leases.fetched(ctx, x.key)
+	if err == nil && x.same(at) != nil { // only a new fetch decides that it is lost
+		_, err = x.check(ctx)
+	}
+	return err
+}
+
 // Live tells without asking the remote whether the lease was renewed in time
 // and not found lost since; ErrLost says that nothing may start. It waits for a
 // renewal that is under way.
@@ -243,4 +260,19 @@ func (x *Lease) Release(ctx context.Context) error {
 		return fmt.Errorf("releasing lease %s: %w", x.key, err)
 	}
 	return nil
+}
+
+// ReleaseWith lets push release the lease together with another write, by deleting ref if that holds
+// expected. ref is "" if the lease is lost. It returns what push reports; after false, the lease is unchanged.
+func (x *Lease) ReleaseWith(ctx context.Context, push func(ref, expected string) (deleted bool)) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.live() != nil {
+		return push("", "")
+	}
+	if x.ended = push(refOf(x.key), x.oid); x.ended {
+		x.leases.track(ctx, x.key, x.oid, "")
+		x.leases.unreserve(x.key)
+	}
+	return x.ended
 }

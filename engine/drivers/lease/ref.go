@@ -28,14 +28,22 @@ func (l *Leases) look(ctx context.Context, key string) (standing, error) {
 	if err := checkKey(key); err != nil {
 		return standing{}, err
 	}
+	if l.clone.Remote() != "" {
+		if err := l.clone.Fetch(ctx, refspecOf(key)); err != nil {
+			return standing{}, fmt.Errorf("reading lease %s: %w", key, err)
+		}
+	}
+	return l.fetched(ctx, key)
+}
+
+// refspecOf is a pattern, so that a lease that is not there is no error and the side ref of one that is gone goes too.
+func refspecOf(key string) string { return "+" + refOf(key) + "*:" + sideOf(key) + "*" }
+
+// fetched is look without the fetch.
+func (l *Leases) fetched(ctx context.Context, key string) (standing, error) {
 	counts := refOf(key)
 	if l.clone.Remote() != "" {
 		counts = sideOf(key)
-		// A pattern, so that a lease that is not there is no error and the side
-		// ref of one that is gone goes too.
-		if err := l.clone.Fetch(ctx, "+"+refOf(key)+"*:"+sideOf(key)+"*"); err != nil {
-			return standing{}, fmt.Errorf("reading lease %s: %w", key, err)
-		}
 	}
 	oid, err := l.clone.Ref(ctx, counts)
 	if err != nil {
@@ -71,6 +79,7 @@ func (l *Leases) put(ctx context.Context, key, old, oid string) error {
 	sent := stale && !strings.Contains(rejected.Reason, "stale info") || errors.Is(err, git.ErrUnreachable)
 	switch {
 	case err == nil, sent && l.landed(ctx, key, oid):
+		l.track(ctx, key, old, oid)
 		return nil
 	case stale:
 		return fmt.Errorf("%w: %w", ErrRace, err)
@@ -78,6 +87,13 @@ func (l *Leases) put(ctx context.Context, key, old, oid string) error {
 		return fmt.Errorf("%w: %w", ErrPushRejected, err)
 	}
 	return err
+}
+
+// track moves the side ref after a push, which saves the next fetch its work. That fetch corrects a failure.
+func (l *Leases) track(ctx context.Context, key, old, oid string) {
+	if side, err := l.clone.Ref(ctx, sideOf(key)); err == nil && side == old {
+		_ = l.clone.MoveRefs(ctx, git.Move{Ref: sideOf(key), Old: old, New: oid})
+	}
 }
 
 // landed finds out whether a push that had no answer was taken.

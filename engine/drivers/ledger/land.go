@@ -17,11 +17,13 @@ func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, er
 		return l.landLocal(ctx, at, commit)
 	}
 	l.fault("push")
-	err := l.push(ctx, at, commit)
+	deleted, err := l.pushBoth(ctx, at, commit)
 	l.fault("pushed")
 	switch {
 	case err == nil:
-		return l.landed(ctx, at, commit), nil
+		w := l.landed(ctx, at, commit)
+		w.Deleted = deleted
+		return w, nil
 	case errors.Is(err, errAgain), at.assumed && errors.Is(err, errUnknown):
 		return Written{}, err
 	}
@@ -32,6 +34,14 @@ func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, er
 		return Written{}, err
 	}
 	return l.keep(ctx, at, commit, err)
+}
+
+// pushBoth is push with the state's deletion. If that fails for any reason, it pushes the commit alone.
+func (l *Ledger) pushBoth(ctx context.Context, at state, commit string) (deleted bool, _ error) {
+	if d := at.deletion; d.Ref != "" && l.clone.PushAndDelete(ctx, git.Move{Ref: localRef, Old: at.remote, New: commit}, d.Ref, d.Old) == nil {
+		return true, nil
+	}
+	return false, l.push(ctx, at, commit)
 }
 
 // push sends a commit by its id. It gives nil only when the remote holds it.

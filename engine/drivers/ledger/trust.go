@@ -11,8 +11,9 @@ import (
 // state is where the branch stands: object ids, "" for a ref that is not there.
 type state struct {
 	local, remote, seen string
-	tip                 string // what may be trusted
-	assumed             bool   // remote was not fetched just now
+	tip                 string   // what may be trusted
+	assumed             bool     // remote was not fetched just now
+	deletion            git.Move // to push with the next commit
 }
 
 // assume returns the state as it was last fetched or written. If that cannot be trusted, a fetch decides.

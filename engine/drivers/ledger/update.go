@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
 // File is one file an Update adds or changes. Paths are slash-separated and
@@ -23,6 +25,8 @@ type Written struct {
 	Tip string
 	// Pushed tells that the remote holds Tip. It is false without a remote.
 	Pushed bool
+	// Deleted reports that the push also deleted the ref that UpdateAndDelete named.
+	Deleted bool
 	// Warning is for people: what was written is true here and not yet there.
 	Warning string
 }
@@ -47,19 +51,25 @@ type Decide = func(*Snapshot) ([]File, error)
 // In a checkout of the user's, a write that the remote did not take stays as a
 // local fact with a Warning. In a clone of ours it is an error.
 func (l *Ledger) Update(ctx context.Context, message string, decide Decide) (Written, error) {
-	return l.update(ctx, message, decide, false)
+	return l.update(ctx, message, decide, false, git.Move{})
 }
 
 // UpdateFetched is Update with one fetch less, if the ledger has not moved since this clone
 // last fetched or wrote it. decide first sees that tip. Its answer counts only if the push,
 // or else a fetch, shows that the remote still has the tip; otherwise decide runs again.
 func (l *Ledger) UpdateFetched(ctx context.Context, message string, decide Decide) (Written, error) {
-	return l.update(ctx, message, decide, l.clone.Remote() != "")
+	return l.UpdateAndDelete(ctx, message, decide, "", "")
 }
 
-func (l *Ledger) update(ctx context.Context, message string, decide Decide, fetched bool) (Written, error) {
+// UpdateAndDelete is UpdateFetched, and tries to delete another ref of the remote in the same push, if that
+// holds expected. The update does not depend on it. An empty ref deletes nothing.
+func (l *Ledger) UpdateAndDelete(ctx context.Context, message string, decide Decide, ref, expected string) (Written, error) {
+	return l.update(ctx, message, decide, l.clone.Remote() != "", git.Move{Ref: ref, Old: expected})
+}
+
+func (l *Ledger) update(ctx context.Context, message string, decide Decide, fetched bool, deletion git.Move) (Written, error) {
 	r := &request{
-		ctx: ctx, message: message, fetched: fetched,
+		ctx: ctx, message: message, fetched: fetched, deletion: deletion,
 		turn: make(chan *Snapshot), answer: make(chan answer, 1),
 		gone: make(chan struct{}), done: make(chan outcome, 1),
 	}
@@ -80,13 +90,14 @@ func (l *Ledger) update(ctx context.Context, message string, decide Decide, fetc
 
 // request is one Update on its way.
 type request struct {
-	ctx     context.Context //nolint:containedctx // the caller's, for reading on its behalf
-	message string
-	fetched bool           // the first decision may be made without a fetch
-	turn    chan *Snapshot // "decide on this"
-	answer  chan answer
-	gone    chan struct{} // closed when the caller stopped listening
-	done    chan outcome
+	ctx      context.Context //nolint:containedctx // the caller's, for reading on its behalf
+	message  string
+	fetched  bool // the first decision may be made without a fetch
+	deletion git.Move
+	turn     chan *Snapshot // "decide on this"
+	answer   chan answer
+	gone     chan struct{} // closed when the caller stopped listening
+	done     chan outcome
 }
 
 type answer struct {

@@ -100,6 +100,9 @@ func (l *Ledger) round(ctx context.Context, group []*request, look func(context.
 	}
 	decisions, files, message := decideAll(base, group)
 	written := Written{Tip: at.tip, Pushed: at.remote != "" && at.remote == at.tip}
+	if len(group) == 1 {
+		at.deletion = group[0].deletion
+	}
 	if len(files) > 0 {
 		if written, err = l.write(ctx, at, base, files, message); err != nil {
 			return err
