@@ -47,7 +47,7 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	a := job.Args
 	w.Inbox.Yield(ctx, mostYield)
 	subject := store.Subject{RepoKey: a.RepoKey, Kind: store.SubjectKind(a.Subject), Name: a.Name}
-	unlock, err := w.lock(ctx, "settle", a.RepoKey, a.Subject, a.Name)
+	unlock, err := w.awaitLock(ctx, "settle", a.RepoKey, a.Subject, a.Name)
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (w *recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration {
 // pull requests that were merged.
 func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) error {
 	a := job.Args
-	unlock, err := w.lock(ctx, "record", a.RepoKey, a.Branch)
+	unlock, err := w.awaitLock(ctx, "record", a.RepoKey, a.Branch)
 	if err != nil {
 		return err
 	}
@@ -307,7 +307,7 @@ func (*tickWorker) Timeout(*river.Job[TickArgs]) time.Duration { return settleTi
 // Work makes the tags due and settles the branch when there was one.
 func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	a := job.Args
-	unlock, err := w.lock(ctx, "tick", a.RepoKey, a.Branch)
+	unlock, err := w.awaitLock(ctx, "tick", a.RepoKey, a.Branch)
 	if err != nil {
 		return err
 	}

@@ -154,7 +154,7 @@ func gitPushes(ctx context.Context, b *bench) error {
 		counts = append(counts, float64(w.forge.Count("GIT", "git-receive-pack git-receive-pack")))
 		w.forge.ResetCounts()
 	}
-	b.note("pushes for the first start and the first pull request", counts[:1], "")
+	b.atMost("pushes for the first start and the first pull request", counts[:1], 7, "")
 	b.atMost("pushes for one pull request", counts[1:], 7, "")
 	return nil
 }
