@@ -15,7 +15,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chant-bot/chant/app/cli"
-	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
 // commands is the command line. Every Run may take a context.Context, which
@@ -61,7 +60,6 @@ const description = "A self-hosted forge bot: what was approved is what applies.
 	"Exit codes: 0 done, 1 failed, 2 usage error, 3 refused or waiting."
 
 func main() {
-	exec.SupervisorMain(os.Args)
 	os.Exit(chant())
 }
 

@@ -1,10 +1,14 @@
 package report
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/chant-bot/chant/engine/internal/advicemark"
+)
 
 // adviceStart begins a line of an error that is chant's own advice, and no part of what a tool said.
 // The mark is in the text, so that it survives wrapping, storing and older readers.
-const adviceStart = "\nchant's advice: "
+const adviceStart = advicemark.Start
 
 // WithAdvice adds a line to an error's text that says what to do. Notes show it first, and whole.
 func WithAdvice(text, advice string) string {
@@ -12,9 +16,7 @@ func WithAdvice(text, advice string) string {
 }
 
 // Quoted returns a tool's output with no line that SplitAdvice would take for advice.
-func Quoted(output string) string {
-	return strings.ReplaceAll(output, adviceStart, "\n "+adviceStart[1:])
-}
+func Quoted(output string) string { return advicemark.Quoted(output) }
 
 // SplitAdvice separates what WithAdvice added from the rest of an error's text.
 func SplitAdvice(text string) (rest string, advice []string) {

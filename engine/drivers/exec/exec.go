@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/internal/advicemark"
 )
 
 // DefaultMaxOutput is the bound of each output stream in bytes when a Cmd
@@ -76,7 +76,7 @@ func (r Result) Err(command string) error {
 	if r.ExitCode == 0 {
 		return nil
 	}
-	return &ExitError{Command: command, ExitCode: r.ExitCode, Stderr: report.Quoted(lastLines(r.Stderr, maxErrorText))}
+	return &ExitError{Command: command, ExitCode: r.ExitCode, Stderr: advicemark.Quoted(lastLines(r.Stderr, maxErrorText))}
 }
 
 // ExitError is a command that ran and did not exit 0.

@@ -25,9 +25,11 @@ type relayedLine struct {
 	Line   string `json:"l"`
 }
 
-// SupervisorMain is called first thing in main, and in TestMain of packages
-// that supervise, with os.Args. It returns at once unless this process was
-// started as a supervisor; then it never returns.
+// A supervisor starts for every apply, and the initialisation of the other packages would be most of its work.
+func init() { SupervisorMain(os.Args) } //nolint:gochecknoinits // see above
+
+// SupervisorMain returns at once unless this process was started as a supervisor; then it never
+// returns. Importing the package calls it, so a program need not.
 func SupervisorMain(args []string) {
 	if len(args) != 2 || args[1] != supervisorArg {
 		return
