@@ -349,7 +349,7 @@ var played = []mutant{
 // drivers break what talks to git and to the planner.
 var drivers = []mutant{
 	{
-		name: "the local lease is preferred", function: "look",
+		name: "the local lease is preferred", function: "fetched",
 		old: "counts = sideOf(key)\n", new: "counts = refOf(key)\n", killers: "./engine/drivers/lease",
 	},
 }

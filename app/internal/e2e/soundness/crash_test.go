@@ -77,8 +77,6 @@ var faults = []fault{
 	{name: "before the apply record is pushed", stage: greening, request: applyRecord, when: before},
 	{name: "the apply record's push ends after the restart", stage: greening, request: applyRecord, when: before, late: true},
 	{name: "after the apply record was pushed", stage: greening, request: applyRecord, when: after},
-	{name: "before the lease is released", stage: greening, request: released, when: before},
-	{name: "after the lease was released", stage: greening, request: released, when: after},
 	{name: "after the note says applied", stage: greening, request: api("PATCH", "/issues/comments/", "applied"), when: after},
 	{name: "after the apply's status was set", stage: greening, request: api("POST", "/statuses/", "applied: "), when: after},
 }
@@ -105,11 +103,10 @@ func attempt(w *world) func(request) bool {
 
 func (w *world) hasBase() bool { return len(w.onLedger(record.BasePath("", "prod"))) > 0 }
 
+// applyRecord's push also releases the lease.
 func applyRecord(w *world) func(request) bool {
 	return func(r request) bool { return push(ledgerRef)(r) && w.tool.runs("apply") > 0 }
 }
-
-func released(*world) func(request) bool { return removal(leaseRefs) }
 
 // lanes is in how many loops the faults are dealt out: several strike one loop,
 // one after the other, each on the server that came after the one before.

@@ -53,6 +53,7 @@ func serve(path string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+	context.AfterFunc(ctx, stop) // for a second signal
 	server, err := app.New(ctx, c, "test", log)
 	if err != nil {
 		return err

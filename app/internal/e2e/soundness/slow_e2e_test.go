@@ -4,9 +4,7 @@ package soundness_test
 
 import "testing"
 
-// An apply that takes longer than a server that is told to stop waits for it goes on
-// without one, and the next server carries it on: nobody ends it, and it is not
-// applied twice.
+// A second signal stops the server at once. Its step continues, and the next server reads the result.
 func TestAnApplyOutlastsAServerThatWasToldToStop(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "app", tf: plain("one")}}}, settings{})
@@ -16,6 +14,7 @@ func TestAnApplyOutlastsAServerThatWasToldToStop(t *testing.T) {
 	slow := w.tool.at(t, "apply", "start")
 	w.green(w.merged(pr, "merge"))
 	slow.wait(w.ctx)
+	w.terminate(w.server)
 	w.server.stop()
 	w.start()
 	slow.release()

@@ -93,11 +93,8 @@ func TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd(t *testing.T) {
 	w.watch.Busy = true
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "applying")
 	w.watch.Busy = false
-	released := w.proxy.at(after, removal(leaseRefs))
-	recorded.on <- goOn
-	released.wait(w.ctx, t)
 	w.server.kill()
-	released.on <- drop
+	recorded.on <- drop
 	w.start()
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.awaitNote(pr, "applied")
