@@ -45,7 +45,7 @@ func appliedPlanOf(root record.RootChanges) AppliedPlan {
 		}
 	}
 	if root.Outcome != record.OutcomeApplied {
-		return AppliedPlan{Member: root.Root, Tried: p.Entries}
+		p.Entries, p.Tried = nil, p.Entries
 	}
 	p.Cover = &report.Cover{Member: root.Root, Status: report.Covered, By: &report.CoverBy{Op: root.Op}}
 	if number, _, ofPull := project.PullOf(root.Op); ofPull {

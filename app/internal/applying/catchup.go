@@ -97,7 +97,7 @@ func (a *Apply) noteConfirmed(snap *ledger.Snapshot) error {
 	for i, p := range slices.Backward(a.Before.Plans) {
 		if at := slices.Index(roots, p.Member); at >= 0 && p.Tried != nil {
 			roots = slices.Delete(roots, at, at+1)
-			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member], ConfirmedBy: a.Token}
+			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
 		}
 	}
 	return err

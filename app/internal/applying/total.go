@@ -39,7 +39,7 @@ func (a *Apply) appliedPlans() []AppliedPlan {
 			entries := slices.DeleteFunc(p.Set.Document.EntriesOf(name), func(e changeset.Entry) bool { return !changes.Changing(e) })
 			if m.Status != run.Applied {
 				if len(entries) > 0 {
-					out = append(out, AppliedPlan{Member: name, Tried: entries})
+					out = append(out, AppliedPlan{Member: name, Tried: entries, Cover: memberCover(a.Report.Green, name)})
 				}
 				continue
 			}
@@ -73,7 +73,10 @@ func (a *Apply) Total() report.Report {
 	}
 	plans, _ := a.finishedPlans()
 	doc := *r.ChangeSet
-	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool { return indexOfPlan(plans, e.Member) >= 0 })
+	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool {
+		i := indexOfPlan(plans, e.Member)
+		return i >= 0 && plans[i].replaces(e)
+	})
 	r.ChangeSet, r.Members, r.Details = &doc, slices.Clone(r.Members), map[string]report.Details{}
 	maps.Copy(r.Details, a.Report.Details)
 	if r.Green != nil {
@@ -99,7 +102,10 @@ func (a *Apply) finishedPlans() (plans []AppliedPlan, omits bool) {
 		case i >= 0:
 			earlier, last := slices.Concat(p.Entries, p.Tried), plans[i].Entries
 			done := withoutChanges(earlier, last)
-			if plans[i].Cover = cmp.Or(p.Cover, plans[i].Cover); len(withoutChanges(last, earlier)) == 0 {
+			if p.Tried == nil {
+				plans[i].Cover = cmp.Or(p.Cover, plans[i].Cover)
+			}
+			if len(withoutChanges(last, earlier)) == 0 {
 				plans[i].Entries = slices.Concat(done, last)
 			} else if len(done) > 0 {
 				omits = true
@@ -108,11 +114,16 @@ func (a *Apply) finishedPlans() (plans []AppliedPlan, omits bool) {
 		case p.Tried == nil:
 			plans = append(plans, p)
 		case planned && m.Status != changeset.Failed && len(m.Holes) == 0:
-			plans = append(plans, AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member]})
+			plans = append(plans, AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member], Cover: p.Cover})
 		}
 	}
 	slices.SortFunc(plans, func(p, q AppliedPlan) int { return cmp.Compare(p.Member, q.Member) })
 	return plans, omits
+}
+
+// replaces is false for a resource that the member has left alone. Its entry shows that its provisioners did not run.
+func (p AppliedPlan) replaces(e changeset.Entry) bool {
+	return changes.Changing(e) || slices.ContainsFunc(p.Entries, func(own changeset.Entry) bool { return own.Address == e.Address })
 }
 
 func indexOfPlan(plans []AppliedPlan, member string) int {

@@ -64,3 +64,17 @@ func TestAMemberHasTheCountsOfOnePlan(t *testing.T) {
 		})
 	}
 }
+
+func TestATotalKeepsTheResourcesThatWereLeftAlone(t *testing.T) {
+	t.Parallel()
+	a := kept(t)
+	created, _ := planOf("c")
+	a.Before.Plans = []AppliedPlan{{Member: "net", Entries: created}}
+	a.Set.Document = &changeset.Document{Members: []changeset.Member{{Member: "net", Status: changeset.Planned}}, Entries: []changeset.Entry{
+		{Member: "net", Address: "thing.n0", Action: changeset.NoOp}, {Member: "net", Address: "thing.old", Action: changeset.NoOp},
+	}}
+	a.Report = report.Report{Status: report.Applied, Green: &report.Green{}, ChangeSet: a.Set.Document, Members: []report.Member{{Member: "net"}}}
+	if got := a.Total().ChangeSet.Entries; len(got) != 2 || got[0].Address != "thing.old" || got[1].Action != changeset.Create {
+		t.Errorf("entries %+v, want thing.old unchanged and thing.n0 created", got)
+	}
+}

@@ -323,7 +323,8 @@ func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 	w.awaitLog("found an interrupted group apply")
 	w.watch.Busy = false
 	w.green(merge)
-	w.awaitStatus(merge, "chant/apply", "success", "nothing to apply")
+	w.awaitStatus(merge, "chant/apply", "success", "applied: 2 roots")
+	w.awaitNote(pr, "| `net` | applied | 1 | 0 | 0 | 0 | #1")
 	w.holds("net", "two")
 	w.holds("app", "reads two")
 	w.eachOnce("net", "app")
