@@ -10,8 +10,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/applying"
 	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/lists"
-	"github.com/chant-bot/chant/app/internal/posting"
 	"github.com/chant-bot/chant/app/internal/recording"
 	"github.com/chant-bot/chant/app/internal/repairing"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -120,23 +118,6 @@ func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at
 		err = errors.Join(err, r.setStatus(ctx, client, commit, at, shown[commit], r.pageURL("runs", cmp.Or(runs[commit], newest.ID))))
 	}
 	return errors.Join(err, r.endOvertaken(ctx, client, at, newest, shown))
-}
-
-// endOvertaken tracks the commits whose status is pending, and ends it once a later commit has applied.
-func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, shown map[string]status) error {
-	target, head := "pending:"+at.Env.Name+":"+at.Member, run.Apply.Report.Head
-	before, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, target)
-	commits := slices.Sorted(maps.Keys(shown))
-	pending := lists.Without(before, commits)
-	for ; err == nil && shown[head].state == note.Success && len(pending) > 0; pending = pending[1:] {
-		ended := status{project.StageApply, note.Success, "included in the apply of " + project.Short(head)}
-		err = r.setStatus(ctx, client, pending[0], at, ended, r.pageURL("runs", run.ID))
-	}
-	pending = append(pending, slices.DeleteFunc(commits, func(commit string) bool { return shown[commit].state != note.Pending })...)
-	if err != nil || slices.Equal(before, pending) {
-		return err
-	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, target, pending)
 }
 
 // queueRepair queues an apply job, because each of those first runs the repairs that are due.
