@@ -39,7 +39,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 	if in.Values, err = redacting.ParseValues(string(text)); err != nil {
 		return Misuse("%v", err)
 	}
-	if in.By, err = h.account(c.job, o.Approver); err != nil {
+	if in.By, err = h.account(c.job, o.Approver); err != nil && !o.DryRun { // which stores no account
 		return err
 	}
 	if in.Declaration, err = c.atBase(ctx); err != nil {
