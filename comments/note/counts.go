@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -31,12 +32,12 @@ func weightLine(in Input, withDigest bool) string {
 // countsLine is the weight of a plan on one line; destroys and replacements
 // are always named, also when there are none.
 func countsLine(r report.Report) string {
-	waiting, failed := waitingMembers(r), failedPlans(r)
-	parts := resourceCounts(r, waiting+failed)
+	waiting, failed, queued := waitingMembers(r), failedPlans(r), queuedMembers(r)
+	parts := resourceCounts(r, waiting+failed+queued)
 	switch {
-	case failed > 0 && waiting+failed >= len(r.Members):
+	case failed > 0 && waiting+failed+queued >= len(r.Members):
 		parts = nil
-	case waiting > 0 && waiting == len(r.Members):
+	case waiting+queued > 0 && waiting+queued == len(r.Members):
 		parts = []string{"nothing planned yet"}
 	}
 	if failed > 0 {
@@ -46,6 +47,9 @@ func countsLine(r report.Report) string {
 	if waiting > 0 {
 		parts = append(parts, plural(waiting, unit(r.ChangeSet))+" "+waits(waiting))
 	}
+	if queued > 0 {
+		parts = append(parts, plural(queued, unit(r.ChangeSet))+" queued")
+	}
 	if code := codeSummary(r); code != "" {
 		parts = append(parts, "runs code: "+code)
 	}
@@ -53,6 +57,16 @@ func countsLine(r report.Report) string {
 		parts = append(parts, "plan "+Inline(r.Digest.Short()))
 	}
 	return strings.Join(parts, " · ")
+}
+
+// isQueued reports whether a member is not planned yet, because of another apply.
+func isQueued(m report.Member) bool { return record.Stop{Cause: m.Cause}.Busy() }
+
+func queuedMembers(r report.Report) (n int) {
+	for _, m := range r.Members {
+		n += one(isQueued(m))
+	}
+	return n
 }
 
 func failedPlans(r report.Report) int {

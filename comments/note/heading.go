@@ -162,6 +162,9 @@ func waitsAt(in Input) string {
 	} else if ok {
 		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
 	}
+	if lost := lostRoots(in.Report); len(lost) > 0 {
+		return nameList(lost, 3) + " may still be applying on a lost machine"
+	}
 	if words := stoppedWords(in.Report); words != "" {
 		return words
 	}
@@ -350,9 +353,12 @@ func coverage(r report.Report) string {
 		}
 	}
 	s := fmt.Sprintf("%d of %s with changes covered by %s", merges, plural(due, unit(r.ChangeSet)), source)
-	if due == 0 {
+	switch {
+	case due == 0 && queuedMembers(r) > 0:
+		s = "Approvals are checked once the queued changes are planned"
+	case due == 0:
 		s = "No change needs an approval"
-	} else if gate > 0 {
+	case gate > 0:
 		s = fmt.Sprintf("%d of %s with changes approved at %s", gate, plural(due, unit(r.ChangeSet)), Inline(r.Op))
 	}
 	for _, name := range later.words {

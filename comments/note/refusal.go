@@ -299,7 +299,8 @@ func (r Refused) explainSystem() (what, next string) {
 	case GroupsUnreadable:
 		return "Not unlocked: the record of interrupted applies cannot be read.", "Restore the record on the ledger branch, then comment again."
 	case HolderAlive:
-		return "Not unlocked: the holder " + Inline(r.Holder) + " still renews its lease.", "Wait for it, or stop it where it runs."
+		return "Not unlocked: the holder " + Inline(r.Holder) + " may still be running.",
+			"Wait for it, or stop it where it runs. If it has died, the apply continues by itself within ten minutes."
 	case LedgerUnusable:
 		return "Nothing was recorded: the ledger branch " + Inline("chant/lifecycle") + " cannot be trusted.", "Ask an operator to check whether it was force-pushed or reset. Once it is correct, " + Inline("chant ledger accept") + " accepts it; see docs/operations.md."
 	case Declaration:

@@ -175,7 +175,7 @@ func countCells(in Input, m report.Member) string {
 			return fmt.Sprintf("%d | %d | %d | %d", t.Create, t.Update, t.Replace, t.Delete)
 		}
 	}
-	if m.IsHole() && !m.Provisional {
+	if m.IsHole() && !m.Provisional || isQueued(m) {
 		return "? | ? | ? | ?"
 	}
 	if m.PlanDigest == nil && m.Counts == (report.Counts{}) {

@@ -135,7 +135,7 @@ func waitingMembers(r report.Report) int {
 	n := 0
 	for _, m := range r.Members {
 		_, asked := r.LaterOf(m)
-		n += one(m.IsHole() && !asked && r.Status != report.Applied)
+		n += one(m.IsHole() && !isQueued(m) && !asked && r.Status != report.Applied)
 	}
 	return n
 }

@@ -27,6 +27,9 @@ func TestUnrelatedRootsPassASlowApply(t *testing.T) {
 
 	related := s.ship("net-1", "app-1")
 	s.awaitPull(related, "pending", "net waits until db has applied")
+	s.awaitNote(related.Pull, "nothing planned yet · 2 roots queued")
+	s.awaitNote(related.Pull, "| ? | ? | ? | ? |")
+	s.awaitStatus(hotfix.commit, "chant/apply", "pending", "continued by the apply of a later commit")
 	s.awaitPull(slow, "pending", "applying")
 	if events := s.events(); slices.Contains(events, "start net-1") || slices.Contains(events, "start app-1") {
 		t.Errorf("a relative of db has started: %v", events)

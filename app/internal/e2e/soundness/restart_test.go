@@ -201,6 +201,7 @@ func TestAStepOnALostMachineWaitsForAPerson(t *testing.T) {
 			w.start()
 			w.awaitStatus(merge, "chant/apply", "pending", "may still be applying on a lost machine; once it has ended, comment `chant apply prod ")
 			w.awaitNote(pr, "No state lock shows that it has ended")
+			w.awaitNote(pr, "`net` may still be applying on a lost machine\n")
 			w.sweep()
 			if n := w.tool.runs("apply"); n != 1 {
 				t.Fatalf("terraform applied %d times before anyone checked the lost step", n)
