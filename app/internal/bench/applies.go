@@ -151,7 +151,7 @@ func gitPushes(ctx context.Context, b *bench) error {
 		if _, err := w.timeApply(ctx, fmt.Sprintf("value-%d", round), 1); err != nil {
 			return err
 		}
-		counts = append(counts, float64(w.forge.Count("GIT", "git-receive-pack git-receive-pack")))
+		counts = append(counts, float64(w.forge.Count("GIT", "git-receive-pack git-receive-pack"))) //nolint:dupword // the service and the path
 		w.forge.ResetCounts()
 	}
 	b.atMost("pushes for the first start and the first pull request", counts[:1], 7, "")
