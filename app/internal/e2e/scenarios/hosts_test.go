@@ -27,12 +27,13 @@ import (
 var hosts = map[string]func(*world) func(event, *forgetest.Pull){"server": server, "job": jobs, "poller": poller}
 
 // onHosts runs a test on the named hosts, and in the soak on all of them. Name one host, and those
-// whose expected results differ from its own.
+// whose expected results differ from its own. "only server" is for a feature that the others lack.
 func onHosts(t *testing.T, names string, test func(t *testing.T, host string)) {
 	t.Helper()
 	t.Parallel()
+	names, only := strings.CutPrefix(names, "only ")
 	selected := strings.Fields(names)
-	if testenv.Soak() {
+	if testenv.Soak() && !only {
 		selected = slices.Collect(maps.Keys(hosts))
 	}
 	for _, host := range selected {

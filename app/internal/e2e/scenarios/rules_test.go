@@ -93,6 +93,7 @@ var ruleScenarios = []struct {
 		line := w.line(p, "prod", "pr-1")
 		w.say(p, remark{"dba", line, counted("")}, remark{"sec", line, counted("")})
 		w.merge(p)
+		w.status(p, "chant/apply", "success", "applied: 1 root")
 		w.holds("a", "second")
 		drop := w.open(w.forge.User("bob"), "drop", map[string]string{"CODEOWNERS": "/roots/ @sec\n/roots/a/ @acme/data\n"})
 		w.noted(drop, "prod", "1 of `@sec` for the change to rule `teams of *.tfvars`")

@@ -81,7 +81,7 @@ var stories = []scenario{
 		w.say(held, remark{"alice", "chant unfreeze prod b", counted("")})
 		w.lacks(w.noted(held, "prod", ": applied, approved by `alice`\n"), "`a`", "#2", "robot-admin")
 	}},
-	{"an approver who wrote an inherited, unapproved merge", "server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
+	{"an approver who wrote an inherited, unapproved merge", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
 		unapproved := w.open(w.forge.User("alice"), "unapproved", root("b", "second"))
 		w.line(unapproved, "prod", "pr-1")
 		w.merge(unapproved)
@@ -116,7 +116,7 @@ var stories = []scenario{
 		w.say(failing, remark{"alice", "chant apply", counted("")})
 		w.status(failing, "chant/apply", "success", "applied: 1 root, 1 resource changed")
 	}},
-	{"one Approve on a busy day", "server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
+	{"one Approve on a busy day", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
 		first := w.propose("b", "second")
 		w.isShort(w.noted(first, "prod", "Press **Approve**"))
 		w.review("alice", first, "APPROVE")
