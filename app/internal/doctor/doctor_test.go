@@ -118,6 +118,7 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 
 // serve takes a copy, so that tests can change what doctor is given.
 func (w *world) serve(c config.Config) {
+	c.Credentials = slices.Clone(c.Credentials)
 	server := must(app.New(w.t.Context(), &c, "test", slog.New(slog.DiscardHandler)))
 	ready, done := make(chan string, 1), make(chan error, 1)
 	go func() { done <- server.Run(w.t.Context(), func(address string) { ready <- address }) }()
