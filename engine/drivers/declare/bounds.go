@@ -13,7 +13,7 @@ import (
 // ReadAll reads at most limit bytes, a whole number of MiB. It refuses a larger regular file without reading it.
 // That error is an *engine.Told.
 func ReadAll(r io.Reader, name string, limit int64) ([]byte, error) {
-	tooLarge := engine.Tell(fmt.Errorf("%s is larger than the limit of %d MiB", name, limit>>20))
+	tooLarge := engine.Tell(fmt.Errorf("%s is larger than the limit of %d MiB; check that it is the right file, or make it smaller", name, limit>>20))
 	if f, ok := r.(fs.File); ok {
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > limit {
 			return nil, tooLarge

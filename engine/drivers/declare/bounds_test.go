@@ -25,7 +25,7 @@ func TestALargeFileIsRefusedUnread(t *testing.T) {
 	_, fileErr := ReadAll(unreadable{f}, "plan.json", 1<<20)
 	_, streamErr := ReadAll(strings.NewReader(text+"a"), "plan.json", 1<<20)
 	for _, err := range []error{fileErr, streamErr} {
-		if err == nil || err.Error() != "plan.json is larger than the limit of 1 MiB" {
+		if err == nil || err.Error() != "plan.json is larger than the limit of 1 MiB; check that it is the right file, or make it smaller" {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -49,7 +49,7 @@ func parseTemplate(file string, data []byte) (*template, error) {
 		return nil, userError("%s:%s; correct the template's syntax", file, at)
 	}
 	if err := new(declare.Expansion).Add(&doc); err != nil {
-		return nil, userError("%s: %v", file, err)
+		return nil, userError("%s: %v; use fewer aliases", file, err)
 	}
 	return t, nil
 }

@@ -42,9 +42,9 @@ func parseDocuments(name string, data []byte) ([]document, error) {
 			return docs, nil
 		}
 		if err == nil {
-			err = size.Add(&node)
-		}
-		if err == nil {
+			if err := size.Add(&node); err != nil {
+				return nil, userError("%s: %v; use fewer aliases", name, err)
+			}
 			v, err = nodeValue(&node)
 		}
 		if err != nil {
