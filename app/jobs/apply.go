@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -23,7 +22,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/runctl"
 	"github.com/chant-bot/chant/app/internal/steplog"
 	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -263,23 +261,11 @@ func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *sea
 	return a, j, nil
 }
 
-// supervised matches the directories of supervised applies in a run's.
-const supervised = "members/*/apply"
-
 // dropRun removes the directory of a run, unless something that it started still
 // lives: an orphan needs its files, and its locks keep others away from them. Nor does
 // it where the state of a group is still to be given to its members.
 func dropRun(dir string) {
-	if dir == "" {
-		return
-	}
-	started, _ := fs.Glob(os.DirFS(dir), supervised) // the pattern is well formed
-	for _, s := range started {
-		if st, err := exec.Recover(filepath.Join(dir, s)); err == nil && st.State == exec.Running {
-			return
-		}
-	}
-	if terraform.UnsettledIn(filepath.Join(dir, "groups")) {
+	if dir == "" || anyRunning(supervisedIn(dir, "members")) || terraform.UnsettledIn(filepath.Join(dir, "groups")) {
 		return
 	}
 	// What is left is removed at the next start.

@@ -3,9 +3,6 @@ package jobs
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -92,12 +89,9 @@ func (c *control) poll(ctx context.Context, db *store.DB, job *rivertype.JobRow)
 
 // interruptApplies interrupts what an earlier server process started in a run's directory.
 func (j *Jobs) interruptApplies(ctx context.Context, dir string) {
-	for _, pattern := range []string{supervised, "groups/*/apply"} {
-		started, _ := fs.Glob(os.DirFS(dir), pattern) // the pattern is well formed
-		for _, s := range started {
-			if err := exec.Interrupt(filepath.Join(dir, s)); err != nil {
-				j.Log.ErrorContext(ctx, "cannot interrupt the apply", "error", err)
-			}
+	for _, step := range supervisedIn(dir, "members", "groups") {
+		if err := exec.Interrupt(step); err != nil {
+			j.Log.ErrorContext(ctx, "cannot interrupt the apply", "error", err)
 		}
 	}
 }

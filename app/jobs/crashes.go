@@ -6,9 +6,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -17,7 +14,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/reconciling"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -91,15 +87,7 @@ func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool,
 		return false, err
 	}
 	running, err := g.Facts.Running(ctx, site.Repo, a.Env, a.Member)
-	return slices.ContainsFunc(running, func(run reconciling.Run) bool { return supervisorRuns(run.Apply.Dir) }), err
-}
-
-func supervisorRuns(runDir string) bool {
-	steps, _ := fs.Glob(os.DirFS(runDir), "*/*/apply") // of members and of groups
-	return slices.ContainsFunc(steps, func(step string) bool {
-		st, err := exec.Recover(filepath.Join(runDir, step))
-		return err == nil && st.State == exec.Running
-	})
+	return slices.ContainsFunc(running, func(run reconciling.Run) bool { return anyRunning(supervisedIn(run.Apply.Dir, "members", "groups")) }), err
 }
 
 type asideKey struct{}

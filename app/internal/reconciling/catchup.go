@@ -80,7 +80,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	}
 	line, err := client.Clone.FirstParents(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
 	for i := 0; i < len(line) && err == nil; i++ {
-		commit, s := line[i].SHA, status{project.StageApply, note.Success, "included in the apply of " + project.Short(done.Commit)}
+		commit, s := line[i].SHA, includedIn(done.Commit)
 		stale := posted != note.Success
 		if i == 0 {
 			s.description, err = recordedDescription(snap, at, commit)

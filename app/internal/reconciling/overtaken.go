@@ -17,6 +17,10 @@ import (
 // continued names no commit, so that it is posted only once.
 const continued = "continued by the apply of a later commit"
 
+func includedIn(commit string) status {
+	return status{project.StageApply, note.Success, "included in the apply of " + project.Short(commit)}
+}
+
 // endOvertaken tracks the commits whose status is pending, and updates it once a later commit has a run.
 // shown has the statuses that were just posted.
 func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, shown map[string]status) error {
@@ -48,7 +52,7 @@ func overtaken(tracked []string, shown map[string]status, head string, line []gi
 	for _, commit := range lists.Without(tracked, current) {
 		switch older := repository.Older(line, commit, head); {
 		case older && shown[head].state == note.Success:
-			updates[commit] = status{project.StageApply, note.Success, "included in the apply of " + project.Short(head)}
+			updates[commit] = includedIn(head)
 		case older:
 			updates[commit], pending = status{project.StageApply, note.Pending, continued}, append(pending, commit)
 		case repository.IndexOf(line, commit) >= 0:

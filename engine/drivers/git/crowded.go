@@ -46,11 +46,10 @@ func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, erro
 			return refspecs, nil
 		}
 	}
-	switch len(kinds) {
-	case 0:
+	if len(kinds) == 0 {
 		return refspecs, nil
-	case len(refspecs):
-	default:
+	}
+	if len(kinds) < len(refspecs) { // no option selects the other refs, such as a lease
 		kinds = nil
 	}
 	res, err := c.run(ctx, call{remote: true, large: true, args: slices.Concat([]string{"ls-remote", "--quiet", "--refs"}, kinds, []string{"--", c.remote})})

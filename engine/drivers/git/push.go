@@ -31,19 +31,14 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 	}
 	c.listed.forget()
 	defer c.listed.forget()
-	args := []string{"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no"}
+	var flags []string
 	if option != "" {
-		args = append(args, "--push-option="+option)
+		flags = append(flags, "--push-option="+option)
 	}
 	if len(moves) > 1 {
-		args = append(args, "--atomic")
+		flags = append(flags, "--atomic")
 	}
-	operands := []string{"--", c.remote}
-	for _, m := range moves {
-		args, operands = append(args, "--force-with-lease="+m.Ref+":"+m.Old), append(operands, m.New+":"+m.Ref)
-	}
-	args = append(args, operands...)
-	push := call{remote: true, args: args, settings: settings, objects: c.openOutbox(ctx, sha, expected)}
+	push := call{remote: true, args: c.pushArgs(moves, flags...), settings: settings, objects: c.openOutbox(ctx, sha, expected)}
 	if push.objects != "" {
 		defer os.RemoveAll(push.objects)
 		push.settings = append(slices.Clip(settings), setting{"push.negotiate", "false"})
@@ -76,6 +71,16 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 	}
 	// Whatever it was, it happened while talking to the remote.
 	return fmt.Errorf("pushing %s: %w: %w", ref, ErrUnreachable, err)
+}
+
+// pushArgs returns a git push that makes each move only if the remote has its old value.
+func (c *Clone) pushArgs(moves []Move, flags ...string) []string {
+	args := append([]string{"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no"}, flags...)
+	operands := []string{"--", c.remote}
+	for _, m := range moves {
+		args, operands = append(args, "--force-with-lease="+m.Ref+":"+m.Old), append(operands, m.New+":"+m.Ref)
+	}
+	return append(args, operands...)
 }
 
 // rejection finds the refused ref's line, "!\t<from>:<to>\t[rejected] (<why>)".

@@ -171,17 +171,15 @@ func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at 
 
 // DeleteTags deletes tags on the remote, each only if it is still the same.
 func (c *Clone) DeleteTags(ctx context.Context, tags []TagRef) error {
-	defer c.listed.forget()
-	args := []string{"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no"}
-	deletions := []string{"--", c.remote}
-	for _, t := range tags {
-		args = append(args, "--force-with-lease=refs/tags/"+t.Name+":"+t.Object)
-		deletions = append(deletions, ":refs/tags/"+t.Name)
-	}
 	if len(tags) == 0 {
 		return nil
 	}
-	res, err := c.run(ctx, call{remote: true, args: append(args, deletions...)})
+	defer c.listed.forget()
+	deletions := make([]Move, len(tags))
+	for i, t := range tags {
+		deletions[i] = Move{Ref: "refs/tags/" + t.Name, Old: t.Object}
+	}
+	res, err := c.run(ctx, call{remote: true, args: c.pushArgs(deletions)})
 	if err != nil {
 		return err
 	}
