@@ -50,7 +50,7 @@ const (
 	After Cause = "after"
 	// Unreachable means that an earlier step of the member may still be running on the host in By.
 	Unreachable Cause = "unreachable"
-	// Dependency means that the member depends on one that is stopped.
+	// Dependency means that the member depends on one that is stopped, or is read by one that is Unreachable.
 	Dependency Cause = "dependency"
 	// NotStarted means that the apply ended before it reached the member.
 	NotStarted Cause = "not-started"

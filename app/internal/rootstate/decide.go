@@ -34,7 +34,7 @@ func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
 		}
 	}
 	if a.ByRoot {
-		return a.stopDependents(stops)
+		return a.stopDependents(a.stopUpstreamOfLost(stops))
 	}
 	return a.stopAll(stops)
 }

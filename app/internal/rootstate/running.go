@@ -1,6 +1,7 @@
 package rootstate
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/record"
@@ -21,6 +22,22 @@ func (a Apply) unreachable(root string) record.Stop {
 		}
 	}
 	return record.Stop{}
+}
+
+// stopUpstreamOfLost adds the changed roots that an unreachable step reads. A step of this same commit
+// starts only after those have applied.
+func (a Apply) stopUpstreamOfLost(stops Stops) Stops {
+	for _, lost := range slices.Sorted(maps.Keys(stops)) {
+		if stop := stops[lost]; stop.Cause != record.Unreachable || stop.Started == a.Commit {
+			continue
+		}
+		for _, root := range a.Upstream[lost] {
+			if a.Plans[root].Runs && stops[root].Cause == "" {
+				stops[root] = record.Stop{Cause: record.Dependency, By: lost}
+			}
+		}
+	}
+	return stops
 }
 
 // Track replaces the steps that an apply may be running on a machine. Of those that it had on other

@@ -37,6 +37,30 @@ func TestAStepOnAnotherMachineStopsItsRoot(t *testing.T) {
 	}
 }
 
+func TestALostStepStopsTheRootsThatItReads(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, commit string
+		net          Plan
+		want         record.Stop
+	}{
+		{name: "a newer commit changes net", commit: "newer", net: Plan{Runs: true}, want: record.Stop{Cause: record.Dependency, By: "app"}},
+		{name: "net has no changes", commit: "newer", net: Plan{Empty: true}},
+		{name: "the lost apply had not finished net", commit: "lost", net: Plan{Runs: true}},
+	} {
+		a := Apply{Machine: "here", Commit: c.commit, ByRoot: true, Plans: map[string]Plan{"net": c.net, "app": {Runs: true}, "web": {Runs: true}, "dns": {Runs: true}}}
+		a.Upstream = map[string][]string{"app": {"net"}, "web": {"net"}}
+		a.Holds.Running = []record.Running{{Member: "app", Commit: "lost"}}
+		stops := a.Decide(cover.Report{}, time.Time{})
+		if got := stops["net"]; got.Cause != c.want.Cause || got.By != c.want.By {
+			t.Errorf("%s: net has the stop %+v, want %+v", c.name, got, c.want)
+		}
+		if stops["web"].Cause != c.want.Cause || stops["dns"].Cause != "" {
+			t.Errorf("%s: web should wait only with net, and dns never: %+v", c.name, stops)
+		}
+	}
+}
+
 func TestARequestReleasesOnlyStepsThatHaveStoppedAnApply(t *testing.T) {
 	t.Parallel()
 	var e Env

@@ -217,6 +217,31 @@ func TestAStepOnALostMachineWaitsForAPerson(t *testing.T) {
 	}
 }
 
+func TestANewerCommitLeavesAloneWhatALostStepReads(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, chain("root"), settings{})
+	w.start()
+	older, merge, app := w.applyingApp("start")
+	w.loseMachine(w.server, w.stateDir(), app)
+	w.start()
+	w.awaitStatus(merge, "chant/apply", "pending", "app may still be applying on a lost machine")
+
+	newer := w.propose("net", tf("net", plain("three")))
+	w.approved(newer)
+	merge = w.merged(newer, "merge")
+	w.green(merge)
+	w.awaitStatus(merge, "chant/apply", "pending", "comment `chant apply prod app`")
+	w.awaitNote(newer, "`net` waits for `app`")
+	if n := w.tool.runs("apply"); n != 1 {
+		t.Fatalf("terraform applied %d times before anyone checked the lost step", n)
+	}
+	must(w.Forge.As(w.Alice).Comment(newer, "chant apply prod app"))(t)
+	w.awaitStatus(older.Head(), "chant/apply", "success", "applied")
+	w.awaitStatus(newer.Head(), "chant/apply", "success", "applied")
+	w.holds("net", "three")
+	w.holds("app", "two")
+}
+
 // The step ends, but neither its supervisor nor the server can record that, as on a full disk.
 func TestAnApplyThatNobodySawSucceedIsAnnounced(t *testing.T) {
 	t.Parallel()
