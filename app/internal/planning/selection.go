@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -107,7 +108,7 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 		ch.Components = append(ch.Components, r.component)
 	}
 	for _, from := range append([]string{in.Base}, in.Tried...) {
-		files, err := in.Site.Clone.ChangedFiles(ctx, from, in.Head)
+		files, err := in.changedFiles(ctx, from)
 		if err != nil {
 			return ch, err
 		}
@@ -128,7 +129,8 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 		if !declares && !in.mayDropStateRead(ctx, from, ch.Roots, files) {
 			continue
 		}
-		if err := in.withCommit(ctx, from, func(before *scanned) error {
+		// A pull request's checkout also has what its base branch declared since the fork.
+		if err := in.withCommit(ctx, cmp.Or(in.Onto, from), func(before *scanned) error {
 			if before != nil {
 				before.markSecretReaders(s.secretReaders)
 			}
@@ -146,6 +148,17 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 	slices.Sort(ch.Roots)
 	ch.Roots = slices.Compact(ch.Roots)
 	return ch, nil
+}
+
+// changedFiles returns the files that differ between a commit and Head, sorted. For a pull request, it adds the
+// paths that those have after the merge, because the base branch may have moved them.
+func (in PlanInput) changedFiles(ctx context.Context, from string) ([]string, error) {
+	files, err := in.Site.Clone.ChangedFiles(ctx, from, in.Head)
+	if err != nil || in.Onto == "" || in.Onto == from {
+		return files, err
+	}
+	merged, err := in.Site.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(files, merged)))), err
 }
 
 func (s *scanned) declares(file string) bool {

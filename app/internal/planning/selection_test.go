@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -113,6 +114,35 @@ func TestSelection(t *testing.T) {
 			}
 			if got != tt.want || !strings.Contains(says, tt.says) || tt.says == "" && says != "" {
 				t.Errorf("got %s %q, want %s %q", got, says, tt.want, tt.says)
+			}
+		})
+	}
+}
+
+// Each pull request changes only component a, while its base branch moves on.
+func TestAPullRequestSelectsWhatItChangesOnItsBase(t *testing.T) {
+	t.Parallel()
+	const both = `"a":{"dir":"a"},"b":{"dir":"b"}`
+	declared, edited := layout{}.component("a", "a", `"enabled":true,`), layout{}.state("a", "edited")
+	for name, tt := range map[string]struct{ head, meanwhile, merged layout }{
+		"b is renamed":  {declared, layout{}.roots(`"a":{"dir":"a"},"x":{"dir":"b"}`).component("b", "x", ""), declared},
+		"b is declared": {declared, layout{}.roots(`"a":{"dir":"a"},"b":{"dir":"b","workspace":"w"}`), declared},
+		"c is added":    {declared, layout{}.roots(both+`,"c":{"dir":"c"}`).component("c", "c", "").state("c", "c"), declared},
+		"a is moved":    {edited, layout{"a/backend.tf": ""}.roots(`"a":{"dir":"x"},"b":{"dir":"b"}`).state("x", "a"), layout{}.state("x", "edited")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			start := layout{}.envs(`{"name":"dev"}`).roots(both).component("a", "a", "").component("b", "b", "").state("a", "a").state("b", "b")
+			remote := gittest.Bare(t)
+			fork, head := start.commit(t, remote, "pull"), tt.head.commit(t, remote, "pull")
+			in := changeOf(t, remote, start, tt.meanwhile, tt.merged)
+			in.Onto, in.Base, in.Head = in.Base, fork, head
+			if err := errors.Join(in.Site.FetchBranch(t.Context(), "pull"), in.resolve(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+			selection, warnings, err := in.selectComponents(t.Context())
+			if got := fmt.Sprint(selection.Waves); got != "[[a]]" || len(warnings) > 0 || err != nil {
+				t.Errorf("got %s, %q, %v, want only a", got, warnings, err)
 			}
 		})
 	}

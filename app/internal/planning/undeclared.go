@@ -64,7 +64,7 @@ func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err
 	if !in.tracksStates() || in.Only != nil {
 		return nil, nil
 	}
-	files, err := in.Site.Clone.ChangedFiles(ctx, in.Base, in.Head)
+	files, err := in.changedFiles(ctx, in.Base)
 	if err != nil || !touchesAny(in.Paths, files) {
 		return nil, err
 	}

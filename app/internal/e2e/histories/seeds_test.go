@@ -31,6 +31,7 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"approver added without an approval": 263,
 		"drift held by a frozen root":        656,
 		"root held by another root's author": 1798618677,
+		"another's rename in a plan":         1798679975,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
