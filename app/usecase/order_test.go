@@ -139,6 +139,28 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 			e.approveProd(e.ends(3, "11111"), "#2 disabled or removed b in dev")
 			e.ends(0, "11112")
 		},
+		"a root that dev disables between the approval and the merge": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.edit(1, rootC, "1", "2")
+			e.check(e.approvePull("alice", 1))
+			e.mergeUnapproved(2, "b.component.json", `"name"`, `"enabled":false,"name"`)
+			e.merge(1)
+			e.approveProd(e.ends(3, "11111"), "b was disabled or removed in dev after they were planned")
+			e.ends(0, "11112")
+		},
+		"a root that dev had disabled before the plan": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.mergeUnapproved(2, "b.component.json", `"name"`, `"enabled":false,"name"`)
+			e.mergeApproved(1, rootC, "1", "2")
+			e.ends(0, "11112")
+		},
+		"a root that dev disables and the merge does not edit": func(e *estate) {
+			e.edit(1, rootC, "1", "2")
+			e.check(e.approvePull("alice", 1))
+			e.mergeUnapproved(2, "b.component.json", `"name"`, `"enabled":false,"name"`)
+			e.merge(1)
+			e.ends(0, "11112")
+		},
 		"a root that dev renames has been tried": func(e *estate) {
 			e.mergeForBoth(1, "1", "2")
 			e.shipToDev()

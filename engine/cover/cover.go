@@ -46,6 +46,8 @@ type Merge struct {
 	// Timestamp is the approval's, and OnTopOf has the commits whose changes the plan shows too.
 	Timestamp string
 	OnTopOf   []string
+	// Base is the commit of the branch that the plan was made on.
+	Base string
 	// Applied returns the plans of the merges that were unapplied when this plan was made on top of them.
 	// It is called only if a member is otherwise uncovered, and may be nil.
 	Applied func(member string) []Applied

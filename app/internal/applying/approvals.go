@@ -113,12 +113,11 @@ func (r approvals) complete(plan *cover.Merge, v gate.Verdict) {
 			plan.Owners[e.Need.Member] = lists.Union(plan.Owners[e.Need.Member], []string{e.ResolvedBy})
 		}
 	}
-	base := v.Basis.Base
-	if plan.Timestamp = v.Basis.Timestamp; plan.AtGate {
-		base = plan.Commit
+	if plan.Base, plan.Timestamp = v.Basis.Base, v.Basis.Timestamp; plan.AtGate {
+		plan.Base = plan.Commit
 	}
-	plan.Applied = recording.AppliedUnder(r.snap, a.Prefix, a.Policy, *v.Basis, base, plan.Commit)
-	if i := slices.Index(a.Range, base); i >= 0 {
+	plan.Applied = recording.AppliedUnder(r.snap, a.Prefix, a.Policy, *v.Basis, plan.Base, plan.Commit)
+	if i := slices.Index(a.Range, plan.Base); i >= 0 {
 		plan.OnTopOf = a.Range[i:]
 	}
 }

@@ -4,16 +4,23 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/lists"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 )
 
 // dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
 func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
 	for _, env := range r.apply.chain {
+		if lost := r.lostBeforeMerge(ctx, env.Name, m); lost != "" {
+			reason := fmt.Sprintf("it has the changes of %s, but %s was disabled or removed in %s after they were planned", rootstate.MergeName(m), lost, env.Name)
+			return rootstate.Void{Commit: m.Commit, Reason: reason + rootstate.ApproveUntried}
+		}
 		if m.Commit == r.target.Commit || len(env.Merges[m.Commit].Changed) == 0 {
 			continue
 		}
@@ -23,6 +30,16 @@ func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) r
 		}
 	}
 	return rootstate.Void{}
+}
+
+// lostBeforeMerge returns a root that a merge edits, and that an environment lost between the approved plan and the
+// merge, or "". The environment's record of the merge does not have that root.
+func (r *pastReader) lostBeforeMerge(ctx context.Context, env string, m record.Merge) string {
+	i := slices.IndexFunc(r.approved, func(p cover.Merge) bool { return p.Commit == m.Commit && !p.AtGate })
+	if i < 0 || !slices.ContainsFunc(r.target.line, func(c git.Commit) bool { return c.SHA == r.approved[i].Base }) {
+		return ""
+	}
+	return r.edits.LostSince(ctx, env, r.approved[i].Base, m)
 }
 
 // finishedAt returns the commit at which an environment finished a merge, or "".

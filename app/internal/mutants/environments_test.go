@@ -17,6 +17,10 @@ var environments = []mutant{
 		old: "t.absent = !declared;", new: "t.absent = !declared && t.Done;", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
+		name: "environment: a trial that was disabled before the merge is skipped", function: "LostSince",
+		old: "commit == m.Base", new: "true", killers: "./app/usecase", run: "TestWhatEarlierEnvironmentsHoldUp",
+	},
+	{
 		name: "environment: a deleted one's rules are lost", function: "inherit",
 		old: "case len(lost) > 0:", new: "case len(lost) < 0:", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},

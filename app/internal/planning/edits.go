@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"strings"
 
@@ -82,19 +83,22 @@ func (e *Edits) Between(ctx context.Context, from, to string) []string {
 
 // Files returns the inputs of some members whose code a merge changed.
 func (e *Edits) Files(ctx context.Context, m record.Merge, members ...string) (files []string) {
-	isLayout := func(file string) bool {
+	for _, name := range members {
+		if inputs := e.inputs[name]; inputs != nil {
+			files = lists.Union(files, e.codeIn(ctx, m, inputs))
+		}
+	}
+	return files
+}
+
+func (e *Edits) codeIn(ctx context.Context, m record.Merge, inputs *tfscan.Inputs) []string {
+	return codeAmong(inputs, e.Between(ctx, m.Base, m.Commit), func(file string) bool {
 		key := [2]string{m.Commit, file}
 		if _, known := e.layout[key]; !known {
 			e.layout[key] = onlyLayout(ctx, e.clone, file, m.Base, m.Commit)
 		}
 		return e.layout[key]
-	}
-	for _, name := range members {
-		if inputs := e.inputs[name]; inputs != nil {
-			files = lists.Union(files, codeAmong(inputs, e.Between(ctx, m.Base, m.Commit), isLayout))
-		}
-	}
-	return files
+	})
 }
 
 // Declarations returns those that a merge changed.
@@ -194,6 +198,27 @@ func (e *Edits) Lost(ctx context.Context, env, member, from, to string) (lost, i
 	}
 	_, has := after.enabled(env, member)
 	return !has, ref.Step().IsCommand()
+}
+
+// LostSince returns a root whose code a merge changed, and that an environment lost between an earlier commit
+// and the merge's base, or "".
+func (e *Edits) LostSince(ctx context.Context, env, commit string, m record.Merge) string {
+	if commit == m.Base || len(e.Declarations(ctx, record.Merge{Base: commit, Commit: m.Base})) == 0 {
+		return ""
+	}
+	then := e.scan(ctx, commit)
+	if then == nil {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(then.roots)) {
+		if len(e.codeIn(ctx, m, then.roots[name].Inputs)) == 0 {
+			continue
+		}
+		if lost, _ := e.Lost(ctx, env, name, commit, m.Base); lost {
+			return name
+		}
+	}
+	return ""
 }
 
 // scan returns nil for a commit without a valid project.

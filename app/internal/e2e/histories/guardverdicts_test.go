@@ -50,6 +50,13 @@ func TestJudgeFollowsTheGuards(t *testing.T) {
 		{"rolled back in dev", func(j *trial) { both(j); j.applied(passes); j.land(&proposal{}, tree{"trial": 0}) }, outOfOrder},
 		{"disabled in dev", func(j *trial) { both(j); j.land(&proposal{}, tree{canaryOff: 1}); j.applied(outcome{env: dev}) }, outOfOrder},
 		{"approved after that", func(j *trial) { both(j); j.land(&proposal{}, tree{canaryOff: 1}); j.approvesAt("green", greenApply) }, ""},
+		{"disabled before the plan", func(j *trial) { j.land(&proposal{}, tree{canaryOff: 1}); both(j) }, ""},
+		{"disabled before the merge", func(j *trial) {
+			p := &proposal{}
+			j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: j.plans("web")}, outsider)
+			j.land(&proposal{}, tree{canaryOff: 1})
+			j.land(p, tree{"trial": 1, "replicas": 1})
+		}, outOfOrder},
 		{"order removed", func(j *trial) { both(j); rules(j, tree{unordered: 1}, "alice") }, outOfOrder},
 		{"order removed by an approver", func(j *trial) { both(j); rules(j, tree{unordered: 1}, "bob") }, ""},
 		{"approver added", func(j *trial) { rules(j, tree{approvers: 2}, "alice"); j.merges(nil, "alice", "web") }, ineligible},

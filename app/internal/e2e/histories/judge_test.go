@@ -170,6 +170,11 @@ func (j *judge) land(p *proposal, edit tree) {
 	})
 	for _, earlier := range j.landed {
 		earlier.drop(edit, j.now)
+		for _, root := range roots {
+			if earlier.edit.disables(root) && p.before.disables(root) && j.main.disables(root) {
+				p.dropped[root] = earlier.landed
+			}
+		}
 	}
 	j.landed = append(j.landed, p)
 	j.edit(p.roots...)

@@ -32,6 +32,7 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"drift held by a frozen root":        656,
 		"root held by another root's author": 1798618677,
 		"another's rename in a plan":         1798679975,
+		"trial disabled before the merge":    1798679897,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
