@@ -14,7 +14,7 @@ var byRoot = []mutant{
 	{name: "the requester approves a replacement", function: "greenRule", old: "[]string{r.By}", new: "nil", killers: "./app/usecase", run: "TestReplacements"},
 	{name: "an environment does not wait", function: "stop", old: "e.Wait > 0 &&", new: "false &&", killers: "./app/usecase", run: "TestAnEnvironmentWaits"},
 	{name: "a stopped root moves ahead", function: "After", old: `own(root) && left[root].Cause == ""`, new: "own(root)", killers: "./app/internal/rootstate", run: "TestRandomHistories"},
-	{name: "a newer apply writes the records of a busy root", function: "Own", old: "!a.Busy[root].Busy()", new: `root != ""`, killers: "./app/internal/rootstate", run: "TestRandomHistories"},
+	{name: "a newer apply writes the records of a busy root", function: "Own", old: "!a.Busy[root].Busy()", new: `root != ""`, killers: "./app/internal/rootstate", run: "TestANewerApplyLeavesTheRecords"},
 	{name: "an older apply writes the records of a root that it has handed over", function: "Own", old: "slices.Contains(reserved, root)", new: `root != "" || reserved == nil`, killers: "./app/internal/rootstate", run: "TestRandomHistories"},
 	{name: "a root starts while one that reads it is applying", function: "Busy", old: "moved || sameState || isRead", new: "moved || sameState || isRead && false", killers: "./app/internal/rootstate", run: "TestANewerApplyLeaves"},
 	{name: "a renamed root applies beside itself", function: "Busy", old: "moved || sameState || isRead", new: "moved && sameState && false || isRead", killers: "./app/internal/rootstate", run: "TestANewerApplyLeaves"},

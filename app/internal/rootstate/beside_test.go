@@ -99,6 +99,21 @@ func TestANewerApplyLeavesRelatedRootsAlone(t *testing.T) {
 	}
 }
 
+func TestANewerApplyLeavesTheRecordsOfBusyRoots(t *testing.T) {
+	t.Parallel()
+	applying := record.Stop{Cause: record.Applying, Started: "c1"}
+	env := Env{
+		Attempt: &record.Attempt{Commit: "c2", Token: "new"},
+		Holds:   record.Holds{Stopped: Stops{"db": applying, "app": {Cause: record.Failed, Started: "c0"}, "web": {Cause: record.NotApproved}}},
+	}
+	busy := Stops{"db": applying, "app": {Cause: record.Queued, By: "db"}}
+	a := Apply{Commit: "c2", ByRoot: true, Roots: []string{"app", "db", "web"}, Plans: map[string]Plan{"app": {}, "db": {}, "web": {Runs: true}}, Busy: busy}
+	env.After(a, End{Token: "new", Stops: busy, Results: map[string]Result{"web": {Status: run.Applied, Started: true}}})
+	if got := env.Holds.Stopped; got["app"].Cause != record.Failed || got["db"].Started != "c1" || got["web"].Cause != "" {
+		t.Errorf("the stops are %+v, want app still failed, db still at c1, and web finished", got)
+	}
+}
+
 func TestOnlyAFreedRootWithWorkStartsAnotherApply(t *testing.T) {
 	t.Parallel()
 	r := Range{Commits: []string{"c2", "c1"}, Merges: []record.Merge{{Commit: "c2", Changed: []string{"web"}}, {Commit: "c1", Changed: []string{"db", "web"}}}}
