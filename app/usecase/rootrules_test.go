@@ -146,6 +146,14 @@ var ruleHistories = map[string]func(*estate){
 			e.t.Errorf("%s %s %q", r.Status, r.Message, r.Warnings)
 		}
 	},
+	"a backend is found in a directory that the base has moved": func(e *estate) {
+		e.write(1, "lab/n/main.tf", "resource a b {}\n"+strings.Repeat("# text\n", 20))
+		e.merge(1)
+		e.edit(2, "lab/n/main.tf", "resource a b {}", rootWith("n", 1))
+		e.write(3, "lab/n/main.tf", "", "lab/m/main.tf", "resource a b {}\n"+strings.Repeat("# text\n", 20))
+		e.merge(3)
+		e.refused(2, "no root is declared for lab/m, where")
+	},
 	"two pull requests give two roots one state": func(e *estate) {
 		e.write(1, "roots/n/main.tf", rootWith("n", 1))
 		e.write(2, "roots/twin/main.tf", rootWith("n", 1))
