@@ -88,9 +88,7 @@ func newEstate(t *testing.T, letters ...string) *estate {
 	e := &estate{t: t, remote: gittest.Bare(t), forge: &memoryForge{pulls: map[int]*engine.Change{}}}
 	e.planner = &valuePlanner{version: "1.0", state: map[string]string{"x": "1", "y": "1", "z": "1"}, next: map[string]map[string]string{}}
 	e.Stage = &Stage{Drivers: e.planner, Credentials: stagetest.NoCredentials{}, Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
-	e.base = stagetest.NewSite(t, e.remote)
-	e.base.Repo.Instance = engine.Instance{Kind: engine.GitHub, Host: "github.com"}
-	e.base.Forge, e.base.Leases = e.forge, lease.Open(e.base.Clone, "test:1:00000000", lease.SystemClock())
+	e.cloneAgain()
 	files := stagetest.Readers(t, "off", append(letters, "app")...)
 	for _, name := range letters {
 		files["roots/"+name+"/main.tf"], e.planner.state[name] = []byte("# "+name+" = 1\n"), "1"
@@ -103,6 +101,13 @@ func newEstate(t *testing.T, letters ...string) *estate {
 	files[estateTF] = []byte("# x = 1\n#\n#\n# y = 1\n#\n#\n# z = 1\n#\n#\n# runs reviewed\n")
 	e.tip = gittest.Write(t, e.remote, gittest.Commit{Branch: "main", Files: files})
 	return e
+}
+
+// cloneAgain gives chant an empty clone, as on a new machine.
+func (e *estate) cloneAgain() {
+	e.base = stagetest.NewSite(e.t, e.remote)
+	e.base.Repo.Instance = engine.Instance{Kind: engine.GitHub, Host: "github.com"}
+	e.base.Forge, e.base.Leases = e.forge, lease.Open(e.base.Clone, "test:1:00000000", lease.SystemClock())
 }
 
 func (e *estate) check(err error) {

@@ -161,6 +161,17 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 			e.merge(1)
 			e.ends(0, "11112")
 		},
+		"a plan whose base a force push has removed": func(e *estate) {
+			start := e.tip
+			e.edit(1, rootC, "1", "2")
+			e.push("README.md", "text", "pushed by mistake")
+			e.check(e.approvePull("alice", 1))
+			e.tip = start
+			e.git("update-ref", "refs/heads/main", start)
+			e.cloneAgain()
+			e.merge(1)
+			e.ends(0, "11112")
+		},
 		"a root that dev renames has been tried": func(e *estate) {
 			e.mergeForBoth(1, "1", "2")
 			e.shipToDev()

@@ -10,17 +10,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/rootstate"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 )
 
 // dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
 func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
 	for _, env := range r.apply.chain {
-		if lost := r.lostBeforeMerge(ctx, env.Name, m); lost != "" {
-			reason := fmt.Sprintf("it has the changes of %s, but %s was disabled or removed in %s after they were planned", rootstate.MergeName(m), lost, env.Name)
-			return rootstate.Void{Commit: m.Commit, Reason: reason + rootstate.ApproveUntried}
-		}
 		if m.Commit == r.target.Commit || len(env.Merges[m.Commit].Changed) == 0 {
 			continue
 		}
@@ -32,14 +27,24 @@ func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) r
 	return rootstate.Void{}
 }
 
-// lostBeforeMerge returns a root that a merge edits, and that an environment lost between the approved plan and the
-// merge, or "". The environment's record of the merge does not have that root.
-func (r *pastReader) lostBeforeMerge(ctx context.Context, env string, m record.Merge) string {
-	i := slices.IndexFunc(r.approved, func(p cover.Merge) bool { return p.Commit == m.Commit && !p.AtGate })
-	if i < 0 || !slices.ContainsFunc(r.target.line, func(c git.Commit) bool { return c.SHA == r.approved[i].Base }) {
-		return ""
+// lostBeforeMerges returns, by commit, a root that the merge edits and that an earlier environment lost between the
+// approved plan and the merge. That environment's record of the merge does not have the root.
+func (r *pastReader) lostBeforeMerges(ctx context.Context, approved []cover.Merge) map[string]rootstate.LostRoot {
+	lost := map[string]rootstate.LostRoot{}
+	for _, plan := range approved {
+		i := slices.IndexFunc(r.merges, func(m record.Merge) bool { return m.Commit == plan.Commit })
+		// A force push may have removed the plan's base from the repository.
+		if plan.AtGate || i < 0 || repository.IndexOf(r.target.line, plan.Base) < 0 {
+			continue
+		}
+		for _, env := range r.apply.chain {
+			if root := r.edits.LostSince(ctx, env.Name, plan.Base, r.merges[i]); root != "" {
+				lost[plan.Commit] = rootstate.LostRoot{Name: root, Env: env.Name}
+				break
+			}
+		}
 	}
-	return r.edits.LostSince(ctx, env, r.approved[i].Base, m)
+	return lost
 }
 
 // finishedAt returns the commit at which an environment finished a merge, or "".

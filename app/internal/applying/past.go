@@ -30,14 +30,13 @@ type pastReader struct {
 	snap  *ledger.Snapshot
 	edits *planning.Edits
 	// merges are newest first.
-	merges   []record.Merge
-	approved []cover.Merge
-	err      error
+	merges []record.Merge
+	err    error
 }
 
 // tracePast finds out what the earlier environments, revocations and unapproved merges mean for each member.
 func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) error {
-	r := &pastReader{apply: a, target: t, client: session.Input().Site, snap: t.snap, edits: session.Edits(), approved: approved}
+	r := &pastReader{apply: a, target: t, client: session.Input().Site, snap: t.snap, edits: session.Edits()}
 	past := rootstate.Past{Idle: a.idle(), Approved: approved, Code: r.code(ctx)}
 	var recentErr, revokedErr error
 	past.Recent, recentErr = r.readRecent(session.Now())
@@ -46,6 +45,7 @@ func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *l
 		return err
 	}
 	facts := a.facts()
+	past.Lost = r.lostBeforeMerges(ctx, approved)
 	past.Merges, past.Revoked = rootstate.WithNewNames(r.merges, nil, facts.HasApplied), a.revoked
 	a.histories = facts.Trace(past)
 	a.noteHistories()

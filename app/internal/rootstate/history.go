@@ -35,14 +35,18 @@ type Void struct {
 // Revocation is the last word on a merged pull request.
 type Revocation struct{ By, Timestamp string }
 
+// LostRoot is a root of an earlier environment that was disabled or removed between a merge's plan and the merge.
+type LostRoot struct{ Name, Env string }
+
 // Past is the facts about the merges behind an apply.
 type Past struct {
 	// Merges has those of the range, and the older ones that are Recent, newest first. Each has its Base.
 	Merges []record.Merge
 	// Recent are the commits that an earlier environment may not have finished, or not long enough ago.
 	Recent []string
-	// Revoked is by commit.
+	// Revoked and Lost are by commit.
 	Revoked map[string]Revocation
+	Lost    map[string]LostRoot
 	Idle    map[string]record.Idle
 	// Approved are the approved plans of the range.
 	Approved []cover.Merge
@@ -66,7 +70,7 @@ func (a Apply) Trace(past Past) map[string]History {
 	for root := range a.Plans {
 		h := History{Revoked: a.revoked(past, root), Idle: a.idle(past, root)}
 		for _, m := range a.untried(past, root) {
-			if dropped := past.Code.Dropped(m, root); dropped.Reason != "" {
+			if dropped := past.dropped(m, root); dropped.Reason != "" {
 				h.Dropped = append(h.Dropped, dropped)
 			} else {
 				h.Awaits = append(h.Awaits, m.Commit)
@@ -81,6 +85,16 @@ func (a Apply) Trace(past Past) map[string]History {
 		all[root] = h
 	}
 	return all
+}
+
+// dropped says why no earlier environment will try a merge that a root has, or returns the zero Void.
+func (p Past) dropped(m record.Merge, root string) Void {
+	lost, found := p.Lost[m.Commit]
+	if !found {
+		return p.Code.Dropped(m, root)
+	}
+	reason := fmt.Sprintf("it has the changes of %s, but %s was disabled or removed in %s after they were planned", MergeName(m), lost.Name, lost.Env)
+	return Void{Commit: m.Commit, Reason: reason + ApproveUntried}
 }
 
 // oldestFirst returns the merges that pass a test.
