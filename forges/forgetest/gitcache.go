@@ -36,17 +36,26 @@ func (c *gitCache) put(refs, key, out string) {
 
 // query runs a git command that only reads, or returns its earlier output if the refs are the same.
 func (r *Repo) query(ctx context.Context, stdin string, env []string, args ...string) (string, error) {
-	refs, refsErr := refsDigest(r.dir)
+	run := func() (string, error) { return r.f.gitEnv(ctx, r.dir, strings.NewReader(stdin), env, args...) }
+	refs, err := refsDigest(r.dir)
+	if err != nil {
+		return run()
+	}
 	key := fmt.Sprintf("%q %q %q", stdin, env, args)
 	if out, ok := r.cache.get(refs, key); ok {
 		return out, nil
 	}
-	out, err := r.f.gitEnv(ctx, r.dir, strings.NewReader(stdin), env, args...)
-	if after, _ := refsDigest(r.dir); err == nil && refsErr == nil && after == refs {
+	out, err := run()
+	if after, _ := refsDigest(r.dir); err == nil && after == refs {
 		r.cache.put(refs, key, out)
 	}
 	return out, err
 }
+
+// maxRefFiles is about the number of files that cost as much to read as starting git.
+const maxRefFiles = 100
+
+var errTooManyRefs = errors.New("too many refs to read for each query")
 
 // refsDigest reads the files, because tests also move refs without the forge. It includes the times
 // of the directories, so that a ref that comes and goes during a query changes it too.
@@ -60,9 +69,13 @@ func refsDigest(dir string) (string, error) {
 		fmt.Fprintf(sum, "%q %q\n", name, data)
 		return err
 	}
+	seen := 0
 	err := fs.WalkDir(files, "refs", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
+		}
+		if seen++; seen > maxRefFiles {
+			return errTooManyRefs
 		}
 		if !entry.IsDir() {
 			return add(name)

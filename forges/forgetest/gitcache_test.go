@@ -1,8 +1,10 @@
 package forgetest
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 )
@@ -33,5 +35,22 @@ func TestARefThatCameAndWentChangesTheDigest(t *testing.T) {
 	git(t, dir, "update-ref", "-d", "refs/heads/brief")
 	if Must(refsDigest(dir)) == before {
 		t.Error("the digest is the same, so a query in between would be stored")
+	}
+}
+
+func TestManyRefsAreNotReadForEachQuery(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	first := Must(w.repo.Head("main"))
+	for i := range maxRefFiles {
+		if err := os.WriteFile(filepath.Join(w.repo.Dir(), "refs", "heads", strconv.Itoa(i)), []byte(first+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := refsDigest(w.repo.Dir()); !errors.Is(err, errTooManyRefs) {
+		t.Errorf("got %v, want %v", err, errTooManyRefs)
+	}
+	if second := Must(w.repo.Commit("main", map[string]string{"a.tf": "a = 2\n"}, w.alice)); Must(w.repo.Head("main")) != second {
+		t.Error("main has not moved")
 	}
 }
