@@ -65,8 +65,8 @@ func each(costs []digestCost, get func(digestCost) float64) []float64 {
 	return out
 }
 
-// digestCost is what one digest cost: bytes allocated, and the peak resident
-// set of its process, the input included.
+// digestCost is what one digest cost: bytes allocated, and how far the resident
+// set of its process grew, the input included.
 type digestCost struct{ Seconds, Allocated, Peak float64 }
 
 func (b *bench) digestIn(ctx context.Context, by, path string) (c digestCost, err error) {
@@ -81,6 +81,11 @@ func (b *bench) digestIn(ctx context.Context, by, path string) (c digestCost, er
 
 // digestOnce is such a process.
 func digestOnce(args []string) error {
+	// The benchmark's own code, with its cloud clients, takes more memory than a small plan.
+	atStart, err := statusField("/proc/self/status", "VmRSS:")
+	if err != nil {
+		return err
+	}
 	plan, err := os.ReadFile(args[1])
 	if err != nil {
 		return err
@@ -111,9 +116,11 @@ func digestOnce(args []string) error {
 	c := digestCost{Seconds: time.Since(begin).Seconds()}
 	runtime.ReadMemStats(&after)
 	c.Allocated = float64(after.TotalAlloc - before.TotalAlloc)
-	if c.Peak, err = statusField("/proc/self/status", "VmHWM:"); err != nil {
+	peak, err := statusField("/proc/self/status", "VmHWM:")
+	if err != nil {
 		return err
 	}
+	c.Peak = peak - atStart
 	return json.NewEncoder(os.Stdout).Encode(c)
 }
 
