@@ -194,7 +194,9 @@ func TestACancelledApplySavesItsStateAndSaysSo(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, nil)
 	ready, goOn := s.fifo("ready"), s.fifo("go-on")
-	s.write(s.checkout, map[string]string{"roots/net/main.tf": waitingRoot(ready, goOn)})
+	// The whole group gets the signal. If it ended the provisioner, the apply could fail before the tool handled it.
+	code := strings.Replace(waitingRoot(ready, goOn), "echo ready", "trap '' INT; echo ready", 1)
+	s.write(s.checkout, map[string]string{"roots/net/main.tf": code})
 	d := s.driver(func(c *Config) { c.ApplyGrace = 5 * time.Minute })
 	p := s.plan(d)
 	ctx, cancel := context.WithCancelCause(context.Background())
