@@ -1,5 +1,5 @@
 # Needs Go, git and make. Targets install the other programs they use into .cache.
-# `make help` lists the targets; docs/testing.md explains them.
+# `make help` lists the targets; docs/contributing/testing.md explains them.
 
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c

@@ -69,5 +69,5 @@ func (h *Host) withRulesetHint(err error) error {
 	case h.env("CHANT_PUSH_APP_ID") != "":
 		return fmt.Errorf("%w; add the app of CHANT_PUSH_APP_ID to the ruleset's bypass list", err)
 	}
-	return fmt.Errorf("%w; set CHANT_PUSH_APP_ID and CHANT_PUSH_APP_KEY to an app in the ruleset's bypass list (see docs/pipelines.md)", err)
+	return fmt.Errorf("%w; set CHANT_PUSH_APP_ID and CHANT_PUSH_APP_KEY to an app in the ruleset's bypass list (see docs/guides/pipelines.md)", err)
 }

@@ -243,7 +243,7 @@ func TestAnErrorQuotesNoSecret(t *testing.T) {
 	}
 }
 
-// docs/postgresql.md: the password of a database comes from a file or the environment,
+// docs/guides/postgresql.md: the password of a database comes from a file or the environment,
 // also where a command line names the database.
 func TestTheDatabaseOfACommandLineTakesThePasswordOfTheEnvironment(t *testing.T) {
 	t.Parallel()
@@ -341,7 +341,7 @@ func TestCredentialsAreOfOneRepositoryAndEnvironment(t *testing.T) {
 
 func TestExampleLoadsAndNamesEverySetting(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "chant.example.yaml"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "chant.example.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func (c *Config) module(name string) (ModuleRepository, error) {
 	forges := c.Forges()
 	at := slices.IndexFunc(forges, func(f Connection) bool { return f.Instance == repo.Instance && f.AppID != 0 })
 	if at < 0 {
-		return ModuleRepository{}, fmt.Errorf("only a GitHub App can make a read-only token for %s; remove it, and put a read-only token in the credentials (see docs/credentials.md)", name)
+		return ModuleRepository{}, fmt.Errorf("only a GitHub App can make a read-only token for %s; remove it, and put a read-only token in the credentials (see docs/guides/credentials.md)", name)
 	}
 	return ModuleRepository{repo, forges[at].WebURL}, nil
 }

@@ -94,7 +94,7 @@ func row(cells []string) string {
 
 func TestEachFallbackIsExplained(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "composed.md"))
+	doc, err := os.ReadFile(filepath.Join("..", "..", "docs", "concepts", "composed.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestEachFallbackIsExplained(t *testing.T) {
 		report.FallbackConfig, report.FallbackRemoteState, report.FallbackReads, report.FallbackPlan,
 	} {
 		if !strings.Contains(string(doc), row([]string{string(kind)})) {
-			t.Errorf("docs/composed.md does not say what to do about %s", kind)
+			t.Errorf("docs/concepts/composed.md does not say what to do about %s", kind)
 		}
 	}
 }

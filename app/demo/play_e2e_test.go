@@ -24,23 +24,23 @@ var (
 	dirs = regexp.MustCompile(`"\S*/state/`)
 )
 
-// isQuoted holds what docs/composed.md quotes against what was printed.
+// isQuoted holds what docs/concepts/composed.md quotes against what was printed.
 func isQuoted(t *testing.T, printed string) {
 	t.Helper()
 	printed = strings.ReplaceAll("\n"+printed, "\n    | ", "\n")
 	printed = dirs.ReplaceAllString(here.ReplaceAllString(runs.ReplaceAllString(printed, "#"), "github:"), `"/srv/`)
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "composed.md"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "concepts", "composed.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := quotes.FindAllStringSubmatch(string(text), -1)
 	for _, quote := range found {
 		if !strings.Contains(printed, runs.ReplaceAllString(quote[1], "#")) {
-			t.Errorf("docs/composed.md quotes what the demo does not print:\n%s", quote[1])
+			t.Errorf("docs/concepts/composed.md quotes what the demo does not print:\n%s", quote[1])
 		}
 	}
 	if len(found) == 0 {
-		t.Error("docs/composed.md quotes nothing")
+		t.Error("docs/concepts/composed.md quotes nothing")
 	}
 	if t.Failed() {
 		t.Log(printed)

@@ -1,7 +1,7 @@
-# All values, with their defaults. See docs/helm.md.
+# All values, with their defaults. See docs/guides/helm.md.
 
 image:
-  # Image with chant and a planner; see docs/releases.md. Required.
+  # Image with chant and a planner; see docs/guides/releases.md. Required.
   repository: ""
   # Tag, or a digest as sha256:... Required.
   tag: ""
@@ -11,7 +11,7 @@ image:
 # More than one needs database.url.
 replicas: 1
 
-# The rest of chant.yaml; see docs/chant.example.yaml. externalUrl is required. Without a
+# The rest of chant.yaml; see docs/reference/chant.example.yaml. externalUrl is required. Without a
 # forge, the server prints a setup link. Settings that the chart manages are rejected here.
 config: {}
 

@@ -56,7 +56,7 @@ func runsPerDay(cron string) int {
 
 func TestIdleGitHubPipelinesAreCheap(t *testing.T) {
 	t.Parallel()
-	docs := string(forgetest.Must(os.ReadFile("../../docs/pipelines.md")))
+	docs := string(forgetest.Must(os.ReadFile("../../docs/guides/pipelines.md")))
 	for _, ci := range []string{"jobs: {test: {}}", "jobs: {}"} {
 		dir, envs := t.TempDir(), []string{"a", "b", "c", "d", "e"}
 		os.MkdirAll(dir+"/.github/workflows", 0o755)
@@ -83,7 +83,7 @@ func TestIdleGitHubPipelinesAreCheap(t *testing.T) {
 				}
 			}
 			if minutes == 0 || minutes > 300 || !strings.Contains(docs, fmt.Sprintf(" %d minutes a month", minutes)) {
-				t.Errorf("%s, %d environments: %d minutes a month; want 1 to 300, as stated in docs/pipelines.md", ci, i+1, minutes)
+				t.Errorf("%s, %d environments: %d minutes a month; want 1 to 300, as stated in docs/guides/pipelines.md", ci, i+1, minutes)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ const generated = "<!-- Generated from the program's help texts by `make goldens
 
 func TestReferencePagesAreCurrent(t *testing.T) {
 	t.Parallel()
-	for file, want := range map[string]string{"../../docs/commands.md": commandReference(t), "../../docs/settings.md": settingReference(t)} {
+	for file, want := range map[string]string{"../../docs/reference/commands.md": commandReference(t), "../../docs/reference/settings.md": settingReference(t)} {
 		if *update {
 			if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
 				t.Fatal(err)

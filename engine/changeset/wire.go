@@ -173,7 +173,7 @@ func list[T any](items []T) []T {
 }
 
 // JSON is the document as it is stored and shown: fields in the order of
-// docs/formats.md, indented by two spaces, with a final line feed.
+// docs/reference/formats.md, indented by two spaces, with a final line feed.
 func (d *Document) JSON() []byte {
 	text, _ := encode(d, "  ") // nothing in a Document fails to encode
 	return text

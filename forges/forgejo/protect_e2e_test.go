@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
-// What docs/install-forgejo.md says of protecting: the rules keep the ledger and
+// What docs/getting-started/install-forgejo.md says of protecting: the rules keep the ledger and
 // the tags for chant alone, though somebody else may write or even administer, and
 // no rule reaches a lease.
 func (s server) protection(t *testing.T) {

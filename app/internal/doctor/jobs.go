@@ -17,7 +17,7 @@ func (r *repository) jobPushes(ctx context.Context) []finding {
 	if r.repo.Instance.Kind != engine.GitHub || r.workspace == nil || !slices.ContainsFunc(r.envs(), project.Env.InCI) {
 		return nil
 	}
-	const fix = "set CHANT_PUSH_APP_ID and CHANT_PUSH_APP_KEY for the record and apply jobs to an app in the ruleset's bypass list; see docs/execution-ci.md"
+	const fix = "set CHANT_PUSH_APP_ID and CHANT_PUSH_APP_KEY for the record and apply jobs to an app in the ruleset's bypass list; see docs/guides/execution-ci.md"
 	rules := r.rules(ctx, "refs/heads/"+ledger.Branch)
 	if rules.err != nil {
 		return []finding{unchecked("the rules for %s could not be read: %v", ledger.Branch, rules.err)}

@@ -66,7 +66,7 @@ func (r *repository) pushChecks(ctx context.Context) {
 
 // push tries a test ref in place of target, whose rules are given.
 func (p *probe) push(ctx context.Context, target, ref string, targetRules rules) finding {
-	fix := "allow chant's account to push " + target + "; see \"Rejected pushes\" in docs/troubleshooting.md"
+	fix := "allow chant's account to push " + target + "; see \"Rejected pushes\" in docs/guides/troubleshooting.md"
 	if targetRules.err == nil && targetRules.Blocked != "" {
 		return failed("chant cannot push %s: %s", target, targetRules.Blocked).fixBy("%s", fix)
 	}

@@ -97,7 +97,7 @@ func (r *repository) credentialsEntry(ctx context.Context, env project.Env, entr
 }
 
 func (r *repository) judgeSets(env project.Env, what string, plan, apply []string, err error) finding {
-	fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/credentials.md"
+	fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/guides/credentials.md"
 	switch {
 	case err != nil:
 		return failed("%s: %v", what, err).fixBy("correct that file, command or setting")

@@ -80,7 +80,7 @@ func (s *scanner) importAtlantis() (*atlantis, error) {
 	if err != nil { // a scan alone would declare other roots and other states
 		return nil, fmt.Errorf("%w\ncorrect the file, or move it away to scan without it", err)
 	}
-	s.warn("atlantis", "Atlantis and chant would both plan each pull request, and both can apply. See docs/atlantis.md for running them side by side.")
+	s.warn("atlantis", "Atlantis and chant would both plan each pull request, and both can apply. See docs/guides/atlantis.md for running them side by side.")
 	projects, discovery := looseyaml.List(a.top.Get("projects")), a.top.Get("autodiscover")
 	a.checkAllRead(data, names[i], len(projects))
 	mode := cmp.Or(looseyaml.Text(discovery.Get("mode")), "auto")

@@ -135,6 +135,6 @@ func (s *workflowStage) importHooks(workspace string) {
 		s.root.Hooks.BeforeInit = append(s.root.Hooks.BeforeInit, exports.String()+step.script)
 	}
 	if s.root.Hooks.Any() {
-		s.warn("hooks", "Run steps of these projects became hooks. They run in the sandbox, so install their programs and put their keys in the credentials. See docs/hooks.md.", cmp.Or(s.root.project.name, s.root.Dir))
+		s.warn("hooks", "Run steps of these projects became hooks. They run in the sandbox, so install their programs and put their keys in the credentials. See docs/guides/hooks.md.", cmp.Or(s.root.project.name, s.root.Dir))
 	}
 }

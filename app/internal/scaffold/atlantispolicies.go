@@ -57,7 +57,7 @@ func (s *scanner) newPolicies() (entries []string, err error) {
 		e := s.importPolicy(top, set, common)
 		if e.Name != "" && !slices.ContainsFunc(declared, func(r project.Rule) bool { return r.Name == e.Name }) {
 			entries = append(entries, encode(e))
-			s.warn("policies", "Install conftest for these policies, and check their owners. See docs/policies.md.", e.Name)
+			s.warn("policies", "Install conftest for these policies, and check their owners. See docs/guides/policies.md.", e.Name)
 		}
 	}
 	return entries, nil

@@ -4,7 +4,7 @@ package scaffold
 func (s *scanner) warnAboutObstacles(r *Root) {
 	needs := r.outline.Needs
 	if r.outline.State.Backend() == "remote" {
-		s.warn("remote-runs", "These roots use HCP Terraform or Terraform Enterprise. chant cannot apply a workspace that runs remotely, and does not get its variables. Set its execution mode to Local. See docs/hcp-terraform.md.", r.Name)
+		s.warn("remote-runs", "These roots use HCP Terraform or Terraform Enterprise. chant cannot apply a workspace that runs remotely, and does not get its variables. Set its execution mode to Local. See docs/guides/hcp-terraform.md.", r.Name)
 	}
 	if len(needs.Profiles) > 0 {
 		s.warn("aws-profile", "Roots use these AWS profiles, and the sandbox has no ~/.aws. List them in AWS_PROFILE_ROLES in the plan and apply credentials.", needs.Profiles...)

@@ -125,7 +125,7 @@ func (r *report) finish(ci bool) bool {
 		fmt.Fprintln(r.out, "With CI=true, a skip is a failure.")
 		ok = false
 	case ok && r.passed+skipped == 0:
-		fmt.Fprintln(r.out, "This suite has no tests in these packages; docs/testing.md says which suite runs what.")
+		fmt.Fprintln(r.out, "This suite has no tests in these packages; docs/contributing/testing.md says which suite runs what.")
 		ok = false
 	}
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failures), skipped)

@@ -28,7 +28,7 @@ var knownErrors = []struct {
 	},
 	{
 		regexp.MustCompile(`not authorized to perform: sts:AssumeRole\b`),
-		"The AWS role may not assume that role. Plans and applies each need their own: see other_accounts" + printedRoles + ", and docs/oidc.md. Never let plans assume a role that can write.",
+		"The AWS role may not assume that role. Plans and applies each need their own: see other_accounts" + printedRoles + ", and docs/guides/oidc.md. Never let plans assume a role that can write.",
 	},
 	{
 		regexp.MustCompile(`not authorized to perform: iam:(Create|Put|Attach|Detach|Delete|Update|Tag|Untag|Add|Remove|PassRole)`),

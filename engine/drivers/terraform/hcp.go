@@ -25,7 +25,7 @@ func (w *workdir) explainHCP(text string) string {
 	case w.config.Backend != "cloud" && w.config.Backend != "remote":
 	case slices.ContainsFunc(remoteRunErrors, func(phrase string) bool { return says(text, phrase) }):
 		return report.WithAdvice(fmt.Sprintf("root %s: its workspace uses remote execution, which chant does not support; no run was started", w.t.Root.Name),
-			"Set the workspace's execution mode to Local, and move its variables to the repository and the credentials. See docs/hcp-terraform.md.")
+			"Set the workspace's execution mode to Local, and move its variables to the repository and the credentials. See docs/guides/hcp-terraform.md.")
 	case says(text, "error creating workspace"):
 		return report.WithAdvice(text, "Create the workspace with the execution mode Local, and plan again.")
 	case says(text, missingSelection), says(text, "no existing workspaces"):

@@ -50,7 +50,7 @@ const hookSecret = "the webhook secret of a journey"
 var organisations atomic.Int64
 
 // newWorld makes a repository of some files, with people, a CI and the webhook
-// that docs/install-forgejo.md asks for. Below dir/state the roots keep theirs.
+// that docs/getting-started/install-forgejo.md asks for. Below dir/state the roots keep theirs.
 func newWorld(t testing.TB, dir string, files map[string]string) *world {
 	t.Helper()
 	w := &world{t: t, dir: dir, org: fmt.Sprint("acme", organisations.Add(1)), env: "prod", stop: func() {}}

@@ -1,5 +1,5 @@
 // Package cfn is the step kind cfn-deploy, which deploys a CloudFormation stack through change
-// sets. See docs/cloudformation.md.
+// sets. See docs/reference/cloudformation.md.
 package cfn
 
 import (

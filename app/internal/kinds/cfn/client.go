@@ -90,7 +90,7 @@ func (c *client) explain(ctx context.Context, err error) error {
 	case errors.Is(err, kinds.ErrNoPreview):
 		return err
 	case called && says(err, "AccessDenied"):
-		message = fmt.Sprintf("%s %s was denied: %s; grant it to these credentials (see docs/cloudformation.md)", op.Service(), op.Operation(), answer.ErrorMessage())
+		message = fmt.Sprintf("%s %s was denied: %s; grant it to these credentials (see docs/reference/cloudformation.md)", op.Service(), op.Operation(), answer.ErrorMessage())
 	case says(err, "ChangeSetNotFound"):
 		message = errMoved.Error()
 	case says(err, "ValidationError") && c.File != "":

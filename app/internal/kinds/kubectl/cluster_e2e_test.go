@@ -194,7 +194,7 @@ func (c cluster) ownership(t *testing.T) {
 // limitedRights plans with the documented verbs on one type, and applies with more.
 func (c cluster) limitedRights(t *testing.T) {
 	t.Helper()
-	policy, err := os.ReadFile("../../../../docs/kubernetes-plan-policy.yaml")
+	policy, err := os.ReadFile("../../../../docs/reference/kubernetes-plan-policy.yaml")
 	check(t, err)
 	c.Kubectl(t, "create", "-f", c.target(t, "policy", texts{"a.yaml": strings.ReplaceAll(string(policy), "chant-plan", "limited")}).ProjectDir)
 	c.Kubectl(t, "create", "namespace", "team")

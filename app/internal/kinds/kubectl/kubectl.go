@@ -1,5 +1,5 @@
 // Package kubectl is the step kind kubectl-apply. It plans Kubernetes manifests with a
-// server-side dry run and applies them with server-side apply. See docs/kubernetes.md.
+// server-side dry run and applies them with server-side apply. See docs/reference/kubernetes.md.
 package kubectl
 
 import (
