@@ -317,14 +317,14 @@ linters:
       - path: ^(cmd|app/cli|app/config|app/demo)/
         linters: [forbidigo]
         text: (a library prints nothing|only a program reads)
-      - path: ^(cmd/|app/internal/testrun/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
+      - path: ^(cmd/|app/internal/dev/testrun/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
         linters: [forbidigo]
         text: (take the caller's context|only a program reads)
       # The demo plays a person at a terminal.
       - path: ^app/demo/
         linters: [noctx, forcetypeassert, musttag]
       # JSON that the bench makes up for itself.
-      - path: ^app/internal/bench/
+      - path: ^app/internal/dev/bench/
         linters: [musttag]
       # Tests are named after their rule, and these methods after their interface.
       - path: _test\.go$

@@ -42,14 +42,14 @@ build: ## Build the program into bin/chant
 
 .PHONY: runner
 runner: build
-	$(GO) build -o .cache/testrun ./app/internal/testrun
+	$(GO) build -o .cache/testrun ./app/internal/dev/testrun
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: dist
 dist: ## Build release archives and checksums into dist (VERSION=v1.2.3, PLATFORMS=linux/amd64)
 	rm -rf dist
-	$(GO) run ./app/internal/dist/makedist -version '$(VERSION)' $(PLATFORMS)
+	$(GO) run ./app/internal/dev/dist/makedist -version '$(VERSION)' $(PLATFORMS)
 
 .PHONY: demo
 demo: build ## Play the whole loop on this machine (ARGS=--keep leaves the pages up)
@@ -143,7 +143,7 @@ goldens: ## Write the golden files anew; look at the diff before you commit it
 .PHONY: bench
 bench: build ## Measure every promised number beside its floor (ARGS='-short digest'); needs a quiet machine
 	$(INSTALL) planner bwrap moto providers terragrunt conftest
-	$(GO) run ./app/internal/bench -chant bin/chant $(ARGS)
+	$(GO) run ./app/internal/dev/bench -chant bin/chant $(ARGS)
 
 .PHONY: microbench
 microbench: ## Run the packages' own benchmarks

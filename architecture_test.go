@@ -163,7 +163,7 @@ var impure = []string{
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
 // pureInternal are held to the rules of engine. They are not in it, because its API cannot change.
-var pureInternal = []string{module + "/app/internal/rootstate", module + "/app/internal/story", module + "/app/internal/lists"}
+var pureInternal = []string{module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists"}
 
 func isPure(path string) bool {
 	from, err := roomOf(path)
@@ -247,7 +247,7 @@ func TestFewPackagesOpenTheRecordsOfRoots(t *testing.T) {
 	t.Parallel()
 	opens := regexp.MustCompile(`record\.((GreenApply|Attempt|Base|Holds|States)Path|Parse(Apply|Attempt|Base|FirstRoots|Holds|States))\b`)
 	for _, p := range packages(t) {
-		if slices.Contains([]string{"repository", "auditing", "bench"}, strings.TrimPrefix(p.ImportPath, module+"/app/internal/")) {
+		if slices.Contains([]string{"source/repository", "stages/auditing", "dev/bench"}, strings.TrimPrefix(p.ImportPath, module+"/app/internal/")) {
 			continue
 		}
 		for _, file := range p.GoFiles {

@@ -3,8 +3,8 @@ package app
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 )
 
 // Press presses a button in the server's only repository.

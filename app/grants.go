@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/lists"
-	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/demo"
-	"github.com/chant-bot/chant/app/internal/servertest"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/issuing"
-	"github.com/chant-bot/chant/app/internal/setup"
+	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/install/setup"
 	"github.com/chant-bot/chant/sql/store"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/httpd"
-	"github.com/chant-bot/chant/app/internal/inventory"
-	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/app/internal/signin"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )

@@ -3,9 +3,9 @@ package app
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/issuing"
-	"github.com/chant-bot/chant/app/internal/modules"
-	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/host/modules"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )

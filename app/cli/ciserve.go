@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/polling"
-	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/loop/polling"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/forges"
 )
 

@@ -1,6 +1,6 @@
 package cli
 
-import "github.com/chant-bot/chant/app/internal/completion"
+import "github.com/chant-bot/chant/app/internal/install/completion"
 
 // PrintCompletion prints the completion script of a shell.
 func PrintCompletion(h *Host, shell string) error {

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/runctl"
-	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/steplog"
 )
 
 // reportTime is how long an interrupted command may take to report, once no step runs.

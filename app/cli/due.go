@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/pipeline"
+	"github.com/chant-bot/chant/app/internal/install/pipeline"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/record"
 )

@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/deploying"
-	"github.com/chant-bot/chant/app/internal/executor"
+	"github.com/chant-bot/chant/app/internal/stages/deploying"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/live"
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/engine/report"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/pipeline"
+	"github.com/chant-bot/chant/app/internal/install/pipeline"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/project"
 )

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/chant-bot/chant/app/internal/cifiles"
-	"github.com/chant-bot/chant/app/internal/scaffold"
+	"github.com/chant-bot/chant/app/internal/install/cifiles"
+	"github.com/chant-bot/chant/app/internal/install/scaffold"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 

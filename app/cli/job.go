@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 )
 
 // JobPlan is PlanPull in a CI job: the forge comes from the job's environment.

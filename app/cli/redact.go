@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/redacting"
-	"github.com/chant-bot/chant/app/internal/signing"
+	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/stages/redacting"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/approving"
-	"github.com/chant-bot/chant/app/internal/failure"
+	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
 )
 

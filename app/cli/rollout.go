@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/deploying"
+	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"
 )

@@ -1,6 +1,6 @@
 package cli
 
-import "github.com/chant-bot/chant/app/internal/schemas"
+import "github.com/chant-bot/chant/app/internal/install/schemas"
 
 // SchemaOptions are those of `chant schema`.
 type SchemaOptions struct {

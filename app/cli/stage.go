@@ -16,9 +16,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/driverpool"
-	"github.com/chant-bot/chant/app/internal/kinds/builtin"
-	"github.com/chant-bot/chant/app/internal/stage"
+	"github.com/chant-bot/chant/app/internal/host/builtin"
+	"github.com/chant-bot/chant/app/internal/host/driverpool"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"

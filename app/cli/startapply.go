@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/pipeline"
-	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/install/pipeline"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"

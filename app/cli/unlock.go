@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 )
 
 // UnlockOptions are those of `chant unlock`.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/pipeline"
+	"github.com/chant-bot/chant/app/internal/install/pipeline"
 	"github.com/chant-bot/chant/engine/project"
 )
 

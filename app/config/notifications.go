@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/notify"
+	"github.com/chant-bot/chant/app/internal/server/notify"
 )
 
 // Notifications says where the server sends its events.

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/sql/store"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/chant-bot/chant/app/internal/signin"
+	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"

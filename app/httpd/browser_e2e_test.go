@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/browsertest"
+	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/run"
 )

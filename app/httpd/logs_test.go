@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/sqltest"
 )

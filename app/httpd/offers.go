@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine/gate"

@@ -7,8 +7,8 @@ import (
 	"strconv"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/reconciling"
-	"github.com/chant-bot/chant/app/internal/steplog"
+	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/sql/store"

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/auditing"
-	"github.com/chant-bot/chant/app/internal/inventory"
-	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/stages/auditing"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/inventory"
-	"github.com/chant-bot/chant/app/internal/parallel"
-	"github.com/chant-bot/chant/app/internal/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/chant-bot/chant/app/internal/signin"
+	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/web"
 )
 

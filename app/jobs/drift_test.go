@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/report"
 )

@@ -6,10 +6,10 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/drift"
-	"github.com/chant-bot/chant/app/internal/lists"
-	"github.com/chant-bot/chant/app/internal/notify"
+	"github.com/chant-bot/chant/app/internal/server/notify"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/drift"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/drift"
-	"github.com/chant-bot/chant/app/internal/repairing"
+	"github.com/chant-bot/chant/app/internal/stages/drift"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"

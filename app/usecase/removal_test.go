@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/rootstate"
-	"github.com/chant-bot/chant/app/internal/stagetest"
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/auditing"
-	"github.com/chant-bot/chant/app/internal/repairing"
-	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/auditing"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"

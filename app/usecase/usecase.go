@@ -4,19 +4,19 @@
 package usecase
 
 import (
-	"github.com/chant-bot/chant/app/internal/applying"
-	"github.com/chant-bot/chant/app/internal/approving"
-	"github.com/chant-bot/chant/app/internal/deploying"
-	"github.com/chant-bot/chant/app/internal/executor"
-	"github.com/chant-bot/chant/app/internal/failure"
-	"github.com/chant-bot/chant/app/internal/gating"
-	"github.com/chant-bot/chant/app/internal/greentag"
-	"github.com/chant-bot/chant/app/internal/planning"
-	"github.com/chant-bot/chant/app/internal/recording"
-	"github.com/chant-bot/chant/app/internal/recovery"
-	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/app/internal/statelock"
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/app/internal/stages/deploying"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/stages/greentag"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/stages/recovery"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 )
 
 // Types of package applying.

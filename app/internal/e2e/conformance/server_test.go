@@ -14,8 +14,8 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/servertest"
-	"github.com/chant-bot/chant/app/internal/stagetest"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )

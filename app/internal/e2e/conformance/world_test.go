@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/servertest"
-	"github.com/chant-bot/chant/app/internal/stagetest"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/forgetest"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/browsertest"
+	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 )
 
 // notActions are the starts of the only steps that do not count. Each excuses one step.

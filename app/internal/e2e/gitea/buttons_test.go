@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/chant-bot/chant/app/internal/browsertest"
+	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 )
 
 // slowResources has one resource that creates the file started, and is not finished until the file finish exists.

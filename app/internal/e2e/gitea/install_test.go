@@ -18,8 +18,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/chant-bot/chant/app"
-	"github.com/chant-bot/chant/app/internal/browsertest"
-	"github.com/chant-bot/chant/app/internal/dist"
+	"github.com/chant-bot/chant/app/internal/dev/browsertest"
+	"github.com/chant-bot/chant/app/internal/dev/dist"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/chant-bot/chant/app/internal/browsertest"
+	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 

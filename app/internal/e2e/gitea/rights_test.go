@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/issuing"
+	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/browsertest"
+	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/inventory"
-	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stage"
-	"github.com/chant-bot/chant/app/internal/stagetest"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/servertest"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges/forgetest"
 )

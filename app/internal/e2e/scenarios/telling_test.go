@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/notify"
+	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/notify"
+	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
 )

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/demo"
-	"github.com/chant-bot/chant/app/internal/servertest"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )

@@ -1,0 +1,86 @@
+//go:build e2e || soak
+
+package mutants
+
+// deployed break what keeps a pull request's environment apart from a declared
+// one, and what a release may apply.
+var deployed = []mutant{
+	{
+		name: "pr-env: the state of any backend will do", function: "backendConfig",
+		old: "	default:\n		return nil, w.notApart(", new: "	case false:\n		return nil, w.notApart(", killers: "./engine/drivers/terraform", run: "TestAState|TestAWorkspace",
+	},
+	{
+		name: "pr-env: a key leads out of its folder", function: "workspacePlace",
+		old: "path.Join(key) == key &&", new: "path.Join(key) != \"\" &&", killers: "./engine/drivers/terraform", run: "TestAWorkspace",
+	},
+	{
+		name: "pr-env: a declared root has the workspace", function: "apart",
+		old: "if other.Workspace == name {", new: "if false {", killers: "./engine/drivers/terraform", run: "TestAState",
+	},
+	{
+		name: "pr-env: its code may write declared states", function: "apart",
+		old: "if isOwnPath(other.Workspace, key) && w.d.mayWrite(value) {", new: "if false && isOwnPath(other.Workspace, key) && w.d.mayWrite(value) {",
+		killers: "./engine/drivers/terraform", run: "TestAState",
+	},
+	{
+		name: "pr-env: a declared state has its name", function: "apart",
+		old: "if slices.Contains(strings.Split(filepath.ToSlash(value), \"/\"), name) {", new: "if false {", killers: "./engine/drivers/terraform", run: "TestAState",
+	},
+	{
+		name: "pr-env: roots run in their declared workspaces", function: "inWorkspace",
+		old: "root.Workspace = name", new: "_ = name", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+	},
+	{
+		name: "pr-env: no credentials are none too", function: "ownCredentials",
+		old: "if len(pairs) == 0 {", new: "if len(pairs) < 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+	},
+	{
+		name: "pr-env: what exists is taken over", function: "admit",
+		old: "if e.Importing {", new: "if false {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+	},
+	{
+		name: "pr-env: two roots share a state", function: "accept",
+		old: "case other == \"\":", new: `case other == "" || in.instance != nil:`, killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+	},
+	{
+		name: "pr-env: what others need is destroyed", function: "run",
+		old: "if needed(left, dependsOn, name) {", new: "if needed(nil, dependsOn, name) {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+	},
+	{
+		name: "promote: another commit than the one checked out", function: "decideRelease",
+		old: "case t.Commit != in.Head:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+	},
+	{
+		name: "promote: a commit that is not green", function: "decideRelease",
+		old: "case t.Refusal != \"\":", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+	},
+	{
+		name: "promote: a closed gate is ignored", function: "checkReleaseGate",
+		old: "case !answer.Approved:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+	},
+	{
+		name: "promote: an earlier approval covers anything", function: "askEarlier",
+		old: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {", new: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok && false {",
+		killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+	},
+	{
+		name: "promote: what was held back needs no round", function: "allowed",
+		old: "case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:", new: "case false && held:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+	},
+	{
+		name: "promote: a part of a release is a release", function: "lastGates",
+		old: "open = open && ok", new: "_ = ok", killers: "./cmd/chant", run: "TestScripts/promote_gates$", slow: true,
+	},
+	{
+		name: "a component's gate is asked once for all its steps", function: "gatesOpen",
+		old: "if step.IsRollback() && !j.answers[g.Index].Approved {", new: "if !step.IsGate() {", killers: "./cmd/chant", run: "TestScripts/fan_out_gates$", slow: true,
+	},
+	{
+		name: "a group of a pull request's environment is ended in the states of the declared one", function: "begin",
+		old: "interrupted.Reopen = d.mergedAt", new: "_ = d.mergedAt", killers: "./app/internal/stages/deploying", run: "TestPullEnvGroupIsRecoveredInItsWorkspace",
+	},
+	{
+		name: "a group of a pull request's environment is applied before the ledger knows of it", function: "admit",
+		old: "if j.own != nil {", new: "if j.own != nil && len(t.Set.Groups) == 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+	},
+}

@@ -1,0 +1,20 @@
+//go:build e2e || soak
+
+package mutants
+
+// ruled break policies and owners.
+var ruled = []mutant{
+	{name: "one owner counts twice", function: "meet", old: "slices.Contains(n.Given, who)", new: "false", killers: "./engine/gate"},
+	{name: "an owner approves another plan of the root", function: "saw", old: "then.Fingerprint == n.Fingerprint", new: "then.Member == n.Member", killers: "./engine/gate"},
+	{name: "a waiver is for every finding", function: "MayMeet", old: "r.Waives != n.Finding", new: `r.Waives == ""`, killers: "./engine/gate"},
+	{name: "a revoked waiver counts at another gate", function: "relatedActs", old: "l.Timestamp >= r.Timestamp", new: "false", killers: "./engine/gate"},
+	{name: "roots of two credentials entries are grouped", function: "settle", old: "&& g.sameCredentials(i, j)", new: "", killers: "./engine/compose"},
+	{name: "a new denial is covered", function: "newObjection", old: "now.evidence == nil", new: "true", killers: "./engine/gate"},
+	{name: "a merge approves in any environment", function: "ineligible", old: "!q.Rule.MergeApproves", new: "false", killers: "./engine/gate"},
+	{name: "a changed file needs no owner", function: "needsOf", old: "p.ChangedInputs(m.Member)", new: "nil", killers: "./engine/gate"},
+	{name: "a later merge stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Equal(asked.Owners, n.Owners)", new: "true", killers: "./app/internal/rules/rootstate"},
+	{name: "an earlier gate stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Index(r.Commits, p.Commit) > at", new: "false", killers: "./app/internal/rules/rootstate"},
+	{name: "a file loses its owner unasked", function: "fileChanges", old: "hasRule(ofLaterFiles, r)", new: "true", killers: "./engine/drivers/declare"},
+	{name: "conftest's settings are no part of a policy", function: "loadConftest", old: "[]string{file}", new: `[]string{""}`, killers: "./engine/drivers/declare"},
+	{name: "rules change without their owners", function: "heldRules", old: `m.ApprovedSources[project.RulesMember] != ""`, new: `project.RulesMember != ""`, killers: "./app/internal/e2e/scenarios", run: "TestRules/rules_removed.*/job", slow: true},
+}

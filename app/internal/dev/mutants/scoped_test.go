@@ -1,0 +1,23 @@
+//go:build e2e || soak
+
+package mutants
+
+// scoped are the mutants of environments and remote state.
+var scoped = []mutant{
+	{
+		name: "environment: it applies every component", function: "Has",
+		old: "e.Components == nil || e.Lists(component)", new: "true", killers: "./app/internal/stages/planning", run: "TestSelection",
+	},
+	{
+		name: "environment: a move needs no approval", function: "bindMove",
+		old: "= &d, false", new: "= &d, m.planned.Planned.NoChanges", killers: "./cmd/chant", run: "TestScripts/env_move", slow: true,
+	},
+	{
+		name: "remote state: it is not read again before the apply", function: "changedInputs",
+		old: "return ex.Session.StaleStates(ctx, t.StepRef, t.Set)", new: "return nil, nil", killers: "./cmd/chant", run: "TestScripts/remote_state_unmatched", slow: true,
+	},
+	{
+		name: "remote state: it is not read again at the end", function: "holdStaleReaders",
+		old: "if !a.Passes().Complete() {", new: "if a != nil {", killers: "./cmd/chant", run: "TestScripts/remote_state$", slow: true,
+	},
+}

@@ -1,0 +1,61 @@
+package gating
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// NoReviewsRule closes every manual gate under the review rule.
+const NoReviewsRule = "requireReview, as there is no pull request whose reviews could count"
+
+// ManualGates are the gates of a run that has no pull request: promote, fan-out and run.
+type ManualGates struct {
+	*stage.Stage
+	Site   *repository.Site
+	Member string
+	Policy Policy
+	Binds  *project.Declaration // the trusted declaration
+}
+
+// Question applies the environment's approvers, and every rule declared for the gate.
+func (m ManualGates) Question(op, name string, d digest.Digest, description string) Question {
+	p := m.Policy
+	p.Refuse, p.Identity = p.Env.Unsupported(), m.Binds.Identity
+	rule := p.Rule(op, name)
+	if p.ReviewRules {
+		p.Refuse = append(p.Refuse, NoReviewsRule)
+	}
+	p.Env.Gate, p.Env.WaveGate = name, ""
+	q := Query(m.Stage, p, op, d)
+	q.Rule = rule
+	who := m.Site.Approvers(p.Env, nil)
+	repository.WithoutOwners(who)
+	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: who, Description: description}
+}
+
+// Composition checks a component's gate for its declaration and sources, when there is no plan yet.
+func (m ManualGates) Composition(ctx context.Context, c *project.Component, g *project.GateStep, source digest.Digest) (GateAnswer, error) {
+	composed, err := c.DeployDigest(m.Policy.Env.Name, m.Policy.Env.Vars, source.String())
+	if err != nil {
+		return GateAnswer{}, err
+	}
+	return m.Question(c.Name, g.Name, composed, "").AtStep(g).Ask(ctx)
+}
+
+// ManualPolicy returns the policy for the gates of a run that has no pull request.
+func ManualPolicy(d *project.Declaration, env string) (Policy, error) {
+	for _, e := range d.Envs(env) {
+		if e.Name != env {
+			continue
+		}
+		p := PolicyOf(d, e)
+		p.OnlyEnv = false // every env has these ops and gates
+		return p, nil
+	}
+	return Policy{}, failure.Refusef("env %s is not declared on the trusted branch; merge its declaration first", env)
+}

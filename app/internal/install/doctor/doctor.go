@@ -1,0 +1,207 @@
+// Package doctor checks a real installation and names each fix. It can run beside the server:
+// it uses a temporary clone, only reads the database, and removes the refs that it pushes.
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// Doctor has the server's own ways to reach things.
+type Doctor struct {
+	Config *config.Config
+	// Prerequisites reports the missing programs and files that stop the server from starting.
+	Prerequisites func() error
+	Forge         func(context.Context, engine.Repo) (forges.Forge, error)
+	GitAuth       func(engine.Repo) git.Auth
+	Credentials   func(context.Context, stage.Access) ([]string, error)
+	// Planner returns the driver's settings for a project's binary, which may be empty.
+	Planner func(binary string) terraform.Config
+	// DB is nil if it could not be opened, and DBErr says why.
+	DB    *store.DB
+	DBErr error
+	// Branch has the files to check. Empty means the default branch.
+	Branch string
+	// Wait is how long a webhook may take to arrive.
+	Wait     time.Duration
+	Progress func(text string)
+}
+
+// Run checks the server and the named repositories.
+func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
+	var report Report
+	report.add("", "prerequisites", d.prerequisites(ctx))
+	report.add("", "database", d.database())
+	report.add("", "sandbox", d.sandbox(ctx))
+	for _, name := range repositories {
+		if ctx.Err() != nil {
+			break
+		}
+		d.Progress("checking " + name)
+		r := &repository{Doctor: d, name: name, report: &report}
+		r.run(ctx)
+	}
+	return report
+}
+
+// repository is the state of the checks of one repository.
+type repository struct {
+	*Doctor
+
+	name   string
+	report *Report
+
+	listed, repo engine.Repo // as configured, and as the forge names it now
+	info         forges.RepoInfo
+	forge        forges.Forge
+	inspector    forges.Inspector
+	clone        *git.Clone
+	branch       string
+	checkout     string // of branch
+	workspace    *project.Workspace
+	loaded       [][]string // the sets of credentials
+}
+
+func (r *repository) add(check string, findings ...finding) { r.report.add(r.name, check, findings...) }
+
+func (r *repository) run(ctx context.Context) {
+	dir, err := os.MkdirTemp("", "chant-doctor-")
+	if err != nil {
+		r.add("repository", failed("%v", err).fixBy("set TMPDIR to a writable directory"))
+		return
+	}
+	defer os.RemoveAll(dir)
+	access := r.open(ctx, dir)
+	if r.clone != nil {
+		defer r.clone.Close()
+	}
+	r.add("repository", access)
+	if r.inspector != nil {
+		r.add("permissions", r.permissions(ctx)...)
+		r.add("teams", r.teams(ctx)...)
+	}
+	if access.status != OK {
+		r.add("other checks", unchecked("they need a checkout of the repository"))
+		return
+	}
+	r.pushChecks(ctx)
+	r.add("declaration", r.declaration())
+	r.add("push-jobs", r.jobPushes(ctx)...)
+	for _, c := range []struct {
+		name string
+		run  func(context.Context) []finding
+	}{{"branch-review", r.reviews}, {"ci-on-tags", r.ciOnTags}, {"check-names", r.checkNames}, {"planners", r.planners}, {"credentials", r.credentials}} {
+		if r.workspace == nil {
+			r.add(c.name, unchecked("it needs a valid declaration"))
+		} else {
+			r.add(c.name, c.run(ctx)...)
+		}
+	}
+	if r.workspace != nil {
+		r.add("issuer", r.issuer()...)
+	}
+}
+
+// open finds the repository and checks out the branch.
+func (r *repository) open(ctx context.Context, dir string) finding {
+	var err error
+	if r.listed, err = r.Config.Named(r.name); err == nil {
+		r.forge, err = r.Forge(ctx, r.listed)
+	}
+	if err == nil {
+		r.repo, r.info, err = r.forge.Repository(ctx, r.listed)
+	}
+	if errors.Is(err, forges.ErrNotFound) {
+		return failed("the forge does not show it to chant").fixBy("correct the name, and give chant's account access to it or install the app on it")
+	}
+	if denied, ok := errors.AsType[*forges.Forbidden](err); ok && denied.Advice != "" {
+		return failed("%s: %s", denied.Call, denied.Reason).fixBy("%s", denied.Advice)
+	}
+	if err != nil {
+		return failed("%v", err).fixBy("check the forge's address and credentials; `chant setup` replaces stored ones")
+	}
+	var ok bool
+	if r.inspector, ok = r.forge.(forges.Inspector); !ok {
+		return unchecked("this forge cannot be inspected")
+	}
+	clone, err := git.Open(ctx, filepath.Join(dir, "clone"), r.info.CloneURL, r.GitAuth(r.repo))
+	if err == nil {
+		r.clone = clone
+		err = clone.Fetch(ctx, "+refs/heads/*:refs/remotes/origin/*")
+	}
+	if err != nil {
+		return failed("%v", err).fixBy("let chant read the repository's contents, and this machine reach %s", r.info.CloneURL)
+	}
+	r.branch = cmp.Or(r.Branch, r.info.DefaultBranch)
+	tip, err := r.clone.Ref(ctx, "refs/remotes/origin/"+r.branch)
+	if tip == "" && r.Branch != "" {
+		return failed("it has no branch %q", r.Branch).fixBy("push the branch, correct --branch, or name only the repositories that have it")
+	}
+	if err == nil && tip == "" {
+		return failed("it has no default branch yet").fixBy("push a first commit")
+	}
+	r.checkout = filepath.Join(dir, "checkout")
+	if err == nil {
+		err = r.clone.Worktree(ctx, tip, r.checkout)
+	}
+	if err != nil {
+		return failed("checking out %s: %v", r.branch, err).fixBy("correct the repository; plans need the same checkout")
+	}
+	return passed("cloned %s at %.12s", r.branch, tip)
+}
+
+func (r *repository) permissions(ctx context.Context) (out []finding) {
+	missing, err := r.inspector.MissingAccess(ctx, r.repo)
+	how := map[engine.ForgeKind]string{
+		engine.GitHub:  "grant it in the app's settings, then accept it in the installation's",
+		engine.GitLab:  "change the role under Manage, Members, or create a new token; `chant setup` replaces a stored one",
+		engine.Forgejo: "change the access under Settings, Collaborators, or create a new token; `chant setup` replaces a stored one",
+	}[r.repo.Instance.Kind]
+	for _, a := range missing {
+		f := failed("chant needs %s, for %s", a.Name, a.UsedFor).fixBy("%s", how)
+		if a.Optional {
+			f.status = Warning
+		}
+		out = append(out, f)
+	}
+	switch {
+	case err != nil:
+		return append(out, unchecked("%v", err))
+	case len(out) == 0:
+		return []finding{passed("chant has the access that it needs")}
+	}
+	return out
+}
+
+func (r *repository) declaration() finding {
+	w, err := tfscan.Load(r.checkout, declare.Options{})
+	if errors.Is(err, project.ErrNoDeclaration) {
+		return failed("%s has no chant.workspace.json", r.branch).fixBy("run `chant init` in a checkout, and merge its files; --branch NAME checks them before the merge")
+	}
+	if err != nil {
+		return failed("%v", err).fixBy("correct these files on %s", r.branch)
+	}
+	r.workspace, w.Declaration.DefaultBranch = w, r.info.DefaultBranch
+	roots := 0
+	for _, p := range w.Projects {
+		roots += len(p.Roots)
+	}
+	return passed("it loads; roots: %d, environments: %d", roots, len(r.envs()))
+}
+
+func (r *repository) envs() []project.Env { return r.workspace.Declaration.Envs(r.Config.DefaultEnv) }

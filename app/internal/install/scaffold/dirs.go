@@ -1,0 +1,211 @@
+package scaffold
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+const (
+	unitFile     = "terragrunt.hcl"
+	sampleReason = "example, template or test"
+)
+
+// directory holds Terraform or Terragrunt configuration.
+type directory struct {
+	*tfscan.Outline
+
+	path string
+	// called says that another directory calls it as a module, sourced that a unit uses it
+	// as its source, and included that a unit includes its terragrunt.hcl.
+	called, sourced, included bool
+	copied                    bool // by a stack
+}
+
+var (
+	cacheDir   = regexp.MustCompile(`(^|/)(\.terraform(\.d)?|\.terragrunt-(cache|stack)|\.external_modules|\.cache|\.?venv|node_modules|vendor|cdktf\.out)/`)
+	sampleDir  = regexp.MustCompile(`(?i)(^|/)[._]*(examples?|samples?|fixtures?|test[-_]?(data|fixtures?)|templates?|skeleton|boilerplate|archived?|deprecated)(/|$)`)
+	testDir    = regexp.MustCompile(`(?i)^((?:.*/)?[._]*(?:tests?|e2e|spec))(/|$)`)
+	modulesDir = regexp.MustCompile(`(?i)(^|/)([._]*module|([^/]*[-_.])?modules)(/|$)`)
+)
+
+func (s *scanner) has(file string) bool {
+	_, found := slices.BinarySearch(s.Survey.Files, file)
+	return found
+}
+
+// filesIn returns the files at any depth below a directory.
+func (s *scanner) filesIn(dir string) []string {
+	if dir == "." {
+		return s.Survey.Files
+	}
+	from, _ := slices.BinarySearch(s.Survey.Files, dir+"/")
+	to, _ := slices.BinarySearch(s.Survey.Files, dir+"0") // "0" follows "/"
+	return s.Survey.Files[from:to]
+}
+
+func (s *scanner) sortedDirs() []*directory {
+	return slices.SortedFunc(maps.Values(s.dirs), func(a, b *directory) int { return strings.Compare(a.path, b.path) })
+}
+
+func (s *scanner) scanDirs() error {
+	s.dirs = map[string]*directory{}
+	for _, file := range s.Survey.Files {
+		switch dir, name := path.Dir(file), path.Base(file); {
+		case cacheDir.MatchString(file):
+		case name == unitFile+".json":
+			s.skip(dir, name+" is not supported")
+		case name == unitFile, tfscan.IsConfig(file):
+			s.dirs[dir] = &directory{path: dir}
+		}
+	}
+	if err := s.addStackUnits(); err != nil {
+		return err
+	}
+	for _, d := range s.sortedDirs() {
+		var err error
+		if d.Outline, err = s.tree.Outline(tfscan.Request{Root: project.Root{Dir: d.path}}); err != nil {
+			return err
+		}
+		s.markUsed(d)
+	}
+	maps.DeleteFunc(s.dirs, func(_ string, d *directory) bool { return s.onlySettings(d) })
+	s.indexFamilies()
+	s.indexLooseFiles()
+	return nil
+}
+
+// onlySettings reports whether a directory's .tf files are backend files rather than configuration.
+func (s *scanner) onlySettings(d *directory) bool {
+	return d.Unit == nil && !d.Declares && !slices.ContainsFunc(s.filesIn(d.path), func(file string) bool {
+		return path.Dir(file) == d.path && tfscan.IsConfig(file) && !s.tree.OnlySettings(file)
+	})
+}
+
+func (s *scanner) markUsed(user *directory) {
+	for _, dir := range user.Modules {
+		if d := s.dirs[dir]; d != nil {
+			d.called, d.sourced = true, d.sourced || user.Unit != nil
+		}
+	}
+	if user.Unit == nil {
+		return
+	}
+	for _, file := range user.Inputs.Files() {
+		if d := s.dirs[path.Dir(file)]; d != nil && d != user && path.Base(file) == unitFile && (below(user.path, d.path) || slices.Contains(user.Unit.Includes, file)) {
+			d.included = true
+		}
+	}
+}
+
+func below(dir, top string) bool { return top == "." || strings.HasPrefix(dir+"/", top+"/") }
+
+func matchesDir(globs []string, dir string) bool {
+	return slices.ContainsFunc(globs, func(glob string) bool { return project.MatchGlob(path.Join(glob, "**"), dir) })
+}
+
+// checkGlobs refuses a flag that would have no effect, which is usually mistyped.
+func (s *scanner) checkGlobs() error {
+	var errs []error
+	for _, glob := range s.Include {
+		if !slices.ContainsFunc(s.sortedDirs(), func(d *directory) bool { return matchesDir([]string{glob}, d.path) }) {
+			errs = append(errs, fmt.Errorf("--include %q matches no directory with Terraform or Terragrunt files", glob))
+		}
+	}
+	for _, glob := range s.Exclude {
+		matches := func(file string) bool { return matchesDir([]string{glob}, path.Dir(file)) }
+		if !slices.Contains(s.existing.exclude, glob) && !slices.ContainsFunc(s.Survey.Files, matches) {
+			errs = append(errs, fmt.Errorf("--exclude %q matches no directory", glob))
+		}
+	}
+	if len(errs) > 0 {
+		return fmt.Errorf("%w\nnothing was written; give paths from the top of the repository, to directories that git does not ignore", errors.Join(errs...))
+	}
+	return nil
+}
+
+func (s *scanner) matchesExclude(dir string) bool {
+	return matchesDir(s.Exclude, dir) || (matchesDir(s.existing.exclude, dir) || s.existing.byDir[dir] == nil && s.existing.project.Excludes(dir)) && !matchesDir(s.Include, dir)
+}
+
+// keepExcludedAsDeclared adds no root to an excluded directory, and names those that it has already.
+func (s *scanner) keepExcludedAsDeclared() {
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
+		return s.drops(r, !r.Declared && (s.matchesExclude(r.Dir) || s.matchesExclude(r.anchor())), "excluded")
+	})
+	roots := s.existing.project.Roots
+	for _, name := range slices.Sorted(maps.Keys(roots)) {
+		if s.matchesExclude(roots[name].Dir) && roots[name].Origin.Rule == "" {
+			s.warn("still-declared", "These roots match an exclusion but stay declared, so chant still plans and applies them. To drop them, delete their entries from "+s.existing.configFile+".", name)
+		}
+	}
+}
+
+// excluded says why a directory must not be declared, whatever it holds.
+func (s *scanner) excluded(dir string) string {
+	switch {
+	case s.matchesExclude(dir) && s.existing.byDir[dir] == nil:
+		return "excluded"
+	case strings.ContainsAny(dir, `:\`) || strings.ContainsFunc(dir, func(r rune) bool { return r < ' ' }):
+		return "its name has a character that a root's dir cannot have"
+	case s.ofAnotherProject(dir):
+		return "part of another project of the workspace"
+	}
+	return ""
+}
+
+// isSample tells a directory of tests from the environment "test" by what is around it.
+func (s *scanner) isSample(dir string) bool {
+	if m := testDir.FindStringSubmatch(dir); m != nil {
+		if key, _ := family(m[1]); !s.families[key] && !isEnvParent(path.Base(path.Dir(m[1]))) {
+			return true
+		}
+	}
+	return sampleDir.MatchString(dir)
+}
+
+// isAccount recognises an environment that is called "example" or the like.
+func (s *scanner) isAccount(d *directory) bool {
+	return isEnvParent(path.Base(path.Dir(d.path))) && !s.isSample(path.Dir(d.path)) && d.State.Exact() && !d.State.InCheckout()
+}
+
+// deployable reports whether a directory is a root even if it is among modules.
+func (s *scanner) deployable(d *directory) bool {
+	return d.Backend != "" && (d.State.Resolved() || d.Configures) || d.Configures && s.envOfPath(d.path) != ""
+}
+
+// notRoot says why a directory is not a root, or returns "".
+func (s *scanner) notRoot(d *directory) string {
+	forced := matchesDir(s.Include, d.path) || s.existing.byDir[d.path] != nil
+	switch why := s.excluded(d.path); {
+	case why != "":
+		return why
+	case slices.Contains(s.Include, d.path), s.existing.byDir[d.path] != nil:
+		return ""
+	case !forced && s.isSample(d.path) && !s.isAccount(d):
+		return sampleReason
+	case d.copied, d.Unit != nil && d.Unit.Template:
+		return stackTemplate
+	case d.Unit != nil:
+		if d.Problem == "" && (d.included || d.Unit.Empty && !d.Declares && len(d.Modules) == 0) {
+			return "shared Terragrunt configuration"
+		}
+		return ""
+	case d.sourced, d.called && d.Backend == "", modulesDir.MatchString(d.path) && !s.deployable(d):
+		return "module"
+	case d.Problem != "":
+		return ""
+	case !d.Declares:
+		return "declares no resource, module or output"
+	case d.Backend == "" && !d.Configures && len(d.Unset) > 0 && len(s.loose[d.path]) == 0:
+		return "module: it needs variables, and has no backend or provider block"
+	}
+	return ""
+}

@@ -1,0 +1,216 @@
+package scaffold
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/looseyaml"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// initField has the exclusions that earlier releases wrote into chant.workspace.json.
+const initField = "x-init"
+
+// existing is what the checkout declares already.
+type existing struct {
+	workspaceFile, configFile string
+	// present has the content of those two files, if they exist.
+	present map[string][]byte
+
+	workspace *project.Workspace // nil if there is none, or with Force
+	project   project.Project
+	byDir     map[string][]project.Root
+	claims    map[string]string
+	exclude   []string
+}
+
+func configNames() []string {
+	return []string{"chant.config.json", "chant.config.jsonc", "chant.config.yaml", "chant.config.yml"}
+}
+
+func (s *scanner) readExisting() error {
+	e := &existing{present: map[string][]byte{}, byDir: map[string][]project.Root{}}
+	s.existing = e
+	find := func(names ...string) string {
+		for _, name := range names {
+			if data, err := fs.ReadFile(s.fsys, name); err == nil {
+				e.present[name] = data
+				return name
+			}
+		}
+		return names[0]
+	}
+	e.workspaceFile, e.configFile = find("chant.workspace.json", "chant.workspace.jsonc"), find(configNames()...)
+	if s.Force {
+		return nil
+	}
+	w, err := tfscan.Load(s.Dir, declare.Options{})
+	if errors.Is(err, project.ErrNoDeclaration) { // roots and components may exist without it
+		w, err = tfscan.Load(s.Dir, declare.Options{Pending: map[string][]byte{e.workspaceFile: []byte(`{"name": "new", "schema": 1}`)}})
+	} else if err == nil {
+		e.workspace = w
+		n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile) // it has just loaded
+		e.exclude = looseyaml.Texts(n.Get(initField).Get("exclude"))
+	}
+	if err != nil {
+		return fmt.Errorf("the existing declaration does not load; correct it, or replace it with --force\n%w", err)
+	}
+	if i := slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.Dir == "." }); i >= 0 {
+		e.project = w.Projects[i]
+	}
+	if c := e.project.Config; c != nil && c.Terraform != nil {
+		e.exclude = append(e.exclude, c.Terraform.Exclude...)
+	}
+	e.claims = e.project.Claims()
+	for _, name := range slices.Sorted(maps.Keys(e.project.Roots)) {
+		root := e.project.Roots[name]
+		e.byDir[root.Dir] = append(e.byDir[root.Dir], root)
+	}
+	return nil
+}
+
+func (s *scanner) ofAnotherProject(dir string) bool {
+	if w := s.existing.workspace; w != nil {
+		if _, member := w.Declaration.MemberOf(dir); member {
+			return true
+		}
+	}
+	for ; dir != "."; dir = path.Dir(dir) {
+		if slices.ContainsFunc(configNames(), func(name string) bool { return s.has(path.Join(dir, name)) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// names returns the names that roots and components have.
+func (e *existing) names() map[string]bool {
+	taken := map[string]bool{}
+	for name := range e.project.Roots {
+		taken[name] = true
+	}
+	for _, c := range e.project.Components {
+		taken[c.Name] = true
+	}
+	return taken
+}
+
+func (e *existing) envs() []project.Env {
+	if e.workspace == nil || e.workspace.Declaration.Bot == nil {
+		return nil
+	}
+	return e.workspace.Declaration.Bot.Envs
+}
+
+// envOf returns the first declared environment that has a component.
+func (e *existing) envOf(component string) string {
+	c := &project.Component{Name: component}
+	if i := slices.IndexFunc(e.project.Components, func(c *project.Component) bool { return c.Name == component }); i >= 0 {
+		c = e.project.Components[i]
+	}
+	for _, env := range e.envs() {
+		if env.Deploys(c) {
+			return env.Name
+		}
+	}
+	return ""
+}
+
+// matchDeclared finds the inferred roots that are declared, under any name. In a directory
+// that has roots, a variant is new only if each of those roots is one of the other variants.
+// Otherwise the user has arranged the directory differently.
+func (s *scanner) matchDeclared() {
+	matched := map[string]bool{}
+	s.matchProjects(matched)
+	for _, r := range s.result.Roots {
+		declared := s.existing.byDir[r.Dir]
+		if i := slices.IndexFunc(declared, func(d project.Root) bool { return !matched[d.Name] && r.is(d) }); i >= 0 && !r.Declared {
+			r.Name, r.Declared, matched[declared[i].Name] = declared[i].Name, true, true
+		}
+	}
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
+		rearranged := slices.ContainsFunc(s.existing.byDir[r.Dir], func(d project.Root) bool { return !matched[d.Name] })
+		return s.drops(r, !r.Declared && rearranged, "its directory has a declared root that matches no project; correct that root, or declare this one by hand")
+	})
+}
+
+func (r *Root) is(d project.Root) bool {
+	hasLast := func(own, theirs []string) bool {
+		return len(own) > 0 && slices.ContainsFunc(theirs, func(file string) bool { return path.Clean(file) == own[len(own)-1] })
+	}
+	switch {
+	case r.label == "" && r.project == nil:
+		return true
+	case r.Workspace != "" && d.Workspace != "":
+		return r.Workspace == d.Workspace
+	case len(r.BackendFiles) > 0 && len(d.BackendFiles) > 0:
+		return hasLast(r.BackendFiles, d.BackendFiles)
+	case r.Workspace == "" && len(r.VarFiles)+len(r.BackendFiles) == 0:
+		return d.Workspace == "" && maps.Equal(r.BackendConfig, d.BackendConfig)
+	}
+	return hasLast(r.VarFiles, d.VarFiles)
+}
+
+// placeInEnvs replaces each root's inferred environment with the one that it will belong to.
+func (s *scanner) placeInEnvs() {
+	e, renamed := s.existing, map[string]string{}
+	unnamed := onlyEnv
+	if s.namesEnvs {
+		unnamed = sharedEnv
+	}
+	for _, r := range s.result.Roots {
+		if r.Declared {
+			renamed[r.Env] = cmp.Or(renamed[r.Env], e.envOf(e.claims[r.Name]))
+		}
+	}
+	for _, r := range s.result.Roots {
+		inferred := r.Env
+		switch {
+		case r.Declared && e.workspace != nil:
+			r.Env = e.envOf(e.claims[r.Name])
+		case e.workspace != nil && len(e.envs()) == 0:
+			r.Env = "" // the server's default environment
+		default:
+			r.Env = cmp.Or(e.envOf(r.Name), renamed[inferred], inferred, unnamed)
+		}
+		if marked := slices.Contains(r.Guess, "env"); !r.Declared && (marked || inferred == "" && r.Env == unnamed) {
+			s.guessEnv(r, marked || s.namesEnvs || r.tenant)
+		}
+		if !r.Declared && inferred != "" && r.Env != "" && r.Env != cmp.Or(renamed[inferred], inferred) {
+			s.warn("environment", fmt.Sprintf(`These roots look like environment %s, but %s already matches them. Narrow its "components" to separate them.`, inferred, r.Env), r.Name)
+		}
+	}
+}
+
+// guessEnv warns about a root that no name places for certain. A repository's only root is beyond doubt.
+func (s *scanner) guessEnv(r *Root, mark bool) {
+	if mark {
+		r.Guess = sortedSet(append(r.Guess, "env"))
+	}
+	if mark || len(s.result.Roots) > 1 {
+		s.warn("assumed-environment", fmt.Sprintf(`Nothing shows the environment of these directories for certain, so their roots are in %s. The environment decides who approves and which credentials run. Set "env" where it is wrong.`, r.Env), r.Dir)
+	}
+}
+
+// envField is the "env" of a new root. It is not needed while one environment has every root.
+func (s *scanner) envField(r *Root) string {
+	if envs := s.existing.envs(); s.namesEnvs && len(envs) == 0 || len(envs) > 0 && s.existing.envOf(r.Name) != r.Env {
+		return r.Env
+	}
+	return ""
+}
+
+// component returns the name of the component that deploys a root, or "" if none does.
+func (s *scanner) component(r *Root) string {
+	if r.Declared {
+		return s.existing.claims[r.Name]
+	}
+	return r.Name
+}

@@ -1,0 +1,226 @@
+package scaffold
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// envEntry is an item of x-bot.envs.
+type envEntry struct {
+	Name            string   `json:"name"`
+	Branch          string   `json:"branch"`
+	ApplyOnMerge    bool     `json:"applyOnMerge"`
+	ApproveOnReview bool     `json:"approveOnReview,omitempty"`
+	ApplyBy         string   `json:"applyBy"`
+	Gate            string   `json:"gate,omitempty"`
+	Components      []string `json:"components,omitempty"`
+}
+
+// rootEntry is an item of terraform.roots.
+type rootEntry struct {
+	Entry
+	Env   string   `json:"env,omitempty"`
+	Guess []string `json:"guess,omitempty"`
+}
+
+// render fills in the files, and checks that they load and deploy every new root.
+func (s *scanner) render() error {
+	if err := s.renderWorkspace(); err != nil {
+		return err
+	}
+	if err := s.renderRoots(); err != nil {
+		return err
+	}
+	pending := map[string][]byte{}
+	for _, f := range s.result.Files {
+		pending[f.Name] = []byte(f.Content)
+	}
+	w, err := tfscan.Load(s.Dir, declare.Options{Pending: pending})
+	if err != nil {
+		return fmt.Errorf("nothing was written, because the inferred declaration does not load\n%w", err)
+	}
+	s.result.ReviewRules = w.Declaration.ReviewRules
+	claims := map[string]string{}
+	for _, p := range w.Projects {
+		if p.Dir == "." {
+			claims = p.Claims()
+		}
+	}
+	for _, r := range s.added() {
+		if claims[r.Name] == "" {
+			return fmt.Errorf(`nothing was written, because root %s would not be deployed; set "plainRoots": true in %s`, r.Name, s.existing.configFile)
+		}
+	}
+	return nil
+}
+
+// put records a file's new content, unless that is what it has.
+func (s *scanner) put(name, content string) {
+	action := "create"
+	if old, exists := s.existing.present[name]; exists && string(old) == content {
+		return
+	} else if exists && s.Force {
+		action = "replace"
+	} else if exists {
+		action = "update"
+	}
+	s.result.Files = append(s.result.Files, File{name, action, content})
+}
+
+// block writes a JSON object or list with one item on each line.
+func block(brackets, indent string, items ...string) string {
+	return brackets[:1] + "\n" + indent + "  " + strings.Join(items, ",\n"+indent+"  ") + "\n" + indent + brackets[1:]
+}
+
+func member(name, value string) string { return encode(name) + ": " + value }
+
+// newEnvs returns the environments to add. New roots name theirs, so the glob is for later components.
+func (s *scanner) newEnvs() (envs []envEntry) {
+	byEnv := map[string][]string{}
+	for _, r := range s.result.Roots {
+		if name := s.component(r); name != "" && r.Env != "" && r.Declared {
+			byEnv[r.Env] = append(byEnv[r.Env], name)
+		} else if name != "" && r.Env != "" {
+			byEnv[r.Env] = append(byEnv[r.Env], r.Env+"-*")
+		}
+	}
+	declared := s.existing.envs()
+	for _, name := range slices.Sorted(maps.Keys(byEnv)) {
+		if slices.ContainsFunc(declared, func(e project.Env) bool { return e.Name == name }) {
+			continue
+		}
+		env := envEntry{Name: name, Branch: s.result.Branch, ApplyBy: "root", ApplyOnMerge: s.existing.workspace == nil || s.existing.workspace.Declaration.Green != nil}
+		// A new environment is no easier to approve than the declared ones.
+		env.ApproveOnReview = !slices.ContainsFunc(declared, func(e project.Env) bool { return !e.ApproveOnReview })
+		several := len(byEnv)+len(declared) > 1
+		if several {
+			env.Gate = project.DefaultGate + "-" + name
+		}
+		if several || s.namesEnvs {
+			env.Components = s.componentGlobs(name, byEnv[name])
+		}
+		envs = append(envs, env)
+	}
+	return envs
+}
+
+func (s *scanner) componentGlobs(env string, components []string) []string {
+	prefixed := func(name string) bool { return strings.HasPrefix(name, env+"-") }
+	if slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Env != env && r.Declared && prefixed(s.component(r)) }) || !slices.ContainsFunc(components, prefixed) {
+		return sortedSet(components)
+	}
+	return append([]string{env + "-*"}, sortedSet(slices.DeleteFunc(components, prefixed))...)
+}
+
+func (s *scanner) renderWorkspace() error {
+	policies, err := s.newPolicies()
+	if err != nil {
+		return err
+	}
+	if s.existing.workspace != nil {
+		return s.extendWorkspace(policies)
+	}
+	var envs []string
+	for _, env := range s.newEnvs() {
+		envs = append(envs, encode(env))
+	}
+	_, name := s.remote()
+	top := []string{
+		member("name", encode(cmp.Or(slug(name, 40), slug(filepath.Base(s.Dir), 40), "infra"))),
+		member("schema", "1"), member("minReader", `"0.108.0"`), member("security", `["review-rules"]`),
+	}
+	bot := []string{member("envs", block("[]", "    ", envs...))}
+	if len(policies) > 0 {
+		bot = append(bot, member("policies", block("[]", "    ", policies...)))
+	}
+	if s.result.GreenOnMerge {
+		bot = slices.Insert(bot, 0, member("greenOnMerge", "true"))
+	} else {
+		top = append(top, member("ci", block("{}", "  ", member("green", block("{}", "    ",
+			member("branch", encode(s.result.Branch)), member("phases", `{"ci": `+encode(s.result.Required)+"}"), member("require", `["ci"]`))))))
+	}
+	top = append(top, member("x-bot", block("{}", "  ", bot...)))
+	s.put(s.existing.workspaceFile, block("{}", "", top...)+"\n")
+	return nil
+}
+
+func (s *scanner) extendWorkspace(policies []string) error {
+	e := s.existing
+	doc := &document{name: e.workspaceFile, text: string(e.present[e.workspaceFile])}
+	for _, env := range s.newEnvs() {
+		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs") }, encode(env))
+		s.warn("new-environment", `Anyone with write access may approve in these new environments. Set their "approvers" to narrow that.`, env.Name)
+	}
+	if len(policies) > 0 {
+		doc.addAt([]string{"x-bot", "policies"}, "[]", policies...)
+	}
+	s.put(doc.name, doc.text)
+	return doc.err
+}
+
+// renderRoots adds plain roots. A project that has component files and no plain roots gets a
+// file for each new root, because the setting would also deploy the roots that it leaves unclaimed.
+func (s *scanner) renderRoots() error {
+	config, added := s.existing.project.Config, s.added()
+	if len(added)+len(s.exclude) == 0 {
+		return nil
+	}
+	plain := config == nil || config.Terraform != nil && config.Terraform.PlainRoots
+	var entries []string
+	for _, r := range slices.DeleteFunc(added, func(r *Root) bool { return r.Rule != "" }) {
+		entry, vars := rootEntry{r.Entry, s.envField(r), r.Guess}, ""
+		if len(r.vars) > 0 {
+			vars = ", " + member("vars", encode(r.vars))
+		}
+		if !plain || vars != "" {
+			entry.DependsOn = nil
+			s.put(r.Name+".component.json", block("{}", "", member("name", encode(r.Name)), member("dependsOn", encode(append([]string{}, r.DependsOn...))),
+				member("deploy", `[{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": `+encode(r.Name)+vars+"}]}]"))+"\n")
+		}
+		entries = append(entries, member(r.Name, encode(entry)))
+	}
+	name := s.existing.configFile
+	if config == nil {
+		s.put(name, s.configText(s.rules, entries))
+		return nil
+	}
+	doc := &document{name: name, text: string(s.existing.present[name])}
+	if len(entries) > 0 {
+		doc.addAt([]string{"terraform", "roots"}, "{}", entries...)
+	}
+	for _, glob := range s.exclude {
+		doc.addAt([]string{"terraform", "exclude"}, "[]", encode(glob))
+	}
+	s.put(name, doc.text)
+	return doc.err
+}
+
+// Write writes the files to the checkout. It refuses to create a file that exists, before it
+// writes any.
+func (r *Result) Write(dir string) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	for _, f := range r.Files {
+		if _, err := root.Lstat(f.Name); err == nil && f.Action == "create" {
+			return fmt.Errorf("nothing was written, because %s exists; rename it and run again", f.Name)
+		}
+	}
+	for _, f := range r.Files {
+		if err := root.WriteFile(f.Name, []byte(f.Content), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+package scaffold
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// ruleEntry is an item of terraform.rules.
+type ruleEntry struct {
+	Match        string   `json:"match"`
+	Exclude      []string `json:"exclude,omitempty"`
+	Name         string   `json:"name"`
+	Env          string   `json:"env,omitempty"`
+	Dir          string   `json:"dir,omitempty"`
+	Workspace    string   `json:"workspace,omitempty"`
+	VarFiles     []string `json:"varFiles,omitempty"`
+	BackendFiles []string `json:"backendFiles,omitempty"`
+	Binary       string   `json:"binary,omitempty"`
+	Guess        []string `json:"guess,omitempty"`
+}
+
+// proposeRules replaces roots of one shape by a rule. It expands each rule as a load would, so that a rule
+// declares nothing but what was inferred. Later runs leave the rules to the user.
+func (s *scanner) proposeRules() {
+	if s.existing.project.Config != nil {
+		return
+	}
+	s.excludeNonRoots()
+	groups := map[string][]shape{}
+	for _, r := range s.added() {
+		if r.project == nil {
+			sh := s.shapeOf(r)
+			groups[encode(sh.rule)] = append(groups[encode(sh.rule)], sh)
+		}
+	}
+	var candidates []candidate
+	for _, key := range slices.Sorted(maps.Keys(groups)) {
+		candidates = append(candidates, generalize(groups[key]))
+	}
+	// The first rule that matches a path declares it.
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.literals(), a.literals()) })
+	tree := s.ruleTree()
+	for _, c := range candidates {
+		for _, name := range c.names {
+			if c.rule.Name = name; s.tryRule(c.rule, tree) {
+				break
+			}
+		}
+	}
+	for i, rule := range s.rules { // an explicit root replaces a rule's by itself
+		s.rules[i].Exclude = slices.DeleteFunc(rule.Exclude, func(excluded string) bool {
+			return slices.ContainsFunc(s.result.Roots, func(r *Root) bool {
+				return r.Rule == "" && r.anchor() == excluded && !strings.HasPrefix(r.labelFile, "../")
+			})
+		})
+	}
+}
+
+// excludeNonRoots lists the examples and modules that have a backend or a unit, which a plan would otherwise report.
+func (s *scanner) excludeNonRoots() {
+	for _, f := range s.result.Skipped {
+		d := s.dirs[f.What]
+		isSample := f.Why == sampleReason || strings.HasPrefix(f.Why, "module")
+		if d == nil || !isSample || d.called || !d.Deployable() || matchesDir(s.exclude, d.path) {
+			continue
+		}
+		top := ""
+		for dir := d.path; dir != "." && !slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return below(r.Dir, dir) }); dir = path.Dir(dir) {
+			if base := path.Base(dir); top == "" || sampleDir.MatchString(base) || testDir.MatchString(base) || modulesDir.MatchString(base) {
+				top = dir
+			}
+		}
+		if top != "" && isGlob(top) {
+			s.exclude = append(s.exclude, top)
+		}
+	}
+}
+
+// isGlob reports whether a path can be written as a glob of itself.
+func isGlob(name string) bool { return !strings.ContainsAny(name, `*?[]{}!\`) }
+
+func (s *scanner) ruleTree() project.Tree {
+	tree := project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}}
+	for _, file := range s.Survey.Files {
+		if tree.Files[file] = true; path.Base(file) == unitFile || tfscan.IsConfig(file) {
+			tree.Dirs[path.Dir(file)] = true
+		}
+	}
+	for dir := range s.dirs {
+		tree.Dirs[dir] = true
+	}
+	return tree
+}
+
+// expand returns the roots that a rule adds to the accepted ones. There are none if a load would refuse it.
+func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Root) {
+	n, err := declare.Parse([]byte(s.configText(append(slices.Clip(s.rules), rule), nil)), "chant.config.json")
+	var config *project.Config
+	if err == nil {
+		config, err = project.ParseConfig(n)
+	}
+	if err != nil || config.Expand(".", tree, nil) != nil || slices.ContainsFunc(s.unlistedStacks, config.Terraform.Reaches) {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(config.Terraform.Roots)) {
+		if root := config.Terraform.Roots[name]; !slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Rule != "" && r.Name == name }) {
+			roots = append(roots, root)
+		}
+	}
+	return roots
+}
+
+// tryRule accepts a rule that declares at least two roots, and needs no more exclusions than that.
+func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
+	roots := s.expand(rule, tree)
+	for _, root := range roots {
+		if slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.What == root.Dir }) {
+			return false // an exclusion would outlast the syntax error
+		}
+		if s.inferred(root) == nil {
+			rule.Exclude = append(rule.Exclude, root.Origin.Path)
+		}
+	}
+	if len(rule.Exclude) > 0 {
+		roots = s.expand(rule, tree)
+	}
+	covered := map[*Root]string{}
+	for _, root := range roots {
+		covered[s.inferred(root)] = root.Name
+	}
+	nameTaken := func(r *Root) bool {
+		return covered[r] == "" && slices.ContainsFunc(roots, func(root project.Root) bool { return root.Name == r.Name })
+	}
+	if len(roots) < 2 || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(s.result.Roots, nameTaken) {
+		return false
+	}
+	for r, name := range covered {
+		r.Name, r.Rule, rule.Guess = name, rule.Match, lists.Union(rule.Guess, r.Guess)
+	}
+	slices.Sort(rule.Guess)
+	s.rules = append(s.rules, rule)
+	return true
+}
+
+// inferred returns the root that has the settings of a rule's root and no rule yet, or nil.
+func (s *scanner) inferred(root project.Root) *Root {
+	for _, r := range s.result.Roots {
+		if r.Dir == root.Dir && r.Rule == "" && r.project == nil && s.envField(r) == root.Env && r.Workspace == root.Workspace && r.Binary == root.Binary &&
+			slices.Equal(r.VarFiles, root.VarFiles) && slices.Equal(r.BackendFiles, root.BackendFiles) {
+			return r
+		}
+	}
+	return nil
+}
+
+// configText is a new chant.config.json.
+func (s *scanner) configText(rules []ruleEntry, roots []string) string {
+	fields := []string{member("plainRoots", "true")}
+	if len(s.exclude) > 0 {
+		fields = append(fields, member("exclude", encode(s.exclude)))
+	}
+	if len(rules) > 0 {
+		items := make([]string, len(rules))
+		for i, rule := range rules {
+			items[i] = encode(rule)
+		}
+		fields = append(fields, member("rules", block("[]", "    ", items...)))
+	}
+	if len(roots) > 0 {
+		fields = append(fields, member("roots", block("{}", "    ", roots...)))
+	}
+	return block("{}", "", member("terraform", block("{}", "  ", fields...))) + "\n"
+}

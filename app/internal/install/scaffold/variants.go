@@ -1,0 +1,334 @@
+package scaffold
+
+import (
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+var (
+	looseFile  = regexp.MustCompile(`\.(tfvars(\.json)?|tfbackend|backend|hcl|conf|config|cfg)$`)
+	varFile    = regexp.MustCompile(`\.tfvars(\.json)?$`)
+	autoFile   = regexp.MustCompile(`(^terraform|\.auto)\.tfvars(\.json)?$`)
+	sampleFile = regexp.MustCompile(`(?i)(^|[-_.])(example|sample|template|dist|tftest|pkr|lock|tflint)([-_.]|$)`)
+	// fillers are the words of a file's path that do not tell one variant from another.
+	fillers       = `(?i:env|envs|etc|environments?|workspaces?|stages|vars?|variables|values|inputs|params|tfvars|json|hcl|conf|cfg|configs?|backends?|tfbackend|terraform|tf|auto|remote|state|s3|gcs|azurerm|common|shared|globals?|defaults?|base|main)`
+	fillerWords   = regexp.MustCompile(`^(?:` + fillers + `(?:[-_]|$))*(.*?)(?:[-_]` + fillers + `)*$`)
+	regionName    = regexp.MustCompile(`^[a-z]{2,12}-[a-z]+-?\d$|^(east|west|north|south|central)[a-z]+\d?$`)
+	workspaceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+)
+
+// indexLooseFiles gives each var or backend file to the nearest configuration directory above
+// it. If there is none, it goes to the directory above its environment's folders, under a key
+// that ends in a slash. It never leaves a directory with roots, so no root gets a sibling's files.
+func (s *scanner) indexLooseFiles() {
+	s.loose = map[string][]string{}
+	owns, aboveRoots := map[string]bool{}, map[string]bool{".": true}
+	for dir, d := range s.dirs {
+		owns[dir] = d.Declares || d.Unit != nil || d.Problem != ""
+		for owns[d.path] && dir != "." {
+			dir = path.Dir(dir)
+			aboveRoots[dir] = true
+		}
+	}
+	for _, file := range s.Survey.Files {
+		dir, name := path.Dir(file), path.Base(file)
+		settings := looseFile.MatchString(name) || tfscan.IsConfig(file) && s.dirs[dir] == nil
+		if !settings || sampleFile.MatchString(name) || cacheDir.MatchString(file) || name == unitFile ||
+			s.dirs[dir] != nil && autoFile.MatchString(name) || strings.ContainsAny(file, `:\`) {
+			continue
+		}
+		owner := dir
+		for !owns[owner] && owner != "." {
+			owner = path.Dir(owner)
+		}
+		if owns[owner] {
+			if rel := relative(owner, file); !sampleDir.MatchString(rel) && !strings.Contains("/"+rel, "/tests/") {
+				s.loose[owner] = append(s.loose[owner], file)
+			}
+			continue
+		}
+		for owner = dir; !aboveRoots[owner] && (labelOf(path.Base(owner)) == "" || isEnvName(path.Base(owner)) || isEnvParent(path.Base(path.Dir(owner)))); {
+			owner = path.Dir(owner)
+		}
+		s.loose[owner+"/"] = append(s.loose[owner+"/"], file)
+	}
+}
+
+func relative(from, to string) string {
+	rel, _ := filepath.Rel(from, to) // both are relative to the checkout
+	return filepath.ToSlash(rel)
+}
+
+// labelOf returns the words of a path that name a variant, such as "dev" for "env/backend-dev.hcl".
+func labelOf(rel string) string {
+	var words []string
+	for _, part := range strings.FieldsFunc(rel, func(r rune) bool { return r == '/' || r == '.' }) {
+		if m := fillerWords.FindStringSubmatch(part); m != nil && m[1] != "" && !slices.Contains(words, m[1]) {
+			words = append(words, m[1])
+		}
+	}
+	return strings.Join(words, "-")
+}
+
+// fileSets holds var files and backend files by label. Those without a label serve every variant.
+type fileSets struct {
+	vars, backends map[string][]string
+	named          map[string]bool // labels that name a variant for certain
+	// folders has, for the label of a file with alternatives, the label of the files that they share.
+	folders map[string]string
+}
+
+func (s *scanner) fileSetsOf(d *directory) fileSets {
+	sets := fileSets{map[string][]string{}, map[string][]string{}, map[string]bool{}, map[string]string{}}
+	for _, file := range s.loose[d.path] {
+		s.addFile(sets, d, file, relative(d.path, file), true)
+	}
+	// Files outside the directory count only where it has none of its own.
+	ownVars, ownBackends := len(sets.vars) > 0, len(sets.backends) > 0 || d.State.Exact()
+	for dir := d.path; dir != "."; {
+		dir = path.Dir(dir)
+		for _, file := range s.loose[dir+"/"] {
+			if backend := s.isBackendFile(d, file); backend && !ownBackends || !backend && !ownVars {
+				s.addFile(sets, d, file, relative(dir, file), false)
+			}
+		}
+	}
+	for _, files := range sets.vars { // a file such as common.tfvars comes first, so that the others override it
+		slices.SortStableFunc(files, func(a, b string) int { return min(1, len(labelOf(path.Base(a)))) - min(1, len(labelOf(path.Base(b)))) })
+	}
+	if env := s.envOfPath(d.path); env != "" { // the directory is one environment's
+		other := func(label string, _ []string) bool { return envOfLabel(label) != "" && envOfLabel(label) != env }
+		maps.DeleteFunc(sets.vars, other)
+		maps.DeleteFunc(sets.backends, other)
+	}
+	return sets
+}
+
+func (s *scanner) isBackendFile(d *directory, file string) bool {
+	if d.Backend == "" {
+		return false
+	}
+	if varFile.MatchString(file) && !strings.Contains(relative(d.path, file), "backend") {
+		return false
+	}
+	if strings.Contains(path.Base(file), "backend") && s.tree.SyntaxError(file) != "" {
+		return true // addFile reports the error
+	}
+	keys := strings.Fields("bucket key prefix path container_name storage_account_name address conn_str schema_name secret_suffix organization")
+	return slices.ContainsFunc(s.assigned(file), func(name string) bool { return slices.Contains(keys, name) })
+}
+
+// addFile files one file under its label. rel is its path from the directory that it was found under.
+func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own bool) {
+	label, stem, folder := labelOf(rel), labelOf(path.Base(rel)), labelOf(path.Dir(rel))
+	if envOfLabel(stem) == "" && !regionName.MatchString(stem) {
+		switch ofRoot := !own && s.dirs[path.Join(path.Dir(d.path), stem)] != nil && stem != ""; {
+		case ofRoot && folder != "" && stem != path.Base(d.path):
+			return
+		case !ofRoot && stem != "" && s.hasAlternative(file):
+			if envOfLabel(folder) == "" && !regionName.MatchString(folder) {
+				label = stem
+			}
+			sets.folders[label] = folder
+		case folder != "":
+			label = folder // several files of one variant
+		}
+	}
+	switch names := s.assigned(file); {
+	case s.isBackendFile(d, file):
+		data, err := fs.ReadFile(s.fsys, file)
+		if err == nil {
+			_, err = declare.ParseBackendFile(data, file)
+		}
+		if err != nil {
+			s.warn("backend-file", "A backend file is left out: "+err.Error(), d.path)
+			return
+		}
+		sets.backends[label] = append(sets.backends[label], relative(d.path, file))
+	case !varFile.MatchString(file):
+		return
+	case !own && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(d.Variables, name) }):
+		return
+	default:
+		sets.vars[label] = append(sets.vars[label], relative(d.path, file))
+	}
+	_, alternative := sets.folders[label]
+	sets.named[label] = sets.named[label] || envOfLabel(label) != "" || regionName.MatchString(label) ||
+		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil && !alternative
+}
+
+// hasAlternative reports whether a file beside this one sets most of the same names, so that they cannot be meant together.
+func (s *scanner) hasAlternative(file string) bool {
+	names := s.assigned(file)
+	return slices.ContainsFunc(s.filesIn(path.Dir(file)), func(other string) bool {
+		stem := labelOf(path.Base(other))
+		if other == file || path.Dir(other) != path.Dir(file) || path.Ext(other) != path.Ext(file) || stem == "" || envOfLabel(stem) != "" || sampleFile.MatchString(path.Base(other)) {
+			return false
+		}
+		theirs := s.assigned(other)
+		return 2*len(lists.Among(names, theirs)) > min(len(names), len(theirs))
+	})
+}
+
+// assigned lists the names that a file sets.
+func (s *scanner) assigned(file string) []string {
+	if _, known := s.settings[file]; !known {
+		s.settings[file] = s.tree.Assigned(file)
+	}
+	return s.settings[file]
+}
+
+// labels returns the variants. A file whose name suggests no environment makes one only if the
+// root cannot do without such a file.
+func (sets fileSets) labels(s *scanner, d *directory) []string {
+	all := slices.Concat(slices.Collect(maps.Keys(sets.vars)), slices.Collect(maps.Keys(sets.backends)))
+	slices.Sort(all)
+	all = slices.DeleteFunc(slices.Compact(all), func(label string) bool {
+		return label == "" || slices.Contains(slices.Collect(maps.Values(sets.folders)), label)
+	})
+	someNamed := slices.ContainsFunc(all, func(label string) bool { return sets.named[label] })
+	return slices.DeleteFunc(slices.Clone(all), func(label string) bool {
+		if sets.vars[label] == nil { // a backend file may serve several var files
+			return slices.ContainsFunc(all, func(other string) bool { return other != label && envOfLabel(other) == label })
+		}
+		var set []string
+		for _, file := range slices.Concat(sets.vars[""], sets.vars[label]) {
+			set = append(set, s.assigned(path.Join(d.path, file))...)
+		}
+		suffices := len(d.Unset) > 0 && !slices.ContainsFunc(d.Unset, func(name string) bool { return !slices.Contains(set, name) })
+		_, alternative := sets.folders[label]
+		return !sets.named[label] && (!suffices || someNamed) && (!alternative || len(lists.Among(d.Unset, set)) == 0)
+	})
+}
+
+func (sets fileSets) root(dir, label string) *Root {
+	r := &Root{Entry: Entry{Dir: dir}, label: label}
+	shared := lists.Union([]string{""}, []string{sets.folders[label]})
+	for _, key := range lists.Union(shared, []string{label}) {
+		r.VarFiles, r.BackendFiles = append(r.VarFiles, sets.vars[key]...), append(r.BackendFiles, sets.backends[key]...)
+	}
+	if env := envOfLabel(label); sets.backends[label] == nil && !slices.Contains(shared, env) {
+		r.BackendFiles = append(r.BackendFiles, sets.backends[env]...)
+	}
+	if own := slices.Concat(sets.backends[label], sets.vars[label]); label != "" && len(own) > 0 {
+		r.labelFile, r.tenant = own[len(own)-1], !sets.named[label]
+	}
+	for field, files := range map[string][]string{"varFiles": r.VarFiles, "backendFiles": r.BackendFiles} {
+		if slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, "../") }) {
+			r.Guess = sortedSet(append(r.Guess, field))
+		}
+	}
+	return r
+}
+
+// variants returns the roots of a directory: one for each environment's files or workspace.
+func (s *scanner) variants(d *directory) ([]*Root, error) {
+	var sets fileSets
+	if d.Unit == nil { // a unit names its own files
+		sets = s.fileSetsOf(d)
+	}
+	labels := sets.labels(s, d)
+	if len(labels) == 0 && d.Unit == nil {
+		labels = s.workspacesOf(d)
+	}
+	if len(labels) == 0 {
+		labels = []string{""}
+	}
+	roots, states := make([]*Root, len(labels)), map[stateID]bool{}
+	for i, label := range labels {
+		roots[i] = sets.root(d.path, label)
+		if err := s.scanRoot(roots[i]); err != nil {
+			return nil, err
+		}
+		states[roots[i].state()] = true
+	}
+	// Backend files that separate the states leave nothing for workspaces to do.
+	byBackend := !slices.ContainsFunc(labels, func(label string) bool { return sets.backends[label] == nil && sets.backends[envOfLabel(label)] == nil })
+	inDefault := labels[0] == "" || len(states) == len(roots) && len(sets.vars)+len(sets.backends) > 0 && (!d.UsesWorkspace || byBackend && len(sets.backends[""]) < len(roots[0].BackendFiles))
+	unusedVars := labels[0] == "" && slices.ContainsFunc(slices.Collect(maps.Keys(sets.folders)), func(label string) bool { return sets.vars[label] != nil })
+	for _, r := range roots {
+		if !inDefault || d.Unit == nil && (d.UsesWorkspace || unusedVars || r.tenant && !byBackend) {
+			r.Guess = append(r.Guess, "workspace")
+		}
+		if len(r.outline.Needs.Variables) > 0 {
+			r.Guess = append(r.Guess, "envVars")
+		}
+		if inDefault {
+			continue
+		}
+		if r.Workspace = r.label; !workspaceName.MatchString(r.label) {
+			r.Workspace = asciiSlug(r.label, 63)
+		}
+		if err := s.scanRoot(r); err != nil {
+			return nil, err
+		}
+	}
+	return roots, nil
+}
+
+// workspacesOf returns the workspaces that a root's code or its local states name.
+func (s *scanner) workspacesOf(d *directory) []string {
+	names := slices.Clone(d.Workspaces)
+	entries, _ := fs.ReadDir(s.fsys, path.Join(d.path, "terraform.tfstate.d"))
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "default" || !workspaceName.MatchString(name) })
+}
+
+// scanRoot scans a root with its settings, and chooses its binary.
+func (s *scanner) scanRoot(r *Root) (err error) {
+	d, backend := s.dirs[r.Dir], map[string]string{}
+	for _, file := range r.BackendFiles {
+		data, _ := fs.ReadFile(s.fsys, path.Join(r.Dir, file)) // loading the declaration reports a fault
+		settings, _ := declare.ParseBackendFile(data, file)
+		maps.Copy(backend, settings)
+	}
+	maps.Copy(backend, r.BackendConfig)
+	if r.outline = d.Outline; r.Workspace != "" || len(r.VarFiles)+len(backend)+len(r.vars) > 0 || r.Hooks.Any() {
+		r.outline, err = s.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend, Hooks: r.Hooks}})
+	}
+	r.Terragrunt = d.Unit != nil
+	if r.Binary == "" && (d.Unit == nil || d.Unit.Binary == "") && s.usesTofu(r.Dir) {
+		r.Binary = "tofu"
+	}
+	return err
+}
+
+func (s *scanner) usesTofu(dir string) bool {
+	return slices.ContainsFunc(s.filesIn(dir), func(file string) bool {
+		if path.Dir(file) != dir || !tfscan.IsConfig(file) && path.Base(file) != ".terraform.lock.hcl" {
+			return false
+		}
+		text, _ := fs.ReadFile(s.fsys, file)
+		return path.Ext(file) == ".tofu" || strings.Contains(string(text), `"registry.opentofu.org/`)
+	})
+}
+
+// stateID is equal for roots that chant takes to have one state.
+type stateID struct {
+	location tfscan.Location
+	settings string
+}
+
+func (r *Root) state() stateID {
+	id := stateID{location: r.outline.State}
+	if !id.location.Exact() {
+		id.settings = r.Dir + "\n" + r.Workspace + "\n" + encode(r.BackendFiles) + encode(r.BackendConfig)
+		if id.location.Backend() == "" { // hooks may write it
+			id.settings += encode(r.Hooks.BeforeInit)
+		}
+	}
+	return id
+}

@@ -1,0 +1,138 @@
+package posting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+func noteTarget(number int, marker string) string { return fmt.Sprintf("note:%d:%s", number, marker) }
+
+// Note creates or edits the note of a pull request. If the forge rejects the body, it writes the short note.
+func (p *Poster) Note(ctx context.Context, client *repository.Client, number int, marker string, in note.Input) error {
+	limit := note.Limit(client.Repo.Instance.Kind)
+	body, target := note.Render(in, limit), noteTarget(number, marker)
+	last, found, err := p.Posts.Post(ctx, client.Repo, target)
+	if err != nil || found && last.Hash == Hash(body) {
+		return err
+	}
+	id := last.RemoteID
+	if last.unanswered() {
+		id = 0
+	}
+	if !last.rejected() {
+		if err := p.Posts.SavePost(ctx, client.Repo, target, Post{Hash: unanswered + Hash(body), RemoteID: id}); err != nil {
+			return err
+		}
+	}
+	absent := !found && client.Bare[marker]
+	written, err := write(ctx, client, number, marker, body, id, absent)
+	if _, invalid := errors.AsType[*forges.Rejected](err); invalid {
+		written, err = write(ctx, client, number, marker, note.Short(in, limit), id, absent)
+	}
+	return p.save(ctx, client.Repo, target, fmt.Sprintf("writing the note of #%d", number), last, Post{Hash(body), written}, err)
+}
+
+// Once writes the comment with a marker once in the repository. Several pull requests may try at
+// the same time, so one claims it, and finishes it after a crash.
+func (p *Poster) Once(ctx context.Context, client *repository.Client, number int, marker, body string) error {
+	target := "once:" + marker
+	last, found, err := p.Posts.Post(ctx, client.Repo, target)
+	if err != nil || found && !last.unanswered() {
+		return err
+	}
+	body = marker + "\n" + body
+	claim := fmt.Sprintf("%s#%d:", unanswered, number)
+	if !found {
+		if claimed, err := p.Posts.ClaimPost(ctx, client.Repo, target, Post{Hash: claim + Hash(body)}); err != nil || !claimed {
+			return err
+		}
+	} else if strings.HasPrefix(last.Hash, unanswered+"#") && !strings.HasPrefix(last.Hash, claim) {
+		return nil
+	}
+	written, err := write(ctx, client, number, marker, body, 0, false)
+	return p.save(ctx, client.Repo, target, fmt.Sprintf("writing a comment on #%d", number), last, Post{Hash(body), written}, err)
+}
+
+// write edits a comment or creates it. Without an ID it searches by marker, unless the comment is known to be absent.
+func write(ctx context.Context, client *repository.Client, number int, marker, body string, id int64, absent bool) (int64, error) {
+	if id == 0 && !absent {
+		current, err := client.Forge.FindNote(ctx, client.Repo, number, marker)
+		if err != nil && !errors.Is(err, forges.ErrNotFound) || current.Body == body {
+			return current.ID, err
+		}
+		id = current.ID
+	}
+	if id != 0 {
+		if _, err := client.Forge.EditNote(ctx, client.Repo, number, id, body); !errors.Is(err, forges.ErrNotFound) {
+			return id, err
+		}
+	}
+	created, err := client.Forge.CreateNote(ctx, client.Repo, number, body)
+	return created.ID, err
+}
+
+// NoteAbsent reports whether neither the stored posts nor the forge have a note.
+func NoteAbsent(ctx context.Context, p *Poster, client *repository.Client, number int, marker string) (bool, error) {
+	if _, found, err := p.Posts.Post(ctx, client.Repo, noteTarget(number, marker)); err != nil || found {
+		return false, err
+	}
+	_, err := client.Forge.FindNote(ctx, client.Repo, number, marker)
+	if errors.Is(err, forges.ErrNotFound) {
+		return true, nil
+	}
+	return false, err
+}
+
+// NoteWritten reports whether the poster has written a note, or may have.
+func NoteWritten(ctx context.Context, p *Poster, repo engine.Repo, number int, marker string) (bool, error) {
+	post, found, err := p.Posts.Post(ctx, repo, noteTarget(number, marker))
+	return found && (post.RemoteID != 0 || !post.rejected()), err
+}
+
+// RetireOwn marks the poster's note as outdated, unless a job with the same account has replaced it.
+func RetireOwn(ctx context.Context, p *Poster, client *repository.Client, number int, marker, why string) error {
+	post, _, err := p.Posts.Post(ctx, client.Repo, noteTarget(number, marker))
+	if err != nil || post.RemoteID == 0 {
+		return err
+	}
+	own, err := client.Forge.FindNote(ctx, client.Repo, number, marker)
+	if err == nil && Hash(strings.TrimRight(own.Body, "\n")+"\n") == post.Hash {
+		err = retire(ctx, client, number, own.ID, own.Body, why)
+	}
+	if err != nil && !IsRejection(err) {
+		return err
+	}
+	return p.Posts.SavePost(ctx, client.Repo, noteTarget(number, marker), Post{Hash: rejected})
+}
+
+// RetireOthers marks the notes of other accounts as outdated, and returns the URLs of those that
+// the forge would not edit.
+func RetireOthers(ctx context.Context, client *repository.Client, number int, notes []forges.Comment, why string) (left []string, err error) {
+	if len(notes) == 0 {
+		return nil, nil
+	}
+	self, err := client.Forge.Self(ctx)
+	for _, c := range notes {
+		if err != nil || c.Ref.Kind != engine.IssueComment || strings.EqualFold(c.Author.Login, self.Login) {
+			continue
+		}
+		if err = retire(ctx, client, number, c.Ref.ID, c.Body, why); IsRejection(err) {
+			left, err = append(left, c.URL), nil
+		}
+	}
+	return left, err
+}
+
+// retire replaces a note's marker, so that it is no longer an environment's note.
+func retire(ctx context.Context, client *repository.Client, number int, id int64, body, why string) error {
+	_, rest, _ := strings.Cut(body, "\n")
+	_, err := client.Forge.EditNote(ctx, client.Repo, number, id, repository.CommentMarker+"retired -->\n**Outdated.** "+why+" Approvals remain valid.\n\n"+rest)
+	return err
+}

@@ -1,0 +1,211 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Branch queues a branch's next jobs: recording its merges, tagging its green commits, and applying
+// the newest one. open reports whether the sweep should reconcile it again.
+func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, branch string) (open bool, err error) {
+	tip, err := client.TipOf(ctx, branch)
+	if err != nil {
+		return !errors.Is(err, repository.ErrGone), unlessGone(err)
+	}
+	b, err := client.BoundAt(ctx, tip)
+	switch problem := failure.ForUser(err); {
+	case problem != nil && (branch != client.DefaultBranch || errors.Is(problem, project.ErrNoDeclaration)):
+		return false, nil // nothing says that chant serves this branch
+	case problem != nil:
+		return true, r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
+	case err != nil:
+		return true, err
+	}
+	places := b.Places(branch, r.DefaultEnv)
+	if len(places) == 0 {
+		return false, nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if trouble := ledgerTrouble(err); trouble != "" {
+		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.setStatuses(ctx, client, tip, r.stored(places), status{project.StageApply, note.Failure, trouble}))
+	} else if err != nil {
+		return true, err
+	}
+	if err := r.raiseDecidedPulls(ctx, client, snap); err != nil {
+		return true, err
+	}
+	due, begun, err := r.queueRecord(ctx, client, snap, b, branch, tip)
+	if err == nil {
+		err = r.showFailedRecords(ctx, client, snap, tip, r.stored(places))
+	}
+	if err != nil || b.Green == nil || b.Green.Branch != branch {
+		return true, err
+	}
+	// The first recording starts after the previous green commit, so a new tag would hide merges from it.
+	if begun && (b.Bot == nil || b.Bot.Tick) {
+		if err := r.Queue.QueueTick(ctx, client.Repo, branch); err != nil {
+			return true, err
+		}
+	}
+	return true, errors.Join(r.queueApplies(ctx, client, r.stored(places), due), r.dispatchApplies(ctx, client, tip, r.ofJobs(places)))
+}
+
+// queueRecord returns the commits that are still to be recorded, by environment. begun is false
+// if that includes an environment's first recording.
+func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) (due map[string][]git.Commit, begun bool, err error) {
+	due, begun = map[string][]git.Commit{}, true
+	for _, env := range slices.DeleteFunc(b.EnvsOf(branch, r.DefaultEnv), project.Env.InCI) {
+		commits, err := recording.RecordInput{Site: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
+		if len(commits) > 0 {
+			if due[env.Name] = commits; begun {
+				begun, err = recording.Begun(snap, b, env)
+			}
+		}
+		if err != nil {
+			return nil, false, err
+		}
+	}
+	if len(due) > 0 {
+		return due, begun, r.Queue.QueueRecord(ctx, client.Repo, branch, tip)
+	}
+	places, retried := b.Places(branch, r.DefaultEnv), ""
+	if slices.ContainsFunc(places, func(at place) bool { return recording.IsProvisional(snap, at, tip) }) {
+		retried = tip
+	}
+	return due, true, errors.Join(r.endTrouble(ctx, client, branch, retried), r.raiseOpenPulls(ctx, client, snap, branch, tip, places))
+}
+
+// shownRecords is how many commits of a branch are checked for a record without a plan.
+const shownRecords = 10
+
+// showFailedRecords shows which of the newest commits failed to plan, unless an apply includes them.
+func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, tip string, places []place) error {
+	line, err := client.Clone.FirstParents(ctx, tip, git.Walk{Max: shownRecords})
+	for _, at := range places {
+		for _, c := range line {
+			m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, c.SHA)
+			// Unplanned shows a provisional tip, unless the next try succeeds.
+			if m != nil && m.Status == string(report.PlanFailed) && (c.SHA != tip || !recording.IsProvisional(snap, at, tip)) {
+				var inRun bool
+				if _, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA); err == nil && !inRun {
+					err = r.setStatus(ctx, client, c.SHA, at, status{project.StageApply, note.Failure, planFailedDescription(*m)}, "")
+				}
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return err
+}
+
+// StageRecord is the recording of merges. Its failures are shown in the apply's status.
+const StageRecord = "record"
+
+// StageFailed shows on a commit that a stage will be retried after an internal error.
+func (r *Reconciler) StageFailed(ctx context.Context, client *repository.Client, sha, branch, stageName, reference string) error {
+	s := status{stageName, note.Failure, fmt.Sprintf("%s cannot run: internal error, ref %s; retrying", stageName, reference)}
+	if stageName == StageRecord {
+		s.stage = project.StageApply
+		if err := r.saveTrouble(ctx, client, branch, sha); err != nil {
+			return err
+		}
+	}
+	return r.setBranchStatuses(ctx, client, sha, branch, s)
+}
+
+// CredentialsFailed shows on a commit that its apply cannot log in.
+func (r *Reconciler) CredentialsFailed(ctx context.Context, client *repository.Client, sha, branch, reference string) error {
+	description := "the server could not load the apply credentials; its operator finds the cause in the log (" + reference + "); retrying"
+	return r.setBranchStatuses(ctx, client, sha, branch, status{project.StageApply, note.Failure, description})
+}
+
+// Unplanned shows on a merge why it failed to plan, and until when it is tried again.
+func (r *Reconciler) Unplanned(ctx context.Context, client *repository.Client, branch string, u *recording.Unplanned, until time.Time) error {
+	if err := r.endTrouble(ctx, client, branch, u.Commit); err != nil {
+		return err
+	}
+	if err := r.saveTrouble(ctx, client, branch, u.Commit); err != nil {
+		return err
+	}
+	description := note.WithHint("plan failed: "+u.Message, "retrying until "+until.UTC().Format("15:04")+" UTC")
+	return r.setBranchStatuses(ctx, client, u.Commit, branch, status{project.StageApply, note.Failure, description})
+}
+
+// setBranchStatuses sets a status in each place of a branch that the server runs.
+func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.Client, sha, branch string, s status) error {
+	_, places, err := r.placesOf(ctx, client, branch)
+	return errors.Join(err, r.setStatuses(ctx, client, sha, r.stored(places), s))
+}
+
+// saveTrouble stores the commit whose status says that recording has stopped. Nothing else may ever replace that status.
+func (r *Reconciler) saveTrouble(ctx context.Context, client *repository.Client, branch, sha string) error {
+	return r.Poster.Posts.SavePost(ctx, client.Repo, "trouble:"+branch, posting.Post{Hash: sha})
+}
+
+// endTrouble replaces that status, unless recording is still stopped at the same commit.
+func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, branch, stoppedAt string) error {
+	last, _, err := r.Poster.Posts.Post(ctx, client.Repo, "trouble:"+branch)
+	if err != nil || last.Hash == "" || last.Hash == stoppedAt {
+		return err
+	}
+	if err := r.setBranchStatuses(ctx, client, last.Hash, branch, status{project.StageApply, note.Success, "recording has resumed"}); err != nil {
+		return err
+	}
+	return r.saveTrouble(ctx, client, branch, "")
+}
+
+// inQueue is true of whatever a merge queue merges.
+const inQueue = "in the merge queue: planned again once merged and green, and applied only if approved"
+
+// MergeQueue sets the statuses that a merge queue or train waits for. They succeed at once, because
+// a queue admits only pull requests whose own statuses did, and nothing applies because of them.
+func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, sha string) error {
+	changes, err := client.Forge.ChangesOfCommit(ctx, client.Repo, sha)
+	if err != nil {
+		return fmt.Errorf("reading the pull requests of the queued commit %s: %w", project.Short(sha), err)
+	}
+	for _, c := range changes {
+		if c.State == engine.Open && c.Head == sha { // a payload must not make a waiting plan succeed
+			return r.raise(ctx, client.Repo, PullOf(c.Number))
+		}
+	}
+	queued := status{project.StagePlan, note.Success, inQueue}
+	if r.Job != nil {
+		r.Job.logf("%s", inQueue)
+		_, at, err := r.jobPlace(ctx, client)
+		if err != nil {
+			return err
+		}
+		return r.setStatuses(ctx, client, sha, []place{at}, queued)
+	}
+	// The forge does not say which branch the queue merges into.
+	b, _, err := client.BoundNow(ctx, client.DefaultBranch)
+	if err != nil {
+		return unlessGone(err)
+	}
+	places := b.Places(client.DefaultBranch, r.DefaultEnv)
+	for _, env := range b.Envs(r.DefaultEnv) {
+		for _, at := range b.Places(cmp.Or(env.Branch, client.DefaultBranch), r.DefaultEnv) {
+			if !slices.ContainsFunc(places, func(p place) bool { return p.Context(project.StagePlan) == at.Context(project.StagePlan) }) {
+				places = append(places, at)
+			}
+		}
+	}
+	return r.setStatuses(ctx, client, sha, places, queued)
+}

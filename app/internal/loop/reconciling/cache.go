@@ -1,0 +1,232 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Cache saves a server's jobs from reading what an earlier one has just read. The zero value is ready to use.
+type Cache struct {
+	expected   handovers[string] // heads that webhooks name
+	toPlan     handovers[toPlan]
+	prefetched handovers[*prefetched]
+
+	mu    sync.Mutex
+	heads map[string]headAuthors
+}
+
+// handoverAge is how long a handover is valid.
+const handoverAge = 2 * time.Second
+
+// handovers pass one value per pull request to the next job. Each is taken once.
+type handovers[T any] struct {
+	mu    sync.Mutex
+	pulls map[string]handover[T]
+}
+
+type handover[T any] struct {
+	value T
+	at    time.Time
+}
+
+func pullKey(repo engine.Repo, number int) string { return fmt.Sprintf("%s#%d", repo.Key(), number) }
+
+func (h *handovers[T]) give(repo engine.Repo, number int, value T, at time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.pulls == nil {
+		h.pulls = map[string]handover[T]{}
+	}
+	maps.DeleteFunc(h.pulls, func(_ string, old handover[T]) bool { return at.Sub(old.at) > handoverAge })
+	h.pulls[pullKey(repo, number)] = handover[T]{value, at}
+}
+
+func (h *handovers[T]) take(repo engine.Repo, number int, now time.Time) (value T, found bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	given, found := h.pulls[pullKey(repo, number)]
+	delete(h.pulls, pullKey(repo, number))
+	return given.value, found && now.Sub(given.at) <= handoverAge
+}
+
+var commitPattern = regexp.MustCompile(`^[0-9a-f]{40}(?:[0-9a-f]{24})?$`)
+
+// Expect names a pull request's likely head, so that it is fetched while the pull request is read.
+func (r *Reconciler) Expect(repo engine.Repo, number int, head string) {
+	if commitPattern.MatchString(head) {
+		r.Cache.expected.give(repo, number, head, r.Now())
+	}
+}
+
+func (r *Reconciler) fetchExpected(ctx context.Context, client *repository.Client, number int) (wait func()) {
+	var fetch sync.WaitGroup
+	if head, found := r.Cache.expected.take(client.Repo, number, r.Now()); found {
+		fetch.Go(func() { _ = client.FetchHead(ctx, number, head) }) // on an error, the plan job fetches it again
+	}
+	return fetch.Wait
+}
+
+// reading is an open pull request that was read together with its branch and the ledger.
+type reading struct {
+	at         time.Time // zero if they were not
+	generation int64     // before it was read
+	change     engine.Change
+}
+
+// toPlan is a pull request that was just found safe to plan.
+type toPlan struct {
+	reading
+
+	head chan struct{} // closed when the fetch of the head has ended
+}
+
+// takePlan returns the reading that queued a plan. A plan that a person asks for has none.
+func (r *Reconciler) takePlan(ctx context.Context, client *repository.Client, request PlanRequest) (reading, bool) {
+	given, found := r.Cache.toPlan.take(client.Repo, request.Number, r.Now())
+	if !found || request.Again || given.change.Head != request.Head || given.change.BaseBranch != request.BaseBranch {
+		return reading{}, false
+	}
+	select {
+	case <-given.head:
+	case <-ctx.Done():
+	}
+	client.GoOn(request.BaseBranch, nil)
+	return given.reading, true
+}
+
+// prefetched is what a plan job reads, while it finishes, for the reconciliation that shows its plans.
+type prefetched struct {
+	reading
+
+	done   chan struct{} // closed when it is read; nil if it was not started
+	err    error
+	branch string
+	absent map[string]bool // by the marker of a note
+
+	stored   chan struct{} // closed when storing the plans has ended
+	storeErr error
+}
+
+func (r *Reconciler) prefetch(ctx context.Context, client *repository.Client, change engine.Change, places []place, into *prefetched) {
+	into.branch, into.absent, into.done, into.stored = change.BaseBranch, map[string]bool{}, make(chan struct{}), make(chan struct{})
+	fresh := &repository.Client{Repo: client.Repo, Clone: client.Clone, Ledger: client.Ledger, Forge: client.Forge}
+	go func() {
+		defer close(into.done)
+		into.err = together(
+			func() error { return r.refresh(ctx, fresh, change, &into.reading) },
+			func() (err error) {
+				for i := 0; i < len(places) && err == nil; i++ {
+					marker := project.NoteMarker(places[i].Env.Name, places[i].Member)
+					into.absent[marker], err = posting.NoteAbsent(ctx, r.Poster, fresh, change.Number, marker)
+				}
+				return err
+			},
+		)
+	}()
+}
+
+// refresh repeats a reading that is no longer recent. The generation comes first, so that a later event changes it.
+func (r *Reconciler) refresh(ctx context.Context, client *repository.Client, change engine.Change, into *reading) (err error) {
+	if r.Now().Sub(into.at) < handoverAge/2 {
+		return nil
+	}
+	into.at = r.Now()
+	if into.generation, err = r.Store.Generation(ctx, client.Repo, PullOf(change.Number)); err != nil {
+		return err
+	}
+	return together(
+		func() (err error) {
+			into.change, err = client.Forge.Change(ctx, client.Repo, change.Number)
+			return err
+		},
+		func() error {
+			if !client.Look(ctx, change.BaseBranch) {
+				return errors.New("the branch and the ledger could not be read")
+			}
+			return nil
+		},
+	)
+}
+
+// Wait waits for the reads that the plan started. Call it before their context ends.
+func (p *PlannedChange) Wait() {
+	if p.prefetched.done != nil {
+		<-p.prefetched.done
+	}
+}
+
+// HandOver passes a plan job's reads to the next reconciliation. Call it before the plans are
+// stored, because that may start first, and then call stored with the result.
+func (r *Reconciler) HandOver(repo engine.Repo, number int, done *PlannedChange) (stored func(error)) {
+	if done.prefetched.done == nil {
+		return func(error) {}
+	}
+	r.Cache.prefetched.give(repo, number, done.prefetched, r.Now())
+	return func(err error) {
+		done.prefetched.storeErr = err
+		close(done.prefetched.stored)
+	}
+}
+
+// takePrefetched returns a plan job's reading if its plan is the only event since. Any other would be missed.
+func (r *Reconciler) takePrefetched(ctx context.Context, client *repository.Client, number int, generation int64) (reading, bool) {
+	given, found := r.Cache.prefetched.take(client.Repo, number, r.Now())
+	if !found {
+		return reading{}, false
+	}
+	for _, ended := range []chan struct{}{given.done, given.stored} {
+		select {
+		case <-ended:
+		case <-ctx.Done():
+			return reading{}, false
+		}
+	}
+	if r.Now().Sub(given.at) > handoverAge || given.err != nil || given.storeErr != nil || generation != given.generation+1 || given.change.State != engine.Open {
+		return reading{}, false
+	}
+	snap, err := client.Ledger.Fetched(ctx)
+	if err == nil {
+		client.Bare = given.absent
+		client.GoOn(given.branch, snap)
+	}
+	return given.reading, err == nil
+}
+
+// maxHeads bounds the pull requests whose authors are cached.
+const maxHeads = 1000
+
+type headAuthors struct {
+	head, base string
+	authors    []string
+}
+
+func (c *Cache) authors(ctx context.Context, client *repository.Client, change engine.Change, base string) ([]string, error) {
+	key := pullKey(client.Repo, change.Number)
+	c.mu.Lock()
+	known := c.heads[key]
+	c.mu.Unlock()
+	if known.head == change.Head && known.base == base {
+		return known.authors, nil
+	}
+	authors, err := client.Authors(ctx, change, base)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.heads == nil || len(c.heads) >= maxHeads {
+		c.heads = map[string]headAuthors{}
+	}
+	c.heads[key] = headAuthors{change.Head, base, authors}
+	return authors, nil
+}

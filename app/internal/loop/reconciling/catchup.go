@@ -1,0 +1,157 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges"
+)
+
+// caughtUpCommits bounds the commits whose statuses are read again, because each costs a request.
+const caughtUpCommits = 50
+
+// Announcer is a Queue that sends notifications.
+type Announcer interface {
+	// AnnounceRecorded announces the roots that the run with a token has applied, unless it has done so before.
+	AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error
+}
+
+// catchUp shows the ledger's last apply if the database does not have it, and reports whether it lacks it.
+// That follows the loss or restore of a database, or an apply by another host. newest may be zero.
+func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at place, newest Run) (behind bool, _ error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	if err != nil || env.Applied == nil {
+		return false, err
+	}
+	if behind, err = isBehind(ctx, client, at, newest, env.Applied.Commit); err != nil || !behind {
+		return false, err
+	}
+	target := "caught-up:" + at.Env.Name + ":" + at.Member
+	if shown, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, target); err != nil || shown == env.Applied.Commit {
+		return true, err
+	}
+	if err := r.showRecorded(ctx, client, snap, at, *env.Applied, newest); err != nil {
+		return true, err
+	}
+	return true, posting.Save(ctx, r.Poster.Posts, client.Repo, target, env.Applied.Commit)
+}
+
+// isBehind reports whether a run is from before the apply of a commit. One that is running catches up
+// when its job resumes it.
+func isBehind(ctx context.Context, client *repository.Client, at place, run Run, applied string) (bool, error) {
+	switch {
+	case run.Apply == nil:
+		return true, nil
+	case run.Status == RunRunning:
+		return false, nil
+	case run.Apply.Report.Head == applied:
+		return !run.succeeded() && run.Apply.Correction == nil, nil
+	}
+	_, line, err := client.History(ctx, at.Env.Branch)
+	return repository.Older(line, run.Apply.Report.Head, applied), err
+}
+
+// showRecorded replaces the unfinished statuses of an apply's commits, and has their pull requests shown again.
+func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, done record.Apply, newest Run) error {
+	posted, err := applyState(ctx, client, done.Commit, at)
+	if err != nil || posted == "" { // no server has shown anything of it
+		return err
+	}
+	if posted != note.Success { // so it has not been announced either
+		if err := r.announceRecorded(ctx, client.Repo, snap, at, done.Commit, newest); err != nil {
+			return err
+		}
+	}
+	line, err := client.Clone.FirstParents(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
+	for i := 0; i < len(line) && err == nil; i++ {
+		commit, s := line[i].SHA, includedIn(done.Commit)
+		stale := posted != note.Success
+		if i == 0 {
+			s.description, err = recordedDescription(snap, at, commit)
+		} else {
+			posted, err = applyState(ctx, client, commit, at)
+			stale = posted == note.Pending
+		}
+		if err == nil && stale {
+			err = r.setStatus(ctx, client, commit, at, s, "")
+		}
+		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+		if err = errors.Join(err, readErr); err == nil && m != nil && m.PR != nil {
+			err = r.raise(ctx, client.Repo, PullOf(*m.PR))
+		}
+	}
+	return err
+}
+
+func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, at place, commit string, newest Run) error {
+	prefix := project.LedgerPrefix(at.Member)
+	announcer, announces := r.Queue.(Announcer)
+	env, err := repository.ReadEnv(snap, prefix, at.Env.Name)
+	if err != nil || !announces || env.Attempted() != commit || newest.Apply != nil && newest.Apply.Token == env.Attempt.Token {
+		return err
+	}
+	changes, err := repository.ReadRunChanges(snap, prefix, at.Env.Name, commit, env.Attempt.Token)
+	if err != nil {
+		return err
+	}
+	return announcer.AnnounceRecorded(ctx, repo, at.Member, env.Attempt.Token, changes)
+}
+
+// recordedDescription names the roots that the runs of a commit have changed.
+func recordedDescription(snap *ledger.Snapshot, at place, commit string) (string, error) {
+	runs, err := repository.ReadChanges(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	var roots []string
+	for _, run := range runs {
+		for _, root := range run.Roots {
+			if root.Outcome == record.OutcomeApplied && !slices.Contains(roots, root.Root) {
+				roots = append(roots, root.Root)
+			}
+		}
+	}
+	if len(roots) == 0 {
+		return nothingToApply, err
+	}
+	return note.Description("applied: " + strings.Join(roots, ", ")), err
+}
+
+// applyState returns the state of a commit's apply status on the forge, or "" if it has none.
+func applyState(ctx context.Context, client *repository.Client, commit string, at place) (string, error) {
+	s, err := client.Forge.Status(ctx, client.Repo, commit, note.Context(at.Context(project.StageApply)))
+	if errors.Is(err, forges.ErrNotFound) || posting.IsRejection(err) {
+		return "", nil
+	} else if err != nil {
+		return "", fmt.Errorf("reading the apply status of %s: %w", project.Short(commit), err)
+	}
+	return string(s.State), nil
+}
+
+// WasAnnounced reports whether the end of a resumed apply was announced before the database was restored.
+// Its final status tells, because a server queues both together.
+func (r *Reconciler) WasAnnounced(ctx context.Context, client *repository.Client, a *applying.Apply) (bool, error) {
+	if !applying.CaughtUp(a) {
+		return false, nil
+	}
+	_, places, err := r.placesOf(ctx, client, a.Branch)
+	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == a.Report.Env && at.Member == a.Member })
+	if err != nil || i < 0 {
+		return false, err
+	}
+	state, err := applyState(ctx, client, a.Report.Head, places[i])
+	return state != "" && state != note.Pending, err
+}

@@ -1,0 +1,69 @@
+package reconciling
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+type replyForge struct {
+	forges.Forge
+	comment forges.Comment
+	replies []string
+}
+
+func (f *replyForge) Comment(context.Context, engine.Repo, engine.CommentRef) (forges.Comment, error) {
+	return f.comment, nil
+}
+
+func (*replyForge) Self(context.Context) (engine.Actor, error) {
+	return engine.Actor{Login: "chant[bot]", ID: 1}, nil
+}
+
+func (*replyForge) React(context.Context, engine.Repo, engine.CommentRef, forges.Reaction) error {
+	return nil
+}
+
+func (f *replyForge) FindReply(_ context.Context, _ engine.Repo, _ engine.CommentRef, marker string) (forges.Note, error) {
+	for _, reply := range f.replies {
+		if strings.HasPrefix(reply, marker) {
+			return forges.Note{ID: 1}, nil
+		}
+	}
+	return forges.Note{}, forges.ErrNotFound
+}
+
+func (f *replyForge) Reply(_ context.Context, _ engine.Repo, _ engine.CommentRef, body string) (forges.Note, error) {
+	f.replies = append(f.replies, body)
+	return forges.Note{ID: 1}, nil
+}
+
+func TestAnInternalErrorGetsOneReply(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		comment forges.Comment
+		want    int
+	}{
+		"a command":            {forges.Comment{Body: "chant plan", Author: engine.Actor{ID: 2}}, 1},
+		"something else":       {forges.Comment{Body: "looks good", Author: engine.Actor{ID: 2}}, 0},
+		"a bot":                {forges.Comment{Body: "chant plan", Author: engine.Actor{ID: 3, Bot: true}}, 0},
+		"what we posted there": {forges.Comment{Body: "chant plan", Author: engine.Actor{ID: 1}}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			forge := &replyForge{comment: tt.comment}
+			for range 2 {
+				if err := (&Reconciler{}).CommentFailed(t.Context(), &repository.Client{Forge: forge}, engine.CommentRef{}, "job-7"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if len(forge.replies) != tt.want || tt.want > 0 && !strings.Contains(forge.replies[0], "Reference `job-7`") {
+				t.Errorf("answered %q, want %d", forge.replies, tt.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,287 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// startTimeout is how long a run that was requested may take to appear.
+const startTimeout = 10 * time.Minute
+
+// PullRaiser is a Queue that can reconcile the merged pull requests that wait for an apply.
+type PullRaiser interface {
+	// RaisePulls reconciles the unfinished pull requests for which wanted is true.
+	RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error
+}
+
+// dispatched is the last apply job that the server started for an environment and project.
+type dispatched struct {
+	Branch  string    `json:"branch"`
+	Cause   cause     `json:"cause"`
+	After   int64     `json:"after"` // ID of the forge's previous run
+	Number  int       `json:"number"`
+	Started time.Time `json:"started"`
+	Ended   bool      `json:"ended"`
+
+	State       string `json:"state"`
+	Description string `json:"description"`
+	URL         string `json:"url"`
+}
+
+func dispatchTarget(at place) string { return "ci-run:" + at.Env.Name + ":" + at.Member }
+
+func requestTarget(at place) string { return "ci-request:" + at.Env.Name + ":" + at.Member }
+
+// mergedTarget marks a merged pull request that waits for an apply job.
+func mergedTarget(number int) string { return fmt.Sprintf("ci-merged:%d", number) }
+
+// requestDispatch asks for one more apply job. url is that of the comment.
+func (r *Reconciler) requestDispatch(ctx context.Context, repo engine.Repo, at place, url string) error {
+	if err := posting.Save(ctx, r.Poster.Posts, repo, requestTarget(at), url); err != nil {
+		return err
+	}
+	return r.raise(ctx, repo, BranchOf(at.Env.Branch))
+}
+
+// cause is what a job is started for. Unlike a job's mark on the ledger, it does not change
+// when the job records a merge.
+type cause struct {
+	Commit    string `json:"commit"`
+	Approvals int    `json:"approvals"`      // at the commit's own gates
+	Request   string `json:"request"`        // the last `chant apply` comment
+	News      string `json:"news,omitempty"` // as in a job's mark
+}
+
+func approvalsIn(lines []gate.Record) int {
+	return len(slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return !l.IsResolution() }))
+}
+
+// dispatcher starts and follows the apply jobs of one environment and project. Only the
+// reconciliation of its branch uses it, so nothing else writes the stored run.
+type dispatcher struct {
+	*Reconciler
+
+	client *repository.Client
+	at     place
+	jobs   forges.ApplyJobs
+	job    forges.ApplyJob
+	run    dispatched
+}
+
+// dispatchApplies advances the applies of a branch that run in CI.
+func (r *Reconciler) dispatchApplies(ctx context.Context, client *repository.Client, tip string, places []place) error {
+	var failed []error
+	for _, at := range places {
+		jobs, ok := client.Forge.(forges.ApplyJobs)
+		if !ok {
+			return fmt.Errorf("execution: ci: %w", forges.ErrNotSupported)
+		}
+		a := &dispatcher{Reconciler: r, client: client, at: at, jobs: jobs}
+		a.job = forges.ApplyJob{Name: pipelineName(at), Branch: at.Env.Branch, Shared: len(places) > 1}
+		failed = append(failed, a.advance(ctx, tip))
+	}
+	return errors.Join(failed...)
+}
+
+func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
+	if a.run, err = posting.Load[dispatched](ctx, a.Poster.Posts, a.client.Repo, dispatchTarget(a.at)); err != nil {
+		return err
+	}
+	if a.job.File, _, err = workflowFile(ctx, a.client, tip, a.job.Name); err != nil {
+		return err
+	}
+	if a.run.Number > 0 && !a.run.Ended {
+		if err := a.follow(ctx); err != nil || !a.run.Ended {
+			return err
+		}
+	}
+	started := a.run.Number
+	if err := a.startIfDue(ctx); err != nil || a.run.Number > started {
+		return err
+	}
+	return a.startRepair(ctx)
+}
+
+// startRepair starts one job for each state of a repair. It is not followed, because it posts its own
+// result and changes no commit's status.
+func (a *dispatcher) startRepair(ctx context.Context) error {
+	due, err := repairing.Due(ctx, a.client, a.at.Member, a.at.Env.Name, a.Now())
+	if due == nil {
+		return err
+	}
+	target := "repair-" + dispatchTarget(a.at)
+	if seen, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, target); err != nil || seen == due.Seen {
+		return err
+	}
+	t, err := a.greenTarget(ctx, a.client, a.at)
+	if a.run.Cause.Commit = t.Commit; err != nil || t.Commit == "" { // GitLab runs it on a green tag
+		return err
+	}
+	last, err := a.last(ctx)
+	if err == nil && !last.Running {
+		err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+	}
+	if err != nil || last.Running {
+		return err
+	}
+	return posting.Save(ctx, a.Poster.Posts, a.client.Repo, target, due.Seen)
+}
+
+func (a *dispatcher) startIfDue(ctx context.Context) error {
+	t, found, err := a.unapplied(ctx, a.client, a.at)
+	if err != nil || !found {
+		return err
+	}
+	snap, err := a.client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	mark, apply, markErr := applying.OnLedger(snap, t, a.Now())
+	lines, linesErr := greenLines(ctx, a.client, a.at, t.Commit)
+	request, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, requestTarget(a.at))
+	now := cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request, News: mark.News}
+	marked := apply.Requested
+	apply.Started, apply.Requested = now == a.run.Cause, request != a.run.Cause.Request
+	if err := errors.Join(markErr, linesErr, err); err != nil || !apply.Due() {
+		return err
+	}
+	if apply.Requested && !marked { // without the mark, the job would retry every root
+		if err := applying.MarkRequested(ctx, a.client, t); err != nil {
+			return err
+		}
+	}
+	return a.start(ctx, now)
+}
+
+// start stores the run before it requests it, so a lost response never starts a second one.
+func (a *dispatcher) start(ctx context.Context, why cause) error {
+	before := a.run
+	a.run = dispatched{Branch: a.job.Branch, Cause: why, Number: before.Number + 1, Started: a.Now()}
+	last, err := a.last(ctx)
+	if err != nil || last.Running {
+		return a.unlessRefused(ctx, err)
+	}
+	a.run.After = last.ID
+	if err := a.save(ctx, note.Pending, fmt.Sprintf("applying %s in CI, run %d", project.Short(why.Commit), a.run.Number)); err != nil {
+		return err
+	}
+	err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+	if _, limited := errors.AsType[*forges.RateLimited](err); limited {
+		return errors.Join(err, posting.Save(ctx, a.Poster.Posts, a.client.Repo, dispatchTarget(a.at), before))
+	}
+	return a.unlessRefused(ctx, err)
+}
+
+func (a *dispatcher) last(ctx context.Context) (forges.JobRun, error) {
+	if a.job.Commit = a.run.Cause.Commit; a.job.File == "" && a.client.Repo.Instance.Kind != engine.GitLab {
+		return forges.JobRun{}, errNoWorkflow
+	}
+	return a.jobs.LastApply(ctx, a.client.Repo, a.job)
+}
+
+// follow ends the stored run once its commit is applied or its job is over.
+func (a *dispatcher) follow(ctx context.Context) error {
+	last, lastErr := a.last(ctx)
+	repository.SetSnapshot(a.client, nil) // the job may have written since
+	snap, err := a.client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	applied, err := recording.LastApplied(snap, a.at.Member, a.at.Env.Name)
+	appeared := last.ID > a.run.After
+	if appeared {
+		a.run.URL = last.URL
+	}
+	switch {
+	case err != nil:
+		return err
+	case applied != nil && applied.Commit == a.job.Commit:
+		return a.end(ctx, note.Success, "applied with "+project.Short(applied.Commit))
+	case lastErr != nil:
+		return a.unlessRefused(ctx, lastErr)
+	case appeared && !last.Running:
+		return a.takeResult(ctx)
+	case !appeared && a.Now().Sub(a.run.Started) > startTimeout:
+		return a.end(ctx, note.Failure, note.WithHint("the apply job did not start", retryHint))
+	}
+	return nil
+}
+
+// takeResult stores the status of a job that failed or waits for an approval. It is only displayed.
+func (a *dispatcher) takeResult(ctx context.Context) error {
+	left, err := a.client.Forge.Status(ctx, a.client.Repo, a.job.Commit, note.Context(a.at.Context(project.StageApply)))
+	if err != nil && !posting.IsRejection(err) {
+		return err
+	}
+	lines, err := greenLines(ctx, a.client, a.at, a.job.Commit)
+	if err != nil {
+		return err
+	}
+	// The job of a wave also leaves a pending status if the next wave's job dies.
+	waits := a.at.Env.WaveGate == "" || len(gate.Waiting(lines, a.Now())) > 0 || approvalsIn(lines) > a.run.Cause.Approvals
+	if left.State == forges.StatusFailure || left.State == forges.StatusPending && left.Description != a.run.Description && waits {
+		return a.end(ctx, string(left.State), note.Description(left.Description))
+	}
+	hint := "see its log"
+	if a.client.Repo.Instance.Kind == engine.GitLab {
+		hint += ", and check that it uses the server's account"
+	}
+	return a.end(ctx, note.Failure, note.WithHint("the apply job ended without a result: "+hint, retryHint))
+}
+
+// unlessRefused ends the run if a retry cannot fix the error, and returns any other.
+func (a *dispatcher) unlessRefused(ctx context.Context, err error) error {
+	if !posting.IsRejection(err) {
+		return err
+	}
+	if a.Poster.Warn != nil {
+		a.Poster.Warn(ctx, "running "+a.job.Name, err)
+	}
+	problem := "CI does not know " + a.job.Name + ": enable Actions, and add it to the default branch"
+	if a.client.Repo.Instance.Kind == engine.Forgejo {
+		problem = "CI does not know " + a.job.Name + ": enable Actions (Forgejo 12, Gitea 1.25 or later)"
+	}
+	if forbidden, ok := errors.AsType[*forges.Forbidden](err); ok {
+		problem = "cannot run the apply job: " + cmp.Or(forbidden.Advice, "grant chant "+forbidden.Permission)
+	} else if rejected, ok := errors.AsType[*forges.Rejected](err); ok {
+		problem = "regenerate the pipeline, or fix: " + rejected.Message
+	} else if errors.Is(err, errNoWorkflow) {
+		problem = noWorkflow(a.at)
+	}
+	return a.end(ctx, note.Failure, note.WithHint(problem, retryHint))
+}
+
+func (a *dispatcher) end(ctx context.Context, state, description string) error {
+	a.run.Ended = true
+	return a.save(ctx, state, description)
+}
+
+// save stores the run's status, and shows it on the commit and its pull requests.
+func (a *dispatcher) save(ctx context.Context, state, description string) error {
+	a.run.State, a.run.Description = state, description
+	if err := a.setStatus(ctx, a.client, a.job.Commit, a.at, status{project.StageApply, state, description}, a.run.URL); err != nil {
+		return err
+	}
+	next, ok := a.Queue.(PullRaiser)
+	if err := posting.Save(ctx, a.Poster.Posts, a.client.Repo, dispatchTarget(a.at), a.run); err != nil || !ok {
+		return err
+	}
+	return next.RaisePulls(ctx, a.client.Repo, func(number int) (bool, error) {
+		return posting.Load[bool](ctx, a.Poster.Posts, a.client.Repo, mergedTarget(number))
+	})
+}

@@ -1,0 +1,306 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// openGate is a plan that a comment can approve, with what an approval of it stores.
+type openGate struct {
+	line   report.Line // with Member
+	policy gating.Policy
+	since  time.Time
+	// document is nil if a job made the plan. The ledger or a later job has it then.
+	document *changeset.Document
+	shown    gating.Shown
+	rule     func(context.Context) (*gate.ReviewRule, error)
+	pageURL  string
+	needs    []gate.Need // from a job's note
+}
+
+// aboutPull reports whether a comment is about its pull request's own gates. A job may read one
+// from before the merge only afterwards. It counts if that is before the commit is green.
+func (q *request) aboutPull() bool {
+	early := q.change.State == engine.Merged && !repository.CommentTime(q.comment).After(q.change.MergedAt)
+	return q.change.State == engine.Open || early && q.Job != nil && q.Job.target == nil
+}
+
+// pull is the pull request as the comment's author saw it.
+func (q *request) pull() reconcile.Pull {
+	p := pullOf(q.change)
+	p.Merged = p.Merged && !q.aboutPull()
+	return p
+}
+
+// gates returns the gates of the comment's pull request, or else those of the branch's applies.
+func (q *request) gates(ctx context.Context) ([]openGate, error) {
+	if project.RepairOf(q.cmd.Op) > 0 {
+		return q.repairGates(ctx)
+	}
+	if project.IsHotfixGate(q.cmd.Gate) {
+		return q.hotfixGates(ctx)
+	}
+	stored, ofJob := q.runGates, q.ledgerGates
+	if q.aboutPull() {
+		stored, ofJob = q.planGates, q.noteGates
+	}
+	gates, err := stored(ctx)
+	for _, at := range q.ofJobs(q.places) {
+		if err != nil {
+			break
+		}
+		var more []openGate
+		more, err = ofJob(ctx, at)
+		gates = append(gates, more...)
+	}
+	return gates, err
+}
+
+// storedPlans returns the plans of the pull request's head.
+func (q *request) storedPlans(ctx context.Context) ([]Plan, error) {
+	if q.Job != nil {
+		return nil, nil
+	}
+	return q.Store.Planned(ctx, q.client.Repo, q.change.Number, q.change.Head, q.branch)
+}
+
+func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
+	plans, err := q.storedPlans(ctx)
+	if err != nil || len(plans) == 0 {
+		return nil, err
+	}
+	tip, err := q.client.TipOf(ctx, q.branch)
+	if err != nil {
+		return nil, unlessGone(err)
+	}
+	b, err := q.client.BoundFor(ctx, tip, q.change)
+	if err != nil {
+		return nil, err
+	}
+	for _, plan := range plans {
+		if policy, ok := q.storedPolicy(b.Declaration, q.branch, plan.Env); ok && !plan.Report.Digest.IsZero() {
+			if policy, err = inForce(ctx, q.client, policy, plan.Member); err != nil {
+				return nil, err
+			}
+			gates = append(gates, q.pullGate(policy, plan))
+		}
+	}
+	return gates, nil
+}
+
+func (q *request) pullGate(policy gating.Policy, plan Plan) openGate {
+	line := plan.Report.Line()
+	line.Member, line.Sources = plan.Member, cmp.Or(plan.Shown.Hash(), plan.Report.Sources)
+	return openGate{
+		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.pageURL("plans", plan.ID),
+		rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+			if !policy.ReviewRules {
+				return nil, nil
+			}
+			if err := q.client.FetchHead(ctx, q.change.Number, q.change.Head); err != nil {
+				return nil, err
+			}
+			return recording.PullRule(ctx, q.change, plan.Report.Base, plan.question(q.client, q.change, policy, nil))
+		},
+	}
+}
+
+// noteGates returns the plan in a job's note, and the one that it showed when the comment was written.
+func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, err error) {
+	if q.comments == nil {
+		if q.comments, err = q.client.Forge.RecentComments(ctx, q.client.Repo, q.change.Number); err != nil {
+			return nil, err
+		}
+	}
+	notes, err := recording.TrustedWith(ctx, q.client, q.comments, project.NoteMarker(at.Env.Name, at.Member))
+	if len(notes) != 1 {
+		for _, c := range notes {
+			q.duplicates = append(q.duplicates, c.URL)
+		}
+		return nil, err
+	}
+	all := note.ParseShown(notes[0].Body)
+	then, _ := note.ShownAt(all, repository.CommentTime(q.comment))
+	for i, shown := range slices.Backward(all) {
+		if err != nil || i < len(all)-1 && shown != then {
+			continue
+		}
+		var valid bool
+		if valid, err = q.validShown(ctx, shown); !valid {
+			continue
+		}
+		var policy gating.Policy
+		if policy, err = inForce(ctx, q.client, gating.PolicyOf(q.base.Declaration, at.Env), at.Member); err != nil {
+			continue
+		}
+		g := q.pullGate(policy, Plan{
+			StoredPlan: recording.StoredPlan{Shown: gating.Shown{Origin: &gating.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
+			Report: report.Report{Op: project.OpPull(q.change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
+		})
+		if g.since = time.Unix(shown.After+1, 0); i == len(all)-1 {
+			g.needs = note.ParseNeeds(notes[0].Body)
+		}
+		gates = append(gates, g)
+	}
+	return gates, err
+}
+
+// validShown checks a plan in a note, which is untrusted. Its base must be on the branch. A server
+// reads comments at once, so it also requires the current head. The record job plans that head again.
+func (q *request) validShown(ctx context.Context, shown note.ShownPlan) (bool, error) {
+	if shown.After == note.Unordered || q.Job == nil && shown.Head != q.change.Head {
+		return false, nil
+	}
+	tip, err := q.client.TipOf(ctx, q.branch)
+	if err != nil {
+		return false, err
+	}
+	if _, err := q.client.Clone.Resolve(ctx, shown.Base+"^{commit}"); errors.Is(err, git.ErrUnknownRevision) {
+		return false, nil
+	}
+	return q.client.Clone.IsAncestor(ctx, shown.Base, tip)
+}
+
+// runGates returns the gates that stored applies wait at.
+func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
+	runs, err := q.newestRuns(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, run := range runs {
+		if _, _, ok := run.Apply.Waiting(); !ok {
+			continue
+		}
+		a := *run.Apply
+		// A later merge may have changed who approves.
+		if a.Policy, err = applying.PolicyNow(ctx, q.Stage, q.client, run.Apply); err != nil {
+			return nil, err
+		}
+		lines, err := greenLines(ctx, q.client, place{Env: a.Policy.Env, Member: a.Member}, a.Report.Head)
+		if err != nil {
+			return nil, err
+		}
+		for waits, pass := range a.AllWaiting() {
+			line := report.Line{Op: a.Report.Op, Gate: waits.Gate, Digest: waits.Digest, Sources: pass.Set.Shown().Hash(), Member: a.Member}
+			gates = append(gates, openGate{
+				line: line, policy: a.Policy, since: waitingSince(lines, line), document: pass.Set.Document, shown: pass.Set.Shown(), pageURL: q.pageURL("runs", run.ID),
+				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+					return applying.RuleAt(ctx, q.client, &a, waits.Gate, pass.Set.Document)
+				},
+			})
+		}
+	}
+	return gates, nil
+}
+
+// ledgerGates returns the gates that apply jobs have reached, each with its newest plan.
+func (q *request) ledgerGates(ctx context.Context, at place) (gates []openGate, err error) {
+	t, found, err := q.unapplied(ctx, q.client, at)
+	if err != nil || !found {
+		return nil, err
+	}
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lines, err := greenLines(ctx, q.client, at, t.Commit)
+	if err != nil {
+		return nil, err
+	}
+	return pendingGates(snap, at.Member, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
+		if q.Job != nil && q.Job.silent {
+			return nil, nil // the apply's report says why an approval does not count
+		}
+		return applying.RuleOnLedger(ctx, q.client, snap, t, line)
+	})
+}
+
+// hotfixGates returns the gate that the command names, if an apply has offered it.
+func (q *request) hotfixGates(ctx context.Context) (gates []openGate, _ error) {
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil || q.cmd.Digest.IsZero() {
+		return nil, err
+	}
+	for _, at := range q.places {
+		t, found, err := q.unapplied(ctx, q.client, at)
+		var line report.Line
+		if found {
+			line, err = applying.HotfixLine(snap, t, report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest})
+		}
+		if err != nil {
+			return nil, err
+		}
+		if line.Op != "" {
+			gates = append(gates, openGate{line: line, policy: t.Policy, rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+				return applying.RuleOnLedger(ctx, q.client, snap, t, line)
+			}})
+		}
+	}
+	return gates, nil
+}
+
+// pendingGates returns each gate in an op's records, with its newest plan.
+func pendingGates(snap *ledger.Snapshot, member string, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
+	for _, l := range slices.Backward(lines) {
+		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
+			continue
+		}
+		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(member), l)
+		if err != nil {
+			return nil, err
+		}
+		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: member}
+		gates = append(gates, openGate{line: line, policy: policy, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+			return rule(ctx, line)
+		}})
+	}
+	return gates, nil
+}
+
+// greenLines returns the gate records of a green commit in one place.
+func greenLines(ctx context.Context, client *repository.Client, at place, commit string) ([]gate.Record, error) {
+	lines, err := gateLines(ctx, client, at.Member, project.OpGreen(commit, at.Member))
+	return slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return l.Environment != "" && l.Environment != at.Env.Name }), err
+}
+
+func inForce(ctx context.Context, client *repository.Client, p gating.Policy, member string) (gating.Policy, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return p, err
+	}
+	return gating.InForce(ctx, client, snap, p, member)
+}
+
+func gateLines(ctx context.Context, client *repository.Client, member, op string) ([]gate.Record, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return gating.GateLines(snap, project.LedgerPrefix(member), op)
+}
+
+// waitingSince returns when a digest first waited at its gate.
+func waitingSince(lines []gate.Record, plan report.Line) (since time.Time) {
+	if i := slices.IndexFunc(lines, func(l gate.Record) bool { return l.Gate == plan.Gate && digest.Same(l.PlanDigest, plan.Digest) }); i >= 0 {
+		since, _ = lines[i].Time()
+	}
+	return since
+}

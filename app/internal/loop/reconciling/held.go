@@ -1,0 +1,132 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// addOutlook adds to an open pull request's note what would block its roots, and the plan of the
+// environment that applies first. others are the stored plans of the same head.
+func addOutlook(ctx context.Context, client *repository.Client, number int, env project.Env, plan Plan, others []Plan, in *note.Input) error {
+	if plan.Report.Status != report.Planned || plan.NothingDue {
+		return nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if in.Held, err = heldAt(snap, place{Env: env, Member: plan.Member}); err != nil {
+		return err
+	}
+	for _, m := range in.Story.Own(plan.Report).Members {
+		in.Held.Roots = append(in.Held.Roots, m.Member)
+	}
+	if in.Held.Roots = append(in.Held.Roots, plan.Upstream...); env.After == "" {
+		return nil
+	}
+	in.After.Env = env.After
+	first, stored := planAt(others, place{Env: project.Env{Name: env.After}, Member: plan.Member})
+	switch {
+	case stored && first.Report.Status == report.Nothing:
+		in.After.Document = &changeset.Document{}
+	case stored:
+		in.After.Document = first.Report.ChangeSet
+	case client.Forge != nil:
+		in.After.Document, err = jobDocument(ctx, client, snap, number, env.After, plan)
+	}
+	return err
+}
+
+// jobDocument returns the plan that another environment's job made of the same head. The ledger has it
+// only after an approval, so it may be nil.
+func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, number int, env string, plan Plan) (*changeset.Document, error) {
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	posted, err := recording.NoteAmong(ctx, client, comments, env, plan.Member)
+	all := note.ParseShown(posted.Body)
+	if err != nil || len(all) == 0 || all[len(all)-1].Head != plan.Head {
+		return nil, err
+	}
+	shown := all[len(all)-1].Digest
+	if shown == plan.Report.Digest {
+		return plan.Report.ChangeSet, nil
+	}
+	side, err := gating.ApprovedSide(snap, project.LedgerPrefix(plan.Member), shown, "")
+	return side.Doc, err
+}
+
+func heldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
+	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
+}
+
+// everHeld reports whether the ledger has a record of holds, so that a note may name one that has ended.
+func everHeld(h note.Held) bool { return h.Holds.Version != 0 }
+
+// HoldsKey changes when an environment's holds change what notes say. It is "" if nothing is held.
+func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
+	records, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env)
+	h := records.Holds
+	if err != nil || len(h.Holds)+len(h.Stopped) == 0 {
+		return "", err
+	}
+	return posting.Hash(string(record.Holds{Holds: h.Holds, Stopped: h.Stopped}.JSON())), nil
+}
+
+// WatchHolds returns a function that updates the open pull requests' notes if the job has since changed the holds.
+func (r *Reconciler) WatchHolds(ctx context.Context, client *repository.Client) (restate func() error) {
+	read := func() (string, error) {
+		snap, err := client.Snapshot(ctx)
+		if err != nil {
+			return "", err
+		}
+		return HoldsKey(snap, r.Job.Member, r.Job.Env)
+	}
+	before, beforeErr := read()
+	return func() error {
+		if now, err := read(); err != nil || beforeErr != nil || now == before {
+			return err
+		}
+		return r.restateOpen(ctx, client)
+	}
+}
+
+// restateOpen updates the notes of all open pull requests after a CI job may have changed the holds, because no
+// event starts their jobs. A poller notices the change itself.
+func (r *Reconciler) restateOpen(ctx context.Context, client *repository.Client) error {
+	if r.Job.Polled {
+		return nil
+	}
+	repository.SetSnapshot(client, nil)     // it predates the apply's writes
+	snap, err := client.Ledger.Fetched(ctx) // which has them
+	if err != nil {
+		return err
+	}
+	if held, err := heldAt(snap, place{Env: project.Env{Name: r.Job.Env}, Member: r.Job.Member}); err != nil || !everHeld(held) {
+		return err
+	}
+	b, at, err := r.jobPlace(ctx, client)
+	if err != nil {
+		return err
+	}
+	open, err := client.Forge.OpenChanges(ctx, client.Repo)
+	for _, change := range slices.DeleteFunc(open, func(c engine.Change) bool { return c.BaseBranch != r.Job.Branch }) {
+		err = errors.Join(err, r.restate(ctx, client, change, b, at))
+	}
+	return err
+}

@@ -1,0 +1,26 @@
+package reconciling
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+)
+
+// releaseLost answers `chant apply` where the commit is applied, but a repair waits for a step on another
+// machine. The repair then continues by itself.
+func (q *request) releaseLost(ctx context.Context, at place, t applying.Target, named []string) (rootstate.Resumption, error) {
+	roots := applying.LostRoots(t)
+	if len(named) > 0 {
+		roots = lists.Among(roots, named)
+	}
+	if len(roots) == 0 {
+		return rootstate.Resumption{}, nil
+	}
+	scope := rootstate.Scope{Roots: roots}
+	if err := applying.EndHolds(ctx, q.client, at.Member, at.Env.Name, scope); err != nil {
+		return rootstate.Resumption{}, err
+	}
+	return rootstate.Resumption{Scope: scope, Starts: true}, q.raise(ctx, q.client.Repo, BranchOf(q.branch))
+}

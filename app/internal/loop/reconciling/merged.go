@@ -1,0 +1,387 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// mergedPull shows what became of a merged pull request.
+func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, change engine.Change) (open bool, err error) {
+	tip, err := client.TipOf(ctx, change.BaseBranch)
+	if err != nil {
+		return !errors.Is(err, repository.ErrGone), unlessGone(err)
+	}
+	views, err := r.mergedViews(ctx, client, change, tip)
+	before, statesErr := PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	for i, v := range views {
+		if last, _ := StateAt(before, v.at.Env.Name, v.at.Member); isFinal(last) {
+			views[i].frozen, views[i].done = true, true
+		}
+	}
+	err = r.show(ctx, client, change, views, errors.Join(err, statesErr))
+	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
+		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
+	}
+	if err != nil || !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
+		return err != nil, err
+	}
+	return true, r.raise(ctx, client.Repo, BranchOf(change.BaseBranch))
+}
+
+// mergedViews derives the state of a merged pull request. With an error, it returns the views that it could derive.
+func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client, change engine.Change, tip string) (views []view, err error) {
+	b, err := client.BoundAt(ctx, tip)
+	if problem := failure.ForUser(err); problem != nil {
+		return r.invalidViews(ctx, client.Repo, change.Number, problem)
+	} else if err != nil {
+		return nil, err
+	}
+	places := b.Places(change.BaseBranch, r.DefaultEnv)
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return ledgerViews(places, err), err
+	}
+	if change.MergeCommit, err = recording.MergeCommit(ctx, client, change); err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, at := range places {
+		m := &merge{Reconciler: r, client: client, change: change, policy: gating.PolicyOf(b.Declaration, at.Env), at: at, snap: snap}
+		v, err := m.view(ctx)
+		v.keepNote = at.Env.MergeApproves && m.facts.RecordDue
+		v.unlinked = !r.byJob(at) && recording.RecordedAsDirect(snap, at, change.MergeCommit)
+		if errs = append(errs, err); err == nil {
+			views = append(views, v)
+		}
+	}
+	return views, errors.Join(errs...)
+}
+
+// invalidViews reports an invalid declaration in the places that the pull request had.
+func (r *Reconciler) invalidViews(ctx context.Context, repo engine.Repo, number int, problem error) ([]view, error) {
+	if errors.Is(problem, project.ErrNoDeclaration) {
+		return nil, nil
+	}
+	states, err := PullStates(ctx, r.Poster.Posts, repo, number)
+	var places []place
+	for _, state := range states {
+		if !state.Former {
+			places = append(places, state.place())
+		}
+	}
+	if len(places) == 0 {
+		places = repository.Undeclared().Places("", r.DefaultEnv)
+	}
+	return progressViews(places, project.StageApply, note.Failure, invalidDescription(problem)), err
+}
+
+func invalidDescription(problem error) string {
+	return note.Description("nothing is applied: " + problem.Error())
+}
+
+// merge is a merged pull request in one place.
+type merge struct {
+	*Reconciler
+
+	client *repository.Client
+	change engine.Change
+	policy gating.Policy
+	at     place
+	snap   *ledger.Snapshot
+
+	// The other fields are the facts, and the details that their states show.
+	facts    reconcile.Merge
+	record   *record.Merge
+	applied  *record.Apply
+	run      Run
+	job      dispatched
+	starting string // commit
+}
+
+// view is the merge's state with its plan, and with what blocks it. A failed check or a
+// rejected push replaces any pending state.
+func (m *merge) view(ctx context.Context) (view, error) {
+	if v, shared, err := m.sharedView(); shared || err != nil {
+		return v, err
+	}
+	read := m.readStored
+	if m.facts = (reconcile.Merge{ApplyOnMerge: m.at.Env.ApplyOnMerge || m.Job != nil, ByJob: m.byJob(m.at)}); m.facts.ByJob {
+		read = m.readJob
+	}
+	if err := read(ctx); err != nil {
+		return view{}, err
+	}
+	v, err := m.render(ctx)
+	if err == nil && v.runID == 0 && !m.facts.ByJob && v.note.Progress != "" {
+		v, err = m.addPlan(ctx, v)
+	}
+	if err != nil || v.done {
+		return v, err
+	}
+	b, err := m.whyBlocked(ctx, m.client, m.change)
+	if b.State == note.Failure && v.statuses[0].state == note.Pending {
+		v.statuses[0], v.note.Progress = status{project.StageApply, b.State, b.Description}, b.Description
+	}
+	if m.facts.ApplyOnMerge || b.State == note.Failure {
+		v.note.Blocked = b.Details
+	}
+	return v, err
+}
+
+// sharedView points a lower layer of a stack that landed as one commit to the top layer, whose approval decides.
+func (m *merge) sharedView() (v view, shared bool, err error) {
+	if m.change.Layer == 0 {
+		return v, false, nil
+	}
+	if err := m.readRecord(); err != nil || m.record == nil || m.record.PR == nil || *m.record.PR == m.change.Number {
+		return v, false, err
+	}
+	v = progressView(m.at, project.StageApply, note.Success, fmt.Sprintf("merged as part of #%d, which has the approval and the apply", *m.record.PR))
+	v.done = true
+	return v, true, nil
+}
+
+// readStored reads only the facts that can still change the state, because the later ones cost API calls.
+func (m *merge) readStored(ctx context.Context) (err error) {
+	env, commit := m.at.Env.Name, m.change.MergeCommit
+	if m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), env, commit); err != nil {
+		return err
+	} else if m.record == nil {
+		due, err := unrecorded(ctx, m.client, m.change.BaseBranch, m.at.Env)
+		_, unfetched := m.client.Clone.Resolve(ctx, commit+"^{commit}")
+		m.facts.RecordDue = unfetched != nil || includes(due, commit)
+		return err
+	}
+	m.facts.Record = report.Status(m.record.Status)
+	if state := m.facts.State(); state == reconcile.NothingToApply || state == reconcile.RecordedOnly {
+		return nil
+	}
+	// A run that is in progress or applied describes the merge best.
+	m.run, m.facts.Run, err = m.Store.RunCarrying(ctx, m.client.Repo, env, m.at.Member, commit)
+	if m.facts.Run = m.facts.Run && !applying.AppliedEarlier(m.run.Apply, commit); err != nil || m.facts.Run && !m.run.CanRetry() {
+		return err
+	}
+	if err := m.readApplied(ctx); err != nil || m.facts.State() != reconcile.Waiting && (m.facts.Applied || !m.run.stopped()) {
+		return err
+	}
+	if green, err := m.client.GreenSince(ctx, m.change.BaseBranch, commit); err != nil || !green {
+		return err
+	}
+	m.starting, m.facts.Starting, err = m.applyDue(ctx, m.client, m.at) // a run is stored only once it has planned
+	return err
+}
+
+func (m *merge) readApplied(ctx context.Context) (err error) {
+	m.applied, err = m.client.AppliedWith(ctx, m.snap, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
+	m.facts.Applied = m.applied != nil
+	return err
+}
+
+func (m *merge) readJob(ctx context.Context) error {
+	if !m.facts.ApplyOnMerge {
+		return nil
+	}
+	last, lastErr := recording.LastApplied(m.snap, m.at.Member, m.at.Env.Name)
+	_, line, err := m.client.History(ctx, m.change.BaseBranch)
+	reaches := func(commit string) bool {
+		return commit == m.change.MergeCommit || commit != "" && repository.Older(line, m.change.MergeCommit, commit)
+	}
+	if err := errors.Join(lastErr, err); err != nil {
+		return err
+	}
+	m.facts.Passed = last != nil && reaches(last.Commit)
+	if err := m.readApplied(ctx); err != nil || m.facts.Passed || m.facts.Applied { // by root, it may be applied without the rest
+		return err
+	}
+	// Stored before the job is read, so that no change of the job is missed.
+	if err := posting.Save(ctx, m.Poster.Posts, m.client.Repo, mergedTarget(m.change.Number), true); err != nil {
+		return err
+	}
+	if m.job, err = posting.Load[dispatched](ctx, m.Poster.Posts, m.client.Repo, dispatchTarget(m.at)); err == nil && m.Job != nil {
+		var t applying.Target
+		if t, err = m.greenTarget(ctx, m.client, m.at); t.Commit != "" {
+			m.job.Cause.Commit = t.Commit
+			m.job.Description, err = postedStatus(ctx, m.client, t.Commit, m.at, project.StageApply)
+			m.job.Description = cmp.Or(m.job.Description, project.Short(t.Commit)+" is green, and its apply has not reported yet")
+		}
+	}
+	m.facts.Run = reaches(m.job.Cause.Commit)
+	return err
+}
+
+func (m *merge) render(ctx context.Context) (v view, err error) {
+	state, description, done := note.Success, "", true
+	switch m.facts.State() {
+	case reconcile.Recording:
+		state, description, done = note.Pending, "merged; its plan is being recorded", false
+	case reconcile.OutsideHistory:
+		description = "not recorded: the merge is outside the recorded history"
+	case reconcile.NothingToApply:
+		description = nothingToApply
+	case reconcile.RecordedOnly:
+		if description = "recorded; this environment does not apply on merge"; m.facts.ByJob {
+			description = "a CI job records the merge; this environment does not apply on merge"
+		}
+	case reconcile.Applied:
+		return m.appliedView(ctx)
+	case reconcile.PlanFailed:
+		state, description, done = note.Failure, planFailedDescription(*m.record), !m.facts.ApplyOnMerge
+	case reconcile.Starting:
+		if m.facts.Run { // the next run may be only for other merges
+			if v, err = m.runStory(ctx, m.client, m.at, m.policy, m.run, m.record); err != nil || v.done {
+				return v, err
+			}
+		}
+		running, err := m.running(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+		return m.planningView(m.starting, note.Description(startOf(m.starting, m.at, running))), err
+	case reconcile.InRun:
+		if !m.facts.ByJob {
+			return m.storedRunView(ctx)
+		}
+		return m.jobView(ctx)
+	case reconcile.Waiting:
+		state, description, err = m.awaiting(ctx)
+		done = false
+	}
+	v = progressView(m.at, project.StageApply, state, description)
+	v.done = done
+	return v, err
+}
+
+func (m *merge) planningView(commit, description string) view {
+	v := progressView(m.at, project.StageApply, note.Pending, description)
+	v.note.LogURL = m.logURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, commit))
+	return v
+}
+
+func (m *merge) readRecord() (err error) {
+	if m.record == nil {
+		m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, m.change.MergeCommit)
+	}
+	return err
+}
+
+// appliedView prefers the run that applied the merge, because the ledger has no values.
+func (m *merge) appliedView(ctx context.Context) (view, error) {
+	if err := m.readRecord(); err != nil {
+		return view{}, err
+	}
+	if m.facts.Run && !m.facts.ByJob && m.run.Apply.Report.Head == m.applied.Commit {
+		if v, err := m.runStory(ctx, m.client, m.at, m.policy, m.run, m.record); err != nil || v.final {
+			return v, err
+		}
+	}
+	return m.appliedStory(ctx, m.client, m.at, m.applied.Commit, m.record)
+}
+
+// jobView is the state of the job that includes the merge. If that has stopped for several merges, the records
+// of the roots say what it means for this one.
+func (m *merge) jobView(ctx context.Context) (view, error) {
+	v := progressView(m.at, project.StageApply, m.job.State, m.job.Description)
+	v.note.RunURL = m.job.URL
+	env, err := repository.ReadEnv(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name)
+	if err := errors.Join(err, m.readRecord()); err != nil || m.record == nil || !m.job.Ended || !env.StoppedAt(m.job.Cause.Commit) {
+		return v, err
+	}
+	switch own, others := story.Stopped(*m.record, env.Holds.Stopped); {
+	case !others:
+	case len(own) > 0:
+		v = progressView(m.at, project.StageApply, "", "")
+		v.statuses[0].state, v.statuses[0].description = note.StoppedStatus(m.client.Repo.Instance, own)
+		v.note.RunURL, v.note.Progress = m.job.URL, v.statuses[0].description
+	case len(m.record.Changed) > 0:
+		if applied, err := m.appliedStory(ctx, m.client, m.at, m.job.Cause.Commit, m.record); err != nil || applied.note.Progress == "" {
+			return applied, err
+		}
+	}
+	return v, nil
+}
+
+// storedRunView is runStory with what has happened since the run stopped.
+func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
+	policy := m.policy
+	if m.run.stopped() {
+		policy, err = gating.InForce(ctx, m.client, m.snap, policy, m.at.Member)
+	}
+	if err == nil {
+		v, err = m.runStory(ctx, m.client, m.at, policy, m.run, m.record)
+	}
+	if err != nil || v.done || !m.run.stopped() {
+		return v, err
+	}
+	retrying, err := m.retrying(ctx, m.client.Repo, m.run)
+	if commit := m.run.Apply.Report.Head; err != nil || retrying && v.statuses[0].state == note.Failure {
+		return m.planningView(commit, retryDescription(commit)), err
+	}
+	_, first, _ := v.ended.Waiting()
+	now, err := applying.VerdictNow(ctx, m.Stage, m.client, m.snap, v.ended)
+	if first != nil {
+		elsewhere := slices.DeleteFunc(slices.Clone(v.note.Ask.Missing), func(n gate.Need) bool { return first.Set.Members[n.Member] != nil })
+		v.note.Ask.Missing = slices.Concat(now.Missing, elsewhere)
+	}
+	if now.Code == gate.CodeTooFew {
+		v.note.Report.Approval.Partial = gate.Names(now.Partial)
+	}
+	if len(now.Rejected) > 0 {
+		v.note.Report.Approval.Rejected = now.Rejected
+	}
+	return v, err
+}
+
+// awaiting says which checks a merge waits for, or why its green commit is not applied.
+func (m *merge) awaiting(ctx context.Context) (state, description string, err error) {
+	if b, err := m.whyBlocked(ctx, m.client, m.change); err != nil || b.State != "" {
+		return b.State, b.Description, err
+	}
+	_, err = applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+		return note.Failure, note.Description(refusal.Message), nil
+	}
+	return note.Pending, waitsForGreen(m.change.MergeCommit), err
+}
+
+// addPlan keeps the pull request's plan in the note until a run replaces it.
+func (m *merge) addPlan(ctx context.Context, v view) (view, error) {
+	plans, err := m.Store.Planned(ctx, m.client.Repo, m.change.Number, m.change.Head, m.change.BaseBranch)
+	plan, found := planAt(plans, m.at)
+	if err != nil || !found {
+		return v, err
+	}
+	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
+	if m.record != nil && m.record.Own != nil {
+		in.Story.Inherited = inheritedParts(story.NotIn(*m.record, plan.Document))
+	}
+	in.Report.Approval.Includes = nil // nothing here approves them
+	return v.withPlan(plan, in), err
+}
+
+func planFailedDescription(m record.Merge) string {
+	if m.Message == "" {
+		return "the merge failed to plan, so no approval covers it"
+	}
+	return note.Description("the merge failed to plan: " + m.Message)
+}
+
+func startingDescription(commit string) string {
+	return project.Short(commit) + " is green; its apply is starting"
+}

@@ -1,0 +1,179 @@
+package reconciling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/greentag"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// obstacle is what a job found in the way of an apply. It is stored for whyBlocked.
+type obstacle struct {
+	Failed   []string   `json:"failed,omitempty"`
+	Revoked  bool       `json:"revoked,omitempty"`
+	Rejected *rejection `json:"rejected,omitempty"`
+	// Ledger is the ledger's tip when a ledger or lease push was rejected. A job that
+	// succeeds moves the tip, which ends the obstacle.
+	Ledger string `json:"ledger,omitempty"`
+}
+
+// rejection is the stored form of a rejected push, or of a job that is set aside.
+type rejection struct {
+	Ref    string `json:"ref"`
+	Reason string `json:"reason"`
+	Remote string `json:"remote,omitempty"`
+	Aside  *Aside `json:"aside,omitempty"`
+}
+
+func rejectionOf(r *git.Rejected) *rejection {
+	if r == nil {
+		return nil
+	}
+	return &rejection{Ref: r.Ref, Reason: r.Reason, Remote: r.Remote}
+}
+
+// same ignores the remote's text. It may differ on each try, and reporting it causes another try.
+func (o obstacle) same(p obstacle) bool {
+	return slices.Equal(o.Failed, p.Failed) && o.Revoked == p.Revoked && o.Ledger == p.Ledger && (o.Rejected == nil) == (p.Rejected == nil)
+}
+
+func tickTarget(sha string) string        { return "tick:" + sha }
+func rejectedTarget(branch string) string { return "rejected:" + branch }
+
+func (r *Reconciler) obstacleAt(ctx context.Context, client *repository.Client, target string) (obstacle, error) {
+	return posting.Load[obstacle](ctx, r.Poster.Posts, client.Repo, target)
+}
+
+// saveObstacle stores an obstacle and, if it changed or the commit was tagged, reconciles the
+// pull request that merged the commit. It returns the previous obstacle.
+func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client, target, sha string, o obstacle, tagged bool) (obstacle, error) {
+	was, err := r.obstacleAt(ctx, client, target)
+	changed := tagged || !was.same(o)
+	if err != nil || !changed && o.Rejected == nil {
+		return was, err
+	}
+	var changes []engine.Change
+	if changed {
+		if changes, err = client.Forge.ChangesOfCommit(ctx, client.Repo, sha); err != nil && !posting.IsRejection(err) {
+			return was, err
+		}
+	}
+	err = posting.Save(ctx, r.Poster.Posts, client.Repo, target, o)
+	for _, change := range changes {
+		if err == nil && change.State == engine.Merged {
+			err = r.raise(ctx, client.Repo, PullOf(change.Number))
+		}
+	}
+	return was, err
+}
+
+// Ticked stores what a tick found and reconciles the pull requests and the branch it affects.
+func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, branch string, judged []greentag.Judged) error {
+	var errs []error
+	for _, j := range judged {
+		now := obstacle{Failed: j.Failed, Rejected: rejectionOf(j.Rejected)}
+		if j.Revoked {
+			now = obstacle{Revoked: true}
+		}
+		was, err := r.saveObstacle(ctx, client, tickTarget(j.Commit), j.Commit, now, j.Tag != nil)
+		switch {
+		case err != nil:
+		case now.Rejected != nil && was.Rejected == nil:
+			err = r.setApplyStatus(ctx, client, j.Commit, branch, note.Failure, blockedByPush(now.Rejected).Description)
+		case now.Rejected == nil && was.Rejected != nil && j.Tag != nil && !j.Revoked:
+			err = r.setApplyStatus(ctx, client, j.Commit, branch, note.Success, "the green tag was pushed")
+		}
+		errs = append(errs, err)
+	}
+	if slices.ContainsFunc(judged, func(j greentag.Judged) bool { return j.Tag != nil }) {
+		errs = append(errs, r.raise(ctx, client.Repo, BranchOf(branch)))
+	}
+	return errors.Join(errs...)
+}
+
+func (r *Reconciler) setApplyStatus(ctx context.Context, client *repository.Client, sha, branch, state, description string) error {
+	_, places, err := r.placesOf(ctx, client, branch)
+	return errors.Join(err, r.setStatuses(ctx, client, sha, places, status{project.StageApply, state, description}))
+}
+
+// PushRejected reports that a stage could not push the ledger or a lease, on the commit
+// and on its pull request. An empty sha means the tip of the branch.
+func (r *Reconciler) PushRejected(ctx context.Context, client *repository.Client, sha, branch, stageName string, rejected *git.Rejected) error {
+	return r.stopped(ctx, client, sha, branch, stageName, rejectionOf(rejected))
+}
+
+func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha, branch, stageName string, why *rejection) error {
+	tip, err := client.TipOf(ctx, branch)
+	if err != nil {
+		return unlessGone(err)
+	}
+	sha = cmp.Or(sha, tip)
+	snap, err := client.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	o := obstacle{Rejected: why, Ledger: snap.Tip()}
+	if _, err := r.saveObstacle(ctx, client, rejectedTarget(branch), sha, o, false); err != nil {
+		return err
+	}
+	if stageName == StageRecord {
+		if err := r.saveTrouble(ctx, client, branch, sha); err != nil {
+			return err
+		}
+	}
+	return r.setApplyStatus(ctx, client, sha, branch, note.Failure, blockedByPush(o.Rejected).Description)
+}
+
+// rejectedWrite returns the rejected ledger or lease push that holds up a branch, or nil.
+func (r *Reconciler) rejectedWrite(ctx context.Context, client *repository.Client, branch string) (*rejection, error) {
+	o, err := r.obstacleAt(ctx, client, rejectedTarget(branch))
+	if err != nil || o.Rejected == nil {
+		return nil, err
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil || snap.Tip() != o.Ledger {
+		return nil, err
+	}
+	return o.Rejected, nil
+}
+
+// blockedByPush describes a rejected push. It returns the zero value for nil.
+func blockedByPush(r *rejection) blocked {
+	if r == nil {
+		return blocked{}
+	}
+	if r.Aside != nil {
+		return r.Aside.blocked()
+	}
+	kind := "lease"
+	switch {
+	case strings.HasPrefix(r.Ref, "refs/tags/"):
+		kind = "tag"
+	case r.Ref == "refs/heads/"+ledger.Branch:
+		kind = "ledger"
+	}
+	text := strings.TrimSpace(r.Remote + "\n" + r.Reason)
+	fix := "Allow chant's account to push this ref: check its role, protected branches and tags, and push rules."
+	switch {
+	case strings.Contains(text, "workflow") && strings.Contains(text, "timeout"):
+		fix = "GitHub timed out while checking whether the push changes workflows. If that repeats, grant chant write permission for workflows " +
+			"in the app's settings, and accept it in the installation's."
+	case strings.Contains(text, "workflow"):
+		fix = "Grant chant write permission for workflows, or wait for a newer green commit."
+	}
+	return blocked{
+		State:       note.Failure,
+		Description: note.Description(kind + " push rejected: " + strings.ReplaceAll(cmp.Or(r.Remote, r.Reason), "\n", " ")),
+		Details:     "The forge rejected the push of " + note.Inline(r.Ref) + ":\n\n" + note.Fence("", text) + "\n" + fix + " The push is retried automatically.\n",
+	}
+}

@@ -1,0 +1,117 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+func finalView(at place, description string) view {
+	v := progressView(at, project.StageApply, note.Success, description)
+	v.done = true
+	return v
+}
+
+func untouchedView(at place) view {
+	v := finalView(at, nothingToApply)
+	v.note.Report.Status = report.Nothing
+	return v
+}
+
+func supersededView(at place, commit string) view {
+	v := finalView(at, "superseded: reverted or overwritten, so the apply of "+project.Short(commit)+" had none of it")
+	v.superseded, v.final = true, true
+	return v
+}
+
+// isFinal reports whether a merged pull request was shown with each change applied or superseded.
+func isFinal(s PullState) bool {
+	return s.Done && s.Closed && (strings.HasPrefix(s.Status, "applied") || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
+}
+
+// IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
+// earlier release stored says so only in its status.
+func IsSuperseded(s PullState) bool {
+	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
+}
+
+// maxCompared bounds the files that superseded reads.
+const maxCompared = 200
+
+// superseded reports whether a later commit has nothing of a merge in one place. It is false if their
+// files cannot be compared.
+func (r *Reconciler) superseded(ctx context.Context, client *repository.Client, at place, past story.Past, commit string) bool {
+	m := past.Merge
+	if m.Commit == commit || past.AppliedBefore(commit) {
+		return false
+	}
+	files, filesErr := client.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	since, err := client.Clone.ChangedFiles(ctx, m.Commit, commit)
+	if errors.Join(filesErr, err) != nil || len(lists.Among(files, since)) == 0 {
+		return false
+	}
+	if len(files) > 1 && len(m.Changed) > 0 { // some may be documentation, or of another environment
+		files, err = r.changedInputs(ctx, client, at, m)
+	}
+	return err == nil && undone(ctx, client.Clone, m, commit, files, since)
+}
+
+// changedInputs returns the files of a merge that a place's members read.
+func (r *Reconciler) changedInputs(ctx context.Context, client *repository.Client, at place, m record.Merge) (files []string, _ error) {
+	members := gating.Shown{Sources: map[string]string{}}
+	for _, name := range m.Changed {
+		members.Sources[name] = "unknown"
+	}
+	revisions := planning.NewRevisions(r.Stage, client, at.Env, at.Member, members)
+	merged, err := revisions.At(ctx, m.Commit)
+	for i := 0; i < len(m.Changed) && err == nil; i++ {
+		var own []string
+		own, err = revisions.Changed(ctx, merged, m.Changed[i], m.Base, m.Commit)
+		files = lists.Union(files, own)
+	}
+	return files, err
+}
+
+// undone reports whether a commit has none of a merge's edits to files. since are the files that differ between the two.
+func undone(ctx context.Context, clone *git.Clone, m record.Merge, commit string, files, since []string) bool {
+	if len(files) == 0 || len(files) > maxCompared || len(lists.Without(files, since)) > 0 {
+		return false
+	}
+	existed, err := clone.ObjectIDs(ctx, m.Commit, since...)
+	read := func(commit, name string) string {
+		data, _, readErr := clone.ReadFile(ctx, commit, name)
+		err = errors.Join(err, readErr)
+		return string(data)
+	}
+	// Code may have moved to a new file, or within its directory.
+	targets := slices.DeleteFunc(lists.Without(since, files), func(name string) bool {
+		return existed[name] != "" && !slices.ContainsFunc(files, func(own string) bool { return path.Dir(own) == path.Dir(name) })
+	})
+	if len(targets) > maxCompared {
+		return false
+	}
+	var after, later strings.Builder
+	for _, name := range targets {
+		after.WriteString(read(m.Commit, name) + "\n")
+		later.WriteString(read(commit, name) + "\n")
+	}
+	remains := slices.ContainsFunc(files, func(name string) bool {
+		e := reconcile.Edit{Before: read(m.Base, name), After: read(m.Commit, name), Later: read(commit, name)}
+		return e.Remains() || e.MovedTo(reconcile.Edit{After: after.String(), Later: later.String()})
+	})
+	return !remains && err == nil
+}

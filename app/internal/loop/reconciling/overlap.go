@@ -1,0 +1,109 @@
+package reconciling
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// RunLister is a Store in which several applies of an environment can be running. Both lists are oldest first.
+type RunLister interface {
+	Running(ctx context.Context, repo engine.Repo, env, member string) ([]Run, error)
+	RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]Run, error)
+}
+
+// Overlapper is a Queue that can start an apply while others of the environment are running.
+type Overlapper interface {
+	// QueueBeside is QueueApply for an apply that follows the stored run newest, without waiting for any.
+	QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error
+}
+
+// Applies returns the applies of some runs.
+func Applies(runs []Run) []*applying.Apply {
+	applies := make([]*applying.Apply, len(runs))
+	for i, run := range runs {
+		applies[i] = run.Apply
+	}
+	return applies
+}
+
+// running returns the applies of an environment that have not ended.
+func (r *Reconciler) running(ctx context.Context, repo engine.Repo, env, member string) ([]Run, error) {
+	if runs, can := r.Store.(RunLister); can {
+		return runs.Running(ctx, repo, env, member)
+	}
+	newest, _, err := r.Store.NewestRun(ctx, repo, env, member)
+	if newest.Status != RunRunning {
+		return nil, err
+	}
+	return []Run{newest}, err
+}
+
+// Awaited returns the runs that an apply has left some roots to, and the others of their commits.
+func (r *Reconciler) Awaited(ctx context.Context, repo engine.Repo, a *applying.Apply) (all []Run, _ error) {
+	store, can := r.Store.(RunLister)
+	if !can || a == nil {
+		return nil, nil
+	}
+	for _, commit := range applying.Awaited(a) {
+		runs, err := store.RunsAt(ctx, repo, a.Report.Env, a.Member, commit)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, runs...)
+	}
+	return all, nil
+}
+
+// mayJoin reports whether an apply in a place may start beside the running ones.
+func mayJoin(at place, running []Run) bool {
+	return applying.CanOverlap(at.Env) && !slices.ContainsFunc(running, func(run Run) bool { return !applying.Admits(run.Apply) })
+}
+
+// queueWhileRunning queues a job that waits for the running applies, and resumes them after a crash. If an
+// apply is due that need not wait, it queues that too.
+func (r *Reconciler) queueWhileRunning(ctx context.Context, client *repository.Client, at place, commit string, due bool, newest Run, running []Run) error {
+	if queue, can := r.Queue.(Overlapper); can && due && mayJoin(at, running) {
+		if err := queue.QueueBeside(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit, newest.ID); err != nil {
+			return err
+		}
+	}
+	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
+}
+
+// startOf describes a due apply that has no run yet.
+func startOf(commit string, at place, running []Run) string {
+	if len(running) == 0 || mayJoin(at, running) {
+		return startingDescription(commit)
+	}
+	var roots []string
+	for _, m := range running[0].Apply.Passes().Members() {
+		if m.Status == run.Running || m.Status == run.Pending {
+			roots = append(roots, m.Member)
+		}
+	}
+	description := project.Short(commit) + " is green; it waits for the apply of " + project.Short(running[0].Apply.Report.Head)
+	if len(roots) > 0 {
+		description += ": " + strings.Join(roots, ", ")
+	}
+	return description
+}
+
+// runOf returns the running apply that shows a merge, if it is one of several in its place.
+func (r *Reconciler) runOf(ctx context.Context, repo engine.Repo, at place, merge string) (id int64, _ error) {
+	running, err := r.running(ctx, repo, at.Env.Name, at.Member)
+	if err != nil || len(running) < 2 {
+		return 0, err
+	}
+	own, _, err := r.Store.RunCarrying(ctx, repo, at.Env.Name, at.Member, merge)
+	if own.Status != RunRunning {
+		return 0, err
+	}
+	return own.ID, err
+}

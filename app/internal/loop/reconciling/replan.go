@@ -1,0 +1,142 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Replanner is a Queue that can plan a head again after all other plans.
+type Replanner interface {
+	// QueueReplan does nothing once the plan with the given ID has been replaced.
+	QueueReplan(ctx context.Context, repo engine.Repo, change engine.Change, plan int64) error
+}
+
+// addAge adds to a plan's note whether it is outdated, and the plans that it replaced, which it returns.
+func (r *Reconciler) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, tip string, in *note.Input) ([]Plan, error) {
+	if outdated, err := r.outdated(ctx, snap, q, plan, tip); err != nil {
+		return nil, err
+	} else if outdated {
+		in.BaseMoved = tip
+	}
+	earlier, err := r.Store.Earlier(ctx, q.Site.Repo, q.Number, plan.Env, plan.Member, plan.Report.Digest)
+	for _, p := range earlier {
+		in.Earlier = append(in.Earlier, note.Earlier{Digest: p.Report.Digest, Head: p.Head, At: p.PlannedAt, Document: p.Document})
+	}
+	return earlier, err
+}
+
+// outdated reports whether the base branch changed the inputs of a plan, or an apply its state.
+func (r *Reconciler) outdated(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, tip string) (bool, error) {
+	if len(plan.Shown.Sources) == 0 {
+		return false, nil
+	}
+	if q.Policy.Env.DeclaredAt == tip { // otherwise the base branch has no valid declaration
+		if moved, err := recording.RulesMoved(ctx, snap, q); err != nil || moved {
+			return moved, err
+		}
+	}
+	if applied, err := recording.AppliedSince(snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
+		return applied, err
+	}
+	// The comparison needs a checkout, so its result is stored.
+	target, checked := fmt.Sprintf("current:%d:%s:%s", q.Number, plan.Env, plan.Member), fmt.Sprint(plan.ID, " ", tip)
+	if last, _, err := r.Poster.Posts.Post(ctx, q.Site.Repo, target); err != nil || last.Hash == checked {
+		return false, err
+	}
+	if moved, err := recording.SourcesMoved(ctx, r.Stage, q, plan.Head, tip); err != nil || moved {
+		return moved, err
+	}
+	return false, r.Poster.Posts.SavePost(ctx, q.Site.Repo, target, posting.Post{Hash: checked})
+}
+
+// replan queues a new plan if one is outdated. It waits until the base branch is recorded,
+// because the records say whether the approval still counts.
+func (r *Reconciler) replan(ctx context.Context, client *repository.Client, change engine.Change, newest Plan, views []view) error {
+	queue, can := r.Queue.(Replanner)
+	// A plan on an older base is of a project that no longer exists, so nothing replaces it.
+	i := slices.IndexFunc(views, func(v view) bool { return v.note.BaseMoved != "" && v.plan.BaseTip == newest.BaseTip })
+	if !can || i < 0 {
+		return nil
+	}
+	if due, err := unrecorded(ctx, client, change.BaseBranch, views[i].policy.Env); err != nil || len(due) > 0 {
+		return err
+	}
+	return queue.QueueReplan(ctx, client.Repo, change, views[i].plan.ID)
+}
+
+// raiseOpenPulls reconciles the pull requests into a branch once for each new tip, apply and change of the holds.
+func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
+	target, state := "open-pulls:"+branch, tip
+	for _, at := range places {
+		if applied, err := recording.LastApplied(snap, at.Member, at.Env.Name); err != nil {
+			return err
+		} else if applied != nil {
+			state += " " + applied.Commit
+		}
+		held, err := HoldsKey(snap, at.Member, at.Env.Name)
+		if state += held; err != nil {
+			return err
+		}
+	}
+	if last, _, err := r.Poster.Posts.Post(ctx, client.Repo, target); err != nil || last.Hash == state {
+		return err
+	}
+	open, err := client.Forge.OpenChanges(ctx, client.Repo)
+	for i := 0; i < len(open) && err == nil; i++ {
+		var known int64
+		if known, err = r.Store.Generation(ctx, client.Repo, PullOf(open[i].Number)); known > 0 && open[i].BaseBranch == branch {
+			err = r.raise(ctx, client.Repo, PullOf(open[i].Number))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return r.Poster.Posts.SavePost(ctx, client.Repo, target, posting.Post{Hash: state})
+}
+
+const ledgerTipTarget = "ledger-tip"
+
+// raiseDecidedPulls reconciles the pull requests that were approved or revoked on the command line
+// since the last call. No webhook names them, so their notes would wait for the next sweep.
+func (r *Reconciler) raiseDecidedPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot) error {
+	seen, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, ledgerTipTarget)
+	if err != nil || seen == snap.Tip() || snap.Tip() == "" {
+		return err
+	}
+	var files []string
+	if seen != "" {
+		files, err = client.Clone.ChangedFiles(ctx, seen, snap.Tip())
+	}
+	if seen == "" || errors.Is(err, git.ErrUnknownRevision) { // the sweep finds anything older
+		files, err = client.Clone.LastChanged(ctx, snap.Tip())
+	}
+	for _, file := range files {
+		prefix, isGate := strings.CutSuffix(path.Dir(file), "_gates")
+		op := strings.TrimSuffix(path.Base(file), ".jsonl")
+		if number, _, ofPull := project.PullOf(op); isGate && ofPull && err == nil {
+			var lines []gate.Record
+			if lines, err = gating.GateLines(snap, prefix, op); slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Origin != "forge" }) {
+				err = r.raise(ctx, client.Repo, PullOf(number))
+			}
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, ledgerTipTarget, snap.Tip())
+}

@@ -1,0 +1,140 @@
+package reconciling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// PullState is the last published state of a pull request in one environment and project.
+// It is stored so that pages need not call the forge.
+type PullState struct {
+	Env        string `json:"env"`
+	Member     string `json:"member,omitempty"`
+	WithEnv    bool   `json:"withEnv,omitempty"`
+	Head       string `json:"head"`
+	BaseBranch string `json:"baseBranch"`
+	Verdict    string `json:"verdict"`          // the note's heading, as plain text
+	Status     string `json:"status,omitempty"` // the commit status's description
+	PlanID     int64  `json:"planId,omitempty"`
+	RunID      int64  `json:"runId,omitempty"`
+	Done       bool   `json:"done,omitempty"`
+	Former     bool   `json:"former,omitempty"`
+	Superseded bool   `json:"superseded,omitempty"`
+	Execution  string `json:"execution,omitempty"`
+
+	Title    string   `json:"title,omitempty"`
+	Author   string   `json:"author,omitempty"`
+	Fork     bool     `json:"fork,omitempty"`
+	Closed   bool     `json:"closed,omitempty"`   // or merged
+	Planning bool     `json:"planning,omitempty"` // the head's first plan is queued or running
+	Gate     PullGate `json:"gate,omitzero"`
+}
+
+// PullGate is the approval that the note of an open pull request asks for.
+type PullGate struct {
+	Op        string `json:"op"`
+	Name      string `json:"name"`
+	Digest    string `json:"digest"`
+	Approve   string `json:"approve"`
+	SignFlags string `json:"signFlags,omitempty"` // follow Approve if approvals must be signed
+	Notices   string `json:"notices,omitempty"`
+}
+
+func askedGate(in note.Input) PullGate {
+	line, asked := note.AskedLine(in)
+	if !asked || line.Digest.IsZero() {
+		return PullGate{}
+	}
+	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: line.Comment(), Notices: note.Notices(in)}
+	if in.Ask.SignFlags != "" {
+		g.SignFlags = " --env " + in.Report.Env + in.Ask.SignFlags
+		if in.BaseTip != "" {
+			g.Approve += " --head " + in.Report.Head + " --base " + in.BaseTip
+		}
+	}
+	return g
+}
+
+func (p PullState) place() place {
+	return place{Env: project.Env{Name: p.Env, Execution: p.Execution}, Member: p.Member, WithEnv: p.WithEnv}
+}
+
+// StatesTarget is the key that a pull request's states are stored under.
+func StatesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
+
+// PullStates reads the last published states of a pull request.
+func PullStates(ctx context.Context, posts posting.Posts, repo engine.Repo, number int) ([]PullState, error) {
+	return posting.Load[[]PullState](ctx, posts, repo, StatesTarget(number))
+}
+
+// StateAt finds the state of one environment and project.
+func StateAt(states []PullState, env, member string) (PullState, bool) {
+	for _, s := range states {
+		if s.Env == env && s.Member == member {
+			return s, true
+		}
+	}
+	return PullState{}, false
+}
+
+func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []view, before []PullState) error {
+	states := make([]PullState, 0, len(views))
+	for _, v := range views {
+		state := PullState{
+			Env: v.at.Env.Name, Member: v.at.Member, WithEnv: v.at.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
+			Verdict: note.Verdict(v.note), PlanID: v.plan.ID, RunID: v.runID, Done: v.done, Former: v.former, Execution: v.at.Env.Execution,
+			Superseded: v.superseded,
+		}
+		if len(v.statuses) > 0 {
+			state.Status = v.statuses[0].description
+		}
+		if change.State == engine.Open {
+			state.Planning, state.Gate = v.plan.ID == 0 && v.note.LogURL != "", askedGate(v.note)
+		}
+		states = append(states, state)
+	}
+	for _, old := range before {
+		if _, found := StateAt(states, old.Env, old.Member); !found {
+			states = append(states, old)
+		}
+	}
+	for i := range states {
+		states[i].Title, states[i].Author, states[i].Fork, states[i].Closed = change.Title, change.Author.Login, change.Fork, change.State != engine.Open
+	}
+	if slices.Equal(states, before) {
+		return nil
+	}
+	return posting.Save(ctx, r.Poster.Posts, repo, StatesTarget(change.Number), states)
+}
+
+// withFormer adds a view for each place that the pull request no longer concerns, such as
+// after a change of its base branch. A status cannot be deleted, so it is replaced once.
+func withFormer(views []view, before []PullState, change engine.Change) []view {
+	all := slices.Clone(views)
+	for _, old := range before {
+		if slices.ContainsFunc(views, func(v view) bool { return v.isAt(old.Env, old.Member) }) {
+			continue
+		}
+		state := note.Success // a place that was removed must not block the merge
+		if old.BaseBranch != change.BaseBranch {
+			state = note.Pending
+		}
+		v := progressView(old.place(), project.StagePlan, state, note.Description("not planned for pull requests into "+change.BaseBranch))
+		v.former, v.done = true, true
+		reused := slices.ContainsFunc(views, func(other view) bool {
+			name := v.at.Context(project.StagePlan)
+			return other.at.Context(project.StagePlan) == name || combinedPlace(other.at).Context(project.StagePlan) == name
+		})
+		if reused || old.Former || old.Head != change.Head {
+			v.statuses = nil
+		}
+		all = append(all, v)
+	}
+	return all
+}

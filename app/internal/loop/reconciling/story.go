@@ -1,0 +1,182 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// runStory is the view of a run as it concerns one merge. m may be nil.
+func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run Run, m *record.Merge) (view, error) {
+	a := run.Apply
+	switch {
+	case m != nil && m.Status == string(report.Nothing):
+		return untouchedView(at), nil
+	case m == nil, len(a.Report.Members) == 0 && !run.succeeded(), a.Report.Refusal == report.NotGreen: // it concerns every merge alike
+		return r.runView(client.Repo, at, policy, run), nil
+	}
+	past, err := readPast(ctx, client, at, *m, a.Report.Head)
+	if err != nil {
+		return view{}, err
+	}
+	s := story.Tell(past, applying.StoryRun(a, run.Status == RunRunning))
+	if s.Finished && r.superseded(ctx, client, at, past, a.Report.Head) {
+		return supersededView(at, a.Report.Head), nil
+	}
+	if run.Apply = applying.AsTold(a, s); !s.Applying {
+		run.Status = RunEnded
+	}
+	v := r.reportView(client.Repo, at, policy, run, s.Report, noteStory(s))
+	for _, p := range run.Apply.RootGates { // without the gate of all roots, several are offered
+		if len(p.Missing) > 0 && !slices.ContainsFunc(v.note.Ask.Missing, func(n gate.Need) bool { return n.Member == p.Missing[0].Member }) {
+			v.note.Ask.Missing = slices.Concat(v.note.Ask.Missing, p.Missing)
+		}
+	}
+	if v.final = s.Finished; v.final {
+		v.ended = nil
+	}
+	return v, nil
+}
+
+// appliedStory is the view of a merge that the apply of a commit has finished, where that run is not at hand.
+func (r *Reconciler) appliedStory(ctx context.Context, client *repository.Client, at place, commit string, m *record.Merge) (view, error) {
+	v := finalView(at, "applied with "+project.Short(commit))
+	switch {
+	case m == nil:
+		return v, nil
+	case m.Status == string(report.Nothing):
+		return untouchedView(at), nil
+	}
+	past, err := readPast(ctx, client, at, *m, commit)
+	if v.final = true; err != nil {
+		return view{}, err
+	}
+	if r.superseded(ctx, client, at, past, commit) {
+		return supersededView(at, commit), nil
+	}
+	s := past.Result(commit)
+	if len(s.Report.Members) == 0 { // an earlier release did not list its changes, or they are not to resources
+		return v, nil
+	}
+	v.note.Progress, v.note.Report, v.note.Story, v.note.Forge = "", s.Report, noteStory(s), client.Repo.Instance
+	v.statuses[0].state, v.statuses[0].description = note.StatusOf(v.note, false)
+	return v, nil
+}
+
+// readPast reads the records from a merge up to a later commit.
+func readPast(ctx context.Context, client *repository.Client, at place, m record.Merge, upTo string) (story.Past, error) {
+	past, prefix := story.Past{Merge: m}, project.LedgerPrefix(at.Member)
+	snap, err := client.Ledger.Fetched(ctx) // the client's snapshot may be from before the run ended
+	if err != nil {
+		return past, err
+	}
+	commits := []string{m.Commit}
+	if upTo != m.Commit {
+		var line []git.Commit
+		line, err = client.Clone.FirstParents(ctx, upTo, git.Walk{Max: recording.SearchDepth, Stop: m.Commit})
+		commits = append(repository.SHAs(line), m.Commit)
+	}
+	for i := 0; i < len(commits) && err == nil; i++ {
+		later, mergeErr := repository.ReadMerge(snap, prefix, m.Env, commits[i])
+		runs, runsErr := repository.ReadChanges(snap, prefix, m.Env, commits[i])
+		if err = errors.Join(mergeErr, runsErr); later != nil && commits[i] != m.Commit {
+			past.Later = append(past.Later, *later)
+		}
+		past.Runs = append(slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }), past.Runs...)
+	}
+	return past, err
+}
+
+func noteStory(s story.Story) note.Story {
+	told := note.Story{Inherited: inheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
+	for _, b := range s.Blockers {
+		told.Blockers = append(told.Blockers, note.Blocker{Root: b.Root, Merges: mergeRows(b.Merges), Stop: b.Stop})
+	}
+	for _, c := range s.Settled {
+		told.Settled = append(told.Settled, note.Settled{Entry: c.Entry, Fate: string(c.Fate)})
+	}
+	return told
+}
+
+func inheritedParts(others story.Others) map[note.Part][]report.Merge {
+	parts := map[note.Part][]report.Merge{}
+	for part, merges := range others {
+		parts[part] = mergeRows(merges)
+	}
+	return parts
+}
+
+func mergeRows(merges []record.Merge) (rows []report.Merge) {
+	for _, m := range merges {
+		rows = append(rows, report.Merge{Commit: m.Commit, PR: m.PR})
+	}
+	return rows
+}
+
+// inheritedBy is what a stored plan has from other merges.
+type inheritedBy struct {
+	Plan  int64           `json:"plan"`
+	Head  string          `json:"head"`
+	Parts []inheritedPart `json:"parts"`
+}
+
+type inheritedPart struct {
+	report.Part
+
+	Merges []report.Merge `json:"merges"`
+}
+
+// of returns the parts that still hold for a plan. For a later plan of the same head, those are only the
+// shared changes, without their merges.
+func (known inheritedBy) of(plan Plan) map[note.Part][]report.Merge {
+	parts := map[note.Part][]report.Merge{}
+	for _, p := range known.Parts {
+		switch {
+		case known.Plan == plan.ID:
+			parts[p.Part] = p.Merges
+		case known.Head == plan.Head && p.Shared:
+			parts[p.Part] = nil
+		}
+	}
+	return parts
+}
+
+// addInherited labels the changes of an open pull request's plan that are from unapplied merges. They are
+// stored, because the plan still has them after those merges have applied, until it is replaced.
+func (r *Reconciler) addInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, in *note.Input) error {
+	target := fmt.Sprintf("inherited:%d:%s:%s", q.Number, plan.Env, plan.Member)
+	known, err := posting.Load[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
+	var others story.Others
+	if err == nil && len(in.Report.Approval.Includes) > 0 {
+		_, others, err = recording.Split(ctx, snap, q)
+	}
+	parts, grown := known.of(plan), false
+	for part, merges := range inheritedParts(others) {
+		if parts[part] == nil {
+			parts[part], grown = merges, true
+		}
+	}
+	if in.Story.Inherited = parts; err != nil || !grown {
+		return err
+	}
+	known = inheritedBy{Plan: plan.ID, Head: plan.Head}
+	for part, merges := range parts {
+		known.Parts = append(known.Parts, inheritedPart{part, merges})
+	}
+	return posting.Save(ctx, r.Poster.Posts, q.Site.Repo, target, known)
+}

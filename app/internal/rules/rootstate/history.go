@@ -1,0 +1,208 @@
+package rootstate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Code answers questions about the content of merges. They are asked only where the records do not decide.
+type Code struct {
+	// Changes reports whether a merge changed more than comments and spacing in a root's present inputs, or a declaration.
+	// Uses leaves out the declarations.
+	Changes, Uses func(m record.Merge, root string) bool
+	// Reverts reports whether a merge undoes exactly what an earlier one did to some roots.
+	Reverts func(later, earlier record.Merge, roots []string) bool
+	// Dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
+	Dropped func(m record.Merge, root string) Void
+}
+
+// ApproveUntried ends the reason of a Void for a dropped merge.
+const ApproveUntried = "; approve this plan only if it should apply without a trial there"
+
+// Void is a reason why some approvals do not cover a root.
+type Void struct {
+	Reason string
+	// Commit is the one that dropped a merge: approvals count from its gates on, because their plans give the
+	// reason. Or it is the revoked merge, and approvals count if they are later than Timestamp.
+	Commit, Timestamp string
+}
+
+// Revocation is the last word on a merged pull request.
+type Revocation struct{ By, Timestamp string }
+
+// LostRoot is a root of an earlier environment that was disabled or removed between a merge's plan and the merge.
+type LostRoot struct{ Name, Env string }
+
+// Past is the facts about the merges behind an apply.
+type Past struct {
+	// Merges has those of the range, and the older ones that are Recent, newest first. Each has its Base.
+	Merges []record.Merge
+	// Recent are the commits that an earlier environment may not have finished, or not long enough ago.
+	Recent []string
+	// Revoked and Lost are by commit.
+	Revoked map[string]Revocation
+	Lost    map[string]LostRoot
+	Idle    map[string]record.Idle
+	// Approved are the approved plans of the range.
+	Approved []cover.Merge
+	Code     Code
+}
+
+// History is what the merges behind an apply mean for one root.
+type History struct {
+	// Awaits are the merges that the earlier environments must finish before its code runs. Reads are those
+	// that change a state which it reads there, so that even an empty plan waits.
+	Awaits, Reads []string
+	// Dropped and Revoked void approvals.
+	Dropped, Revoked []Void
+	// Idle is its record if it passes the apply with an empty plan.
+	Idle []record.IdleMerge
+}
+
+// Trace returns the history of each planned root.
+func (a Apply) Trace(past Past) map[string]History {
+	all := make(map[string]History, len(a.Plans))
+	for root := range a.Plans {
+		h := History{Revoked: a.revoked(past, root), Idle: a.idle(past, root)}
+		for _, m := range a.untried(past, root) {
+			if dropped := past.dropped(m, root); dropped.Reason != "" {
+				h.Dropped = append(h.Dropped, dropped)
+			} else {
+				h.Awaits = append(h.Awaits, m.Commit)
+			}
+		}
+		foreign := lists.Without(a.Upstream[root], a.Roots)
+		for _, m := range past.Merges {
+			if a.Earlier.hasYetToChange(m.Commit, foreign) {
+				h.Reads = append(h.Reads, m.Commit)
+			}
+		}
+		all[root] = h
+	}
+	return all
+}
+
+// dropped says why no earlier environment will try a merge that a root has, or returns the zero Void.
+func (p Past) dropped(m record.Merge, root string) Void {
+	lost, found := p.Lost[m.Commit]
+	if !found {
+		return p.Code.Dropped(m, root)
+	}
+	reason := fmt.Sprintf("it has the changes of %s, but %s was disabled or removed in %s after they were planned", MergeName(m), lost.Name, lost.Env)
+	return Void{Commit: m.Commit, Reason: reason + ApproveUntried}
+}
+
+// oldestFirst returns the merges that pass a test.
+func (p Past) oldestFirst(passes func(record.Merge) bool) (merges []record.Merge) {
+	for _, m := range slices.Backward(p.Merges) {
+		if passes(m) {
+			merges = append(merges, m)
+		}
+	}
+	return merges
+}
+
+// uncancelled leaves out each merge that a later one reverts for some roots, together with that one.
+func (p Past) uncancelled(oldestFirst []record.Merge, roots ...string) (left []record.Merge) {
+	for _, m := range oldestFirst {
+		if i := slices.IndexFunc(left, func(earlier record.Merge) bool { return p.Code.Reverts(m, earlier, roots) }); i >= 0 {
+			left = slices.Delete(left, i, i+1)
+		} else {
+			left = append(left, m)
+		}
+	}
+	return left
+}
+
+// unapplied returns how closely a merge of the range concerns a root that has yet to apply it.
+func (a Apply) unapplied(m record.Merge, root string) Concern {
+	if !slices.Contains(a.Commits, m.Commit) {
+		return Unconcerned
+	}
+	return a.concerns(m, root)
+}
+
+// untried returns the merges whose code a root would run for the first time: those that it carries or has passed
+// with an empty plan, and those from before it used the files that they changed.
+func (a Apply) untried(past Past, root string) []record.Merge {
+	if len(a.Earlier) == 0 || !a.Plans[root].Runs {
+		return nil
+	}
+	merges := past.oldestFirst(func(m record.Merge) bool {
+		switch {
+		case a.unapplied(m, root) > Unconcerned:
+			return true
+		case !slices.Contains(past.Recent, m.Commit):
+			return false
+		case Concerns(m, root, nil) == Direct:
+			return slices.ContainsFunc(past.Idle[root].Merges, func(idle record.IdleMerge) bool { return idle.Commit == m.Commit })
+		}
+		return past.Code.Uses(m, root)
+	})
+	return past.uncancelled(merges, append([]string{root}, a.Upstream[root]...)...)
+}
+
+// revoked returns a Void for each revoked merge that a root carries.
+func (a Apply) revoked(past Past, root string) (voids []Void) {
+	if len(past.Revoked) == 0 {
+		return nil
+	}
+	carried := past.oldestFirst(func(m record.Merge) bool { return a.unapplied(m, root) == Direct })
+	for _, m := range past.uncancelled(carried, root) {
+		if r, revoked := past.Revoked[m.Commit]; revoked && past.Code.Changes(m, root) {
+			voids = append(voids, Void{Reason: fmt.Sprintf("it has the changes of %s, which %s has revoked", MergeName(m), r.By), Commit: m.Commit, Timestamp: r.Timestamp})
+		}
+	}
+	return voids
+}
+
+// voided returns why an approved plan does not count for a root, or "".
+func (a Apply) voided(p cover.Merge, root string) string {
+	h := a.Histories[root]
+	for _, v := range h.Dropped {
+		if at := slices.Index(a.Commits, v.Commit); !p.AtGate || at >= 0 && slices.Index(a.Commits, p.Commit) > at {
+			return v.Reason
+		}
+	}
+	for _, v := range h.Revoked {
+		if p.Timestamp <= v.Timestamp {
+			return v.Reason
+		}
+	}
+	return ""
+}
+
+// Revoked returns why a promote may not apply a root, or "". A revoked merge needs a later approval that includes it:
+// that of a plan of the root, or else the one at the release's own gate, which has a timestamp if it is open.
+func (a Apply) Revoked(approved []cover.Merge, release string) string {
+	for _, root := range slices.Sorted(maps.Keys(a.Plans)) {
+		for _, v := range a.Histories[root].Revoked {
+			includes := func(p cover.Merge) bool {
+				return !p.Revoked && p.Lacks[root] == "" && p.Timestamp > v.Timestamp && slices.Contains(p.OnTopOf, v.Commit) && cover.Shows(p.Doc, root)
+			}
+			if a.Plans[root].Runs && release <= v.Timestamp && !slices.ContainsFunc(approved, includes) {
+				return root + " is not released: " + v.Reason
+			}
+		}
+	}
+	return ""
+}
+
+// SameCode returns, by root, the earlier sources that differ from its present one only in comments and spacing.
+// merges are newest first.
+func SameCode(merges []record.Merge, sources map[string]string) map[string][]string {
+	same := map[string][]string{}
+	for _, m := range merges {
+		for root, edit := range m.SameCode {
+			if edit.After == sources[root] || slices.Contains(same[root], edit.After) {
+				same[root] = append(same[root], edit.Before)
+			}
+		}
+	}
+	return same
+}

@@ -1,0 +1,70 @@
+package inventory
+
+import (
+	"context"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// declared reads the roots of a declaration's commit as a plan would, but runs nothing.
+func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *project.Declaration, places []repository.StatusPlace) ([]Env, error) {
+	dir := filepath.Join(st.Dir, "plan-"+st.NewID()) // a restart removes directories with this prefix
+	defer os.RemoveAll(dir)
+	checkout, release, err := repository.Borrow(ctx, site, d.Commit, filepath.Join(dir, "tree"))
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	var envs []Env
+	for _, at := range places {
+		p, err := repository.FindProject(checkout.Workspace, at.Member)
+		if err != nil {
+			return nil, err
+		}
+		session, err := planning.NewSession(ctx, st, planning.PlanInput{
+			Site: site, Checkout: checkout, Project: p, Env: at.Env, Envs: d.Envs(st.DefaultEnv), Base: d.Commit, Head: d.Commit, RunDir: dir,
+		}, nil)
+		if err != nil {
+			return nil, err
+		}
+		envs = append(envs, Env{Place: Place{at.Env.Name, at.Member}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session.Components())})
+	}
+	return envs, nil
+}
+
+// rootsOf lists each root after those that it needs.
+func rootsOf(p project.Project, components map[string]*project.Component) (roots []Root) {
+	visited := map[string][]Root{}
+	var visit func(name string) []Root
+	visit = func(name string) []Root {
+		c := components[name]
+		if own, found := visited[name]; found || c == nil || c.Disabled {
+			return own
+		}
+		visited[name] = nil // ends a cycle
+		var root Root
+		for _, dependency := range c.Dependencies() {
+			for _, upstream := range visit(dependency) {
+				root.Needs, root.Depth = append(root.Needs, upstream.Name), max(root.Depth, upstream.Depth+1)
+			}
+		}
+		for _, ref := range planning.MembersOf(c) {
+			root.Name, root.Dir = ref.Member(), ""
+			if r, found := p.Roots[ref.Step().RootOf()]; found {
+				root.Dir = path.Join(p.Dir, r.Dir)
+			}
+			visited[name], roots = append(visited[name], root), append(roots, root)
+		}
+		return visited[name]
+	}
+	for name := range components {
+		visit(name)
+	}
+	return roots
+}

@@ -1,0 +1,175 @@
+// Package inventory lists a repository's roots with what each has applied and what it waits for.
+// It reads git and the ledger, so the result does not depend on which host applied.
+package inventory
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Place is an environment of a workspace member.
+type Place struct{ Env, Member string }
+
+// Merge is a commit of an environment's branch. Pull is 0 if no pull request is recorded.
+type Merge struct {
+	Commit string
+	Pull   int
+	// Unsure reports that the ledger does not say which roots it changed.
+	Unsure bool
+}
+
+// Root is a root, or another kind of step, in one environment.
+type Root struct {
+	Name, Dir string
+	// Needs are its direct upstream roots, and Depth is the length of the longest chain of them.
+	Needs []string
+	Depth int
+	// Applied is the newest merge that changed it and that it is up to date with. Pending are the later ones.
+	Applied Merge
+	Pending []Merge
+	State   rootstate.State
+	Reason  string
+}
+
+// Env has the roots of a place, sorted by name.
+type Env struct {
+	Place
+
+	Settings    project.Env
+	Declaration *project.Declaration
+	Roots       []Root
+}
+
+// Repo is what could be read of a repository. Problems say what is missing or may be outdated.
+type Repo struct {
+	Site     *repository.Site
+	Envs     []Env
+	Problems []string
+}
+
+// Reader reads repositories. It is safe for concurrent use.
+type Reader struct {
+	Stage *stage.Stage
+	Open  func(ctx context.Context, repoKey string) (*repository.Site, error)
+
+	mu     sync.Mutex
+	caches map[cacheKey]*cache
+}
+
+type cacheKey struct{ repo, branch string }
+
+// cache has what is expensive to read of a branch.
+type cache struct {
+	mu      sync.Mutex
+	tip     string
+	envs    []Env // as tip declares them
+	applied map[Place]checkpoint
+}
+
+func (r *Reader) cacheOf(key cacheKey) *cache {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.caches == nil {
+		r.caches = map[cacheKey]*cache{}
+	}
+	if r.caches[key] == nil {
+		r.caches[key] = &cache{applied: map[Place]checkpoint{}}
+	}
+	return r.caches[key]
+}
+
+const fetchTimeout = 20 * time.Second
+
+// Read lists the environments of the default branch, of the branches that it names, and of others.
+func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs map[Place]rootstate.Run) (Repo, error) {
+	site, err := r.Open(ctx, repoKey)
+	if err != nil {
+		return Repo{}, err
+	}
+	repo, branches := Repo{Site: site}, append([]string{site.DefaultBranch}, others...)
+	for i := 0; i < len(branches); i++ {
+		branch := branches[i]
+		if slices.Index(branches, branch) < i {
+			continue
+		}
+		bound, err := repo.fetch(ctx, branch)
+		if err == nil {
+			for _, env := range bound.Envs(r.Stage.DefaultEnv) {
+				branches = append(branches, env.Branch)
+			}
+			err = r.readBranch(ctx, &repo, r.cacheOf(cacheKey{repoKey, branch}), bound, branch, runs)
+		}
+		if ctx.Err() != nil {
+			return repo, ctx.Err()
+		}
+		if err != nil && !errors.Is(err, project.ErrNoDeclaration) && !errors.Is(err, repository.ErrGone) {
+			repo.Problems = append(repo.Problems, "Cannot read the roots of "+branch+": "+r.Stage.Words(ctx, err))
+		}
+	}
+	return repo, nil
+}
+
+// fetch updates a branch and the ledger, because CI jobs and other replicas write to them too.
+func (repo *Repo) fetch(ctx context.Context, branch string) (repository.Bound, error) {
+	// Jobs share the clone, so closing a page must not kill git.
+	fetching, cancel := context.WithTimeout(context.WithoutCancel(ctx), fetchTimeout)
+	defer cancel()
+	site := repo.Site
+	if !site.Look(fetching, branch) {
+		if _, err := site.TipOf(fetching, branch); errors.Is(err, repository.ErrGone) {
+			return repository.Bound{}, err
+		}
+		repo.Problems = append(repo.Problems, "Cannot fetch "+branch+" or verify the ledger, so this page may be outdated.")
+	}
+	snap, err := site.Ledger.Offline(ctx)
+	if err != nil {
+		return repository.Bound{}, err
+	}
+	site.GoOn(branch, snap)
+	tip, err := site.TipOf(ctx, branch)
+	if err != nil {
+		return repository.Bound{}, err
+	}
+	return site.BoundAt(ctx, tip)
+}
+
+func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound repository.Bound, branch string, runs map[Place]rootstate.Run) error {
+	site, places := repo.Site, bound.Places(branch, r.Stage.DefaultEnv)
+	if len(places) == 0 {
+		return nil
+	}
+	_, commits, lineErr := site.History(ctx, branch)
+	lastGreen, tagsErr := repository.LastGreen(ctx, site, commits)
+	snap, err := site.Snapshot(ctx)
+	if err := errors.Join(lineErr, tagsErr, err); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.tip != bound.Commit {
+		envs, err := declared(ctx, r.Stage, site, bound.Declaration, places)
+		if err != nil {
+			return err
+		}
+		c.tip, c.envs = bound.Commit, envs
+	}
+	line := rootstate.NewLine(repository.SHAs(commits))
+	for _, env := range c.envs {
+		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
+		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}
+		if err := p.read(); err != nil {
+			return err
+		}
+		env.Roots, c.applied[env.Place] = p.roots(), p.last
+		repo.Envs = append(repo.Envs, env)
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+package inventory
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// anyRoot stands for the roots of a merge that does not name them.
+const anyRoot = ""
+
+// checkpoint has each root's newest merge up to a completely applied commit. Those records no
+// longer change, so a later read stops there.
+type checkpoint struct {
+	commit string
+	merges map[string]Merge
+}
+
+// progress is what the ledger says about an environment.
+type progress struct {
+	Env
+	snap *ledger.Snapshot
+	view rootstate.Overview
+	last checkpoint
+	// recent has the merges after last by root, newest first.
+	recent map[string][]Merge
+}
+
+func (p *progress) prefix() string { return project.LedgerPrefix(p.Member) }
+
+func (p *progress) age(commit string) int { return p.view.Age(commit) }
+
+func (p *progress) read() (err error) {
+	if p.view.Env, err = repository.ReadEnv(p.snap, p.prefix(), p.Settings.Name); err != nil {
+		return err
+	}
+	return errors.Join(p.readRecent(p.view.Base()), p.readApplied())
+}
+
+// merge returns a commit with the roots that it changed.
+func (p *progress) merge(commit string) (_ Merge, roots []string, recorded bool, _ error) {
+	m, err := repository.ReadMerge(p.snap, p.prefix(), p.Settings.Name, commit)
+	if err != nil || m == nil {
+		return Merge{Commit: commit, Unsure: true}, []string{anyRoot}, false, err
+	}
+	roots, known := rootstate.ChangedRoots(*m)
+	if !known {
+		roots = []string{anyRoot}
+	}
+	merge := Merge{Commit: commit, Pull: *cmp.Or(m.PR, new(0)), Unsure: !known}
+	return merge, roots, true, nil
+}
+
+// readRecent reads the merges after base. Without a base, it reads those that are recorded.
+func (p *progress) readRecent(base string) error {
+	p.recent = map[string][]Merge{}
+	gap := 0
+	for _, commit := range p.view.IDs[:p.age(base)] {
+		m, roots, recorded, err := p.merge(commit)
+		if err != nil {
+			return err
+		}
+		if !recorded && p.age(base) == len(p.view.IDs) {
+			if gap++; gap > recording.FirstContact {
+				break
+			}
+			continue
+		}
+		if m.Unsure {
+			p.view.Unsure = append(p.view.Unsure, commit)
+		}
+		for _, name := range roots {
+			p.recent[name] = append(p.recent[name], m)
+		}
+	}
+	return nil
+}
+
+// readApplied moves the checkpoint to the last complete apply.
+func (p *progress) readApplied() error {
+	merges, last, base := map[string]Merge{}, p.view.Commits().Commit, ""
+	for _, commit := range p.view.IDs[p.age(last):] {
+		if commit == p.last.commit {
+			for name, m := range p.last.merges {
+				merges[name] = cmp.Or(merges[name], m)
+			}
+			break
+		}
+		apply, applyErr := repository.ReadApply(p.snap, p.prefix(), p.Settings.Name, commit)
+		m, roots, _, err := p.merge(commit)
+		if err := errors.Join(applyErr, err); err != nil {
+			return err
+		}
+		if apply != nil {
+			base = apply.Base
+		} else if commit == base { // chant applied nothing older
+			break
+		}
+		for _, name := range roots {
+			merges[name] = cmp.Or(merges[name], m)
+		}
+		if m.Unsure { // it may have reverted any older merge
+			break
+		}
+	}
+	p.last = checkpoint{last, merges}
+	return nil
+}
+
+// roots returns the declared roots and the removed ones that are stopped, sorted by name.
+func (p *progress) roots() []Root {
+	roots, removed := slices.Clone(p.Roots), maps.Clone(p.view.Holds.Stopped)
+	for _, r := range roots {
+		delete(removed, r.Name)
+	}
+	for name := range removed {
+		roots = append(roots, Root{Name: name})
+	}
+	pending := map[string][]Merge{}
+	for i := range roots {
+		r := &roots[i]
+		at := p.age(p.view.Reached(r.Name))
+		r.Applied = cmp.Or(p.last.merges[r.Name], p.last.merges[anyRoot])
+		for _, m := range slices.Concat(p.recent[r.Name], p.recent[anyRoot]) {
+			if age := p.age(m.Commit); age < at {
+				r.Pending = append(r.Pending, m)
+			} else if age < p.age(r.Applied.Commit) {
+				r.Applied = m
+			}
+		}
+		for _, upstream := range r.Needs {
+			r.Pending = append(r.Pending, pending[upstream]...)
+		}
+		r.Pending = slices.DeleteFunc(r.Pending, func(m Merge) bool { return p.age(m.Commit) >= at })
+		slices.SortFunc(r.Pending, func(a, b Merge) int { return p.age(a.Commit) - p.age(b.Commit) })
+		r.Pending = slices.Compact(r.Pending)
+		pending[r.Name] = r.Pending
+		oldest := ""
+		if n := len(r.Pending); n > 0 {
+			oldest = r.Pending[n-1].Commit
+		}
+		r.State, r.Reason = p.view.Explain(r.Name, r.Applied.Commit, oldest)
+	}
+	slices.SortFunc(roots, func(a, b Root) int { return cmp.Compare(a.Name, b.Name) })
+	return roots
+}

@@ -1,0 +1,109 @@
+package signin
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/forgejo"
+	"github.com/chant-bot/chant/forges/gitlab"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// PermissionAge is how long the forge's answer about a permission is reused.
+const PermissionAge = time.Minute
+
+// Permissions asks a forge, with chant's own credentials, what a user may do. It must not be copied.
+type Permissions struct {
+	Forge func(context.Context, engine.Repo) (forges.Forge, error)
+	Now   func() time.Time
+
+	mu     sync.Mutex
+	cache  map[grant]answer
+	pruned time.Time
+}
+
+type grant struct{ repoKey, login string }
+
+type answer struct {
+	permission forges.Permission
+	at         time.Time
+}
+
+// codeReader is a forge on which read permission does not imply access to the code.
+type codeReader interface {
+	CanReadCode(ctx context.Context, repo engine.Repo, login string) (bool, error)
+}
+
+// reviewerLister is a forge on which some readers have no permission of their own.
+type reviewerLister interface {
+	CanReview(ctx context.Context, repo engine.Repo, login string) (bool, error)
+}
+
+var (
+	_ codeReader     = (*gitlab.Conn)(nil)
+	_ reviewerLister = (*forgejo.Conn)(nil)
+)
+
+// Of returns a user's permission, at most PermissionAge old. An account has none on another forge.
+func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (forges.Permission, error) {
+	if user.Instance != repo.Instance {
+		return forges.NoAccess, nil
+	}
+	key, now := grant{repo.Key(), user.Login}, p.Now()
+	p.mu.Lock()
+	cached, found := p.cache[key]
+	p.mu.Unlock()
+	if found && now.Sub(cached.at) < PermissionAge {
+		return cached.permission, nil
+	}
+	permission, err := p.ask(ctx, repo, user.Login)
+	if errors.Is(err, forges.ErrNotFound) || errors.Is(err, store.ErrNotFound) { // chant itself has no access any more
+		permission, err = forges.NoAccess, nil
+	}
+	if err != nil {
+		return forges.NoAccess, err
+	}
+	p.remember(key, answer{permission, now})
+	return permission, nil
+}
+
+func (p *Permissions) ask(ctx context.Context, repo engine.Repo, login string) (forges.Permission, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	forge, err := p.Forge(ctx, repo)
+	if err != nil {
+		return forges.NoAccess, err
+	}
+	permission, err := repository.PermissionOf(ctx, forge, repo, login)
+	if reader, ok := forge.(codeReader); ok && err == nil && permission == forges.Read {
+		if can, err := reader.CanReadCode(ctx, repo, login); !can {
+			return forges.NoAccess, err
+		}
+	}
+	if lister, ok := forge.(reviewerLister); ok && err == nil && permission == forges.NoAccess {
+		if can, err := lister.CanReview(ctx, repo, login); !can {
+			return forges.NoAccess, err
+		}
+		return forges.Read, nil
+	}
+	return permission, err
+}
+
+func (p *Permissions) remember(key grant, a answer) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cache == nil {
+		p.cache = map[grant]answer{}
+	}
+	if a.at.Sub(p.pruned) > PermissionAge {
+		maps.DeleteFunc(p.cache, func(_ grant, old answer) bool { return a.at.Sub(old.at) >= PermissionAge })
+		p.pruned = a.at
+	}
+	p.cache[key] = a
+}

@@ -1,0 +1,115 @@
+package repository
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// ReadParts returns the records of the applies that applied only some members at a commit, oldest first.
+func ReadParts(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Apply, error) {
+	var parts []record.Apply
+	for {
+		part, err := read(snap, record.PartPath(prefix, env, commit, len(parts)+1), record.ParseApply)
+		if err != nil || part == nil {
+			return parts, err
+		}
+		parts = append(parts, *part)
+	}
+}
+
+// ReadApplies is ReadParts, followed by the record of the commit's complete apply if it has one.
+func ReadApplies(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Apply, error) {
+	applies, partsErr := ReadParts(snap, prefix, env, commit)
+	whole, err := ReadApply(snap, prefix, env, commit)
+	if err := errors.Join(partsErr, err); err != nil || whole == nil {
+		return applies, err
+	}
+	return append(applies, *whole), nil
+}
+
+// FirstWith returns the record of the first apply after which no member had a commit left to apply, or nil.
+// line is the branch, newest first.
+func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, commit string) (*record.Apply, error) {
+	for _, c := range slices.Backward(line[:1+slices.Index(SHAs(line), commit)]) {
+		applies, err := ReadApplies(snap, prefix, env, c.SHA)
+		if i := slices.IndexFunc(applies, func(a record.Apply) bool { return !slices.Contains(a.Pending, commit) }); i >= 0 {
+			return &applies[i], nil
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// ReadChain returns what some environments that apply first have done with some commits of a line.
+func ReadChain(snap *ledger.Snapshot, prefix string, envs []string, wait time.Duration, line []git.Commit, commits []string) (chain rootstate.Chain, _ error) {
+	for _, env := range envs {
+		earlier := rootstate.Earlier{Name: env, Wait: wait, Applied: map[string]time.Time{}, Merges: map[string]record.Merge{}}
+		for _, commit := range commits {
+			if err := addEarlier(snap, prefix, earlier, line, commit); err != nil {
+				return nil, err
+			}
+		}
+		chain = append(chain, earlier)
+	}
+	return chain, nil
+}
+
+func addEarlier(snap *ledger.Snapshot, prefix string, earlier rootstate.Earlier, line []git.Commit, commit string) error {
+	m, err := ReadMerge(snap, prefix, earlier.Name, commit)
+	if err != nil {
+		return err
+	}
+	if m != nil {
+		if earlier.Merges[commit] = *m; m.Status == string(report.Nothing) && len(m.Changed) == 0 {
+			earlier.Applied[commit] = time.Time{}
+			return nil
+		}
+	}
+	applied, err := FirstWith(snap, prefix, earlier.Name, line, commit)
+	if applied != nil {
+		earlier.Applied[commit], _ = time.Parse(time.RFC3339Nano, applied.Timestamp) // checked when it was parsed
+	}
+	return err
+}
+
+// Recent returns the start of a line, down to the newest commit that an environment had applied completely
+// by a time. It returns nothing if the environment has no base yet.
+func Recent(snap *ledger.Snapshot, prefix string, env rootstate.Env, line []git.Commit, by time.Time) (_ []git.Commit, err error) {
+	commit := env.Base()
+	for applied := env.Applied; err == nil && applied != nil && applied.Timestamp > gate.Timestamp(by); {
+		commit = applied.Base
+		if applied, err = ReadApply(snap, prefix, env.Name, commit); applied != nil && applied.Base == commit {
+			break
+		}
+	}
+	return line[:max(0, slices.Index(SHAs(line), commit))], err
+}
+
+// ReadChanges returns what each run of a commit changed, oldest first. It ignores an invalid record,
+// because a missing one can only make an approval cover less.
+func ReadChanges(snap *ledger.Snapshot, prefix, env, commit string) (runs []record.Changes, _ error) {
+	dir := path.Dir(record.ChangesPath(prefix, env, commit, ""))
+	names, err := snap.List(dir)
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, commit) }) {
+		data, _, err := snap.Read(path.Join(dir, name))
+		if err != nil {
+			return nil, err
+		}
+		if run, err := record.ParseChanges(data); err == nil {
+			runs = append(runs, run)
+		}
+	}
+	slices.SortFunc(runs, func(x, y record.Changes) int { return strings.Compare(x.Timestamp, y.Timestamp) })
+	return runs, err
+}

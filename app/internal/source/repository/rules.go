@@ -1,0 +1,163 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Rules are the policies and owners of one environment and project.
+type Rules struct {
+	project.Rulebook
+
+	site        *Client
+	env, member string
+}
+
+// ReadRules returns the rules of the commit that declared env, and the earlier ones that still hold there.
+func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (Rules, error) {
+	r := Rules{site: s, env: env.Name, member: member}
+	if env.DeclaredAt == "" {
+		return r, nil
+	}
+	held, err := r.held(ctx, snap, env.DeclaredAt)
+	for _, commit := range lists.Union([]string{env.DeclaredAt}, held) {
+		set, readErr := r.at(ctx, commit)
+		r.Rulebook, err = append(r.Rulebook, set), errors.Join(err, readErr)
+	}
+	return r, err
+}
+
+// HeldDeclarations returns the earlier declarations whose rules still hold at the commit that declared env.
+func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (held []*project.Declaration, _ error) {
+	if env.DeclaredAt == "" {
+		return nil, nil
+	}
+	commits, err := Rules{site: s, env: env.Name, member: member}.held(ctx, snap, env.DeclaredAt)
+	for _, commit := range lists.Without(commits, []string{env.DeclaredAt}) {
+		if d, err := s.Declaration(ctx, commit); err == nil {
+			held = append(held, d)
+		} else if failure.ForUser(err) == nil {
+			return nil, err
+		}
+	}
+	return held, err
+}
+
+// held returns the newest recorded commit, and those that its record names. Without records, it is the last applied one.
+func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (fallback []string, _ error) {
+	prefix := project.LedgerPrefix(r.member)
+	if m, err := ReadMerge(snap, prefix, r.env, commit); err != nil {
+		return nil, err
+	} else if m != nil {
+		return m.HeldRules, nil
+	}
+	recorded, listErr := snap.List(prefix + "_merges")
+	env, err := ReadDeployed(snap, prefix, r.env)
+	if err := errors.Join(listErr, err); err != nil || len(recorded) == 0 && env.Applied == nil {
+		return nil, err
+	}
+	const depth = 2000
+	line, err := r.site.Clone.FirstParents(ctx, commit, git.Walk{Max: depth})
+	for _, c := range line {
+		if env.IsApplied(c.SHA) {
+			fallback = []string{c.SHA}
+		}
+		if m, err := ReadMerge(snap, prefix, r.env, c.SHA); err != nil {
+			return nil, err
+		} else if m != nil {
+			return slices.Concat(fallback, []string{c.SHA}, m.HeldRules), nil
+		}
+	}
+	return fallback, err
+}
+
+// at reads a commit's rules. An invalid declaration has none, so the earlier ones hold.
+func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
+	set := project.RuleSet{Commit: commit, EnvName: r.env}
+	d, err := r.site.Declaration(ctx, commit)
+	if failure.ForUser(err) != nil {
+		return set, nil //nolint:nilerr // see above
+	} else if err != nil {
+		return set, err
+	}
+	for _, e := range d.Envs(r.env) {
+		if e.Name == r.env && d.HasEnvs() {
+			set.Env = &e
+		}
+	}
+	set.Rules, set.Declaration = d.RulesOf(r.env), d
+	for i := range set.Rules {
+		if owners := set.Rules[i].CodeOwners; owners != nil && r.site.Repo.Instance.Kind == engine.GitLab {
+			set.Rules[i].CodeOwners = owners.OnGitLab()
+		}
+		if check := &set.Rules[i].Check; set.Rules[i].IsPolicy() {
+			check.Commit = commit
+			if check.Content, err = contentOf(ctx, r.site, *check); err != nil {
+				return set, err
+			}
+		}
+	}
+	if set.ByRoot() {
+		set.Members, err = r.members(ctx, commit)
+	}
+	return set, err
+}
+
+// ByRoot reports whether the rules depend on which roots a planned commit has.
+func (r Rules) ByRoot() bool { return slices.ContainsFunc(r.Rulebook, project.RuleSet.ByRoot) }
+
+// Planned returns the rules and roots of a commit, to compare with these. "" is the one that declared them.
+func (r Rules) Planned(ctx context.Context, commit string) (set project.RuleSet, err error) {
+	if len(r.Rulebook) == 0 {
+		return set, nil
+	}
+	if set = r.Rulebook[0]; commit != "" && commit != set.Commit {
+		set, err = r.at(ctx, commit)
+	}
+	if err == nil && r.ByRoot() {
+		set.Members, err = r.members(ctx, set.Commit)
+	}
+	return set, err
+}
+
+// knownMembers is by commit and project. Finding them takes a checkout, and every decision of a gate needs them.
+var knownMembers, _ = lru.New[[2]string, map[string]project.Location](256)
+
+// members returns none for a commit whose project is invalid.
+func (r Rules) members(ctx context.Context, commit string) (map[string]project.Location, error) {
+	if found, known := knownMembers.Get([2]string{commit, r.member}); known {
+		return found, nil
+	}
+	dir, err := os.MkdirTemp("", "chant-roots-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	checkout, err := r.site.Checkout(ctx, commit, filepath.Join(dir, "tree"))
+	if _, invalid := errors.AsType[project.Problems](err); invalid || errors.Is(err, project.ErrNoDeclaration) || errors.As(err, new(*git.UnfitError)) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return r.Remember(checkout), nil
+}
+
+// Remember caches the roots of a checkout, so that Planned need not check it out again.
+func (r Rules) Remember(c *Checkout) map[string]project.Location {
+	p, _ := FindProject(c.Workspace, r.member)
+	found := project.Locations(p)
+	knownMembers.Add([2]string{c.Commit, r.member}, found)
+	return found
+}

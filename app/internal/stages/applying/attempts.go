@@ -1,0 +1,72 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// readAttempted reads Before.Plans from the ledger, for hosts that store no runs.
+func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) error {
+	if a.Correction != nil || len(a.Before.Plans) > 0 {
+		return nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head)
+	for _, run := range slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }) {
+		for _, root := range run.Roots {
+			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
+				a.Before.Plans = append(a.Before.Plans, p)
+			}
+		}
+	}
+	return err
+}
+
+func appliedPlanOf(root record.RootChanges) AppliedPlan {
+	p := AppliedPlan{Member: root.Root}
+	for _, r := range root.Resources {
+		e := changeset.Entry{Member: root.Root, Address: r.Address, Deposed: r.Deposed, Action: changeset.Action(r.Action)}
+		if r.Action == importAction {
+			e.Action, e.Importing = changeset.NoOp, true
+		}
+		if e.Action != changes.Move {
+			p.Entries = append(p.Entries, e)
+		}
+	}
+	if root.Outcome != record.OutcomeApplied {
+		p.Entries, p.Tried = nil, p.Entries
+	}
+	p.Cover = &report.Cover{Member: root.Root, Status: report.Covered, By: &report.CoverBy{Op: root.Op}}
+	if number, _, ofPull := project.PullOf(root.Op); ofPull {
+		p.Cover.By = &report.CoverBy{PR: number}
+	}
+	return p
+}
+
+// coveringOp returns the op whose approval covers a member.
+func (a *Apply) coveringOp(member string) string {
+	if c := memberCover(a.Report.Green, member); c != nil && c.By != nil {
+		return cmp.Or(c.By.Op, project.OpPull(c.By.PR, a.Member))
+	}
+	return a.Op
+}
+
+// Uncounted reports whether Total leaves out an attempt that changed members which this apply finished. One at
+// an earlier commit is never counted, because a later plan cannot tell an applied change from a reverted one.
+func Uncounted(a *Apply) bool {
+	r, earlier := RangeOf(a), func(commit string) bool { return commit != "" && commit != a.Report.Head }
+	_, omits := a.finishedPlans()
+	return a.Report.Status == report.Applied && a.Correction == nil &&
+		(omits || slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(r.StartedAt(name)) }))
+}

@@ -1,0 +1,21 @@
+package applying
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+)
+
+// storeBase records the base of an environment's first apply.
+func storeBase(ctx context.Context, in ApplyInput, t Target) error {
+	if t.records.Applied != nil || t.correction != nil || t.records.Base() == t.base {
+		return nil
+	}
+	update := repository.EnvUpdate(t.Prefix, in.Env, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		env.SetBase(t.base, repository.SHAs(t.line))
+		return nil, nil
+	})
+	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Base of the first apply", update))
+}

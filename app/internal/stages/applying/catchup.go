@@ -1,0 +1,130 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// catchUp gives a stored run the outcomes that the ledger has. It lacks them if the database failed or was
+// restored from a backup. If the run has ended on the ledger, catchUp ends it, and nothing is written again.
+func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time.Time) error {
+	snap, err := client.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	recorded, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head, a.Token)
+	if err != nil {
+		return err
+	}
+	open := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return !m.Status.Final() })
+	for _, root := range recorded.Roots {
+		a.adopt(root)
+	}
+	if a.caughtUp = recorded.Ended && open; !a.caughtUp {
+		return nil
+	}
+	state := &a.current().State
+	for name, nothing := range a.current().Set.Nothing() {
+		if nothing && a.Stops[name].Cause == "" {
+			a.Passes().Adopt(name, run.Outcome{NoChanges: true})
+		}
+	}
+	state.Recover()
+	if _, done := a.Passes().Done(); !done {
+		state.Halt("superseded: the ledger has a later result than the database, so the rest is planned again")
+	}
+	if left := a.facts().Left(a.end(now)); a.byRoot() && len(left) > 0 {
+		a.Pending = RangeOf(a).Carried(slices.Collect(maps.Keys(left))...)
+	}
+	a.conclude()
+	return nil
+}
+
+func (a *Apply) adopt(root record.RootChanges) {
+	var outcome run.Outcome
+	switch root.Outcome {
+	case record.OutcomeApplied:
+	case record.OutcomeFailed:
+		outcome.Error = "the ledger says that its apply failed; the error was lost with the database"
+	default:
+		return
+	}
+	if !a.Passes().Adopt(root.Root, outcome) {
+		return
+	}
+	if stored := a.lastPlan(root.Root).Planned.Stored; stored != nil {
+		stored.Created = map[string]string{}
+		for _, r := range root.Resources {
+			stored.Created[r.Address] = cmp.Or(r.Created, stored.Created[r.Address])
+		}
+	}
+}
+
+// CaughtUp reports whether a resumed apply had ended before, according to the ledger.
+func CaughtUp(a *Apply) bool { return a.caughtUp }
+
+// confirm finds the roots whose outcome the previous attempt at this commit did not see, and that have
+// nothing left to apply. Their changes have applied. It returns that attempt's corrected record.
+func (a *Apply) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
+	if a.Follows == "" || a.Correction != nil || a.Set == nil {
+		return nil, nil, nil
+	}
+	earlier, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head, a.Follows)
+	nothing := a.Set.Nothing()
+	for i, root := range earlier.Roots {
+		if root.Outcome == record.OutcomeUnknown && nothing[root.Root] && earlier.Cause == a.cause() {
+			earlier.Roots[i].Outcome, roots = record.OutcomeApplied, append(roots, root.Root)
+		}
+	}
+	if len(roots) == 0 {
+		return nil, nil, err
+	}
+	return roots, []ledger.File{{Path: record.ChangesPath(a.Prefix, earlier.Env, earlier.Commit, a.Follows), Content: earlier.JSON()}}, nil
+}
+
+// noteConfirmed counts the confirmed roots among what this commit has applied.
+func (a *Apply) noteConfirmed(snap *ledger.Snapshot) error {
+	roots, _, err := a.confirm(snap)
+	for i, p := range slices.Backward(a.Before.Plans) {
+		if at := slices.Index(roots, p.Member); at >= 0 && p.Tried != nil {
+			roots = slices.Delete(roots, at, at+1)
+			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
+		}
+	}
+	return err
+}
+
+// Confirmed returns the roots that an earlier attempt applied unseen, as this apply was the first to find.
+func Confirmed(a *Apply) (roots []string) {
+	for _, p := range a.Before.Plans {
+		if p.ConfirmedBy != "" && p.ConfirmedBy == a.Token {
+			roots = append(roots, p.Member)
+		}
+	}
+	return roots
+}
+
+// reportApplied reports an apply with nothing left to do as applied, for what earlier runs have done.
+func (a *Apply) reportApplied() {
+	a.Report.Status, a.Report.Message = report.Applied, ""
+	for i := range a.Report.Members {
+		a.Report.Members[i].Status = report.MemberApplied
+	}
+}
+
+// Abandoned reports whether the last attempt at a target has not ended, and is not known to the newest stored run.
+func Abandoned(t Target, newest *Apply) bool {
+	token := t.follows()
+	return token != newest.Token && token != newest.Follows && slices.ContainsFunc(t.records.Holds.Running, func(s record.Running) bool {
+		return s.Token == token && s.Commit == t.Commit
+	})
+}

@@ -1,0 +1,152 @@
+package applying
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// progress is how far a run is when it records its changes.
+type progress int
+
+const (
+	starting progress = iota
+	paused            // no step runs, and a later job continues it
+	ended
+)
+
+// changesFiles records what the run is about to change or has changed, and what it has confirmed.
+func (a *Apply) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	_, confirmed, confirmErr := a.confirm(snap)
+	own, err := a.ownChangesFiles(snap, at)
+	return append(confirmed, own...), errors.Join(confirmErr, err)
+}
+
+func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Report.Head, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended}
+	origins, err := ReadOrigins(snap, a.Prefix, a.Merges)
+	if err != nil || a.StartedAt == "" { // an earlier version started it
+		return nil, err
+	}
+	included := RangeOf(a)
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		for _, name := range p.State.Order {
+			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
+				own := slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !included.Affects(o.Merge, name, a.changes) })
+				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, own)})
+			}
+		}
+	}
+	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token), Content: c.JSON()}
+	if stored, found, err := snap.Read(file.Path); err != nil || !found && len(c.Roots) == 0 || slices.Equal(stored, file.Content) {
+		return nil, err
+	}
+	return []ledger.File{file}, nil
+}
+
+func (a *Apply) cause() string {
+	switch {
+	case a.Correction.repair() != nil && !a.Correction.Repair.Drift:
+		return record.ForReplacement
+	case a.Correction != nil:
+		return record.ForDrift
+	case a.Release != nil:
+		return record.ForRelease
+	}
+	return ""
+}
+
+// outcomeOf returns "" for a member that changes nothing in a pass.
+func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
+	switch {
+	case m.Status == run.Applied:
+		return record.OutcomeApplied
+	case m.Status == run.Failed && m.Started > 0 && !m.Moved:
+		return record.OutcomeFailed
+	case m.Status == run.Unknown, m.Status == run.Running, m.Status == run.Pending && !idle && a.Stops[m.Member].Cause == "":
+		return record.OutcomeUnknown
+	}
+	return ""
+}
+
+func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
+	included := RangeOf(a)
+	add := func(c record.ResourceChange, e changeset.Entry) {
+		pulls, listed := story.Pulls(included, report.PartOf(e))
+		if !listed { // only the approved plans can tell
+			pulls = origins.Pulls(e)
+		}
+		c.Pulls, c.Approvers = pulls, lists.Union(a.approversOfPulls(included.Merges, pulls, member), a.approversOfResource(p, member, e.Address, origins))
+		if r := a.Correction.repair(); r != nil && r.PR > 0 {
+			c.Pulls = []int{r.PR}
+		}
+		all = append(all, c)
+	}
+	for _, m := range p.Set.Members[member].Planned.Details.Moved {
+		add(record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)}, changeset.Entry{Member: member, Address: m.To})
+	}
+	for _, e := range p.Set.Document.EntriesOf(member) {
+		for _, c := range ChangesOf(e) {
+			if stored := p.Set.Members[member].Planned.Stored; stored != nil && e.Deposed == "" {
+				c.Created = stored.Created[e.Address]
+			}
+			add(c, e)
+		}
+	}
+	return all
+}
+
+// approversOfPulls returns who approved a member in some pull requests. A later plan that inherited their
+// changes can be the one that covers it.
+func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
+	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+		approvedIt := func(m record.Merge) bool { return m.Commit == row.Commit && m.ApprovedSources[member] != "" }
+		if row.PR != nil && row.Approved != nil && slices.Contains(pulls, *row.PR) && slices.ContainsFunc(merges, approvedIt) {
+			names = lists.Union(names, row.ApprovedBy)
+		}
+	}
+	return names
+}
+
+// approversOfResource leaves out those who approved only other resources of the member.
+func (a *Apply) approversOfResource(p *Pass, member, address string, origins Origins) []string {
+	var others []string
+	for _, o := range origins {
+		if o.omits(member, address) {
+			others = append(others, o.Commit)
+		}
+	}
+	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
+		if len(names) > 0 {
+			return names
+		}
+	}
+	return a.approvers() // a round that the apply's approvals cover, or a release
+}
+
+const importAction = "import"
+
+// ChangesOf returns what an entry does to its resource: an import, another action, both or nothing.
+func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
+	c := record.ResourceChange{Address: redact.Text(e.Address), Deposed: e.Deposed, Action: importAction}
+	if e.Importing {
+		all = append(all, c)
+	}
+	if c.Action = string(e.Action); e.Action == changeset.NoOp || e.Action == changeset.Read {
+		return all
+	}
+	for i := 0; i < len(e.Attributes) && (e.Action == changeset.Update || e.Action == changeset.Replace); i++ {
+		c.Attributes = append(c.Attributes, redact.Text(e.Attributes[i].Path))
+	}
+	return append(all, c)
+}

@@ -1,0 +1,66 @@
+package applying
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// CommentReader records approve and revoke comments where no server does.
+type CommentReader interface {
+	recording.CommentReader
+	// ReadGreen reads the comments on a green commit and on the pull requests that it includes.
+	ReadGreen(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error
+}
+
+// RetryAnnouncer is a CommentReader whose job writes notes.
+type RetryAnnouncer interface {
+	// AnnounceRetry shows that a failed apply runs again, and returns how to withdraw that.
+	AnnounceRetry(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) (withdraw func())
+}
+
+func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) (withdraw func()) {
+	again := t.records.StoppedAt(t.Commit) && t.correction == nil && in.Wave <= 1
+	if job, ok := in.Comments.(RetryAnnouncer); ok && again && !in.ReadComments && in.Site.Forge != nil {
+		return job.AnnounceRetry(ctx, st, in, t)
+	}
+	return func() {}
+}
+
+func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
+	if in.Comments == nil || in.Site.Forge == nil {
+		return nil
+	}
+	return in.Comments.ReadGreen(ctx, st, in, t)
+}
+
+// RuleOnLedger is RuleAt for a gate whose plan is stored on the ledger.
+func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, t Target, line report.Line) (*gate.ReviewRule, error) {
+	a, mergesErr := FromLedger(snap, t)
+	doc, _, err := gating.WaitingFor(snap, t.Prefix, gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, Env: t.Policy.Env.Name}, Digest: line.Digest, Sources: line.Sources})
+	if err := errors.Join(mergesErr, err); err != nil {
+		return nil, err
+	}
+	return RuleAt(ctx, client, a, line.Gate, doc)
+}
+
+// Range returns the target's commit and the unapplied ones before it, newest first.
+func Range(t Target) []string {
+	if t.Commit == "" {
+		return nil
+	}
+	return lists.Union([]string{t.Commit}, repository.SHAs(repository.Between(t.line, t.Commit, t.base)))
+}
+
+// Includes reports whether a commit of the branch is the target or older.
+func Includes(t Target, commit string) bool {
+	return commit == t.Commit || repository.Older(t.line, commit, t.Commit)
+}

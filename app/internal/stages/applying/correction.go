@@ -1,0 +1,160 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Correction marks an apply that corrects drift, by applying the last applied commit again. Its range
+// has no merges, so only its own gates can authorise it.
+type Correction struct {
+	// Number counts the corrections of the commit, from 1. It is part of every gate's name, so that
+	// an approval is not used again when the same drift returns.
+	Number     int      `json:"number"`
+	Components []string `json:"components"`
+	// LeftOut are the frozen members and their dependents.
+	LeftOut []string `json:"leftOut,omitempty"`
+	// Idle is that of the environment's states.
+	Idle map[string]record.Idle `json:"idle,omitempty"`
+	// Repair is set instead if a comment asked for it. Such a correction is never stored as a run.
+	Repair *record.Repair `json:"-"`
+
+	roots record.Roots
+}
+
+// gate returns the name of a declared gate in the correction. c may be nil.
+func (c *Correction) gate(name string) string {
+	if c == nil || c.Repair != nil || name == "" {
+		return name
+	}
+	return project.DriftGate(name, c.Number)
+}
+
+// rename gives a policy the correction's gates. c may be nil.
+func (c *Correction) rename(p gating.Policy) gating.Policy {
+	p.Env.Gate, p.Env.WaveGate = c.gate(p.Env.Gate), c.gate(p.Env.WaveGate)
+	return p
+}
+
+// components returns the drifted components. c may be nil.
+func (c *Correction) components() []string {
+	if c == nil {
+		return nil
+	}
+	return c.Components
+}
+
+// target is GreenTarget, but for a correction it reopens the last applied commit.
+func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error) {
+	if in.repair != nil {
+		return in.replacementTarget(ctx, st)
+	}
+	t, err := GreenTarget(ctx, st, in)
+	if err != nil || len(in.Correct) == 0 {
+		return t, err
+	}
+	if t.Refusal != "" {
+		return t, failure.Refusef("drift is not corrected: %s", t.Refusal)
+	}
+	if !t.Done {
+		return t, failure.Refusef("drift is not corrected: %s is not applied yet", project.Short(t.Commit))
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return t, err
+	}
+	done, err := repository.ReadCorrections(snap, t.Prefix, in.Env, t.Commit)
+	if err != nil {
+		return t, err
+	}
+	t.correction = &Correction{Number: len(done) + 1, Components: in.Correct}
+	t.Done, t.Policy = false, t.correction.rename(t.Policy)
+	declaration, err := in.Site.Declaration(ctx, t.line[0].SHA)
+	if err == nil {
+		t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
+	}
+	return t, err
+}
+
+// leaveOutFrozen takes the frozen roots and their dependents out of the plan of a drift correction.
+func (a *Apply) leaveOutFrozen() error {
+	if a.cause() != record.ForDrift {
+		return nil
+	}
+	stops := a.facts().Frozen()
+	a.Correction.LeftOut = slices.Sorted(maps.Keys(stops))
+	rest, err := a.Set.Only(lists.Without(slices.Collect(maps.Keys(a.Set.Members)), a.Correction.LeftOut))
+	if err != nil {
+		return err
+	}
+	rest.Warnings = a.Set.Warnings
+	for _, name := range a.Correction.LeftOut {
+		rest.Warnings = append(rest.Warnings, fmt.Sprintf("%s %s, so this correction leaves it out", name, stops[name]))
+	}
+	a.Set = rest
+	return nil
+}
+
+// explainDrift replaces the reasons that would speak of merges.
+func (a *Apply) explainDrift(covered cover.Report) {
+	for i, v := range covered.Members {
+		if v.Status == cover.Uncovered {
+			covered.Members[i].Reason = "a " + a.cause() + " needs its own approval"
+		}
+	}
+	a.Report.Green.Cover = coverRows(covered)
+}
+
+// driftMessage is the message of a correction that waits for its approval.
+func driftMessage(covered cover.Report, line report.Line) string {
+	var names []string
+	for _, v := range covered.Uncovered() {
+		names = append(names, v.Member)
+	}
+	return fmt.Sprintf("Correcting the drift changes %s. Read the plan, and if it is right, approve it: %s",
+		strings.Join(names, ", "), line.Command())
+}
+
+func (a *Apply) correctionFiles(snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {
+	done.Correction = a.Correction.Number
+	return CorrectionFiles(snap, a.Member, done)
+}
+
+// CorrectionFiles returns the record that ends a correction. One without changes needs a record only to
+// close a gate that it has waited at.
+func CorrectionFiles(snap *ledger.Snapshot, member string, done record.Apply) ([]ledger.File, error) {
+	prefix := project.LedgerPrefix(member)
+	path := record.CorrectionPath(prefix, done.Env, done.Commit, done.Correction)
+	if _, found, err := snap.Read(path); err != nil || found {
+		return nil, err
+	}
+	if done.Via == record.ViaNothing {
+		lines, err := gating.GateLines(snap, prefix, project.OpGreen(done.Commit, member))
+		if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool {
+			return l.Environment == done.Env && project.DriftOf(l.Gate) == done.Correction
+		}) {
+			return nil, err
+		}
+	}
+	return []ledger.File{{Path: path, Content: done.JSON()}}, nil
+}
+
+// OpenCorrection reports whether a is a correction that has not succeeded. a may be nil.
+func OpenCorrection(a *Apply) bool {
+	return a != nil && a.Correction != nil && a.Report.Status != report.Applied && a.Report.Status != report.Nothing
+}

@@ -1,0 +1,127 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
+func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
+	for _, env := range r.apply.chain {
+		if m.Commit == r.target.Commit || len(env.Merges[m.Commit].Changed) == 0 {
+			continue
+		}
+		d := drop{pastReader: r, env: env, merge: m, root: root, finished: r.finishedAt(env.Name, m.Commit)}
+		if by, how := d.find(ctx); how != "" {
+			return rootstate.Void{Commit: by.Commit, Reason: fmt.Sprintf("it has the changes of %s, but %s %s", rootstate.MergeName(m), rootstate.MergeName(by), how) + rootstate.ApproveUntried}
+		}
+	}
+	return rootstate.Void{}
+}
+
+// lostBeforeMerges returns, by commit, a root that the merge edits and that an earlier environment lost between the
+// approved plan and the merge. That environment's record of the merge does not have the root.
+func (r *pastReader) lostBeforeMerges(ctx context.Context, approved []cover.Merge) map[string]rootstate.LostRoot {
+	lost := map[string]rootstate.LostRoot{}
+	for _, plan := range approved {
+		i := slices.IndexFunc(r.merges, func(m record.Merge) bool { return m.Commit == plan.Commit })
+		// A force push may have removed the plan's base from the repository.
+		if plan.AtGate || i < 0 || repository.IndexOf(r.target.line, plan.Base) < 0 {
+			continue
+		}
+		for _, env := range r.apply.chain {
+			if root := r.edits.LostSince(ctx, env.Name, plan.Base, r.merges[i]); root != "" {
+				lost[plan.Commit] = rootstate.LostRoot{Name: root, Env: env.Name}
+				break
+			}
+		}
+	}
+	return lost
+}
+
+// finishedAt returns the commit at which an environment finished a merge, or "".
+func (r *pastReader) finishedAt(env, commit string) string {
+	t := r.target
+	applied, err := repository.FirstWith(r.snap, t.Prefix, env, t.line, commit)
+	if r.err = cmp.Or(r.err, err); applied == nil {
+		return ""
+	}
+	return applied.Commit
+}
+
+// drop looks for what an environment did to its part of a merge afterwards.
+type drop struct {
+	*pastReader
+	env            rootstate.Earlier
+	merge          record.Merge
+	root, finished string
+}
+
+// find returns the merge that dropped it, and words that complete a sentence about that one.
+func (d drop) find(ctx context.Context) (by record.Merge, how string) {
+	head, changed := d.target.Commit, d.env.Merges[d.merge.Commit].Changed
+	for _, member := range changed {
+		switch lost, isCommand := d.edits.Lost(ctx, d.env.Name, member, d.merge.Commit, head); {
+		case lost && !isCommand:
+			return d.lastToChange(ctx, head, nil), fmt.Sprintf("disabled or removed %s in %s", member, d.env.Name)
+		case lost:
+			if by, skipped := d.skippedCheck(ctx, member); skipped {
+				return by, fmt.Sprintf("removed %s in %s, without an approval and before it had passed", member, d.env.Name)
+			}
+		}
+	}
+	// What the root shares with that environment has changed for both.
+	files := lists.Without(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, append([]string{d.root}, lists.Among(d.apply.Upstream[d.root], d.apply.Members)...)...))
+	if restored := d.edits.Restored(ctx, d.merge, head, files); len(restored) > 0 {
+		return d.lastToChange(ctx, head, restored), "reverted them in " + d.env.Name
+	}
+	if d.finished == "" {
+		return by, ""
+	}
+	if altered := d.edits.Altered(ctx, d.merge, d.finished, files); len(altered) > 0 {
+		if by = d.lastToChange(ctx, d.finished, altered); rootstate.Concerns(by, d.root, nil) != rootstate.Direct {
+			return by, "changed them in " + d.env.Name + " before they applied there"
+		}
+	}
+	return by, ""
+}
+
+// skippedCheck reports whether a command was removed before it had passed with the merge, and nobody approved that.
+func (d drop) skippedCheck(ctx context.Context, command string) (by record.Merge, skipped bool) {
+	at := cmp.Or(d.finished, d.target.Commit)
+	lost, _ := d.edits.Lost(ctx, d.env.Name, command, d.merge.Commit, at)
+	by = d.lastToChange(ctx, at, nil)
+	there, err := repository.ReadMerge(d.snap, d.target.Prefix, d.env.Name, by.Commit)
+	d.err = cmp.Or(d.err, err)
+	return by, lost && (there == nil || there.Approved == nil && len(there.Reviewed) == 0)
+}
+
+// lastToChange returns the newest merge up to a commit that changed one of some files, or a declaration if files
+// is nil. It falls back to the target.
+func (d drop) lastToChange(ctx context.Context, upTo string, files []string) record.Merge {
+	for _, l := range d.landingsSince(upTo) {
+		if len(lists.Among(files, d.edits.Between(ctx, l.Base, l.Commit))) > 0 || files == nil && len(d.edits.Declarations(ctx, l)) > 0 {
+			return l
+		}
+	}
+	return record.Merge{Commit: d.target.Commit}
+}
+
+// landingsSince returns the merges after the dropped one, newest first.
+func (d drop) landingsSince(upTo string) (merges []record.Merge) {
+	t := d.target
+	landings, err := repository.Landings(d.snap, t.Prefix, t.Policy.Env.Name, repository.Between(t.line, upTo, d.merge.Commit))
+	d.err = cmp.Or(d.err, err)
+	for _, l := range landings {
+		merges = append(merges, *cmp.Or(l.Merge, &record.Merge{Commit: l.To, Base: l.From}))
+	}
+	return merges
+}

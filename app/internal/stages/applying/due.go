@@ -1,0 +1,124 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// OnLedger returns what the ledger says about the apply of a green commit, and the mark that a job
+// leaves there when it runs for that state.
+func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (record.Mark, reconcile.Apply, error) {
+	if t.Done || t.Refusal != "" {
+		return record.Mark{Version: record.Version, Commit: t.Commit}, reconcile.Apply{}, nil
+	}
+	env, news, newsErr := newsOf(snap, t, now)
+	last, err := repository.ReadMark(snap, t.Prefix, t.Policy.Env.Name)
+	if err := errors.Join(newsErr, err); err != nil {
+		return record.Mark{}, reconcile.Apply{}, err
+	}
+	return news.Mark(), env.Due(news, last), nil
+}
+
+// Resumable reports whether the ledger has a reason for a server to apply a target again.
+func Resumable(ctx context.Context, client *repository.Client, t Target, now time.Time) (bool, error) {
+	if !t.records.StoppedAt(t.Commit) {
+		return false, nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	_, news, err := newsOf(snap, t, now)
+	return news.Resumes(t.Policy.Env.ByRoot), err
+}
+
+// readHolds notes what the apply has read, and ignores the holds of a commit that a person runs again.
+// By root, a run may also follow another member's approval, which retries nothing, or a request, which has
+// ended the holds that it was for.
+func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
+	env, news, err := a.readNews(snap, t, now)
+	if a.Seen, a.Retry = news.Approvals, a.attempted(); a.byRoot() {
+		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
+	}
+	if a.Retry && a.byRoot() && in.Job {
+		mark, markErr := repository.ReadMark(snap, t.Prefix, env.Name)
+		a.Retry, err = !env.Due(news, mark).Requested, errors.Join(err, markErr)
+	}
+	env.Retry(rootstate.Scope{All: a.Retry})
+	env.Follow(a.identities)
+	a.Holds = env.Holds
+	return err
+}
+
+func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
+	a, err := FromLedger(snap, t)
+	if err != nil {
+		return rootstate.Env{}, rootstate.News{}, err
+	}
+	return a.readNews(snap, t, now)
+}
+
+// readNews returns the environment's records, and what has happened since the target's last apply.
+func (a *Apply) readNews(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
+	env, envErr := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
+	news, err := a.newsIn(snap, t, env, now)
+	return env, news, errors.Join(envErr, err)
+}
+
+func (a *Apply) newsIn(snap *ledger.Snapshot, t Target, env rootstate.Env, now time.Time) (rootstate.News, error) {
+	approvals, approvalsErr := a.listApprovals(snap, t, env)
+	earlier, err := repository.ReadChain(snap, t.Prefix, t.earlier, t.Policy.Env.Wait, t.line, env.Awaited())
+	return env.News(t.Commit, approvals, earlier, now), errors.Join(approvalsErr, err)
+}
+
+// listApprovals returns those of the range's merges, and those at the gates of its commits.
+func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env) (all []rootstate.Approval, _ error) {
+	included := RangeOf(a)
+	// An older commit returns to the range when one of its roots stops again. Its approvals are used by then.
+	unused := func(roots []string, commit string) []string {
+		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && included.HasApplied(root, commit) })
+	}
+	for _, m := range included.Merges {
+		if m.Approved == nil || m.Provisional {
+			continue
+		}
+		approval := rootstate.Approval{ID: rootstate.ShortHash(m.Commit)}
+		if t.Policy.Env.ByRoot {
+			approval.Roots = unused(slices.Collect(maps.Keys(m.Sources)), m.Commit)
+		}
+		all = append(all, approval)
+	}
+	for i, row := range a.Report.Green.Merges {
+		lines, err := a.earlierLines(snap, i)
+		if i == 0 {
+			lines, err = gating.GateLines(snap, t.Prefix, project.OpGreen(row.Commit, t.member))
+		}
+		if err != nil {
+			return nil, err
+		}
+		for n, l := range lines {
+			if !l.IsResolution() || cmp.Or(l.Environment, env.Name) != env.Name || project.DriftOf(l.Gate) != 0 {
+				continue
+			}
+			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp, Hotfix: project.IsHotfixGate(l.Gate)}
+			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
+				approval.Roots = unused(gating.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l)), row.Commit)
+			}
+			all = append(all, approval)
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,85 @@
+package applying
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Before has the results of earlier applies of the same commit. It authorises nothing: approvals
+// are read from the ledger.
+type Before struct {
+	// Applied are the successful members, with their reads.
+	Applied map[string][]run.InputRead `json:"applied,omitempty"`
+	// Components are those of the applied members.
+	Components []string `json:"components,omitempty"`
+	// Held are the held members, with their changed reads.
+	Held map[string][]run.InputRead `json:"held,omitempty"`
+	// Rounds are the rounds that opened, and Waves the gated waves.
+	Rounds []report.Round `json:"rounds,omitempty"`
+	Waves  []report.Wave  `json:"waves,omitempty"`
+	// Gates and Covering are the gates and merge commits that authorised the main pass.
+	Gates    []Opened `json:"gates,omitempty"`
+	Covering []string `json:"covering,omitempty"`
+	// Plans are what they applied, for Total.
+	Plans []AppliedPlan `json:"plans,omitempty"`
+}
+
+// follow inherits the previous apply's progress if its commit, base and gate match.
+func (a *Apply) follow(earlier *Apply) {
+	if earlier == nil || earlier.Report.Head != a.Report.Head {
+		return
+	}
+	if earlier.Fresh {
+		a.Again = earlier.Again + 1
+	}
+	if earlier.Report.Base != a.Report.Base || earlier.Report.Gate != a.Report.Gate || earlier.Op != a.Op || earlier.Report.Env != a.Report.Env {
+		return
+	}
+	b := Before{
+		Applied: maps.Clone(earlier.Before.Applied), Components: slices.Clone(earlier.Before.Components), Held: map[string][]run.InputRead{}, Waves: earlier.Report.Waves,
+		Gates: earlier.mainGates(), Covering: slices.Clone(earlier.Before.Covering),
+	}
+	b.Covering = lists.Union(b.Covering, slices.Collect(maps.Keys(earlier.Covering)))
+	b.Plans = slices.Concat(earlier.Before.Plans, earlier.appliedPlans())
+	if b.Applied == nil {
+		b.Applied = map[string][]run.InputRead{}
+	}
+	passes := earlier.Passes()
+	if passes == nil { // it decided nothing new
+		b.Held, b.Waves = earlier.Before.Held, earlier.Before.Waves
+	}
+	moved := earlier.moved(nil)
+	for _, m := range passes.Members() {
+		last := earlier.lastPlan(m.Member)
+		switch {
+		case m.Status == run.Applied:
+			b.Applied[m.Member], b.Components = last.Reads, append(b.Components, m.Component)
+		case m.Status == run.NoChanges:
+		case m.Status == run.Held || len(moved[m.Member]) > 0 || m.Status == run.Pending && last != earlier.Set.Members[m.Member]:
+			b.Held[m.Member] = moved[m.Member] // includes failed and unreached members
+		}
+	}
+	for _, r := range earlier.Report.Rounds {
+		if r.Status != report.WaveWaiting {
+			b.Rounds = append(b.Rounds, r)
+		}
+	}
+	a.Before, a.Round = b, max(1, earlier.Round)
+}
+
+// mark flags applied members that now change no resource. Otherwise an output such as a timestamp
+// would be applied again, and invalidate its readers, forever.
+func (b Before) mark(set *planning.PlanSet) {
+	for name, reads := range b.Applied {
+		if m := set.Members[name]; m != nil {
+			m.Done = slices.EqualFunc(m.Reads, reads, func(x, y run.InputRead) bool {
+				return x.From == y.From && x.Output == y.Output && x.Hash == y.Hash
+			})
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package applying
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recovery"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// execution takes an apply through its passes, and authorises their steps.
+type execution struct {
+	*stage.Stage
+	in      ApplyInput
+	apply   *Apply
+	pass    *Pass             // the current one
+	session *planning.Session // open for applying
+	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
+	lease   *lease.Lease
+	line    []git.Commit
+	// notRun has the members of the current pass whose code does not run.
+	notRun map[string]bool
+	// uncovered has the plans that wait for a pass. It is nil with gated waves, which have no rounds.
+	uncovered map[string]*planning.Uncovered
+}
+
+// newExecution requests the apply credentials, which nothing before the decision may have. An apply
+// by root may have nothing approved, and then only records its progress.
+func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
+	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
+	if !a.gated() {
+		ex.uncovered = map[string]*planning.Uncovered{}
+	}
+	if _, ex.line, err = in.Site.History(ctx, a.Branch); err == nil {
+		ex.reader, err = session.Open(ctx, stage.ForPlan)
+	}
+	if ex.session = ex.reader; err == nil && (!a.byRoot() || len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)) {
+		ex.session, err = session.Open(ctx, stage.ForApply)
+	}
+	return ex, err
+}
+
+// executor returns an executor for the current pass, with fresh worktrees and outputs.
+func (ex *execution) executor() (*executor.Executor, error) {
+	a := ex.apply
+	ex.notRun = ex.pass.Set.NotRun()
+	return &executor.Executor{
+		GatesOpen: ex.gatesOpen, Approvers: ex.approvers,
+		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
+		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
+		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
+		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
+	}, errors.Join(ex.session.ResetWorktrees(ex.pass.Set.Trees), ex.reader.ResetWorktrees(""))
+}
+
+// approvers falls back to those of the whole apply, for a round that their approval covers.
+func (ex *execution) approvers(members []string) (names []string) {
+	for _, member := range members {
+		names = lists.Union(names, ex.apply.approversOf(ex.pass, member))
+	}
+	if len(names) == 0 {
+		return ex.apply.Report.Approval.ApprovedBy
+	}
+	return names
+}
+
+// execute applies the saved plans and records the result.
+func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) error {
+	ex, err := newExecution(ctx, in, a, session, held)
+	if err != nil {
+		return err
+	}
+	if err := a.holdLaterWaves(); err != nil {
+		return err
+	}
+	if err := in.Journal.Save(ctx, a); err != nil {
+		return err
+	}
+	if a.Passes().Halted() == "" {
+		err := ex.claim(ctx)
+		var refusal *failure.Refusal
+		switch {
+		case errors.Is(err, record.ErrTaken):
+			ex.pass.State.Halt("superseded: " + record.ErrTaken.Error())
+		case errors.As(err, &refusal):
+			a.refuse(report.NotGreen, refusal.Message)
+			return in.Journal.Save(ctx, a)
+		case err != nil:
+			return err
+		}
+	}
+	if err := ex.storeCommands(ctx); err != nil {
+		return err
+	}
+	err = ex.passes(ctx)
+	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
+	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {
+		a.Passes().Cancel(cancelled.Error())
+		a.Waits, a.Report.Cancelled = cancelled.Error(), cancelled.Error()
+	} else if err != nil {
+		return errors.Join(err, ex.storePause(context.WithoutCancel(ctx)))
+	}
+	return ex.finish(ctx)
+}
+
+// mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.
+func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
+	a, site := ex.apply, ex.in.Site
+	if err := ex.fetch(ctx, len(tasks) == 0); err != nil {
+		return refusal, err
+	}
+	snap, snapErr := site.Ledger.Fetched(ctx)
+	notGreen, err := ex.stillGreen(ctx)
+	if err := errors.Join(snapErr, err); err != nil {
+		return refusal, err
+	}
+	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
+	env.Follow(a.identities)
+	step := rootstate.Step{
+		Path: a.path(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
+	}
+	if err == nil && env.MayStart(step).Guard == rootstate.Approvals {
+		var invalid string
+		invalid, err = ex.checkPass(ctx, snap)
+		step.Approvals = rootstate.Checked(invalid)
+	}
+	if err == nil && env.MayStart(step).Guard == rootstate.Gates {
+		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.StepRef) })
+	}
+	return env.MayStart(step), err
+}
+
+// fetch reads the branch, its tags and the ledger again. Before a batch it also verifies the lease.
+func (ex *execution) fetch(ctx context.Context, batch bool) error {
+	if !batch {
+		return repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch)
+	}
+	if err := repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch, ex.lease.Refspec()); err != nil {
+		return err
+	}
+	if err := ex.lease.Verify(ctx); err != nil {
+		return fmt.Errorf("checking the lease of env %s: %w", ex.in.Env, err)
+	}
+	return nil
+}
+
+// unfinished returns the members of the current pass whose code is running, or has yet to run.
+func (ex *execution) unfinished() []string {
+	state := &ex.pass.State
+	return slices.DeleteFunc(slices.Clone(state.Order), func(name string) bool { return ex.notRun[name] || state.Members[name].Status.Final() })
+}
+
+// stillGreen rereads the fetched tags and the checks, because a commit can be revoked during an apply.
+func (ex *execution) stillGreen(ctx context.Context) (string, error) {
+	a, site := ex.apply, ex.in.Site
+	tip, err := site.Clone.Resolve(ctx, site.BranchRef(a.Branch))
+	if err == nil && (len(ex.line) == 0 || ex.line[0].SHA != tip) { // a long history is slow to read for each step
+		tip, ex.line, err = site.History(ctx, a.Branch)
+	}
+	if err != nil {
+		return "", err
+	}
+	counting, err := repository.CountOne(ctx, site, ex.line, a.State.Commit)
+	if err != nil {
+		return "", err
+	}
+	if !counting.Green[a.State.Commit] {
+		return notGreen(a.State.Commit, a.Branch, counting), nil
+	}
+	declaration, err := site.Declaration(ctx, tip)
+	if err != nil {
+		if problem := failure.ForUser(err); problem != nil {
+			return fmt.Sprintf("the declaration on %s can't be read any more: %v", a.Branch, problem), nil
+		}
+		return "", err
+	}
+	return recheckGreen(ctx, site, a.State.Commit, declaration)
+}

@@ -1,0 +1,152 @@
+package applying
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// RangeOf returns the commits that an apply includes, and how far each member had got before it.
+func RangeOf(a *Apply) rootstate.Range {
+	r := rootstate.Range{Commits: a.Range, Ahead: a.Ahead, Upstream: a.Upstream, Holds: a.Holds}
+	if a.Unfinished != nil {
+		r.Unfinished = a.Unfinished.Commit
+	}
+	recorded := make(map[string]*record.Merge, len(a.Merges))
+	for i, m := range a.Merges {
+		recorded[m.Commit] = &a.Merges[i]
+	}
+	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+		r.Merges = append(r.Merges, *cmp.Or(recorded[row.Commit], &record.Merge{Commit: row.Commit}))
+	}
+	r.Merges = rootstate.WithNewNames(r.Merges, nil, r.HasApplied)
+	return r
+}
+
+func (a *Apply) path() rootstate.Path {
+	switch {
+	case a.Correction != nil:
+		return rootstate.Correction
+	case a.Release != nil:
+		return rootstate.Promote
+	}
+	return rootstate.GreenApply
+}
+
+// facts describes the apply and its main pass.
+func (a *Apply) facts() rootstate.Apply {
+	f := rootstate.Apply{
+		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
+		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories, Machine: a.machine.ID, Busy: a.Stops,
+	}
+	if a.Set == nil {
+		return f
+	}
+	f.Plans = make(map[string]rootstate.Plan, len(a.Set.Members))
+	nothing, notRun := a.Set.Nothing(), a.Set.NotRun()
+	for name, m := range a.Set.Members {
+		f.Plans[name] = rootstate.Plan{
+			Empty: nothing[name], Runs: !notRun[name], Failed: m.Error != "", Hole: m.IsHole(), Source: a.Set.Sources[name],
+			Wave: cmp.Or(a.State.Members[name], &run.MemberState{}).Wave, Group: a.Set.WithGroups([]string{name}), Hotfix: a.hotfixes[name] != nil,
+			Locks: m.Planned.Stored != nil && m.Planned.Stored.Locks,
+		}
+	}
+	return f
+}
+
+// cover decides each member of a set by the approved plans since its own commit.
+func (a *Apply) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
+	covered := a.facts().Cover(approved, a.sideOf(set), set.NotRun())
+	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Busy() })
+	return covered
+}
+
+// sideOf returns a fresh plan for comparison. Signed approvals are only for the sources that they name.
+func (a *Apply) sideOf(set *planning.PlanSet) cover.Side {
+	side := set.Side()
+	if !a.Policy.Rule(a.Op, a.Policy.Env.Gate).Signed() {
+		side.SameCode = rootstate.SameCode(a.Merges, side.Sources)
+	}
+	return side
+}
+
+// verdicts returns the coverage as the report has it.
+func (a *Apply) verdicts() (covered cover.Report) {
+	for _, row := range a.Report.Green.Cover {
+		covered.Members = append(covered.Members, cover.Verdict{Member: row.Member, Status: cover.Status(row.Status), Code: row.Code})
+	}
+	return covered
+}
+
+// end describes the end of an apply that has started, or that had nothing to apply.
+func (a *Apply) end(now time.Time) rootstate.End {
+	end := rootstate.End{Token: a.Token, Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: a.stateUses()}
+	end.Results, end.Idle = a.results(a.State.Order), a.idle()
+	for name, r := range end.Results {
+		if r.Status == run.Applied {
+			end.Ran = append(end.Ran, name)
+		}
+	}
+	for _, p := range a.Before.Plans {
+		if len(p.Entries) > 0 {
+			end.Ran = append(end.Ran, p.Member)
+		}
+	}
+	return end
+}
+
+// results returns how far some members have got.
+func (a *Apply) results(members []string) map[string]rootstate.Result {
+	results, passes := make(map[string]rootstate.Result, len(members)), a.Passes()
+	for _, name := range members {
+		m := passes.Member(name)
+		started := slices.ContainsFunc(passes, func(s *run.State) bool { return s.Members[name] != nil && s.Members[name].Started > 0 })
+		results[name] = rootstate.Result{Status: m.Status, Started: started, BlockedBy: m.BlockedBy, WaitsAt: a.waitsAt(name)}
+	}
+	return results
+}
+
+func (a *Apply) waitsAt(member string) rootstate.GateKind {
+	closed := func(p *Pass) bool { return p.waits() && p.Set.Members[member] != nil }
+	switch i := slices.IndexFunc(a.Later, closed); {
+	case i >= 0 && len(a.Later[i].Moved[member]) > 0:
+		return rootstate.ChangedReadGate
+	case i >= 0:
+		return rootstate.RoundGate
+	case slices.ContainsFunc(a.ComponentGates, closed):
+		return rootstate.ComponentGate
+	}
+	return rootstate.NoGate
+}
+
+// stateUses returns what each pass did to the states of its roots, or nil if the apply does not track them.
+func (a *Apply) stateUses() []rootstate.StateUse {
+	if a.States == nil {
+		return nil
+	}
+	uses := []rootstate.StateUse{}
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		nothing := p.Set.Nothing()
+		for name, m := range p.Set.Members {
+			ran := cmp.Or(p.State.Members[name], &run.MemberState{})
+			use := rootstate.StateUse{
+				Root: name, RemovedAt: m.RemovedAt, Planned: m.Error+m.Planned.File != "", Started: ran.Started > 0, Done: ran.Status == run.Applied || nothing[name],
+			}
+			if stored := m.Planned.Stored; stored != nil {
+				if use.Read, use.Resources = true, stored.After; !stored.Empty { // otherwise the apply chooses the lineage
+					use.Lineage = stored.Lineage
+				}
+			}
+			uses = append(uses, use)
+		}
+	}
+	return uses
+}

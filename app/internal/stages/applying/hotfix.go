@@ -1,0 +1,121 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// maxHotfixes bounds the plans that one apply offers, because each is stored on the ledger.
+const maxHotfixes = 10
+
+// hotfixPlan returns the plan that a component's hotfix gate is about.
+func (a *Apply) hotfixPlan(component string) (*planning.PlanSet, error) {
+	members := slices.DeleteFunc(slices.Collect(maps.Keys(a.Set.Members)), func(name string) bool { return a.Set.Members[name].Component != component })
+	return a.Set.Only(a.Set.WithGroups(members))
+}
+
+// findHotfixes notes the members whose present plan is approved at a hotfix gate.
+func (a *Apply) findHotfixes(approved []cover.Merge) error {
+	a.hotfixes = map[string]*cover.Merge{}
+	for i, p := range approved {
+		if !project.IsHotfixGate(p.Gate) {
+			continue
+		}
+		for _, component := range a.Set.Selection.Order() {
+			if p.Gate != project.HotfixGate(a.Policy.Env.Gate, component) {
+				continue
+			}
+			set, err := a.hotfixPlan(component)
+			if err != nil {
+				return err
+			}
+			lacks := slices.Collect(maps.Values(p.Lacks))
+			switch {
+			case !digest.Same(p.Digest, set.Document.Digest):
+			case p.Revoked || len(lacks) > 0:
+				a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + cmp.Or(p.Invalid, strings.Join(slices.Sorted(slices.Values(lacks)), "; "))})
+			case p.Hash() == set.Side().Hash():
+				for name := range set.Members {
+					a.hotfixes[name] = &approved[i]
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// relyOnHotfixes adds their approvals to those that must stay valid, and that the apply records.
+func (a *Apply) relyOnHotfixes() {
+	var r cover.Report
+	for _, name := range slices.Sorted(maps.Keys(a.hotfixes)) {
+		if a.Stops[name].Cause == "" {
+			r.Members = append(r.Members, cover.Verdict{Member: name, By: a.hotfixes[name]})
+		}
+	}
+	for key, members := range a.rely(r) {
+		if a.Covering == nil {
+			a.Covering = map[string][]string{}
+		}
+		a.Covering[key] = lists.Union(a.Covering[key], members)
+	}
+}
+
+// offerHotfixes stores the plans that wait for an earlier environment, so that they can be approved as hotfixes.
+// It writes no pending record, because nobody is asked to.
+func (a *Apply) offerHotfixes(ctx context.Context, st *stage.Stage, site *repository.Site) error {
+	var questions []gating.Question
+	for _, component := range a.waitingComponents() {
+		set, err := a.hotfixPlan(component)
+		if err != nil {
+			return err
+		}
+		at := Opened{Gate: project.HotfixGate(a.Policy.Env.Gate, component), Digest: set.Document.Digest}
+		q := gating.Query(st, a.Policy, a.Op, at.Digest)
+		q.Gate = at.Gate
+		questions = append(questions, gating.Question{Site: site, Member: a.Member, Query: q, Plan: gatePlan(set)})
+		line := a.lineAt(at, set)
+		a.Report.Green.Hotfixes = append(a.Report.Green.Hotfixes, report.Hotfix{Component: component, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources, Sign: line.Sign})
+	}
+	return gating.Offer(ctx, questions)
+}
+
+// waitingComponents returns those that wait for an earlier environment. The ones that the newest merges changed come first.
+func (a *Apply) waitingComponents() (components []string) {
+	var members []string
+	for _, m := range a.Merges {
+		members = append(members, m.Changed...)
+	}
+	for _, name := range append(members, slices.Sorted(maps.Keys(a.decided))...) {
+		if a.decided[name].Cause == record.After && len(components) < maxHotfixes {
+			components = lists.Union(components, []string{a.Set.Members[name].Component})
+		}
+	}
+	return components
+}
+
+// HotfixLine returns the line that has been offered at a hotfix gate with a digest, or the zero Line.
+func HotfixLine(snap *ledger.Snapshot, t Target, named report.Line) (report.Line, error) {
+	plans, err := gating.WaitingPlans(snap, t.Prefix, gate.Query{Op: named.Op, Gate: named.Gate, Env: t.Policy.Env.Name, Digest: named.Digest})
+	unapplied := slices.ContainsFunc(Range(t), func(commit string) bool { return project.OpGreen(commit, t.member) == named.Op })
+	if len(plans) == 0 || !unapplied {
+		return report.Line{}, err
+	}
+	named.Sources, named.Member = plans[len(plans)-1].Sources, t.member
+	return named, err
+}

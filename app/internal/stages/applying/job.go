@@ -1,0 +1,88 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// ErrNotDue means that an apply with IfDue had no reason to run.
+var ErrNotDue = errors.New("no apply is due")
+
+// prepareJob brings the ledger up to date for a job, which may run before the record job and
+// the comment job. It returns the mark to store, or nil.
+func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Mark, error) {
+	if !in.Job && !in.IfDue || in.Wave > 1 {
+		return nil, nil
+	}
+	t, err := GreenTarget(ctx, st, in)
+	if err == nil && !t.Done && t.Refusal == "" && in.Site.Forge != nil {
+		if err := recordMissing(ctx, st, in, t); err != nil {
+			return nil, err
+		}
+		if t, err = GreenTarget(ctx, st, in); err == nil { // the first record decides the base
+			quiet := in
+			quiet.Progress = nil // the comments are read again after the plan
+			err = readApplyComments(ctx, st, quiet, t)
+		}
+	}
+	if _, refused := errors.AsType[*failure.Refusal](err); refused && t.absent && in.IfDue {
+		return nil, fmt.Errorf("%w: %w", ErrNotDue, err)
+	} else if err != nil {
+		return nil, err
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switch mark, apply, err := OnLedger(snap, t, st.Now()); {
+	case err != nil || apply.Due():
+		return &mark, err
+	case !in.IfDue:
+		return nil, nil
+	case t.Done:
+		return nil, fmt.Errorf("%w: %s is already applied", ErrNotDue, project.Short(t.Commit))
+	}
+	return nil, fmt.Errorf("%w: %s", ErrNotDue, cmp.Or(t.Refusal, "the apply of "+project.Short(t.Commit)+" failed or is waiting, and there is no new approval"))
+}
+
+// recordMissing records the branch if the commit has no merge record or one is provisional, since an
+// approval would be missing.
+func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	_, merges, err := MergesOf(snap, t)
+	if err != nil || len(merges) > 0 && merges[0].Commit == t.Commit && !slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Provisional }) {
+		return err
+	}
+	defer repository.SetSnapshot(in.Site, nil)
+	_, err = recording.Record(ctx, st, recording.RecordInput{
+		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
+		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress,
+	})
+	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
+		return nil // the apply plans too, and reports the failure on the forge
+	}
+	return err
+}
+
+func storeMark(ctx context.Context, in ApplyInput, mark *record.Mark) error {
+	if mark == nil {
+		return nil
+	}
+	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
+		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Member), in.Env), Content: mark.JSON()}}, nil
+	}))
+}

@@ -1,0 +1,122 @@
+package applying
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// moved returns the members whose reads changed since they were planned, in this apply or an
+// earlier one. No earlier approval covers them. again is the new plan, or nil.
+func (a *Apply) moved(again *planning.PlanSet) map[string][]run.InputRead {
+	out := map[string][]run.InputRead{}
+	add := func(member string, reads []run.InputRead) {
+		for _, r := range reads {
+			same := func(x run.InputRead) bool { return x.From == r.From && x.Output == r.Output }
+			if i := slices.IndexFunc(out[member], same); i >= 0 {
+				out[member][i].Now = r.Now
+			} else {
+				out[member] = append(out[member], r)
+			}
+		}
+	}
+	for name, reads := range a.Before.Held {
+		add(name, reads)
+	}
+	for _, s := range a.Passes() {
+		for name, m := range s.Members {
+			add(name, m.Reads)
+		}
+	}
+	for _, p := range a.Later {
+		for name, reads := range p.Moved {
+			add(name, reads)
+		}
+	}
+	if again != nil {
+		for name, m := range again.Members {
+			for _, earlier := range a.plansOf(name) {
+				add(name, movedSince(m, earlier))
+			}
+		}
+	}
+	return out
+}
+
+// plansOf are the plans of a member in the passes of this apply, oldest first.
+func (a *Apply) plansOf(member string) []*planning.PlannedMember {
+	out := []*planning.PlannedMember{a.Set.Members[member]}
+	for _, p := range a.Later {
+		if m := p.Set.Members[member]; m != nil {
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// lastPlan is the newest plan of a member in a pass of this apply.
+func (a *Apply) lastPlan(member string) *planning.PlannedMember {
+	plans := a.plansOf(member)
+	return plans[len(plans)-1]
+}
+
+// movedSince returns the reads that changed since an earlier plan of the member. For a hole that is
+// all of them, so it always gets a round.
+func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []run.InputRead {
+	var out []run.InputRead
+	for _, now := range m.Reads {
+		if readsWithin(earlier, now) {
+			continue // any value passed within the group is approved
+		}
+		if earlier.AllowsAny(now) {
+			continue
+		}
+		then := run.PlannedRead(now.From, now.Output, digest.Value{}, now.Sensitive)
+		for _, r := range earlier.Reads {
+			if r.From == now.From && r.Output == now.Output {
+				then = r
+			}
+		}
+		if r, moved := then.MovedTo(now); moved {
+			out = append(out, r)
+		}
+	}
+	for _, r := range earlier.Unknown {
+		if readsWithin(m, run.InputRead{From: r.Component, Output: r.Output}) {
+			out = append(out, run.InputRead{From: r.Component, Output: r.Output, Planned: run.NotKnown, Now: run.InGroup})
+		}
+	}
+	return out
+}
+
+// readsWithin reports whether a member was grouped with its upstream.
+func readsWithin(m *planning.PlannedMember, r run.InputRead) bool {
+	return slices.ContainsFunc(m.Within, func(x run.InputRead) bool { return x.From == r.From && x.Output == r.Output })
+}
+
+// uncoverMoved removes the coverage of members whose reads changed.
+func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report {
+	for i, v := range r.Members {
+		if v.Status == cover.Covered && len(moved[v.Member]) > 0 {
+			read := moved[v.Member][0]
+			r.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Uncovered, Reason: fmt.Sprintf("`%s.%s` has changed since its plan was approved", read.From, read.Output)}
+		}
+	}
+	return r
+}
+
+// anyRead returns the reads that may have changed when the earlier plan is unknown.
+func anyRead(m *planning.PlannedMember) []run.InputRead {
+	var out []run.InputRead
+	for _, r := range m.Reads {
+		out = append(out, run.InputRead{From: r.From, Output: r.Output, Planned: run.NotKept, Now: r.Planned, Sensitive: r.Sensitive})
+	}
+	for _, r := range m.Within {
+		out = append(out, run.InputRead{From: r.From, Output: r.Output, Planned: run.NotKept, Now: run.InGroup})
+	}
+	return out
+}

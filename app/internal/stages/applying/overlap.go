@@ -1,0 +1,215 @@
+package applying
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Overlap lets a server start an apply by root while others of the environment are running. The zero value is for
+// an apply that runs alone.
+type Overlap struct {
+	Lease *stage.SharedLease
+	// Running are the applies that hold the lease too, as they were last stored. Each has been through [HandOver].
+	Running []*Apply
+	// Ended are those that the previous apply left some members to.
+	Ended []*Apply
+}
+
+// Beside returns the input for an apply that may overlap others.
+func Beside(in ApplyInput, o Overlap) ApplyInput {
+	in.overlap = o
+	return in
+}
+
+// The reasons why an apply cannot start beside another.
+var (
+	ErrAlone       = errors.New("it has to wait for the running applies to end")
+	ErrNotUnderWay = errors.New("another apply is just starting or ending")
+)
+
+// Admits reports whether other applies may start beside a running one.
+func Admits(a *Apply) bool { return a.State.Independent }
+
+// CanOverlap reports whether the applies of an environment may run beside each other.
+func CanOverlap(env project.Env) bool { return env.ByRoot && env.WaveGate == "" }
+
+// HasBusy reports whether an apply has left members alone because of another one.
+func HasBusy(a *Apply) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.Stops)), record.Stop.Busy)
+}
+
+// Reserved returns the members that a running apply may still change.
+func Reserved(a *Apply) []string { return rootstate.Reserved(a.Passes(), a.Stops) }
+
+// Awaited returns the commits of the applies that an apply has left members to.
+func Awaited(a *Apply) (commits []string) {
+	for _, name := range slices.Sorted(maps.Keys(a.Stops)) {
+		if stop := a.Stops[name]; stop.Cause == record.Applying {
+			commits = lists.Union(commits, []string{stop.Started})
+		}
+	}
+	return commits
+}
+
+// Shows returns the merge commits that are to show an apply. One that is in an apply beside it stays with that,
+// unless this one has planned a member for it.
+func Shows(a *Apply) (commits []string) {
+	included, awaited := RangeOf(a), Awaited(a)
+	planned := slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return a.Stops[name].Busy() })
+	for _, m := range included.Merges {
+		elsewhere := slices.ContainsFunc(awaited, func(other string) bool { return slices.Index(a.Range, other) <= slices.Index(a.Range, m.Commit) })
+		if !elsewhere || included.Carries(m, planned...) {
+			commits = append(commits, m.Commit)
+		}
+	}
+	return commits
+}
+
+// HandOver records what a running apply has finished, and reserves the rest for it. a is a copy from the
+// store: the apply itself continues, and learns of this from the ledger.
+func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Time) error {
+	defer repository.SetSnapshot(site, nil)
+	return repository.Pushed(site.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		own, end := env.Own(a.facts(), a.Token), a.end(now)
+		if end.Reserved = slices.DeleteFunc(Reserved(a), func(name string) bool { return !own(name) }); len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
+			return nil, ErrNotUnderWay
+		}
+		if slices.Equal(end.Reserved, env.ReservedBy(a.Token)) {
+			return nil, nil
+		}
+		return a.recordPart(snap, env, end)
+	})))
+}
+
+// endBeside records the end of an apply that has handed over. A newer one asks for the approvals that it lacked.
+func (a *Apply) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
+	a.RootGates, a.handedOver = slices.DeleteFunc(a.RootGates, (*Pass).waits), true
+	if !env.CanHandOver(a.Token) { // it is recorded already
+		return nil, nil
+	}
+	return a.recordPart(snap, env, end)
+}
+
+// HandedOver reports whether an apply that has just ended was followed by a newer one.
+func HandedOver(a *Apply) bool { return a.handedOver }
+
+// DueBeside reports whether another apply of a target could get further than the newest one, which is of the same
+// commit. running may include that.
+func DueBeside(ctx context.Context, client *repository.Client, t Target, newest *Apply, running []*Apply, now time.Time) (bool, error) {
+	var reserved []string
+	for _, a := range running {
+		reserved = append(reserved, Reserved(a)...)
+	}
+	if newest.Set == nil || !newest.byRoot() || newest.gated() {
+		return false, nil
+	}
+	if RangeOf(newest).Unblocked(newest.Stops, reserved) {
+		return true, nil
+	}
+	// The ledger has the stops of several runs, and of a running one only after it has handed over.
+	left := newest.facts().Left(newest.end(now))
+	maps.DeleteFunc(left, func(name string, stop record.Stop) bool { return stop.Busy() || slices.Contains(reserved, name) })
+	snap, err := client.Snapshot(ctx)
+	if err != nil || len(left) == 0 {
+		return false, err
+	}
+	a, rangeErr := FromLedger(snap, t)
+	env, err := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
+	if err := errors.Join(rangeErr, err); err != nil {
+		return false, err
+	}
+	env.Holds.Stopped, env.Holds.Commit, env.Holds.Seen = left, t.Commit, newest.Seen
+	news, err := a.newsIn(snap, t, env, now)
+	return news.Resumes(true), err
+}
+
+func (o Overlap) admits(env project.Env) error {
+	if len(o.Running) > 0 && !CanOverlap(env) {
+		return ErrAlone
+	}
+	return nil
+}
+
+func (o Overlap) tokens() (tokens []string) {
+	for _, a := range o.Running {
+		tokens = append(tokens, a.Token)
+	}
+	return tokens
+}
+
+// busy returns the members that a session has to leave to the running applies, or nil.
+func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootstate.Env) (rootstate.Stops, error) {
+	if len(o.Running) == 0 {
+		return nil, nil //nolint:nilnil // an empty map
+	}
+	running := map[string]*run.State{}
+	for _, a := range o.Running {
+		running[a.Token] = &a.State
+	}
+	estate, err := planning.Estate(ctx, session)
+	return env.Busy(running, estate), err
+}
+
+// links returns what ties each member of a set to others, or nil if the apply keeps to its waves.
+func (a *Apply) links(set *planning.PlanSet) map[string]run.Links {
+	if !a.byRoot() || a.gated() {
+		return nil
+	}
+	links := make(map[string]run.Links, len(set.Members))
+	for _, id := range a.identities {
+		if set.Members[id.Name] != nil {
+			links[id.Name] = run.Links{Upstream: lists.Among(a.Upstream[id.Name], a.Members), State: id.State, Gated: len(a.trailingGates([]string{id.Component})) > 0}
+		}
+	}
+	return links
+}
+
+// isQueued reports whether every selected member waits for another apply.
+func (a *Apply) isQueued() bool {
+	return HasBusy(a) && !slices.ContainsFunc(slices.Collect(maps.Keys(a.Set.Members)), func(name string) bool { return !a.Stops[name].Busy() })
+}
+
+// waitForOthers ends an apply that can start nothing. It changes no record, and only says what its members wait for.
+func waitForOthers(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
+	a.inheritErrors(in)
+	a.Report.Status, a.Report.Message = report.Waiting, a.reportStops()
+	return listMerges(ctx, st, in, t, a)
+}
+
+// mayBeOfOthers returns a function that reports whether another apply may be changing a member.
+func (a *Apply) mayBeOfOthers() func(member string) bool {
+	own := Reserved(a)
+	for _, name := range own {
+		own = lists.Union(own, a.Upstream[name])
+	}
+	return func(member string) bool { return !slices.Contains(own, member) && slices.Contains(a.Members, member) }
+}
+
+// ownMembers returns the members that the apply has not handed over.
+func (ex *execution) ownMembers(ctx context.Context) ([]string, error) {
+	a := ex.apply
+	if !a.State.Independent {
+		return a.State.Order, nil
+	}
+	snap, err := ex.in.Site.Ledger.Fetched(ctx) // a handover is pushed from the same clone
+	if err != nil {
+		return nil, err
+	}
+	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
+	own := env.Own(a.facts(), a.Token)
+	return slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return !own(name) }), err
+}

@@ -1,0 +1,167 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Pass is a set of members planned together, with its authorisation and progress. The main pass
+// plans everything, and later passes replan held members.
+type Pass struct {
+	Set   *planning.PlanSet `json:"set,omitempty"`
+	State run.State         `json:"state"`
+	// Covering maps approved plans, by keyOf, to the members they cover, and Gates lists the opened gates. All
+	// these approvals must stay valid.
+	Covering map[string][]string `json:"covering,omitempty"`
+	Gates    []Opened            `json:"gates,omitempty"`
+	// Round and Wave number the pass's round or gated wave; 0 means none.
+	Round int `json:"round,omitempty"`
+	Wave  int `json:"wave,omitempty"`
+	// Asked is the gate of the round or wave, or nil if earlier approvals cover it. It is added to
+	// Gates when it opens.
+	Asked      *Opened  `json:"asked,omitempty"`
+	ApprovedBy []string `json:"approvedBy,omitempty"`
+	// Moved has the changed reads, by member.
+	Moved map[string][]run.InputRead `json:"moved,omitempty"`
+	// Component is set in Apply.ComponentGates. Unenforced is set only in runs that an earlier
+	// version stored, and keeps the gate closed.
+	Component  string   `json:"component,omitempty"`
+	Unenforced []string `json:"unenforced,omitempty"`
+	// Code says why the pass's gate is closed.
+	Code gate.Code `json:"reasonCode,omitempty"`
+	// Closed explains Code at the main gate or a root's gate, without the approve command.
+	Closed string `json:"closed,omitempty"`
+	// Missing are the owners and waivers that the closed gate lacks.
+	Missing []gate.Need `json:"missing,omitempty"`
+}
+
+// waits reports whether the pass's gate is closed.
+func (p *Pass) waits() bool { return p.Asked != nil && len(p.Gates) == 0 }
+
+// Opened is a gate of the apply's op that let a pass apply.
+type Opened struct {
+	// Op is set if it differs from the apply's. Base is the base gate of a round or wave.
+	Op     string        `json:"op,omitempty"`
+	Base   string        `json:"base,omitempty"`
+	Gate   string        `json:"gate"`
+	Digest digest.Digest `json:"digest"`
+	// Sources is the hash that the opening approval named. Later checks need an approval of the same.
+	Sources string `json:"sources,omitempty"`
+}
+
+// opOf is the op of one of the apply's gates.
+func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
+
+// current returns the pass being executed.
+func (a *Apply) current() *Pass {
+	if n := len(a.Later); n > 0 {
+		return a.Later[n-1]
+	}
+	return &a.Pass
+}
+
+// Passes are the states of every pass, none before the main one starts.
+func (a *Apply) Passes() run.Passes {
+	if len(a.State.Members) == 0 {
+		return nil
+	}
+	out := run.Passes{&a.State}
+	for _, p := range a.Later {
+		out = append(out, &p.State)
+	}
+	return out
+}
+
+// Further returns the plans after the main pass: the later passes, then the gates of components and roots.
+func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGates, a.RootGates) }
+
+// begin makes a new pass the current one.
+func (ex *execution) begin(ctx context.Context, p *Pass) error {
+	maps.DeleteFunc(ex.uncovered, func(name string, _ *planning.Uncovered) bool { return p.Set.Members[name] != nil })
+	ex.pass, ex.apply.Later = p, append(ex.apply.Later, p)
+	return ex.in.Journal.Save(ctx, ex.apply)
+}
+
+// passes executes the current pass and all following ones.
+func (ex *execution) passes(ctx context.Context) error {
+	for {
+		steps, err := ex.executor()
+		if err != nil {
+			return err
+		}
+		if err := steps.Run(ctx, ex.mayStart); err != nil {
+			return err
+		}
+		// A stopping server still records an apply whose last step has ended.
+		if err := ex.holdStaleReaders(context.WithoutCancel(ctx)); err != nil {
+			return err
+		}
+		next, err := ex.nextPass(ctx)
+		if err != nil || next == nil {
+			return err
+		}
+		if err := ex.begin(ctx, next); err != nil {
+			return err
+		}
+	}
+}
+
+// checkPass returns why an approval of the pass is no longer valid, or "".
+func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (string, error) {
+	if revoked, err := ex.apply.revokedSince(snap, ex.unfinished()); err != nil || revoked != "" {
+		return revoked, err
+	}
+	return checkApprovals(ctx, ex.Stage, ex.in.Site, snap, ex.apply, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
+		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
+	})
+}
+
+// checkApprovals returns why an approval of a gate or covering merge is no longer valid, or "". set
+// is what the gates bind.
+func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []Opened, set *planning.PlanSet, counts func(merge string) bool) (string, error) {
+	for _, g := range gates {
+		d, err := Ask(ctx, st, site, snap, a, g, set)
+		if err != nil {
+			return "", err
+		}
+		if !d.Open {
+			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
+		}
+	}
+	plans, err := approvals{Stage: st, site: site, snap: snap, apply: a, only: counts}.read(ctx)
+	for _, p := range plans {
+		switch {
+		case p.LostReliance != "":
+			return cover.LostRelianceReason(p.PR, p.LostReliance), nil
+		case p.Revoked:
+			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
+		}
+		for _, member := range a.current().Covering[keyOf(&p)] {
+			if p.Lacks[member] != "" {
+				return p.Lacks[member], nil
+			}
+		}
+	}
+	return "", err
+}
+
+// Opened returns the opened gates of all passes.
+func (a *Apply) Opened() []Opened {
+	out := slices.Clone(a.Gates)
+	for _, p := range slices.Concat(a.Later, a.ComponentGates) { // those of roots count as approved plans
+		out = append(out, p.Gates...)
+	}
+	return out
+}

@@ -1,0 +1,209 @@
+package applying
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
+	return repository.EnvUpdate(a.Prefix, a.Policy.Env.Name, edit)
+}
+
+// followRoots brings the records up to date with renamed roots and environments. It stores them at once, so
+// that notes and other runs know the new names too.
+func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *planning.Session) error {
+	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		for _, name := range session.Former() {
+			former, err := repository.ReadEnv(snap, a.Prefix, name)
+			if err != nil {
+				return nil, err
+			}
+			env.Inherit(former)
+		}
+		env.Follow(a.identities)
+		if a.Holds.Holds, a.Holds.Running = env.Holds.Holds, env.Holds.Running; a.Correction != nil {
+			a.Correction.Idle = env.States.Idle
+		} else {
+			a.States.Idle = env.States.Idle
+		}
+		return nil, nil
+	})
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if files, err := follow(snap); err != nil || len(files) == 0 || in.DryRun {
+		return err
+	}
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Renamed roots", follow))
+}
+
+// claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run
+// has written one.
+func (ex *execution) claim(ctx context.Context) error {
+	a := ex.apply
+	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		if a.trackSteps(env); env.Owns(a.Token) || env.Continues(a.Token) {
+			return a.changesFiles(snap, starting)
+		}
+		attempt := record.Attempt{
+			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
+			StartedAt: gate.Timestamp(ex.Now()), Rounds: a.heldForRounds(), ApprovedBy: a.earlierApprovers(),
+		}
+		switch err := env.Claim(a.path(), attempt, a.Follows, repository.SHAs(ex.line), ex.in.overlap.tokens()...); {
+		case errors.Is(err, record.ErrTaken):
+			return nil, err
+		case err != nil:
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		return a.changesFiles(snap, starting)
+	})))
+}
+
+// storePause records what an apply has changed so far, when it leaves the rest to a later run.
+func (ex *execution) storePause(ctx context.Context) error {
+	a := ex.apply
+	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		a.untrackSteps(env)
+		return a.changesFiles(snap, paused)
+	})))
+}
+
+// storeStops records why an apply that did not start has ended.
+func storeStops(ctx context.Context, in ApplyInput, a *Apply) error {
+	if a.decided == nil || a.Report.Status == report.Nothing || WaveSkipped(a) || len(in.overlap.Running) > 0 {
+		return nil
+	}
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		env.After(a.facts(), rootstate.End{Stops: a.decided, Seen: a.Seen, Retry: a.Retry})
+		_, confirmed, err := a.confirm(snap)
+		return confirmed, err
+	})))
+}
+
+// storeAttempt leaves on the ledger what the next apply needs to know about this one. complete
+// reports that the commit will be recorded as applied.
+func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
+	a := ex.apply
+	if complete && !a.byComponents() {
+		return nil
+	}
+	end := a.end(ex.Now())
+	if cancelled := runctl.Cancelled(ctx); cancelled != nil {
+		end.Cancelled = cancelled.Error()
+	}
+	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		if a.untrackSteps(env); env.Continues(a.Token) {
+			return a.endBeside(snap, env, end)
+		}
+		if !env.Owns(a.Token) {
+			return nil, nil
+		}
+		if a.byComponents() {
+			env.Attempt.Rounds = a.heldForRounds()
+		}
+		if complete {
+			return a.changesFiles(snap, ended)
+		}
+		env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, a.usedApprovers()), a.passed()
+		return a.recordPart(snap, env, end)
+	})))
+}
+
+// recordPart records how far an apply has got with its own members, without counting its commit as applied.
+func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
+	facts := a.facts()
+	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
+	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
+	if env.After(facts, end); a.byRoot() {
+		part, err = a.partFiles(snap, finished, behind, end.EndedAt)
+	}
+	at := ended
+	if len(end.Reserved) > 0 {
+		at = starting
+	}
+	changes, changesErr := a.changesFiles(snap, at)
+	return append(part, changes...), errors.Join(err, changesErr)
+}
+
+// partFiles records an apply by root that finished only some members, unless it repeats the last such record.
+func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
+	part := a.applyRecord(record.ViaNothing, timestamp)
+	if len(a.usedApprovers()) > 0 {
+		part = a.applyRecord(a.State.Via, timestamp)
+	}
+	a.Pending = RangeOf(a).Carried(behind...)
+	part.Members, part.Behind, part.Pending = finished, behind, a.Pending
+	parts, err := repository.ReadParts(snap, a.Prefix, part.Env, part.Commit)
+	if n := len(parts); err != nil || n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
+		return nil, err
+	}
+	plan, err := a.planFiles(part.Via)
+	return append(plan, ledger.File{Path: record.PartPath(a.Prefix, part.Env, part.Commit, len(parts)+1), Content: part.JSON()}), err
+}
+
+// planFiles returns the files of the plan that an apply record names.
+func (a *Apply) planFiles(via string) ([]ledger.File, error) {
+	if via == record.ViaNothing || len(a.Report.Members) == 0 {
+		return nil, nil
+	}
+	stored := a.storable()
+	files, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
+	return files, err
+}
+
+// writeApplied records that every member is up to date, with the plan, unless that is recorded. It may
+// release held, which can be nil.
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
+	end, token := a.end(st.Now()), a.Token
+	done := a.applyRecord(via, end.EndedAt)
+	if end.Record = &done; via == record.ViaNothing { // it has claimed no attempt
+		token = ""
+	}
+	return repository.Pushed(held.WriteLast(ctx, site.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		if a.untrackSteps(env); env.Continues(a.Token) { // a newer commit has started, whose record follows
+			return a.endBeside(snap, env, a.end(st.Now()))
+		}
+		files, err := a.recordFiles(snap, done, *env)
+		changes, changesErr := a.changesFiles(snap, ended)
+		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
+			env.Ran(end.Ran)
+			return changes, err
+		}
+		if err := env.Fence(done.Commit, repository.SHAs(line), token); err != nil {
+			return nil, &failure.Refusal{Message: err.Error()}
+		}
+		env.After(a.facts(), end)
+		plan, err := a.planFiles(via)
+		return slices.Concat(files, changes, plan), err
+	})))
+}
+
+// recordFiles returns the file that records an apply or a correction, or none if the ledger has it.
+func (a *Apply) recordFiles(snap *ledger.Snapshot, done record.Apply, env rootstate.Env) ([]ledger.File, error) {
+	switch {
+	case a.Correction.repair() != nil: // its request has the result
+		return nil, nil
+	case a.Correction != nil:
+		return a.correctionFiles(snap, done)
+	case env.IsApplied(done.Commit):
+		return nil, nil
+	}
+	return []ledger.File{{Path: record.AppliesPath(a.Prefix, done.Env, done.Commit), Content: done.JSON()}}, nil
+}

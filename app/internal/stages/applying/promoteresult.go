@@ -1,0 +1,122 @@
+package applying
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Shut is a closed gate of a release, with its plans. They are nil if it binds a declaration.
+type Shut struct {
+	gating.GateAnswer
+
+	Set *planning.PlanSet
+	// OfComponent marks a component's gate, which is also in its result.
+	OfComponent bool
+}
+
+// ShutGates returns the closed gates of the release, its rounds, waves and components.
+func (a *Apply) ShutGates() []Shut {
+	var out []Shut
+	add := func(at Opened, p *Pass, why string) {
+		out = append(out, Shut{Set: p.Set, GateAnswer: gating.GateAnswer{
+			Op: a.opOf(at), Gate: at.Gate, Env: a.Policy.Env.Name, Member: a.Member, Digest: at.Digest, Reason: why, Code: p.Code,
+			Sources: p.Set.Side().Hash(), SignFlags: gating.SignFlags(a.ruleAt(at)),
+		}})
+	}
+	if _, _, waits := a.Waiting(); waits && a.Report.Status == report.Refused {
+		add(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass, cmp.Or(a.Closed, a.Report.Message))
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.Release.Waiting)) {
+		answer := a.Release.Waiting[name]
+		closed := Shut{GateAnswer: answer, OfComponent: true}
+		if set := a.Release.Plans[name]; set != nil && digest.Same(set.Document.Digest, answer.Digest) {
+			closed.Set = set
+		}
+		out = append(out, closed)
+	}
+	for _, p := range a.Later {
+		switch why := a.Waits; {
+		case !p.waits():
+		case why != "":
+			add(*p.Asked, p, why)
+		case p.Round > 0:
+			add(*p.Asked, p, fmt.Sprintf("round %d is not approved yet", p.Round))
+		default:
+			add(*p.Asked, p, fmt.Sprintf("wave %d is not approved yet", p.Wave))
+		}
+	}
+	return out
+}
+
+// Results returns the component results of a release.
+func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
+	plan, err := a.Release.Plan(a)
+	if err != nil {
+		return nil, executor.Rollout{}, err
+	}
+	r, _ := fanout.NewRun(plan, nil)
+	var out executor.Rollout
+	for _, name := range plan.Order() {
+		result, settled := a.componentResult(name)
+		if !settled {
+			continue
+		}
+		r.Settle(name, result.Status, map[string]digest.Value{})
+		out.Results = append(out.Results, result)
+	}
+	out.Status = r.Status(a.Report.Status == report.Refused || a.Report.Status == report.Waiting)
+	return r, out, nil
+}
+
+// componentResult returns a component's result; settled is false if it was not reached.
+func (a *Apply) componentResult(name string) (result executor.ComponentResult, settled bool) {
+	result = executor.ComponentResult{Component: name, Status: fanout.OK, Records: []executor.StepRecord{}}
+	if closed, waits := a.Release.Waiting[name]; waits {
+		result.Gate, result.Status = &closed, fanout.Gated
+	}
+	passes := a.Passes()
+	if passes == nil {
+		return result, a.Report.Status == report.Nothing
+	}
+	var waits []string
+	for _, u := range a.Set.Units {
+		m := passes.Member(u.Member)
+		if u.Component != name || m == nil {
+			continue
+		}
+		if m.BlockedBy != "" && m.BlockedBy != name {
+			return result, false
+		}
+		result.Add(m, 0, "")
+		waits = append(waits, readsOf(m)...)
+	}
+	result.OK, result.Waits = result.Status == fanout.OK, strings.Join(waits, "; ")
+	return result, true
+}
+
+// readsOf describes the reads that hold a member back.
+func readsOf(m *run.MemberState) []string {
+	var out []string
+	for _, r := range m.Reads {
+		if m.Status != run.Held {
+			continue
+		}
+		was := "which was " + r.Planned + " when it was planned and is " + r.Now
+		if r.Hash == "" {
+			was = "which was not known when it was planned"
+		}
+		out = append(out, fmt.Sprintf("%s reads %s.%s, %s", m.Member, r.From, r.Output, was))
+	}
+	return out
+}

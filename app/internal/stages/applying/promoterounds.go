@@ -1,0 +1,189 @@
+package applying
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// heldBefore returns members that an earlier promote held for a round and that still have changes.
+func (a *Apply) heldBefore() {
+	nothing := a.Set.Nothing()
+	for name := range a.Release.Rounds {
+		if a.Set.Members[name] == nil || nothing[name] {
+			continue
+		}
+		if a.Before.Held == nil {
+			a.Before.Held = map[string][]run.InputRead{}
+		}
+		a.Before.Held[name] = nil
+	}
+}
+
+// holdForRounds holds back what only a round may apply.
+func (a *Apply) holdForRounds() error {
+	for _, name := range a.State.Order {
+		if _, held := a.Before.Held[name]; !held || a.State.Members[name].Status != run.Pending {
+			continue
+		}
+		if err := a.State.HoldBack(name, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// byComponents reports whether the release has only component gates.
+func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Gate == "" }
+
+// allowed authorises members without a release-wide gate; their own gates are checked when they
+// start. A held member still needs its round, if there is any gate.
+func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
+	var r cover.Report
+	nothing := set.Nothing()
+	for _, m := range set.Document.Members {
+		_, held := a.Before.Held[m.Member]
+		v := cover.Verdict{Member: m.Member, Status: cover.Covered}
+		switch {
+		case nothing[m.Member]:
+			v.Status = cover.NothingToDo
+		case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:
+			v.Status, v.Reason = cover.Uncovered, "it was held back for a round"
+		}
+		r.Members = append(r.Members, v)
+	}
+	return r
+}
+
+// isOpened reports whether the member's round opened in this apply.
+func (a *Apply) isOpened(member string) bool {
+	return slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.Asked != nil && !p.waits() && p.Set.Members[member] != nil })
+}
+
+// roundGate returns the base gate of a member's round: the preceding gate in its component, or else
+// the release's first, if any.
+func (a *Apply) roundGate(member string) []planning.StepRef {
+	m := a.Set.Members[member]
+	var own []planning.StepRef
+	for _, g := range gatesIn(a.components[m.Component]) {
+		if g.Index < m.Step {
+			own = []planning.StepRef{g}
+		}
+	}
+	if len(own) > 0 {
+		return own
+	}
+	for _, name := range a.Set.Selection.Order() {
+		if gates := gatesIn(a.components[name]); len(gates) > 0 {
+			return gates[:1]
+		}
+	}
+	return nil
+}
+
+// waitingElsewhere returns the members that wait at a component gate or requested round, and their
+// dependents.
+func (a *Apply) waitingElsewhere(passes run.Passes) []string {
+	var names []string
+	for _, name := range passes.Held() {
+		asked := slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.waits() && p.Set.Members[name] != nil })
+		if asked || slices.Contains(a.AtGate, name) || a.Stops[name].Cause != "" {
+			names = append(names, name)
+		}
+	}
+	return a.Set.WithDependents(passes, names)
+}
+
+// atGates returns the members that wait at a component gate, and their dependents.
+func (a *Apply) atGates(passes run.Passes) []string {
+	names := slices.DeleteFunc(passes.Held(), func(name string) bool { return !slices.Contains(a.AtGate, name) })
+	return a.Set.WithDependents(passes, names)
+}
+
+// askRounds requests one round per gate. Dependents of another round's members are requested after
+// it applies.
+func (ex *execution) askRounds(ctx context.Context, passes run.Passes, set *planning.PlanSet) (*Pass, error) {
+	a := ex.apply
+	if !a.byComponents() {
+		return ex.askRound(ctx, set, Opened{Base: a.Policy.Env.Gate}, a.Round+1)
+	}
+	byGate, order := map[Opened][]string{}, []Opened{}
+	for _, u := range set.Units {
+		g := a.roundGate(u.Member)[0]
+		at := Opened{Op: g.Component.Name, Base: g.Step().Gate.Name}
+		if byGate[at] == nil {
+			order = append(order, at)
+		}
+		byGate[at] = append(byGate[at], u.Member)
+	}
+	for _, at := range order {
+		var others []string
+		for other, names := range byGate {
+			if other != at {
+				others = append(others, names...)
+			}
+		}
+		mine := lists.Without(byGate[at], set.WithDependents(passes, others))
+		if len(mine) == 0 {
+			continue
+		}
+		part, err := set.Only(mine)
+		if err != nil {
+			return nil, err
+		}
+		if p, err := ex.askRound(ctx, part, at, a.roundAt(at, mine)); err != nil || p != nil {
+			return p, err
+		}
+	}
+	return nil, nil //nolint:nilnil // all of them wait
+}
+
+// roundAt returns the next round number at a gate. It reuses a pending number, but never one that
+// opened.
+func (a *Apply) roundAt(at Opened, members []string) int {
+	n := 2
+	for _, name := range members {
+		n = max(n, a.Release.Rounds[name])
+	}
+	for _, p := range a.Later {
+		if p.Asked != nil && !p.waits() && p.Asked.Op == at.Op && p.Asked.Base == at.Base {
+			n = max(n, p.Round+1)
+		}
+	}
+	return n
+}
+
+// heldForRounds returns the members that need a round, with its number.
+func (a *Apply) heldForRounds() map[string]int {
+	if !a.byComponents() {
+		return nil
+	}
+	pending := maps.Clone(a.Release.Rounds)
+	if pending == nil {
+		pending = map[string]int{}
+	}
+	passes := a.Passes()
+	for _, name := range a.State.Order {
+		hole, moved := a.isHole(name), len(passes.Member(name).Reads) > 0
+		if _, known := pending[name]; !known && (hole || moved) && len(a.roundGate(name)) > 0 {
+			pending[name] = 0
+		}
+	}
+	for _, p := range a.Later {
+		for name := range p.Set.Members {
+			if p.waits() {
+				pending[name] = p.Round
+			}
+		}
+	}
+	maps.DeleteFunc(pending, func(name string, _ int) bool {
+		m := passes.Member(name)
+		return m == nil || m.Status == run.Applied || m.Status == run.NoChanges
+	})
+	return pending
+}

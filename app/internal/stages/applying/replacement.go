@@ -1,0 +1,99 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Replace is Run for a repair, which is a correction with its own op. The caller holds the lease
+// and records the result. starting is called once the plan is authorised.
+func Replace(ctx context.Context, st *stage.Stage, in ApplyInput, r record.Repair, held *lease.Lease, starting func(*Apply) error) (*Apply, error) {
+	in.repair = &r
+	a, session, err := decideApply(ctx, st, in)
+	if err != nil || a.finished() {
+		return a, err
+	}
+	if err := starting(a); err != nil {
+		return a, err
+	}
+	return a, execute(ctx, in, a, session, held)
+}
+
+// PassedGates lists the gates that have opened for an apply.
+func PassedGates(a *Apply) []record.Gate { return a.passedGates() }
+
+// ReplacementOf returns the request that a target carries out, or nil.
+func ReplacementOf(t Target) *record.Repair { return t.correction.repair() }
+
+// repair returns the request of a replacement, or nil. c may be nil.
+func (c *Correction) repair() *record.Repair {
+	if c == nil {
+		return nil
+	}
+	return c.Repair
+}
+
+// replacementTarget reopens the commit that a root has applied. Any other would apply merges too.
+func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Target, error) {
+	env, err := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
+	root := env.Root(in.repair.Root)
+	switch {
+	case err != nil:
+		return Target{}, err
+	case root.Stop.Cause != "":
+		return Target{}, failure.Refusef("%s has a merged change that is not applied: it %s. Apply or revert that change first", in.repair.Root, root.Stop)
+	case root.Deployed == "":
+		return Target{}, failure.Refusef("%s has not been applied to %s yet", in.repair.Root, in.Env)
+	}
+	in.Commit = root.Deployed
+	t, err := GreenTarget(ctx, st, in)
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok || t.Refusal != "" {
+		why := cmp.Or(refusal, &failure.Refusal{Message: t.Refusal})
+		err = failure.Refusef("the commit that %s has applied cannot be planned again (%v); finish the apply of the newest green commit first", in.repair.Root, why)
+	}
+	t.correction = &Correction{Repair: in.repair, roots: env.Commits()}
+	t.base, t.Done, t.ahead, t.tried = t.Commit, false, nil, nil
+	return t, err
+}
+
+// narrow limits the plan of a replacement to the members that are at its commit. The others have
+// changes of their own left, and read the new outputs when they apply those.
+func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput) (err error) {
+	if r := c.repair(); r != nil {
+		plan.Only = slices.DeleteFunc(session.Members(), func(name string) bool { return c.roots.At(name) != plan.Head })
+		_, err = session.Root(r.Root)
+	}
+	return err
+}
+
+// LeftOut returns the dependents of a replacement's root that narrow has left out.
+func LeftOut(a *Apply) (names []string) {
+	for name, stop := range a.Holds.Stopped {
+		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != a.Report.Head {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// addresses returns the root of a replacement, with what is still to be replaced in it. c may be nil.
+func (c *Correction) addresses() map[string][]string {
+	switch r := c.repair(); {
+	case r == nil:
+		return nil
+	case r.Replaced:
+		return map[string][]string{r.Root: nil}
+	default:
+		return map[string][]string{r.Root: r.Replace}
+	}
+}

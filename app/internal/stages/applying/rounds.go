@@ -1,0 +1,361 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// holdForLater holds uncovered members and their dependents if they already waited at a round or wave,
+// according to the previous apply or the ledger. The other members can then proceed.
+func holdForLater(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, s *run.State, uncovered []cover.Verdict) (bool, error) {
+	names, held := make([]string, len(uncovered)), true
+	for i, v := range uncovered {
+		_, before := a.Before.Held[v.Member]
+		names[i], held = v.Member, held && before
+	}
+	rest := a.Set.WithDependents(run.Passes{s}, names)
+	switch {
+	case a.gated():
+		if reason, err := checkMainPass(ctx, st, site, snap, a); err != nil || reason != "" {
+			return false, err
+		}
+		if asked, err := a.askedForWave(snap, s); err != nil || !held && !asked {
+			return false, err
+		}
+	default:
+		n, err := a.askedFor(snap, *s, rest)
+		if err == nil && n == 0 && held {
+			n, err = a.newestRound(snap, nil)
+			n = max(n, a.Round+1)
+		}
+		if err != nil || n == 0 {
+			return false, err
+		}
+		a.Round = n - 1
+	}
+	for _, name := range rest {
+		if err := s.HoldBack(name, a.Before.Held[name]); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// askedFor returns the newest round that waited with exactly the current plan of these members,
+// ignoring holes, or 0.
+func (a *Apply) askedFor(snap *ledger.Snapshot, s run.State, members []string) (int, error) {
+	ready := lists.Without(members, a.Set.WithDependents(run.Passes{&s}, a.Set.Holes()))
+	if len(ready) == 0 {
+		return 0, nil
+	}
+	d, err := a.Set.DigestOf(ready)
+	if err != nil {
+		return 0, err
+	}
+	return a.newestRound(snap, &d)
+}
+
+// newestRound returns the newest round that waited with a plan (any plan if nil), or 0.
+func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, error) {
+	gates, err := a.gatesAsked(snap, plan)
+	newest := 0
+	for _, name := range gates {
+		newest = max(newest, project.RoundOf(a.Policy.Env.Gate, name))
+	}
+	return newest, err
+}
+
+// gatesAsked returns the apply's gates that have a ledger line for a plan (any plan if nil).
+func (a *Apply) gatesAsked(snap *ledger.Snapshot, plan *digest.Digest) ([]string, error) {
+	lines, err := gating.GateLines(snap, a.Prefix, a.Op)
+	var names []string
+	for _, l := range lines {
+		if l.Environment == a.Policy.Env.Name && (plan == nil || digest.Same(l.PlanDigest, *plan)) {
+			names = append(names, l.Gate)
+		}
+	}
+	return names, err
+}
+
+// nextPass replans the held members with the current outputs. The covered ones form the next pass; if
+// there are none, the rest need a round's approval. It returns nil if nothing is held, the round waits
+// or an input still has no value.
+func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
+	a := ex.apply
+	passes := a.Passes()
+	passes.Spread()
+	held := lists.Without(passes.Held(), a.waitingElsewhere(passes))
+	if len(held) == 0 || passes.Halted() != "" {
+		return nil, nil
+	}
+	if err := a.refuseEndless(held); err != nil {
+		return nil, err
+	}
+	if a.gated() {
+		return ex.nextWave(ctx, passes)
+	}
+	set, held, err := ex.planHeld(ctx, passes, held)
+	if err != nil {
+		return nil, err
+	}
+	ready := lists.Without(held, set.WithDependents(passes, set.Holes()))
+	if len(ready) == 0 {
+		a.Waits = valueless(set, lists.Without(passes.Held(), a.waitingElsewhere(passes)))
+		return nil, nil
+	}
+	if set, err = set.Only(ready); err != nil {
+		return nil, err
+	}
+	snap, err := ex.in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	covered, gates, err := ex.covered(ctx, snap, set)
+	if err != nil {
+		return nil, err
+	}
+	if !a.byComponents() || len(a.roundGate(ready[0])) > 0 {
+		covered = uncoverMoved(covered, a.moved(set))
+		covered = a.uncoverReshaped(covered, set)
+	}
+	var names []string
+	for _, v := range covered.Uncovered() {
+		names = append(names, v.Member)
+	}
+	rest := set.WithDependents(passes, names)
+	if free := lists.Without(ready, rest); len(free) > 0 {
+		if set, err = set.Only(free); err != nil {
+			return nil, err
+		}
+		return ex.coveredPass(set, covered, gates)
+	}
+	return ex.askRounds(ctx, passes, set)
+}
+
+// planHeld replans held members and returns those still held. If a failure removes part of a group, the
+// rest is planned again, because a group's plan applies as a whole.
+func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []string) (*planning.PlanSet, []string, error) {
+	for {
+		ex.session.Progress(fmt.Sprintf("replanning held members: %s", strings.Join(held, ", ")))
+		set, err := ex.planAgain(ctx, held)
+		if err != nil {
+			return nil, nil, err
+		}
+		left := failUnplanned(passes, set, held)
+		if len(left) == 0 || len(set.WithGroups(left)) == len(left) {
+			return set, left, nil
+		}
+		held = left
+	}
+}
+
+// failUnplanned fails the members that could not be replanned, and returns those still held.
+func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) []string {
+	for _, name := range members {
+		if m := set.Members[name]; m.Error != "" {
+			passes.FailHeld(name, m.Error)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(members), func(name string) bool { return passes.Member(name).Status != run.Held })
+}
+
+// planAgain plans members of the selection that were held back.
+func (ex *execution) planAgain(ctx context.Context, members []string) (*planning.PlanSet, error) {
+	in := ex.session.Input()
+	in.Only = members
+	in.Uncovered = ex.uncovered
+	return planning.PlanMembers(ctx, ex.Stage, in)
+}
+
+// valueless names the outputs that held members read and that still have no value.
+func valueless(p *planning.PlanSet, held []string) string {
+	var reads []string
+	for _, name := range held {
+		for _, read := range p.Members[name].Unknown {
+			reads = append(reads, name+" reads "+read.String())
+		}
+	}
+	if len(reads) == 0 {
+		return ""
+	}
+	return "an upstream output is missing or null after its apply: " + strings.Join(reads, ", ") + "; correct the output's name, or give it a value other than null"
+}
+
+// covered compares a replanned set with what the main pass applied under: the merges' approvals or the
+// green gate's. It also returns the gates that the result depends on.
+func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet) (cover.Report, []Opened, error) {
+	a := ex.apply
+	if a.byComponents() {
+		return a.allowed(set), nil, nil
+	}
+	if under := a.mainGates(); len(under) > 0 {
+		_, side, err := approvedAt(ctx, ex.Stage, ex.in.Site, snap, a, under[0], ex.pass.Set)
+		if err != nil {
+			return cover.Report{}, nil, err
+		}
+		if side.Doc == nil {
+			side.Doc = &changeset.Document{} // nothing is approved
+		}
+		return cover.ByApproved(side, set.Side(), set.NotRun()), under, nil
+	}
+	merges, err := approvedPlans(ctx, ex.Stage, ex.in.Site, snap, a)
+	if err != nil {
+		return cover.Report{}, nil, err
+	}
+	return a.cover(merges, set), nil, nil
+}
+
+// coveredPass returns a pass that earlier approvals cover.
+func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, gates []Opened) (*Pass, error) {
+	covered.Members = slices.DeleteFunc(slices.Clone(covered.Members), func(v cover.Verdict) bool { return set.Members[v.Member] == nil })
+	p := &Pass{Set: set, Gates: gates, Covering: ex.apply.rely(covered)}
+	var err error
+	p.State, err = ex.apply.newState(set, set.Document.Digest)
+	p.State.Via = ex.apply.State.Via
+	return p, err
+}
+
+// askRound decides the gate of round n. It returns the pass, or nil if the gate is closed.
+func (ex *execution) askRound(ctx context.Context, set *planning.PlanSet, at Opened, n int) (*Pass, error) {
+	a := ex.apply
+	p := &Pass{Set: set, Round: n}
+	moved := a.moved(set)
+	at.Gate = project.RoundGate(at.Base, n)
+	if err := ex.askGate(ctx, p, at, fmt.Sprintf("round %d of %s", n, a.title()), moved); err != nil {
+		return nil, err
+	}
+	// An earlier apply may have opened this round and then stopped at a component gate.
+	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool {
+		return r.Status == report.WaveNotStarted && r.Op == a.opOf(at) && r.Gate == at.Gate
+	})
+	a.Report.Rounds = append(a.Report.Rounds, a.roundRow(p, moved))
+	if p.waits() {
+		a.Later = append(a.Later, p)
+		return nil, nil
+	}
+	a.Round = p.Round
+	return p, nil
+}
+
+// title names the apply in a gate's description.
+func (a *Apply) title() string {
+	if a.Release != nil {
+		return "the release of " + project.Short(a.Report.Head)
+	}
+	if r := a.Correction.repair(); r != nil {
+		return "the repair that " + r.By + " asked for"
+	}
+	if a.Correction != nil {
+		return "the drift correction of " + project.Short(a.Report.Head)
+	}
+	return "green commit " + project.Short(a.Report.Head)
+}
+
+// askGate decides the gate of a round or wave. If it is closed, all members of the pass are held. moved
+// has the changed inputs that caused the round.
+func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what string, moved map[string][]run.InputRead) error {
+	a := ex.apply
+	var err error
+	if at.Digest, err = changeset.WaveDigest(p.Set.Document.Members); err != nil {
+		return err
+	}
+	p.Asked, p.Moved = &at, moved
+	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, *p.Asked, p.Set.Document)
+	if err != nil {
+		return err
+	}
+	if p.State, err = a.newState(p.Set, at.Digest); err != nil {
+		return err
+	}
+	p.State.Via = record.ViaGate
+	out, err := a.decideOrWait(ctx, q, p.Set, what+": "+strings.Join(p.State.Order, ", "))
+	if err != nil {
+		return err
+	}
+	if a.Waits, p.Code, p.Missing = "", out.Code, out.Missing; out.Open {
+		p.Gates, p.ApprovedBy = []Opened{*p.Asked}, out.ApprovedBy()
+		p.Gates[0].Sources = out.Basis.Sources
+		return nil
+	}
+	if out.Code == gate.CodeOtherDigest {
+		a.Waits = a.lineAt(at, p.Set).PlanChanged(out.Basis.PlanDigest) + out.Difference
+	} else if out.Code != gate.CodeNotApproved || len(out.Missing) > 0 { // the report's row already says that
+		_, a.Waits = report.WhyClosed(out.Verdict)
+	}
+	for _, member := range p.State.Order {
+		if err := p.State.HoldBack(member, moved[member]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// roundRow returns the report's row for a round.
+func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round {
+	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, Code: p.Code, ApprovedBy: p.ApprovedBy}
+	if p.waits() {
+		line := a.lineAt(*p.Asked, p.Set)
+		row.Status, row.Sources, row.Approve = report.WaveWaiting, line.Sources, line.Comment()
+	}
+	for _, m := range p.Set.Document.Members {
+		member := report.RoundMember{Member: m.Member, Reads: []report.Read{}}
+		for _, r := range moved[m.Member] {
+			member.Reads = append(member.Reads, report.Read{From: r.From, Output: r.Output, Planned: r.Planned, Now: r.Now})
+		}
+		if p.Set.Members[m.Member].Replanned {
+			member.Reads = append(member.Reads, report.Read{From: "provider", Output: "credentials", Planned: "plan", Now: "apply"})
+		}
+		row.Members = append(row.Members, member)
+	}
+	return row
+}
+
+// endRounds sets the final status of the opened rounds. Rows are matched by gate, because each gate
+// numbers its own rounds.
+func (a *Apply) endRounds() {
+	for _, p := range a.Later {
+		for i := range a.Report.Rounds {
+			row := &a.Report.Rounds[i]
+			if p.Round == 0 || p.waits() || row.Op != a.opOf(*p.Asked) || row.Gate != p.Asked.Gate || row.Status == report.WaveWaiting {
+				continue
+			}
+			switch result, done := p.State.Done(); {
+			case done && result == run.ResultFailed:
+				row.Status = report.WaveFailed
+			case p.State.Halted != "":
+				row.Status = report.WaveBlocked
+			case done && len(lists.Without(p.State.Order, a.AtGate)) == len(p.State.Order):
+				row.Status = report.WaveApplied
+			}
+		}
+	}
+}
+
+// approvers returns everyone whose approval the apply used, including at rounds and waves.
+func (a *Apply) approvers() []string {
+	out := lists.Union(lists.Union(slices.Clone(a.Report.Approval.ApprovedBy), a.usedApprovers()), a.earlierApprovers())
+	for _, r := range a.Report.Rounds {
+		out = lists.Union(out, r.ApprovedBy)
+	}
+	for _, w := range a.Report.Waves {
+		out = lists.Union(out, w.ApprovedBy)
+	}
+	return out
+}

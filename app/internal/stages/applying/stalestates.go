@@ -1,0 +1,82 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// extraPlans is how often a member may be planned beyond once per member of the apply,
+// which is what the longest chain of readers needs.
+const extraPlans = 4
+
+// refuseEndless gives up on a held member whose inputs never stop changing.
+func (a *Apply) refuseEndless(held []string) error {
+	for _, member := range held {
+		if reads := a.Passes().Member(member).Reads; len(reads) > 0 && len(a.plansOf(member)) > len(a.Set.Members)+extraPlans {
+			return failure.Refusef("output %s of %s changes every time root %s is planned; if roots read each other's state, break that cycle", reads[0].Output, reads[0].From, member)
+		}
+	}
+	return nil
+}
+
+// holdStaleReaders checks every reader once all members have ended. It holds the stale
+// ones and their dependents in a new pass, so that they are planned again for a round.
+func (ex *execution) holdStaleReaders(ctx context.Context) error {
+	a := ex.apply
+	if !a.Passes().Complete() {
+		return nil
+	}
+	controls := runctl.From(ctx)
+	controls.Cancel = nil // every step has run, so a late cancel must not prevent the record
+	ctx = runctl.With(ctx, controls)
+	own, err := ex.ownMembers(ctx)
+	if err != nil {
+		return err
+	}
+	var names []string
+	stale, tasks := map[string][]run.InputRead{}, executor.TasksOf(ex.session, a.Set)
+	for _, name := range own {
+		set := a.Set
+		for _, p := range a.Later {
+			if p.Set.Members[name] != nil {
+				set = p.Set
+			}
+		}
+		if stale[name], err = ex.session.StaleStates(ctx, tasks[name].StepRef, set); err != nil {
+			return err
+		}
+		if len(stale[name]) > 0 {
+			ex.session.Progress(fmt.Sprintf("%s is held: a remote state that it reads has changed", name))
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return ex.holdAgain(ctx, a.Set.WithDependents(a.Passes(), names), stale)
+}
+
+func (ex *execution) holdAgain(ctx context.Context, names []string, reads map[string][]run.InputRead) error {
+	a := ex.apply
+	subset, err := a.Set.Only(names)
+	if err != nil {
+		return err
+	}
+	set := *subset
+	set.Groups = nil // they were reported when they applied
+	p := &Pass{Set: &set}
+	if p.State, err = a.newState(p.Set, set.Document.Digest); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := p.State.HoldBack(name, reads[name]); err != nil {
+			return err
+		}
+	}
+	return ex.begin(ctx, p)
+}

@@ -1,0 +1,47 @@
+package applying
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// StoryRun returns what a merge's story needs to know of an apply.
+func StoryRun(a *Apply, running bool) story.Run {
+	run := story.Run{Range: RangeOf(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
+	if running && len(a.Stops) > 0 { // some merges already know why they wait
+		now := *a
+		now.Report = a.SoFar()
+		now.reportStops()
+		run.Report = now.Report
+	}
+	for _, p := range a.Later {
+		if p.Set != nil && p.Set.Document != nil {
+			run.Later = append(run.Later, p.Set.Document)
+		}
+	}
+	return run
+}
+
+// Untouched reports whether one of an apply's merges is recorded as changing nothing in its environment.
+func Untouched(a *Apply, commit string) bool {
+	m := a.mergeAt(commit)
+	return m != nil && m.Status == string(report.Nothing)
+}
+
+// AsTold returns a copy of an apply, for display, that has a story's report and only the gates of roots that it offers.
+func AsTold(a *Apply, s story.Story) *Apply {
+	told := *a
+	told.Report = s.Report
+	told.RootGates = slices.DeleteFunc(slices.Clone(a.RootGates), func(p *Pass) bool {
+		return !slices.ContainsFunc(s.Report.Rounds, func(r report.Round) bool { return r.Gate == p.Asked.Gate })
+	})
+	if s.Finished || s.Report.Status != a.Report.Status { // these are about other roots
+		told.Open, told.Cancelled, told.Waits = nil, "", ""
+	}
+	if s.Finished {
+		told.Stops = nil
+	}
+	return &told
+}

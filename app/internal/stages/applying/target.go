@@ -1,0 +1,232 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Target is the commit to apply and its base.
+type Target struct {
+	Commit, base string
+	line         []git.Commit // the branch's first-parent line, newest first
+	Policy       gating.Policy
+	Prefix       string
+	member       string
+	Refusal      string // why it is not green
+	Done         bool   // it is the commit last applied
+	// absent is set with the error that no commit is green yet, or only one that cannot be applied.
+	absent bool
+	// tried are the commits whose apply started since the last that finished.
+	tried []string
+	// ahead has the members that have applied a newer commit than base.
+	ahead map[string]string
+	// snap is the ledger that records were read from.
+	snap *ledger.Snapshot
+	// earlier are the environments that apply first.
+	earlier []string
+	// records are the environment's, as they were when the target was found.
+	records rootstate.Env
+	// correction is set if the commit is applied again to correct drift.
+	correction *Correction
+}
+
+// follows returns the token of the previous attempt, or "".
+func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Attempt{}).Token }
+
+// GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
+// attempt.
+func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, error) {
+	var t Target
+	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
+		return t, err
+	}
+	tip, line, err := in.Site.History(ctx, in.Branch)
+	if err != nil {
+		return t, err
+	}
+	t.line = line
+	declaration, err := in.Site.Declaration(ctx, tip)
+	if err != nil {
+		return t, err
+	}
+	if t.Commit = in.Commit; t.Commit == "" {
+		if t.Commit, err = repository.LastGreen(ctx, in.Site, t.line); err != nil {
+			return t, err
+		}
+	}
+	if t.Commit == "" {
+		t.absent = declaration.Green != nil
+		return t, failure.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
+	}
+	counting, err := repository.CountOne(ctx, in.Site, t.line, t.Commit)
+	if err != nil {
+		return t, err
+	}
+	if !counting.Green[t.Commit] {
+		t.Refusal = notGreen(t.Commit, in.Branch, counting)
+		t.base = t.Commit
+		return t, t.bind(in, st.DefaultEnv, declaration)
+	}
+	return t, measure(ctx, st, in, &t, declaration)
+}
+
+// measure finds the base and the policy of a green commit.
+func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration) error {
+	t.Prefix, t.member = project.LedgerPrefix(in.Member), in.Member
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	t.snap = snap
+	if t.records, err = repository.ReadEnv(snap, t.Prefix, in.Env); err != nil {
+		return err
+	}
+	env, line := t.records, repository.SHAs(t.line)
+	if err := env.Fence(t.Commit, line, ""); err != nil {
+		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
+	}
+	if env.Base() == "" {
+		if env.First, err = recording.RecordedFrom(snap, t.Prefix, in.Env, t.line); err != nil {
+			return err
+		}
+	}
+	previous, err := repository.LastGreen(ctx, in.Site, t.line[slices.Index(line, t.Commit)+1:])
+	if err != nil {
+		return err
+	}
+	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, map[string]bool{previous: true})
+	if t.absent = t.base == ""; t.absent {
+		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
+	}
+	t.Done = env.IsApplied(t.Commit)
+	if err := t.bind(in, st.DefaultEnv, declaration); err != nil {
+		return err
+	}
+	if err := t.holdRules(ctx, in, snap, declaration); err != nil {
+		return err
+	}
+	var declared bool
+	if t.Policy, declared, err = gating.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
+		return err
+	}
+	if t.absent = !declared; t.absent {
+		return failure.Refusef("%s of %s does not declare environment %s in x-bot.envs; apply a newer green commit that does", declaration.File, project.Short(t.Commit), in.Env)
+	}
+	t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
+	return err
+}
+
+// recheckGreen rereads the checks if this server creates the tags, and returns why the commit is
+// not green.
+func recheckGreen(ctx context.Context, site *repository.Site, commit string, d *project.Declaration) (string, error) {
+	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
+		return "", nil
+	}
+	runs, err := site.CheckRuns(ctx, *d.Green, commit)
+	if err != nil {
+		return "", fmt.Errorf("reading the checks of %s again: %w", commit, err)
+	}
+	if v := green.Judge(*d.Green, runs); v.State != green.Pass {
+		return fmt.Sprintf("%s has a green tag, but its checks do not pass now (phase %s)", project.Short(commit), v.Phase), nil
+	}
+	return "", nil
+}
+
+// bind reads the environment's rules from the branch's tip.
+func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration) error {
+	envs := tip.EnvsOf(in.Branch, defaultEnv)
+	i := slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == in.Env })
+	if i < 0 {
+		return failure.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
+	}
+	env := envs[i]
+	if env.WaveGate != "" && cmp.Or(in.WaveGate, env.WaveGate) != env.WaveGate {
+		return failure.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
+	}
+	env.Gate, env.WaveGate = cmp.Or(in.Gate, env.Gate), cmp.Or(in.WaveGate, env.WaveGate)
+	t.Policy = gating.PolicyOf(tip, env)
+	t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
+	return nil
+}
+
+// holdRules reads the earlier rules whose change nobody has approved.
+func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
+	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Member)
+	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), in.Env, tip.Commit)
+	base, baseErr := in.Site.Declaration(ctx, t.base)
+	if failure.ForUser(baseErr) != nil { // an invalid one has no rules
+		baseErr = nil
+	}
+	if err := errors.Join(heldErr, recordErr, baseErr); err != nil {
+		return err
+	}
+	if base != nil && recorded == nil && len(held) == 0 && t.records.Applied == nil { // the ledger knows no earlier rules
+		held = append(held, base)
+	}
+	return t.hold(in, tip, base, held...)
+}
+
+// hold adds the rules of earlier declarations. An environment applies on merge only from a base at which it did too.
+// base may be nil.
+func (t *Target) hold(in ApplyInput, tip, base *project.Declaration, held ...*project.Declaration) error {
+	if base != nil && !slices.ContainsFunc(base.Envs(in.Env), func(env project.Env) bool { return env.Name == in.Env && env.ApplyOnMerge }) {
+		t.Policy.Env.ApplyOnMerge = false
+	}
+	t.Policy = gating.Beside(t.Policy, held...)
+	for _, d := range append([]*project.Declaration{tip}, held...) {
+		t.earlier = lists.Union(t.earlier, d.Earlier(in.Env))
+	}
+	if in.Wave > 0 && t.Policy.Env.WaveGate == "" {
+		return failure.Refusef("env %s has no wave gate, which --wave needs; declare waveGate or pass --wave-gate", in.Env)
+	}
+	return nil
+}
+
+// PolicyNow returns the policy for an approval given now, which may differ from the one that the
+// apply started with.
+func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply) (gating.Policy, error) {
+	tip, err := site.TipOf(ctx, a.Branch)
+	if err != nil {
+		return gating.Policy{}, err
+	}
+	d, declarationErr := site.Declaration(ctx, tip)
+	snap, snapErr := site.Snapshot(ctx)
+	if err := errors.Join(declarationErr, snapErr); err != nil {
+		return gating.Policy{}, err
+	}
+	t, in := Target{base: a.Report.Base}, ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
+	if t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env); err == nil {
+		err = t.bind(in, st.DefaultEnv, d)
+	}
+	if err == nil {
+		err = t.holdRules(ctx, in, snap, d)
+	}
+	if err != nil {
+		return gating.Policy{}, err
+	}
+	p, _, err := gating.WithContents(ctx, site, t.Policy, a.Report.Head)
+	return a.Correction.rename(p), err
+}
+
+func notGreen(commit, branch string, counting green.Counting) string {
+	for _, p := range counting.Problems {
+		return fmt.Sprintf("%s is not green: %s", project.Short(commit), p)
+	}
+	return fmt.Sprintf("%s has no valid ci/green tag on %s, or was revoked", project.Short(commit), branch)
+}

@@ -1,0 +1,73 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// explainUncovered adds to the verdicts, and to the report, why a pull request's approval
+// does not cover a member.
+func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, covered cover.Report) error {
+	if a.Correction != nil {
+		a.explainDrift(covered)
+		return nil
+	}
+	links, revs := recording.DiffLinks{Site: site}, planning.NewRevisions(st, site, a.Policy.Env, a.Member, a.Set.Shown())
+	included := RangeOf(a)
+	for i, v := range covered.Members {
+		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
+			continue
+		}
+		why, err := a.whyUncovered(ctx, revs, v)
+		if err != nil {
+			return err
+		}
+		if old, by := included.FormerName(v.Member); old != "" {
+			why.Reason += fmt.Sprintf("; %s renamed it from %s, and an approval counts only for the name that it showed", rootstate.MergeName(by), old)
+		}
+		row := &a.Report.Green.Cover[i]
+		covered.Members[i].Reason, row.Reason, row.Diff = why.Reason, why.Reason, links.To(ctx, why)
+	}
+	return nil
+}
+
+func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
+	if v.Code == cover.CodeHeld || v.Code == cover.CodeAuthor {
+		return record.Uncovered{Reason: v.Reason}, nil
+	}
+	included := RangeOf(a)
+	for i, m := range a.Merges {
+		if included.HasApplied(v.Member, m.Commit) {
+			break
+		}
+		if why, ok := m.Uncovered[v.Member]; ok && m.PR != nil {
+			why.Reason = fmt.Sprintf("the approval of #%d did not cover its merge: %s", *m.PR, why.Reason)
+			return why, nil
+		}
+		if m.Sources[v.Member] == "" {
+			continue
+		}
+		if !v.BySource() {
+			if v.Code == cover.CodeOtherEffects && !a.byRoot() && slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
+				v.Reason += "; this commit combines several pull requests here, and only the newest, " + m.Op + ", is compared with it. With applyBy: root, their approvals add up"
+			}
+			break
+		}
+		now, err := revs.At(ctx, a.Report.Head)
+		if err != nil {
+			return record.Uncovered{}, err
+		}
+		files, err := revs.Changed(ctx, now, v.Member, m.Commit, a.Report.Head)
+		return recording.WithCause(v.Reason, recording.ChangedFiles(files, "after the merge of "+m.Op, m.Commit, a.Report.Head)), err
+	}
+	return recording.WithCause(v.Reason, record.Uncovered{}), nil
+}

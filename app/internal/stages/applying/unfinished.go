@@ -1,0 +1,66 @@
+package applying
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// unfinishedMembers returns the members that have to be planned even if their changes were reverted.
+func (a *Apply) unfinishedMembers() (names []string) {
+	for name, stop := range a.Holds.Stopped {
+		if stop.Started != "" && a.Correction == nil {
+			names = append(names, name)
+		}
+	}
+	applied := rootstate.Range{Commits: a.Range, Ahead: a.Ahead}
+	for _, m := range a.Merges { // another command may have deployed the merge
+		for _, name := range slices.Concat(m.Changed, slices.Collect(maps.Keys(m.Sources))) {
+			if !applied.HasApplied(name, m.Commit) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// attempted reports whether an apply of this commit has started before, and did not finish.
+func (a *Apply) attempted() bool { return a.Unfinished != nil && a.Unfinished.Commit == a.Report.Head }
+
+// earlierApprovers returns the approvers of what unfinished attempts applied.
+func (a *Apply) earlierApprovers() []string {
+	if a.Unfinished == nil {
+		return nil
+	}
+	return slices.Clone(a.Unfinished.ApprovedBy)
+}
+
+// usedApprovers returns the approvers of the members that have started.
+func (a *Apply) usedApprovers() (names []string) {
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		for _, member := range p.State.Order {
+			if m := p.State.Members[member]; m.Started == 0 || m.Status == run.NoChanges {
+				continue
+			}
+			names = lists.Union(names, a.approversOf(p, member))
+		}
+	}
+	return names
+}
+
+// approversOf returns who approved a member, apart from the approvals of some merge commits.
+func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []string) {
+	if names = lists.Union(names, p.ApprovedBy); p == &a.Pass && p.State.Via != record.ViaMerges {
+		names = lists.Union(names, a.Report.Approval.ApprovedBy)
+	}
+	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
+		if slices.Contains(p.Covering[key], member) && !slices.Contains(except, key) {
+			names = lists.Union(names, a.approversAt(key, member))
+		}
+	}
+	return names
+}

@@ -1,0 +1,38 @@
+package applying
+
+import (
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// A hole of the main pass has a real plan in its round, so its sources must be approved too.
+func TestARoundChecksTheSourcesOfAFormerHole(t *testing.T) {
+	t.Parallel()
+	set := &planning.PlanSet{Document: &changeset.Document{}, Sources: map[string]string{}, Members: map[string]*planning.PlannedMember{}}
+	for _, name := range []string{"app", "net"} {
+		member := stagetest.PlannedPart(name).Member
+		*member.PlanDigest, _ = digest.Of("test", digest.StringOf(name))
+		set.Document.Members = append(set.Document.Members, member)
+		set.Sources[name], set.Members[name] = "source", &planning.PlannedMember{}
+	}
+	a, round := &Apply{}, &Pass{Set: set}
+	a.Set = &planning.PlanSet{Members: map[string]*planning.PlannedMember{"net": {}, "app": {Unknown: []project.Read{{}}}}}
+	opens := func(sources string) bool {
+		return a.Opens(round, gate.Decision{Satisfied: true, Record: &gate.Record{Sources: sources}})
+	}
+	if !opens("") || opens("other") {
+		t.Fatal("a plan that hides nothing needs no sources, but must not have others")
+	}
+	set.Members["app"].Planned.Code.Provisioners = []terraform.Provisioner{{}}
+	if opens("") || !opens(cover.SourcesHash(set.Sources)) {
+		t.Error("with a provisioner, exactly the approved sources must open the round")
+	}
+}

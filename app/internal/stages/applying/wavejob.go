@@ -1,0 +1,145 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/resume"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// waveRecord refuses a wave without a record of the earlier waves.
+func (in ApplyInput) waveRecord() error {
+	if in.Wave > 1 && in.Resume == nil {
+		return failure.Refusef("wave %d has no record of the waves before it, so it is not applied; run them first, with the same resume record", in.Wave)
+	}
+	return nil
+}
+
+// resumeAtWave runs one wave from the record of the earlier ones, after checking their approvals
+// again. It does not retry their failures.
+func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, snap *ledger.Snapshot) error {
+	r := *in.Resume
+	if why := r.Of(a.place()); why != "" {
+		return failure.Refusef("the resume record does not match the waves before wave %d: %s", a.OnlyWave, why)
+	}
+	if a.PastLastWave() {
+		a.Report.Status, a.Report.Message = report.Nothing, fmt.Sprintf("there are %d waves, so wave %d has nothing to apply", len(a.Set.Selection.Waves), a.OnlyWave)
+		return nil
+	}
+	if waits, err := a.wavesBefore(r); err != nil {
+		return err
+	} else if waits > 0 {
+		a.Report.Status, a.Report.Message, a.Report.Waves = report.Waiting, fmt.Sprintf("wave %d waits, so wave %d is not applied", waits, a.OnlyWave), r.Waves
+		return nil
+	}
+	a.followWaves(r)
+	if reason, err := checkMainPass(ctx, st, in.Site, snap, a); err != nil {
+		return err
+	} else if reason != "" {
+		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
+	}
+	if reason := r.CompletedIsDone(a.freshPlan()); reason != "" {
+		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
+	}
+	var err error
+	if a.State, err = a.newState(a.Set, r.Apply().Digest); err != nil {
+		return err
+	}
+	a.allow(r.Apply().Via, a.Covering)
+	if a.State.Via == record.ViaGate {
+		a.Report.Approval = report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest}
+	}
+	a.Report.Resumed = &report.Resumed{Applied: r.Completed}
+	return a.finishEarlierWaves(r)
+}
+
+// wavesBefore returns the first earlier wave that waits at its gate, or 0. A wave missing from the
+// record is an error.
+func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
+	for k := 1; k < a.OnlyWave; k++ {
+		i := slices.IndexFunc(r.Waves, func(w report.Wave) bool { return w.Wave == k })
+		switch {
+		case i < 0 || r.Waves[i].Status == report.WaveNotStarted:
+			return 0, failure.Refusef("wave %d has not run, so wave %d is not applied; run it first, with the same resume record", k, a.OnlyWave)
+		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // otherwise a closed component gate holds only its dependents
+			return k, nil
+		}
+	}
+	return 0, nil
+}
+
+// followWaves loads a record's waves and the first wave's authorisation.
+func (a *Apply) followWaves(r resume.Record) {
+	a.Before.Waves = r.Waves
+	if r.Apply().Via == record.ViaGate {
+		a.Gates = []Opened{{Gate: r.Apply().Gate, Digest: r.Apply().Digest}}
+		return
+	}
+	a.Covering = map[string][]string{}
+	for _, then := range r.Apply().Merges {
+		for _, m := range a.Merges {
+			if m.PR != nil && *m.PR == then.PR && m.Op == then.Op && m.Gate == then.Gate {
+				a.Covering[m.Commit] = then.Members
+			}
+		}
+	}
+}
+
+// finishEarlierWaves marks the earlier waves as finished. Their unapplied members block their dependents.
+func (a *Apply) finishEarlierWaves(r resume.Record) error {
+	for _, m := range a.Set.Members {
+		m.Done = slices.Contains(r.Completed, m.Component)
+	}
+	nothing := a.Set.Nothing()
+	for _, name := range a.State.Order {
+		m := a.State.Members[name]
+		if m.Wave >= a.OnlyWave || nothing[name] || m.Status != run.Pending {
+			continue
+		}
+		if err := a.State.HoldBack(name, nil); err != nil {
+			return err
+		}
+		if a.atGateBefore(r, name) {
+			a.holdAtGate(name)
+			a.Warnings = append(a.Warnings, fmt.Sprintf("%s is still waiting in wave %d, at its own gate or a dependency's; run that wave again once it is approved", name, m.Wave))
+			continue
+		}
+		why := fmt.Sprintf("it did not succeed in wave %d; run that wave again", m.Wave)
+		if problem := a.Set.Members[name].Error; problem != "" {
+			why += ": " + problem
+		}
+		run.Passes{&a.State}.FailHeld(name, why)
+	}
+	return nil
+}
+
+// atGateBefore reports whether a member stopped at a component gate in an earlier wave.
+func (a *Apply) atGateBefore(r resume.Record, member string) bool {
+	m := a.Set.Members[member]
+	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
+}
+
+// PastLastWave reports whether OnlyWave is beyond the last wave. Wave 1 never is, because it reports an empty plan.
+func (a *Apply) PastLastWave() bool {
+	return a.Set != nil && a.OnlyWave > max(1, len(a.Set.Selection.Waves))
+}
+
+// WaveEnded reports whether OnlyWave has finished and later waves remain.
+func (a *Apply) WaveEnded() bool {
+	left := func(w report.Wave) bool { return w.Wave > a.OnlyWave && w.Status == report.WaveNotStarted }
+	waits := func(w report.Wave) bool { return w.Wave <= a.OnlyWave && w.Status != report.WaveApplied }
+	return a.OnlyWave > 0 && a.Report.Status == report.Waiting && a.Passes().Halted() == "" &&
+		slices.ContainsFunc(a.Report.Waves, left) && !slices.ContainsFunc(a.Report.Waves, waits)
+}
+
+// WaveSkipped reports whether OnlyWave did not start because an earlier wave waits or finished the commit.
+func WaveSkipped(a *Apply) bool {
+	return a.OnlyWave > 1 && len(a.State.Members) == 0 && (a.Report.Status == report.Waiting || a.Report.Status == report.Nothing)
+}

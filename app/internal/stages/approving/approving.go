@@ -1,0 +1,240 @@
+// Package approving checks approvals from the command line, and is the only writer of approvals and revocations.
+package approving
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// HandApproval is an approval given on the command line.
+type HandApproval struct {
+	Site *repository.Site
+	// Declaration is read from the base branch, never from the change.
+	Declaration *project.Declaration
+	Member      string // workspace member the op belongs to
+	// Approval's digest and environment default to those of the pending record. Without one, the environment
+	// is the only one that declares the gate.
+	Approval gate.Approval
+	// Document and Shown are what the approver was shown. Without them the approval is
+	// for the plan that the waiting gate stored, if there is one.
+	Document *changeset.Document
+	Shown    gating.Shown
+	// ReportNamed: the approver chose that report. Otherwise one with other sources is ignored.
+	ReportNamed bool
+	// Sign returns the armored SSH signature of a payload, given the fingerprints of the approver's
+	// listed keys. It is nil for an unsigned approval.
+	Sign func(ctx context.Context, payload []byte, listed []string) (string, error)
+
+	inForce *gating.Policy
+}
+
+// HandApproved is an approval that was written.
+type HandApproved struct {
+	Line    gate.Record
+	Written ledger.Written
+	// WithDocument reports that the ledger stores the approved plan.
+	WithDocument bool
+	// Withheld reports that the plan is known but not stored, because it seems to show a secret.
+	Withheld bool
+	// Next approves the gate of a newer green commit that waits. It is empty if none does.
+	Next string
+	// Holes are the members that read an output without a value. Members counts all members.
+	Holes   []string
+	Members int
+	// Approvers is how many people have approved this plan, if the gate needs Quorum of them.
+	Approvers, Quorum int
+}
+
+// Approve appends one approval. A *failure.Refusal explains why nothing was written.
+func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
+	var out HandApproved
+	prefix, seen := project.LedgerPrefix(in.Member), -1
+	fetched := in.Site.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
+	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*entry, error) {
+		out = HandApproved{}
+		var err error
+		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
+			return nil, err
+		}
+		lines, err := gating.GateLines(snap, prefix, in.Approval.Op)
+		if err != nil {
+			return nil, err
+		}
+		if seen < 0 {
+			seen = len(lines)
+		}
+		approval, err := in.complete(lines)
+		if err != nil {
+			return nil, err
+		}
+		// The command line has no forge timestamp, so treat every line that arrived during this write as newer
+		// than the approval.
+		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
+			return nil, failure.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
+		}
+		if out.Next, err = in.overtaken(ctx, snap, approval); err != nil {
+			return nil, err
+		}
+		plan, err := in.plan(snap, approval)
+		if err != nil {
+			return nil, err
+		}
+		in := in
+		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
+		out.Withheld = !out.WithDocument && (plan.document != nil || plan.waited)
+		out.Holes, out.Members = planning.HolesOf(in.Document)
+		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
+		in.inForce = in.policyInForce(ctx, snap, approval)
+		if err := allowed(ctx, st, in, approval, gating.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
+			return nil, err
+		}
+		policy := in.policy(approval)
+		rule := policy.Rule(approval.Op, approval.Gate)
+		if err := in.checkSignable(plan, rule); err != nil {
+			return nil, err
+		}
+		if approval, err = in.bind(ctx, snap, plan, lines); err != nil {
+			return nil, err
+		}
+		return &entry{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
+			out.Line, err = in.sign(ctx, line, rule)
+			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
+				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
+					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },
+				})
+				out.Approvers = len(v.Counted) + len(v.Partial)
+			}
+			return out.Line, err
+		}}, nil
+	})
+	out.Written = written
+	return out, err
+}
+
+// complete fills in the default digest and environment.
+func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
+	a := in.Approval
+	var pending *gate.Record
+	for i, l := range lines {
+		if pending != nil && !a.Digest.IsZero() && digest.Same(pending.PlanDigest, a.Digest) && !digest.Same(l.PlanDigest, a.Digest) {
+			continue // another environment's plan
+		}
+		if !l.IsResolution() && l.Gate == a.Gate && (a.Env == "" || l.Environment == "" || l.Environment == a.Env) {
+			pending = &lines[i]
+		}
+	}
+	if a.Digest.IsZero() {
+		if pending == nil || pending.PlanDigest.IsZero() {
+			return a, failure.Refusef("no plan waits at %s %s; add --plan <digest> with the digest from the plan's note", a.Op, a.Gate)
+		}
+		a.Digest = pending.PlanDigest
+	}
+	if a.Env == "" && pending != nil {
+		a.Env = pending.Environment
+	}
+	if pending == nil && a.Env == "" && project.BaseGate(a.Gate) != a.Gate &&
+		!slices.ContainsFunc(in.Declaration.Envs(""), func(e project.Env) bool { return e.Gate == a.Gate }) {
+		return a, failure.Refusef("no plan waits at %s %s; chant gates lists those that do", a.Op, a.Gate)
+	}
+	if a.Env == "" {
+		a.Env = in.onlyEnv()
+	}
+	if a.Env == "" {
+		return a, failure.Refusef("cannot determine the environment of %s %s; add --env, or correct the gate's name", a.Op, a.Gate)
+	}
+	return a, nil
+}
+
+// onlyEnv is the env that alone can have the gate, "" when none or several can. A wave gate may come
+// from a flag, so the only env has every round and wave.
+func (in HandApproval) onlyEnv() string {
+	name, envs := in.Approval.Gate, in.Declaration.Envs("")
+	if base := project.BaseGate(name); base == name || len(envs) > 1 {
+		envs = slices.DeleteFunc(envs, func(e project.Env) bool {
+			return e.Gate != name && (base == name || e.Gate != base && e.WaveGate != base)
+		})
+	}
+	if len(envs) != 1 {
+		return ""
+	}
+	return envs[0].Name
+}
+
+// allowed refuses an approval that could not count. The gate checks again when it is decided.
+func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval, needs []gate.Need) error {
+	for _, e := range in.Declaration.Envs(a.Env) {
+		if e.Name != a.Env {
+			continue
+		}
+		e := in.policy(a).Env
+		if names := e.Unsupported(); len(names) > 0 {
+			return &failure.Refusal{Message: report.NotEnforcedMessage(names)}
+		}
+		if in.policy(a).Rule(a.Op, a.Gate).Signed() && in.Sign == nil && !a.Agent {
+			return failure.Refusef("not recorded: %s counts only signed approvals (identity.gates); add --sign", a.Gate)
+		}
+		rule, err := reviewRule(ctx, st, in, e, a)
+		// Only the forge knows who is in a team.
+		if err != nil || in.Site.Forge == nil && (a.Agent || strings.Contains(strings.Join(e.Approvers, ""), "/")) {
+			return err
+		}
+		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Member, a, needs)
+		if err != nil {
+			return err
+		} else if reason.Code == gate.CodeDenied || reason.Code == gate.CodeNotListed && len(reason.Names) == 0 {
+			return failure.Refusef("not recorded: %s", reason.Message)
+		}
+		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {
+			return failure.Refusef("not recorded, as it would not count: %s. %s %s", reason.Message, report.NeedsEligibleApprover, report.WithoutOutsider)
+		}
+		if reason.Code != "" {
+			return failure.Refusef("not recorded, as it would not count: %s. %s", reason.Message, report.NeedsEligibleApprover)
+		}
+	}
+	return nil
+}
+
+// PullApproval returns the state of a planned pull request's gate, for a host that stores no plans. pull
+// is called only under the review rule.
+func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, plan planning.PullPlan, pull func() (engine.Change, error)) (report.Approval, error) {
+	pending := report.Approval{Status: report.Pending}
+	snap, err := site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return pending, err
+	}
+	var rule *gate.ReviewRule
+	if plan.Policy.ReviewRules {
+		change, err := pull()
+		if err != nil {
+			return pending, err
+		}
+		if rule, err = site.ReviewRule(ctx, change, plan.Report.Base); err != nil {
+			return pending, err
+		}
+	}
+	if plan.Report.PR == nil || plan.Set == nil {
+		return pending, nil
+	}
+	return recording.ApprovalOfPull(ctx, st, snap, recording.PullQuestion{
+		Site: site, Policy: plan.Policy, Member: plan.Member, Number: *plan.Report.PR,
+		Plan: recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}, Who: site.Approvers(plan.Policy.Env, rule),
+	})
+}

@@ -1,0 +1,91 @@
+package approving
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// overtaken refuses an approval at a green commit's gate that no apply would use. Otherwise it returns
+// the command that approves a newer commit, if one waits.
+func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) (next string, err error) {
+	if project.RepairOf(a.Op) > 0 {
+		if r, err := repository.OpenRepairOf(snap, a.Op); err != nil || r != nil {
+			return "", err
+		}
+		return "", failure.Refusef("not recorded: %s is not an open request; ask for the replacement again", a.Op)
+	}
+	since, err := in.commitsSinceGreen(ctx, a)
+	if err != nil || len(since) == 0 {
+		return "", err
+	}
+	prefix := project.LedgerPrefix(in.Member)
+	env, err := repository.ReadEnv(snap, prefix, a.Env)
+	if err != nil {
+		return "", err
+	}
+	// A drift correction is at the applied commit, and a newer commit ends it only by being applied.
+	drift, newest, done := project.DriftOf(a.Gate) > 0, a, false
+	for _, c := range slices.Backward(since) {
+		op := project.OpGreen(c.SHA, in.Member)
+		lines, err := gating.GateLines(snap, prefix, op)
+		if err != nil {
+			return "", err
+		}
+		if env.Attempted() == c.SHA || slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Environment == a.Env }) {
+			newest.Op = op
+		}
+		if env.IsApplied(c.SHA) && (!drift || op != a.Op) {
+			done, newest.Op = true, ""
+		}
+	}
+	switch {
+	case done && newest.Op == "":
+		return "", failure.Refusef("not recorded: %s is already applied to %s, and no newer commit waits", a.Op, a.Env)
+	case done:
+		return "", in.withCurrentLine(snap, newest, failure.Refusef("not recorded: %s is already applied to %s", a.Op, a.Env))
+	case newest.Op == a.Op:
+		return "", nil
+	case !drift && in.onlyForItsCommit(a):
+		return "", in.withCurrentLine(snap, newest, failure.Refusef("not recorded: %s has overtaken %s, and the gate of a wave or a component counts only for its own commit", newest.Op, a.Op))
+	}
+	line, err := gating.CurrentLine(snap, prefix, newest.Op, a.Env)
+	if err != nil || line.Digest.IsZero() {
+		return "", err
+	}
+	return line.Command(), nil
+}
+
+// onlyForItsCommit reports whether the gate is a wave's or a component's. It goes by the name, because
+// a flag of the apply can name the main gate.
+func (in HandApproval) onlyForItsCommit(a gate.Approval) bool {
+	main := in.policy(a).Env.Gate
+	return a.Gate != main && project.RoundOf(main, a.Gate) == 0 && !project.IsRootGate(main, a.Gate) && (strings.Contains(a.Gate, "-wave-") || strings.Contains(a.Gate, "."))
+}
+
+// commitsSinceGreen lists the branch from its tip down to the commit of a green op. It is empty
+// for any other op.
+func (in HandApproval) commitsSinceGreen(ctx context.Context, a gate.Approval) ([]git.Commit, error) {
+	if !strings.HasPrefix(a.Op, "green-") {
+		return nil, nil
+	}
+	tip, err := in.tipOf(ctx, a.Env)
+	if errors.Is(err, repository.ErrGone) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	line, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Max: recording.SearchDepth})
+	return line[:1+slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })], err
+}

@@ -1,0 +1,281 @@
+package approving
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// manualPlan is the plan that an approval on the command line is for.
+type manualPlan struct {
+	approval gate.Approval
+	document *changeset.Document // nil if unavailable
+	files    []ledger.File
+	waited   bool // a plan with the digest has waited at the gate
+}
+
+// plan takes the plan from the approver's report, or else from the gate that waits.
+func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPlan, err error) {
+	p.approval = a
+	prefix, origin := project.LedgerPrefix(in.Member), planning.OriginOf(in.Shown)
+	waiting, err := gating.WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	if err != nil {
+		return p, err
+	}
+	shown := in.Shown.Side(in.Document)
+	if p.waited = len(waiting) > 0; a.Sources != "" {
+		if p.document, _, err = gating.WaitingFor(snap, prefix, a); err != nil {
+			return p, in.withCurrentLine(snap, a, err)
+		}
+	}
+	same := (a.Sources == "" || shown.Has(a.Sources)) && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
+		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return shown.Has(w.Sources) }))
+	switch reported := in.Document != nil && in.Document.Verify() && gating.BindsDocument(in.Document, a.Digest); {
+	case reported && same:
+		p.approval, p.document = in.Shown.Bind(a), in.Document
+		p.files, p.approval.Sources, err = gating.ApprovalFiles(prefix, in.Document, in.Shown)
+	case reported && in.ReportNamed:
+		err = failure.Refusef("the report that --from names has this digest but other sources than the plan at %s %s", a.Op, a.Gate)
+	case a.Sources == "" && !a.Agent:
+		p.document, p.approval.Sources, err = gating.WaitingFor(snap, prefix, a)
+	}
+	return p, in.withCurrentLine(snap, a, err)
+}
+
+// withCurrentLine adds to a refusal the line that approves what waits at the approval's op.
+func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, err error) error {
+	refusal, ok := errors.AsType[*failure.Refusal](err)
+	if !ok {
+		return err
+	}
+	line, err := gating.CurrentLine(snap, project.LedgerPrefix(in.Member), a.Op, a.Env)
+	switch {
+	case err != nil:
+		return err
+	case line.Digest.IsZero():
+		return failure.Refusef("%s; chant gates lists the gates that wait, and a pull request's note has its own line", refusal.Message)
+	}
+	return failure.Refusef("%s. Read the plan that waits now, and if it is right, approve it: %s", refusal.Message, line.Command())
+}
+
+// bind refuses an approval that could not count for lack of a plan. For a pull request, the
+// planned commits are enough, because the record job plans again.
+func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manualPlan, lines []gate.Record) (gate.Approval, error) {
+	a := p.approval
+	number, _, ofPull := project.PullOf(a.Op)
+	ofGreen := strings.HasPrefix(a.Op, "green-")
+	if a.Agent || !ofPull && !ofGreen {
+		return a, nil
+	}
+	if !slices.ContainsFunc(in.Declaration.Envs(a.Env), func(e project.Env) bool { return e.Name == a.Env }) {
+		return a, failure.Refusef("%s declares no environment %s; correct --env", in.Declaration.File, a.Env)
+	}
+	if len(p.files) > 0 || p.waited && project.IsHotfixGate(a.Gate) {
+		return a, nil
+	}
+	d := gate.Evaluate(lines, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	waits := d.Standing
+	switch {
+	case ofPull:
+		return in.bindHead(ctx, a, number)
+	case waits != nil && digest.Same(waits.PlanDigest, a.Digest),
+		d.Satisfied && p.waited: // a gate whose digest is approved for other sources writes no pending record
+		return a, nil
+	case waits == nil || waits.PlanDigest.IsZero():
+		return a, failure.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
+	}
+	return a, in.withCurrentLine(snap, a, failure.Refusef("another plan waits at %s %s: %s", a.Op, a.Gate, waits.PlanDigest))
+}
+
+func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
+	site := in.Site
+	if (a.Base == "" || a.Sources == "") && site.Forge != nil {
+		shown, err := shownInNote(ctx, site, number, a.Env, in.Member)
+		if err == nil && len(shown) > 0 {
+			a, err = fromNote(a, shown[len(shown)-1])
+		}
+		if err != nil {
+			return a, err
+		}
+	}
+	if a.Head == "" && a.Sources != "" {
+		return a, nil
+	}
+	if a.Head == "" {
+		return a, failure.Refusef("not recorded: the commit that this plan of #%d was made from is not known. Use the line that the plan printed, which has --head; or name the plan's report with --from; or add --forge if the pull request's note shows this digest", number)
+	}
+	_ = site.FetchHead(ctx, number, a.Head) // the next line reports what is missing
+	if _, err := site.Clone.Resolve(ctx, a.Head); err != nil {
+		return a, failure.Refusef("not recorded: commit %s is not in this clone and could not be fetched; correct --head, or approve the newest plan", a.Head)
+	}
+	if a.Base != "" {
+		return a, nil
+	}
+	// The earliest base that the plan can have had, so that no later commit passes as reviewed.
+	tip, err := in.tipOf(ctx, a.Env)
+	if err == nil {
+		a.Base, err = site.Clone.MergeBase(ctx, tip, a.Head)
+	}
+	if err != nil {
+		return a, fmt.Errorf("--head %s: %w; correct it, or add --base as the plan printed it", a.Head, err)
+	}
+	return a, nil
+}
+
+// fromNote completes an approval of the plan that the note shows.
+func fromNote(a gate.Approval, shown note.ShownPlan) (gate.Approval, error) {
+	switch {
+	case !digest.Same(shown.Digest, a.Digest) || cmp.Or(a.Head, shown.Head) != shown.Head || cmp.Or(a.Base, shown.Base) != shown.Base:
+	case a.Sources == "" || shown.Sources == "" || a.Sources == shown.Sources:
+		a.Head, a.Base, a.Sources = shown.Head, shown.Base, cmp.Or(a.Sources, shown.Sources)
+	case a.Head == "":
+		line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: shown.Sources, Env: a.Env, Head: shown.Head, Base: shown.Base}
+		return a, failure.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it: %s", line.Command())
+	}
+	return a, nil
+}
+
+// shownInNote reads the plans that chant's note has shown. The reader may be another account than
+// the note's author, so the note must be the only one by a bot or by someone with write permission.
+func shownInNote(ctx context.Context, s *repository.Site, number int, env, member string) ([]note.ShownPlan, error) {
+	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	return recording.ShownAmong(ctx, s, comments, env, member)
+}
+
+// tipOf is the tip of the branch that an environment applies.
+func (in HandApproval) tipOf(ctx context.Context, env string) (string, error) {
+	branches := in.branchesOf(env)
+	for _, branch := range branches {
+		if tip, err := in.Site.TipOf(ctx, branch); !errors.Is(err, repository.ErrGone) {
+			return tip, err
+		}
+	}
+	return "", fmt.Errorf("branch %s: %w", branches[0], repository.ErrGone)
+}
+
+// branchesOf lists the names that an environment's branch may have.
+func (in HandApproval) branchesOf(env string) []string {
+	branches := []string{"main", "master"}
+	if g := in.Declaration.Green; g != nil {
+		branches = []string{g.Branch}
+	}
+	for _, e := range in.Declaration.Envs(env) {
+		if e.Name == env && e.Branch != "" {
+			branches = []string{e.Branch}
+		}
+	}
+	return branches
+}
+
+// afterMerge redirects the approval of a merged pull request to the green commit that includes
+// it and waits with that digest.
+func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (gate.Approval, error) {
+	a := in.Approval
+	number, _, ofPull := project.PullOf(a.Op)
+	if !ofPull || a.Agent || a.Digest.IsZero() {
+		return a, nil
+	}
+	waiting, err := gating.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
+	if err != nil {
+		return a, err
+	}
+	waiting = slices.DeleteFunc(waiting, func(w gating.WaitingPlan) bool { return w.Gate != a.Gate || cmp.Or(a.Env, w.Env) != w.Env })
+	env := cmp.Or(a.Env, in.onlyEnv())
+	if len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Env != waiting[0].Env }) {
+		env = cmp.Or(env, waiting[0].Env)
+	}
+	var after time.Time
+	if len(waiting) == 0 { // then the search can only explain why the approval would not count
+		after = in.earliestMerge(ctx)
+	}
+	since, err := in.commitsSinceMerge(ctx, snap, env, number, after)
+	if err != nil || len(since) == 0 {
+		return a, err
+	}
+	if named := slices.DeleteFunc(slices.Clone(waiting), func(w gating.WaitingPlan) bool { return w.Sources != a.Sources }); len(named) > 0 {
+		waiting = named
+	}
+	var ops, sources []string
+	for _, c := range since {
+		for _, w := range waiting {
+			if w.Env == env && w.Op == project.OpGreen(c.SHA, in.Member) {
+				ops, sources = lists.Union(ops, []string{w.Op}), lists.Union(sources, []string{w.Sources})
+			}
+		}
+	}
+	switch {
+	case len(ops) == 0:
+		if err := in.refuseOtherPlan(snap, env, since); err != nil {
+			return a, err
+		}
+		return a, failure.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
+	case len(ops) > 1 && len(sources) > 1:
+		return a, failure.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
+	}
+	a.Op, a.Env, a.Head, a.Base = ops[0], env, "", ""
+	return a, nil
+}
+
+// earliestMerge returns a time before any merge of the planned head, or the zero time. The margin
+// is for wrong clocks, and for a push to a branch that was already merged.
+func (in HandApproval) earliestMerge(ctx context.Context) time.Time {
+	const margin = 7 * 24 * time.Hour
+	head, err := in.Site.Clone.Commit(ctx, cmp.Or(in.Approval.Head, planning.OriginOf(in.Shown).Head))
+	if err != nil {
+		return time.Time{}
+	}
+	return head.CommitterTime.Add(-margin)
+}
+
+// commitsSinceMerge lists the branch from its tip down to a pull request's merge. It is empty
+// if the pull request is not known to be merged. It reads no record of a commit from before after.
+func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snapshot, env string, number int, after time.Time) ([]git.Commit, error) {
+	tip, err := in.tipOf(ctx, env)
+	if errors.Is(err, repository.ErrGone) || env == "" {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var change engine.Change
+	if in.Site.Forge != nil {
+		if change, err = in.Site.Forge.Change(ctx, in.Site.Repo, number); err != nil && !errors.Is(err, forges.ErrNotFound) {
+			return nil, err
+		}
+	}
+	line, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Max: recording.SearchDepth})
+	for i, c := range line {
+		if c.CommitterTime.Before(after) && c.SHA != change.MergeCommit {
+			continue
+		}
+		m, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), env, c.SHA)
+		if err != nil || c.SHA == change.MergeCommit || m != nil && m.PR != nil && *m.PR == number {
+			return line[:i+1], err
+		}
+	}
+	return nil, err
+}

@@ -1,0 +1,144 @@
+package approving
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// reviewRule returns the review rule of an approval's gate, or nil if it has none or there is no forge.
+// It refuses a gate that no approver could open.
+func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env project.Env, a gate.Approval) (*gate.ReviewRule, error) {
+	number, _, ofPull := project.PullOf(a.Op)
+	ofGreen := strings.HasPrefix(a.Op, "green-")
+	switch {
+	case env.RequireReview && !ofPull && !ofGreen:
+		return nil, &failure.Refusal{Message: report.NotEnforcedMessage([]string{gating.NoReviewsRule})}
+	case in.Site.Forge == nil, ofGreen && project.DriftOf(a.Gate) > 0:
+		return nil, nil
+	case project.RepairOf(a.Op) > 0:
+		return in.repairRule(ctx, a)
+	case ofPull:
+		return in.pullRule(ctx, in.policy(a), number)
+	case ofGreen && env.RequireReview:
+		return greenRuleOf(ctx, st, in, env, a)
+	}
+	return nil, nil
+}
+
+// repairRule excludes the person who asked for a replacement.
+func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil || !in.policy(a).ReviewRules {
+		return nil, err
+	}
+	r, err := repository.OpenRepairOf(snap, a.Op)
+	if r == nil {
+		return nil, err
+	}
+	return recording.RepairRule(snap, in.Member, *r)
+}
+
+// pullRule returns the review rule of a pull request, which must be open.
+func (in HandApproval) pullRule(ctx context.Context, p gating.Policy, number int) (*gate.ReviewRule, error) {
+	site := in.Site
+	change, err := site.Forge.Change(ctx, site.Repo, number)
+	switch {
+	case errors.Is(err, forges.ErrNotFound):
+		return nil, failure.Refusef("%s has no pull request #%d; correct the op", site.Repo.FullName(), number)
+	case err != nil:
+		return nil, err
+	case change.State == engine.Merged:
+		return nil, failure.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Member))
+	case change.State != engine.Open:
+		return nil, failure.Refusef("pull request #%d is closed; reopen it before you approve its plan", number)
+	case !p.ReviewRules:
+		return nil, nil
+	}
+	tip, err := site.TipOf(ctx, change.BaseBranch)
+	if err != nil {
+		return nil, err
+	}
+	if err := site.FetchHead(ctx, number, change.Head); err != nil {
+		return nil, err
+	}
+	base, err := site.Clone.MergeBase(ctx, tip, change.Head)
+	if err != nil {
+		return nil, err
+	}
+	q := recording.PullQuestion{Site: site, Policy: p, Member: in.Member, Number: number}
+	if in.Document != nil && gating.BindsDocument(in.Document, in.Approval.Digest) {
+		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
+	}
+	return recording.PullRule(ctx, change, base, q)
+}
+
+// greenRuleOf returns the review rule that the apply uses at a gate of a green commit.
+func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env project.Env, a gate.Approval) (*gate.ReviewRule, error) {
+	branch := env.Branch
+	if branch == "" {
+		_, info, err := in.Site.Forge.Repository(ctx, in.Site.Repo)
+		if err != nil {
+			return nil, err
+		}
+		branch = info.DefaultBranch
+	}
+	if err := in.Site.FetchBranch(ctx, branch); err != nil {
+		return nil, err
+	}
+	_, line, err := in.Site.History(ctx, branch)
+	if err != nil {
+		return nil, err
+	}
+	at := slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })
+	if at < 0 {
+		return nil, failure.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	records, err := repository.ReadEnv(snap, project.LedgerPrefix(in.Member), env.Name)
+	if err != nil {
+		return nil, err
+	}
+	own, target := *st, line[at].SHA
+	own.DefaultEnv = env.Name
+	if repository.Older(line, target, records.Attempted()) { // only that commit can still be applied
+		target = records.Attempted()
+	}
+	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Member: in.Member, Commit: target})
+	if err != nil {
+		return nil, err
+	}
+	if t.Refusal != "" {
+		return nil, &failure.Refusal{Message: t.Refusal}
+	}
+	apply, err := applying.FromLedger(snap, t)
+	if err != nil {
+		return nil, err
+	}
+	newer := func(commit string) bool { return repository.Older(line, line[at].SHA, commit) }
+	apply.Report.Green.Merges = slices.DeleteFunc(apply.Report.Green.Merges, func(m report.Merge) bool { return newer(m.Commit) })
+	apply.Merges = slices.DeleteFunc(apply.Merges, func(m record.Merge) bool { return newer(m.Commit) })
+	doc := in.Document
+	if doc == nil || !doc.Verify() || !gating.BindsDocument(doc, a.Digest) { // of another plan
+		doc = gating.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
+	}
+	return applying.RuleAt(ctx, in.Site, apply, a.Gate, doc)
+}

@@ -1,0 +1,79 @@
+package approving
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// pulls is a forge where everyone may write, with one pull request in each state.
+type pulls struct{ forges.Forge }
+
+func (pulls) Change(_ context.Context, _ engine.Repo, number int) (engine.Change, error) {
+	states := map[int]engine.ChangeState{1: engine.Open, 2: engine.Merged, 3: engine.Closed}
+	state, known := states[number]
+	if !known {
+		return engine.Change{}, forges.ErrNotFound
+	}
+	return engine.Change{Number: number, State: state, MergeCommit: strings.Repeat("ab", 20)}, nil
+}
+
+// As with a comment, an approval that no approver could give is refused at once.
+func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
+	t.Parallel()
+	open := &project.Declaration{}
+	reviewed := &project.Declaration{ReviewRules: true}
+	for _, c := range []struct {
+		op       string
+		declared *project.Declaration
+		forge    forges.Forge
+		want     string // "" for not refused
+	}{
+		{"pr-1", open, pulls{}, ""},
+		{"pr-2", open, pulls{}, "is decided at green-abababababab"},
+		{"pr-2", open, nil, ""}, // only the gate can tell
+		{"pr-3", open, pulls{}, "is closed; reopen it"},
+		{"pr-4", open, pulls{}, "has no pull request #4"},
+		{"green-abababababab", open, pulls{}, ""},
+		{"fan-out", open, nil, ""},
+		{"fan-out", reviewed, nil, "does not enforce: requireReview"},
+		{"web", reviewed, pulls{}, "does not enforce: requireReview"},
+		{"pr-1", reviewed, nil, ""},
+	} {
+		site := &repository.Site{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}, Forge: c.forge}
+		in := HandApproval{Site: site, Declaration: c.declared}
+		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}}, nil)
+		_, refused := errors.AsType[*failure.Refusal](err)
+		if refused != (c.want != "") || err != nil && (!refused || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%s, review rule %v, forge %v: %v, want %q", c.op, c.declared.ReviewRules, c.forge != nil, err, c.want)
+		}
+	}
+}
+
+func (pulls) Permission(context.Context, engine.Repo, string) (forges.Permission, error) {
+	return forges.Write, nil
+}
+
+// An approval that could not count is refused at once.
+func TestIdentityRefusesAManualApprovalOfARoundOrWave(t *testing.T) {
+	t.Parallel()
+	for name, closed := range map[string]bool{
+		"pr-apply": true, "pr-apply-round-2": true, "release-wave-2": true, "go-live-round-3": true, "seen": false,
+	} {
+		in := HandApproval{Site: &repository.Site{}, Declaration: stagetest.Identified("pr-apply", "go-live")}
+		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: "web", Gate: name, Env: "prod"}}, nil)
+		if _, refused := errors.AsType[*failure.Refusal](err); refused != closed || err != nil && !refused {
+			t.Errorf("%s: %v; want refused %v", name, err, closed)
+		}
+	}
+}

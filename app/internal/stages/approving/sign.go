@@ -1,0 +1,83 @@
+package approving
+
+import (
+	"context"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// policy returns the policy of an approval's environment.
+func (in HandApproval) policy(a gate.Approval) gating.Policy {
+	if in.inForce != nil {
+		return *in.inForce
+	}
+	for _, e := range in.Declaration.Envs(a.Env) {
+		if e.Name == a.Env {
+			return gating.PolicyOf(in.Declaration, e)
+		}
+	}
+	return gating.Policy{Env: project.Env{Name: a.Env}, Identity: in.Declaration.Identity}
+}
+
+// policyInForce adds the earlier rules that still hold. If the clone cannot read them, the gate still checks them.
+func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *gating.Policy {
+	p, _ := gating.InForce(ctx, in.Site, snap, in.policy(a), in.Member)
+	return &p
+}
+
+// checkSignable refuses to sign values that came from the ledger, because signatures exist to
+// distrust its writers. The op of a green commit fixes the repository's files.
+func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) error {
+	a := p.approval
+	_, _, ofPull := project.PullOf(a.Op)
+	named := in.Approval.Sources != "" || len(p.files) > 0
+	switch {
+	case !rule.Signed() || a.Agent:
+	case in.Approval.Digest.IsZero():
+		return failure.Refusef("a signed approval names its plan; add --plan with the digest that you reviewed")
+	case !named && (ofPull || project.RepairOf(a.Op) > 0 || !project.OfChange(a.Op) && a.Sources != ""):
+		return failure.Refusef("a signed approval names its sources; use the line that the plan printed, which has --sources, or name the plan's report with --from")
+	}
+	return nil
+}
+
+// sign signs an approval if that was asked for, and refuses one that does not meet the rule.
+func (in HandApproval) sign(ctx context.Context, r gate.Record, rule project.ApprovalRule) (gate.Record, error) {
+	key := ""
+	if in.Sign != nil {
+		payload, err := r.Payload(in.Member)
+		if err != nil {
+			return r, &failure.Refusal{Message: err.Error()}
+		}
+		signature, err := in.Sign(ctx, payload, keysOf(rule.Identity, r.ResolvedBy))
+		if err != nil {
+			return r, &failure.Refusal{Message: err.Error()}
+		}
+		if key = signing.Verify(r.WithSignature("", signature), in.Member); key == "" {
+			return r, failure.Refusef("not recorded: the signing program returned a signature that does not verify")
+		}
+		r = r.WithSignature(key, signature)
+	}
+	if reason := gate.CheckIdentity(rule, r, key); reason.Code != "" && !r.ByAgent() {
+		return r, failure.Refusef("not recorded, as it would not count: %s", reason.Message)
+	}
+	return r, nil
+}
+
+func keysOf(id *project.Identity, principal string) (keys []string) {
+	if id == nil {
+		return nil
+	}
+	for _, s := range id.Signers {
+		if strings.EqualFold(s.Principal, principal) && s.Unusable == "" {
+			keys = append(keys, s.Key)
+		}
+	}
+	return keys
+}

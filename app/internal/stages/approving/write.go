@@ -1,0 +1,139 @@
+package approving
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// entry is a checked approval that is about to be written.
+type entry struct {
+	approval gate.Approval
+	lines    []gate.Record // of its op
+	files    []ledger.File // the plan that it approves
+	// finish may sign the line. It is nil for an approval from the forge.
+	finish func(gate.Record) (gate.Record, error)
+}
+
+// write appends the approval that prepare returns, if any. prepare runs again if the ledger moves.
+// fetched says that the caller has just fetched the ledger.
+func write(ctx context.Context, st *stage.Stage, client *repository.Client, member string, fetched bool, prepare func(*ledger.Snapshot) (*entry, error)) (ledger.Written, error) {
+	defer repository.SetSnapshot(client, nil)
+	update := client.Ledger.Update
+	if fetched {
+		update = client.Ledger.UpdateFetched
+	}
+	return update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		e, err := prepare(snap)
+		if err != nil || e == nil {
+			return nil, err
+		}
+		if err := checkReason(e.approval); err != nil {
+			return nil, err
+		}
+		line, err := gate.NewResolution(e.approval, e.lines, st.Now())
+		if err != nil && e.finish != nil {
+			err = &failure.Refusal{Message: err.Error()}
+		} else if e.finish != nil {
+			line, err = e.finish(line)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return append(e.files, ledger.File{Path: gate.Path(project.LedgerPrefix(member), line.Op), Content: line.Line(), Append: true}), nil
+	})
+}
+
+// checkReason refuses a hotfix without one.
+func checkReason(a gate.Approval) error {
+	if reason := strings.TrimSpace(a.Note); project.IsHotfixGate(a.Gate) && a.Waives == "" && (reason == "" || reason == report.ReasonPlaceholder) {
+		return ErrNoReason
+	}
+	return nil
+}
+
+// ErrNoReason refuses the approval of a hotfix that does not say why it cannot wait.
+var ErrNoReason = failure.Refusef("not recorded: a hotfix needs a reason; add --reason, and say why it cannot wait")
+
+// ForgeApproval is an approval by a comment or a review.
+type ForgeApproval struct {
+	gate.Approval
+
+	Member string
+	// Document is nil if a job made the plan. ShownSources is the hash that the approver was shown.
+	Document     *changeset.Document
+	Shown        gating.Shown
+	ShownSources string
+}
+
+// RevokedError refuses an approval that was written before a revocation.
+type RevokedError struct{ gate.Record }
+
+func (e *RevokedError) Error() string { return e.Op + " " + e.Gate + " was revoked by " + e.RevokedBy }
+
+// FromForge writes an approval, unless its comment is already on the ledger. It returns a
+// *failure.Refusal if the digest alone does not identify the plan.
+func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, in ForgeApproval) error {
+	prefix := project.LedgerPrefix(in.Member)
+	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*entry, error) {
+		lines, err := gating.GateLines(snap, prefix, in.Op)
+		if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
+			return l.IsResolution() && l.URL == in.URL && l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)
+		}) {
+			return nil, err
+		}
+		if revoked := gate.RevokedSince(lines, in.Op, in.Gate, in.Env, in.At); revoked != nil {
+			return nil, &RevokedError{*revoked}
+		}
+		e := &entry{approval: in.Shown.Bind(in.Approval), lines: lines}
+		if in.Document != nil {
+			e.files, e.approval.Sources, err = gating.ApprovalFiles(prefix, in.Document, in.Shown)
+			return e, err
+		}
+		// An apply job has stored its own plan, and a plan job cannot.
+		_, sources, err := gating.WaitingFor(snap, prefix, in.Approval)
+		e.approval.Sources = cmp.Or(sources, in.ShownSources)
+		return e, err
+	}))
+}
+
+// Revocation voids the approvals at a gate of the project with a ledger prefix.
+type Revocation struct {
+	gate.Act
+
+	Prefix string
+}
+
+// Revoke appends revocations in one commit. It skips those whose URL is already on the ledger.
+func Revoke(ctx context.Context, st *stage.Stage, client *repository.Client, all ...Revocation) (ledger.Written, error) {
+	defer repository.SetSnapshot(client, nil)
+	return client.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
+		for _, r := range all {
+			lines, err := gating.GateLines(snap, r.Prefix, r.Op)
+			if err != nil {
+				return nil, err
+			}
+			if gate.Revoked(lines, r.Act) {
+				continue
+			}
+			line, err := gate.NewRevocation(r.Act, lines, st.Now())
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, ledger.File{Path: gate.Path(r.Prefix, r.Op), Content: line.Line(), Append: true})
+		}
+		return files, nil
+	})
+}

@@ -1,0 +1,149 @@
+package auditing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Filter selects changes. An empty field selects all, except Member, where it is the root project.
+type Filter struct {
+	Env, Member, Root string
+	// Address also selects the instances of a resource, and the contents of a module.
+	Address     string
+	EveryMember bool
+}
+
+// History has the changes that applies made, newest first, and says what it may lack.
+type History struct {
+	Changes  []Change `json:"changes"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Change is what one apply did to one resource.
+type Change struct {
+	record.ResourceChange
+
+	Env       string         `json:"env"`
+	Member    string         `json:"member,omitempty"`
+	Root      string         `json:"root"`
+	Commit    string         `json:"commit"`
+	Timestamp string         `json:"timestamp"`
+	Outcome   record.Outcome `json:"outcome"`
+	Cause     string         `json:"cause,omitempty"`
+	// Remark puts From, Deposed, Cause and Outcome into words.
+	Remark string `json:"-"`
+}
+
+// Changes lists applied changes as the ledger records them. Run verifies their approvals.
+func Changes(ctx context.Context, site *repository.Site, current *project.Declaration, f Filter) (History, error) {
+	h := History{Changes: []Change{}}
+	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
+		if cmp.Or(f.Env, e.name) != e.name || !f.EveryMember && f.Member != e.member {
+			return nil
+		}
+		runs, err := e.readChanges()
+		if err != nil {
+			return err
+		}
+		older, err := e.inferChanges(ctx, runs)
+		h.Changes = append(h.Changes, f.selectFrom(e.member, slices.Concat(older, runs))...)
+		return err
+	})
+	if errors.Is(err, errNoLedger) {
+		return h, nil
+	} else if err != nil {
+		return h, err
+	}
+	for _, g := range a.report.Gaps {
+		h.Warnings = append(h.Warnings, strings.TrimPrefix(g.Member+"/"+g.Env, "/")+": "+g.Message)
+	}
+	slices.SortStableFunc(h.Changes, func(x, y Change) int { return cmp.Compare(y.Timestamp, x.Timestamp) })
+	return h, nil
+}
+
+func (e *environment) readChanges() (runs []record.Changes, _ error) {
+	paths, err := e.listShards(record.ChangesPath(e.prefix, e.name, "00", ""))
+	for _, file := range paths {
+		data, _, err := e.snap.Read(file)
+		if err != nil {
+			return nil, err
+		}
+		if run, err := record.ParseChanges(data); err != nil {
+			e.gap("", codeUnreadable, file+": "+err.Error())
+		} else {
+			runs = append(runs, run)
+		}
+	}
+	return runs, err
+}
+
+// selectFrom goes back through an environment's runs, and follows each move to the former address.
+func (f Filter) selectFrom(member string, runs []record.Changes) (all []Change) {
+	slices.SortStableFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
+	type key struct{ root, name string }
+	former, retries := map[key]bool{}, map[key]*record.RootChanges{}
+	for _, run := range slices.Backward(runs) {
+		for _, root := range slices.Backward(run.Roots) {
+			if cmp.Or(f.Root, root.Root) != root.Root {
+				continue
+			}
+			var retry *record.RootChanges
+			if at := (key{root.Root, run.Commit}); run.Cause == "" {
+				retry, retries[at] = retries[at], &root
+			}
+			for _, r := range slices.Backward(root.Resources) {
+				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{root.Root, r.Address}] {
+					continue
+				}
+				former[key{root.Root, r.From}], r.Created = true, ""
+				c := Change{ResourceChange: r, Env: run.Env, Member: member, Root: root.Root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause}
+				c.Outcome = outcomeOf(r, root.Outcome, retry)
+				c.Remark = c.remark()
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+func (f Filter) selects(address string) bool {
+	rest, found := strings.CutPrefix(address, f.Address)
+	return f.Address == "" || found && (rest == "" || rest[0] == '.' || rest[0] == '[')
+}
+
+// outcomeOf takes a change as applied if a retry of the same commit did not plan it again.
+func outcomeOf(r record.ResourceChange, ofRoot record.Outcome, retry *record.RootChanges) record.Outcome {
+	if ofRoot == record.OutcomeApplied || retry == nil || retry.Outcome == record.OutcomeUnknown ||
+		slices.ContainsFunc(retry.Resources, func(again record.ResourceChange) bool { return again.Address == r.Address }) {
+		return ofRoot
+	}
+	return record.OutcomeApplied
+}
+
+func (c Change) remark() string {
+	var parts []string
+	if c.From != "" {
+		parts = append(parts, "moved from "+c.From)
+	}
+	if c.Deposed != "" {
+		parts = append(parts, "the deposed object "+c.Deposed)
+	}
+	if c.Cause != "" {
+		parts = append(parts, c.Cause)
+	}
+	switch c.Outcome {
+	case record.OutcomeApplied:
+	case record.OutcomeFailed:
+		parts = append(parts, "the root's apply failed, so this may not have happened")
+	default:
+		parts = append(parts, "the apply is running or was interrupted, so this may not have happened")
+	}
+	return strings.Join(parts, "; ")
+}

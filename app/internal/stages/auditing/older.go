@@ -1,0 +1,97 @@
+package auditing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// inferChanges reads the changes of applies by earlier versions, which recorded only their last plan.
+func (e *environment) inferChanges(ctx context.Context, recorded []record.Changes) (runs []record.Changes, _ error) {
+	applies, err := e.unlisted(recorded)
+	if err != nil || len(applies) == 0 {
+		return nil, err
+	}
+	if _, err := e.readBranch(ctx); err != nil {
+		return nil, err
+	}
+	last := ""
+	for _, r := range applies {
+		run, err := e.changesOf(r)
+		if err != nil {
+			return nil, err
+		}
+		runs, last = append(runs, run), max(last, r.Timestamp)
+	}
+	e.gap("", codeMissing, fmt.Sprintf("until %s, an earlier version of chant applied: failed attempts, moves and later rounds are missing, and approvers are those of the whole apply", last))
+	return runs, nil
+}
+
+// unlisted returns the applies that changed something and have no record of their changes.
+func (e *environment) unlisted(recorded []record.Changes) ([]record.Apply, error) {
+	applies, appliesErr := e.readApplies()
+	parts, partsErr := e.readParts()
+	paths, pathsErr := e.listShards(record.CorrectionPath(e.prefix, e.name, "00", 1))
+	corrections, err := e.readRecords(paths)
+	starts := map[string][]string{}
+	for _, run := range recorded {
+		starts[run.Commit] = append(starts[run.Commit], run.Timestamp)
+	}
+	return slices.DeleteFunc(slices.Concat(applies, parts, corrections), func(r record.Apply) bool {
+		return r.Via == record.ViaNothing || r.Digest.IsZero() || len(starts[r.Commit]) > 0 && slices.Min(starts[r.Commit]) <= r.Timestamp
+	}), errors.Join(appliesErr, partsErr, pathsErr, err)
+}
+
+func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
+	run := record.Changes{Env: r.Env, Commit: r.Commit, Timestamp: r.Timestamp}
+	if r.Correction > 0 {
+		run.Cause = record.ForDrift
+	} else if r.Via == record.ViaRelease {
+		run.Cause = record.ForRelease
+	}
+	plan, err := gating.ApprovedSide(e.snap, e.prefix, r.Digest, "")
+	if err != nil || plan.Doc == nil {
+		e.gap(r.Commit, codeMissing, "the plan that was applied at "+project.Short(r.Commit)+" is not on the ledger, so its changes are missing")
+		return run, err
+	}
+	origins, err := e.originsOf(r)
+	for _, name := range gating.MembersOf(plan.Doc) {
+		if isPart(r) && !slices.Contains(r.Members, name) {
+			continue
+		}
+		root := record.RootChanges{Root: name, Outcome: record.OutcomeApplied}
+		for _, entry := range plan.Doc.EntriesOf(name) {
+			for _, c := range applying.ChangesOf(entry) {
+				c.Pulls, c.Approvers = origins.Pulls(entry), r.ApprovedBy
+				root.Resources = append(root.Resources, c)
+			}
+		}
+		run.Roots = append(run.Roots, root)
+	}
+	return run, err
+}
+
+func (e *environment) originsOf(r record.Apply) (applying.Origins, error) {
+	if _, known := e.index[r.Base]; !known {
+		e.gap(r.Commit, codeOffBranch, "the history of "+project.Short(r.Commit)+" is not in this clone, so its pull requests are missing; fetch its branch in full")
+		return nil, nil
+	}
+	var merges []record.Merge
+	for _, c := range repository.Between(e.line, r.Commit, r.Base) {
+		m, err := repository.ReadMerge(e.snap, e.prefix, e.name, c.SHA)
+		if err != nil {
+			e.gap(r.Commit, codeUnreadable, err.Error())
+		} else if m != nil && m.Status != string(report.Nothing) {
+			merges = append(merges, *m)
+		}
+	}
+	return applying.ReadOrigins(e.snap, e.prefix, merges)
+}

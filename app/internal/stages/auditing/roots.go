@@ -1,0 +1,139 @@
+package auditing
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+func isPart(r record.Apply) bool { return len(r.Behind)+len(r.Members) > 0 }
+
+// byRoot reports whether members advanced separately. The mode at the branch's tip decided that, so
+// the records count as well as the declaration.
+func (t *tracer) byRoot() bool {
+	r := t.record
+	if r.Correction > 0 || r.Via == record.ViaGate || r.Via == record.ViaRelease {
+		return false
+	}
+	return isPart(r) || len(t.ahead) > 0 || t.declaredByRoot
+}
+
+// finished returns the members that the apply brought up to date, if others were at another commit.
+func (t *tracer) finished() ([]string, error) {
+	if isPart(t.record) || t.record.Digest.IsZero() || !t.byRoot() && len(t.ahead) == 0 {
+		return t.record.Members, nil
+	}
+	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
+	return gating.MembersOf(plan.Doc), err
+}
+
+// hasApplied reports whether a partial apply had brought a member to a commit or past it.
+func (t *tracer) hasApplied(member, commit string) bool {
+	at, ahead := t.ahead[member]
+	return ahead && t.index[at] <= t.index[commit]
+}
+
+// carried returns the merges that are known to have changed one of the members since its own commit.
+func (t *tracer) carried(merges []record.Merge, members []string) (carried []record.Merge) {
+	for i, m := range rootstate.WithNewNames(merges, nil, t.hasApplied) {
+		if slices.ContainsFunc(members, func(name string) bool {
+			return !t.hasApplied(name, m.Commit) && rootstate.Concerns(m, name, nil) > rootstate.Possible
+		}) {
+			carried = append(carried, merges[i])
+		}
+	}
+	return carried
+}
+
+// reviewRule returns the review rule of a gate whose plan includes merges. By root, an author of one
+// merge may approve the others.
+func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewRule, error) {
+	if !t.byRoot() {
+		var authors []string
+		for _, m := range merges {
+			authors = append(authors, m.Authors...)
+		}
+		return excluding(authors), nil
+	}
+	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
+	rule := &gate.ReviewRule{Carried: map[string][]string{}}
+	for _, member := range gating.MembersOf(plan.Doc) {
+		rule.Carried[member] = nil
+		for _, m := range t.carried(merges, []string{member}) {
+			rule.Carried[member] = append(rule.Carried[member], m.Commit)
+		}
+	}
+	for _, m := range t.carried(merges, gating.MembersOf(plan.Doc)) {
+		rule.Merges = append(rule.Merges, recording.AsIncluded(m))
+	}
+	return rule, err
+}
+
+func excluding(authors []string) *gate.ReviewRule {
+	return &gate.ReviewRule{Authors: repository.AuthorsRule(authors).Authors}
+}
+
+// isRootsGate reports whether a gate of the applied commit approved some members' plans, as a merge does.
+func (t *tracer) isRootsGate(g record.Gate) bool {
+	return t.byRoot() && (g.Gate == t.policy.Env.Gate || project.IsRootGate(t.policy.Env.Gate, g.Gate))
+}
+
+// onTopOf returns the commits of the range that a plan made on base shows too.
+func (t *tracer) onTopOf(base string) []string {
+	if i := slices.Index(t.applied(), base); i >= 0 {
+		return t.applied()[i:]
+	}
+	return nil
+}
+
+// cover decides each member that the apply finished, by the approved plans since the member's own commit.
+func (t *tracer) cover(approved []cover.Merge, plan cover.Side) (verdicts []cover.Verdict) {
+	if len(t.ahead) == 0 && !t.byRoot() {
+		return cover.Decide(approved, plan, nil).Members
+	}
+	decide := cover.Decide
+	if t.byRoot() {
+		decide = cover.Sum
+	}
+	all, doc := plan.Doc.Members, *plan.Doc
+	plan.Doc = &doc
+	for _, m := range all {
+		if slices.Contains(t.members, m.Member) {
+			doc.Members = []changeset.Member{m}
+			unused := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return t.hasApplied(m.Member, p.Commit) })
+			verdicts = append(verdicts, decide(unused, plan, nil).Members...)
+		}
+	}
+	return verdicts
+}
+
+// advance notes the members that a partial apply brought to its commit.
+func (e *environment) advance(part record.Apply) {
+	for _, name := range part.Members {
+		e.ahead[name] = part.Commit
+	}
+}
+
+// checkAhead reports a member that the ledger has at a commit for which no partial apply is recorded.
+func (e *environment) checkAhead(parts []record.Apply) {
+	env, err := repository.ReadDeployed(e.snap, e.prefix, e.name)
+	if err != nil {
+		return // reported with the record
+	}
+	roots := env.Commits()
+	for _, name := range slices.Sorted(maps.Keys(roots.Ahead)) {
+		at := roots.Ahead[name]
+		if !slices.ContainsFunc(parts, func(p record.Apply) bool { return p.Commit == at && !slices.Contains(p.Behind, name) }) {
+			e.gap(at, codeMissing, "no apply is recorded that brought "+name+" to this commit")
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package greentag
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/green"
+)
+
+// maxWaiting bounds how many commits are judged despite their age, since each costs API requests.
+const maxWaiting = 50
+
+// candidates returns the commits to judge, newest first: those committed or tagged green within the
+// window, and those after the newest green commit. A fast-forward merge keeps a commit's date, so
+// the date does not say how long it has been on the branch.
+func (in TickInput) candidates(ctx context.Context, now time.Time) ([]string, []green.Tag, error) {
+	_, line, err := in.Site.History(ctx, in.Green.Branch)
+	if err != nil {
+		return nil, nil, fmt.Errorf("branch %s of ci.green: %w", in.Green.Branch, err)
+	}
+	since := now.Add(-in.Green.Window).Truncate(time.Second)
+	tags, err := in.recentTags(ctx, line, since)
+	if err != nil {
+		return nil, nil, err
+	}
+	tagged := green.TaggedSince(tags, since)
+	var commits []string
+	isGreen, waiting := green.Count(tags, repository.SHAs(line)).Green, true
+	for i, c := range line {
+		waiting = waiting && i < maxWaiting && !isGreen[c.SHA]
+		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waiting && i == 0
+		if !due && waiting { // history from before the declaration waits for nothing
+			d, err := in.Site.Declaration(ctx, c.SHA)
+			if err != nil && failure.ForUser(err) == nil {
+				return nil, nil, err
+			}
+			due = err == nil && d.Green != nil
+		}
+		if due {
+			commits = append(commits, c.SHA)
+		}
+	}
+	return commits, tags, nil
+}
+
+// recentTags returns the tags of every commit that may be a candidate. Below a commit that was green
+// before since, a later tick has tagged only what was committed within its own window.
+func (in TickInput) recentTags(ctx context.Context, line []git.Commit, since time.Time) ([]green.Tag, error) {
+	depth, earliest := 0, since.Add(-in.Green.Window)
+	for i, c := range line {
+		if !c.CommitterTime.Before(earliest) {
+			depth = i + 1
+		}
+	}
+	return repository.TagsUntil(ctx, in.Site, line, func(commits []string, tags []green.Tag) bool {
+		isGreen := green.Count(tags, commits).Green
+		return len(commits) >= depth && slices.ContainsFunc(tags, func(t green.Tag) bool {
+			at, recorded := green.TaggedAt(t)
+			return recorded && at.Before(since) && isGreen[t.Commit]
+		})
+	})
+}

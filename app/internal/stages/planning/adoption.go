@@ -1,0 +1,117 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// adopted reads the states of the roots that a pull request declares for code that its base has already.
+func (p *planner) adopted(ctx context.Context, members []*member) ([]report.RootState, error) {
+	in, config := p.in, p.in.Project.Config
+	if in.Onto == "" || config == nil {
+		return nil, nil
+	}
+	files, err := in.Site.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
+	if err != nil || !slices.Contains(files, config.File) {
+		return nil, err
+	}
+	before, err := in.scanAt(ctx, in.Onto)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, m := range members {
+		scan := in.scope.roots[m.name]
+		if scan == nil || before != nil && before.has(m.name, in.scope.stateOf(m.name)) {
+			continue
+		}
+		code := anchorOf(in.Project, in.Project.Roots[m.name])
+		if scan.Unit != nil {
+			code = in.scope.homeOf(m.name)
+		}
+		if found, err := in.Site.Clone.ObjectIDs(ctx, in.Onto, code); err != nil {
+			return nil, err
+		} else if len(found) > 0 {
+			names = append(names, m.name)
+		}
+	}
+	slices.Sort(names)
+	return p.readStates(ctx, names)
+}
+
+// ReadStates reads the states of some roots, and changes none. The session must be open for planning.
+func (s *Session) ReadStates(ctx context.Context, roots []string) ([]report.RootState, error) {
+	return (&planner{Session: s, outputs: s.Outputs()}).readStates(ctx, roots)
+}
+
+func (p *planner) readStates(ctx context.Context, roots []string) ([]report.RootState, error) {
+	if len(roots) == 0 {
+		return nil, nil
+	}
+	rows, listed := make([]report.RootState, len(roots)), map[string]bool{}
+	var jobs []func()
+	for i, name := range roots {
+		root := p.in.Project.Roots[name]
+		backend := fmt.Sprintf("%q %q %q", root.Dir, root.BackendConfig, root.EnvVars)
+		first := !listed[backend] // the roots of one backend have the same list of workspaces
+		listed[backend] = true
+		p.outputs.ofUnitsAbove(ctx, name) // before other reads use those worktrees
+		jobs = append(jobs, func() { rows[i] = p.readState(ctx, name, first) })
+	}
+	var started atomic.Int64
+	parallel.Each(p.Parallel(), jobs, func(read func()) {
+		p.Progress(fmt.Sprintf("reading state %d of %d in %s", started.Add(1), len(roots), p.in.Env.Name))
+		read()
+	})
+	return rows, ctx.Err()
+}
+
+func (p *planner) readState(ctx context.Context, name string, listWorkspaces bool) report.RootState {
+	root, location := p.in.Project.Roots[name], p.in.scope.roots[name].State
+	row := report.RootState{Root: name, State: location.Shown(), Guess: root.StateGuesses()}
+	if location.Backend() == "remote" {
+		row.Problem = "not read, because init can create a workspace in this backend"
+		return row
+	}
+	found, err := p.read(ctx, name, listWorkspaces)
+	if found.Stored != nil && err == nil {
+		row.Resources = &found.Stored.Resources
+		row.Undeclared, err = p.in.scope.undeclaredWorkspaces(name, found.Stored.Workspaces)
+		if found.Stored.Empty && err == nil && !p.in.scope.roots[name].Empty {
+			row.Problem, err = p.unconfirmed(ctx, root)
+		}
+	}
+	if err != nil {
+		row.Problem = strings.TrimSpace(p.Words(ctx, err))
+	}
+	return row
+}
+
+// undeclaredWorkspaces returns those workspaces of a root's backend that no root of any environment has.
+func (s *scanned) undeclaredWorkspaces(name string, workspaces []string) (undeclared []string, err error) {
+	for _, workspace := range workspaces {
+		if workspace == "default" { // every backend lists it
+			continue
+		}
+		req := *s.requests[name]
+		req.Root.Workspace = workspace
+		there, err := s.tree.Scan(req)
+		if err != nil {
+			return nil, err
+		}
+		has := func(other string) bool {
+			return s.project.Roots[other].Workspace == workspace && s.roots[other].State.MayBe(there.State)
+		}
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.roots)), has) {
+			undeclared = append(undeclared, workspace)
+		}
+	}
+	return undeclared, nil
+}

@@ -1,0 +1,49 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Estate returns the members that a session would plan, and how they are related.
+func Estate(ctx context.Context, s *Session) (rootstate.Estate, error) {
+	selection, _, err := s.in.selectComponents(ctx)
+	at := rootstate.Estate{Roots: s.Identities(), Upstream: map[string][]string{}}
+	for _, name := range selection.Order() {
+		for _, ref := range MembersOf(s.components[name]) {
+			at.Selected, at.Upstream[ref.Member()] = append(at.Selected, ref.Member()), s.upstreamOf(name, ref.Index)
+		}
+	}
+	return at, err
+}
+
+// LeaveOut keeps the members that wait for another apply from being planned or read. Each gets a hole,
+// which no approval covers. Call it after setting Open and Applied.
+func LeaveOut(in *PlanInput, busy map[string]record.Stop) {
+	open := statelock.Locked{}
+	maps.Copy(open, in.Open)
+	for name, stop := range busy {
+		open[name] = failure.Refusef("%s %s", name, stop)
+	}
+	for _, c := range in.Project.Components {
+		if slices.ContainsFunc(MembersOf(c), func(ref StepRef) bool { return busy[ref.Member()].Busy() }) {
+			in.Applied = lists.Union(in.Applied, []string{c.Name})
+		}
+	}
+	in.busy, in.Open = busy, open
+}
+
+func (p *planner) leaveOut(m *member, stop record.Stop) error {
+	err := p.planComposition(m, "")
+	m.part.Member.Holes = []changeset.Hole{{Address: cmp.Or(stop.By, m.name), Type: changeset.InputHole, Reason: "not planned while it " + stop.String()}}
+	return err
+}

@@ -1,0 +1,171 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// addChangedInputs finds the changed inputs of each member that a CODEOWNERS file applies to.
+func (s *Session) addChangedInputs(ctx context.Context, members []*member) error {
+	r := &s.in.scope.rules
+	r.scanning.Lock()
+	defer r.scanning.Unlock()
+	edits := map[string][]string{}
+	idle := sync.OnceValues(func() (map[string]record.Idle, error) { return s.idleMerges(ctx) })
+	for _, m := range members {
+		owner, step := s.owner(m.StepRef)
+		_, inputs := owner.in.scope.inputsOf(step)
+		if inputs == nil || s.in.instance != nil || !project.OwnsFiles(r.all, m.name) {
+			continue
+		}
+		bases, err := s.in.comparedWith(ctx, m.name)
+		if err != nil {
+			return err
+		}
+		var changed []string
+		if len(bases) == 0 {
+			changed = inputs.Files()
+		}
+		for _, base := range bases {
+			if _, known := edits[base]; !known {
+				if edits[base], err = s.in.Site.Clone.ChangedFiles(ctx, base, s.in.Checkout.Commit); err != nil {
+					return err
+				}
+			}
+			files, err := s.in.changedSince(ctx, base, m.name, inputs, edits[base])
+			if err != nil {
+				return err
+			}
+			changed = append(changed, files...)
+		}
+		if !m.planned.Planned.NoChanges {
+			passed, err := idle()
+			if err != nil {
+				return err
+			}
+			files, err := s.in.changedUnreviewed(ctx, passed[m.name].Merges, inputs)
+			if err != nil {
+				return err
+			}
+			changed = append(changed, files...)
+		}
+		m.planned.Planned.ChangedInputs = slices.Compact(slices.Sorted(slices.Values(changed)))
+	}
+	return nil
+}
+
+// changedUnreviewed returns the inputs that merges changed with an empty plan and without their owners. That
+// code takes effect with the root's next changes.
+func (in PlanInput) changedUnreviewed(ctx context.Context, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
+	for _, m := range merges {
+		if !m.Unreviewed {
+			continue
+		}
+		base := cmp.Or(m.Base, m.Commit+"^")
+		if _, err := in.Site.Clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack it
+			return inputs.Files(), context.Cause(ctx)
+		}
+		edited, err := in.Site.Clone.ChangedFiles(ctx, base, m.Commit)
+		if err != nil {
+			return nil, err
+		}
+		changed = append(changed, codeAmong(inputs, edited, func(file string) bool { return onlyLayout(ctx, in.Site.Clone, file, base, m.Commit) })...)
+	}
+	return changed, nil
+}
+
+// comparedWith returns the commits since which a member's changes need their owners: the base of a pull request,
+// or what the member has deployed. There are none if that is not known.
+func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, error) {
+	switch {
+	case in.Onto != "":
+		return []string{in.Onto}, nil
+	case in.Ahead[member] != "":
+		return []string{in.Ahead[member]}, nil
+	case in.Head != "":
+		return lists.Union([]string{in.Base}, in.Tried), nil
+	}
+	// The base of a run by hand is its caller's choice.
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
+	if deployed := env.Commits().At(member); err == nil && deployed != "" {
+		if _, err := in.Site.Clone.TreeOf(ctx, deployed); err == nil { // a shallow clone may lack it
+			return []string{deployed}, nil
+		}
+	}
+	return nil, err
+}
+
+// changedSince returns those of the edited files that change a member's code. A deleted or renamed file
+// counts if it was an input at base.
+func (in PlanInput) changedSince(ctx context.Context, base, member string, inputs *tfscan.Inputs, edited []string) ([]string, error) {
+	isLayout := func(file string) bool { return onlyLayout(ctx, in.Site.Clone, file, base, in.Checkout.Commit) }
+	changed := codeAmong(inputs, edited, isLayout)
+	deleted := slices.DeleteFunc(lists.Without(edited, inputs.Among(edited)), func(file string) bool {
+		_, err := os.Lstat(filepath.Join(in.Checkout.Dir, file))
+		return err == nil
+	})
+	if len(project.FileOwners(in.scope.rules.all, member, deleted)) == 0 {
+		return changed, nil
+	}
+	before, err := in.scanAt(ctx, base)
+	if err != nil || before == nil {
+		return changed, err
+	}
+	if in.scope.roots[member] != nil {
+		member = cmp.Or(before.rootWith(member, in.scope.stateOf(member)), member)
+	}
+	if then := before.inputsByMember()[member]; then != nil {
+		changed = append(changed, codeAmong(then, deleted, isLayout)...)
+	}
+	return changed, nil
+}
+
+func (s *scanned) inputsByMember() map[string]*tfscan.Inputs {
+	all := map[string]*tfscan.Inputs{}
+	for _, c := range s.project.Components {
+		for _, ref := range MembersOf(c) {
+			if _, inputs := s.inputsOf(ref); inputs != nil {
+				all[ref.Member()] = inputs
+			}
+		}
+	}
+	return all
+}
+
+// ReadInputs completes a book with the inputs of its members, if a later set may take their owners away.
+func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, member string, book project.Rulebook, later project.RuleSet) error {
+	if !book.NeedsInputs(later) {
+		return nil
+	}
+	in := PlanInput{Site: site, Env: env, kinds: st.Kinds, Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
+	defer os.RemoveAll(in.RunDir)
+	for i := range book {
+		book[i].Inputs = map[string][]string{}
+		if err := in.withCommit(ctx, book[i].Commit, func(s *scanned) error {
+			if s != nil {
+				for name, inputs := range s.inputsByMember() {
+					book[i].Inputs[name] = inputs.Files()
+				}
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,172 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func uniqueNames(members []*member) error {
+	seen := map[string]*member{}
+	for _, m := range members {
+		other := seen[m.name]
+		if seen[m.name] = m; other == nil {
+			continue
+		}
+		for _, one := range []*member{m, other} {
+			if !one.IsGate() && one.Step().RootOf() == "" {
+				return nameTaken(one.StepRef)
+			}
+		}
+		return failure.Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
+	}
+	return nil
+}
+
+// checkStep refuses a step that cannot be planned with any input values.
+func (s *Session) checkStep(ref StepRef) error {
+	_, err := s.in.kindOf(ref.Step())
+	err = cmp.Or(err, s.checkCommands(ref))
+	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
+		return inputs.err
+	}
+	return cmp.Or(err, s.in.scope.unitErrs[ref.Step().RootOf()])
+}
+
+// CheckRunnable refuses components that cannot run completely, before any of them starts.
+func (s *Session) CheckRunnable(names []string) error {
+	for _, name := range names {
+		c := s.components[name]
+		switch {
+		case c == nil:
+			return failure.Refusef("component %q is not declared at %s; declared: %s", name, project.Short(s.in.Checkout.Commit), strings.Join(slices.Sorted(maps.Keys(s.components)), ", "))
+		case c.Excluded != "":
+			return &failure.Refusal{Message: c.Excluded}
+		case s.in.scope.conflicts[name] != nil:
+			return s.in.scope.conflicts[name]
+		}
+		for _, step := range c.OnFailure(c.Steps()...) {
+			if !step.IsCommand() {
+				return failure.Refusef(`%s:%d: component %s has an onFailure, which is not supported for this kind of step; use a "command" step, or remove it`, step.File, step.Line, name)
+			}
+		}
+		for i, step := range c.WithRollback().Steps() {
+			switch ref := (StepRef{c, i}); {
+			case step.Gate == nil && s.checkStep(ref) != nil:
+				return s.checkStep(ref)
+			case step.Gate != nil && ref.IsRollback():
+				return failure.Refusef("%s:%d: a rollback cannot wait at a gate; remove the step", step.File, step.Line)
+			}
+		}
+	}
+	return nil
+}
+
+// refuseUndeclared refuses a read of an undeclared output. A value left in the state would vanish
+// at the next apply.
+func (p *planner) refuseUndeclared(m *member) error {
+	for _, read := range m.outputReads() {
+		from := p.components[read.Component]
+		if from == nil || read.State != "" {
+			continue
+		}
+		name, _, _ := strings.Cut(read.Output, ".")
+		if declared, understood := p.declares(from, name); understood && !declared {
+			return failure.Refusef("%s:%d: %s reads the output %q of %s, which does not declare it; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
+		}
+	}
+	return nil
+}
+
+// declares reports whether a component declares an output, as far as its steps can be parsed.
+func (p *planner) declares(c *project.Component, output string) (declared, understood bool) {
+	understood = true
+	for _, step := range c.Steps() {
+		root, ok := p.in.Project.Roots[step.RootOf()]
+		switch {
+		case step.Gate != nil, step.IsCommand():
+		case !ok:
+			understood = false
+		default:
+			names, err := p.in.declaredOutputs(p.driver, root)
+			_, has := names[output]
+			understood, declared = understood && err == nil, declared || has
+		}
+	}
+	return declared, understood
+}
+
+// locateState finds the state of a root that has no plan yet, so that sharing it with another
+// root is refused before anything applies.
+func (p *planner) locateState(ctx context.Context, m *member) error {
+	if m.Step().RootOf() == "" || p.outputs.cannotEvaluate(ctx, m.name) {
+		return nil
+	}
+	_, target, done, err := p.bind(ctx, m.StepRef, nil)
+	defer done()
+	if err != nil {
+		return err
+	}
+	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
+	defer p.in.trees.remove(m.name) // nothing is applied from it
+	return runctl.Read(ctx, func(ctx context.Context) (err error) {
+		m.planned.Planned.State, err = p.driver.Place(ctx, target)
+		return err
+	})
+}
+
+// refuseSharedStates fails members that share a state, since each would destroy the other's
+// resources.
+func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
+	var taken stateOwners
+	named := map[string]*member{}
+	for _, m := range members {
+		if m.planned.RemovedAt != "" { // see checkRemoval
+			continue
+		}
+		other := taken.claim(m.name, m.planned.Planned.State)
+		if other == "" {
+			named[m.name] = m
+			continue
+		}
+		for _, both := range []*member{named[other], m} {
+			both.planned.Planned = engine.Planned{}
+			p.fail(ctx, both, sharedState(other, m.name))
+		}
+	}
+}
+
+// stateOwners maps state locations to members. The zero value is empty.
+type stateOwners struct {
+	mu sync.Mutex
+	by map[string]string
+}
+
+// claim records a member's state location, if known, and returns another member that has it, or "".
+func (s *stateOwners) claim(member, place string) (other string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch by := s.by[place]; {
+	case place == "", by == member:
+		return ""
+	case by != "":
+		return by
+	}
+	if s.by == nil {
+		s.by = map[string]string{}
+	}
+	s.by[place] = member
+	return ""
+}
+
+func sharedState(one, other string) error {
+	return failure.Refusef("%s and %s share one state, so each would destroy the other's resources; give each root its own state", one, other)
+}

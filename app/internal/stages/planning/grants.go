@@ -1,0 +1,90 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// grantID identifies a root by its name and directory.
+func grantID(p project.Project, member, dir string) string {
+	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", p.Member, member, dir)))
+}
+
+// checkGrant refuses a restricted entry to a root that its owners have not accepted, since a pull request can name any root.
+func (s *Session) checkGrant(ctx context.Context, member string) error {
+	e := s.entryOf(member)
+	host, byRoot := s.Credentials.(stage.RootCredentials)
+	if !byRoot || e.Name == "" {
+		return nil
+	}
+	dir := project.Locations(s.in.Project)[member].Dir
+	id := grantID(s.in.Project, member, dir)
+	if granted, err := host.Granted(ctx, s.in.Site.Repo, s.in.Env.Name, e, id); granted || err != nil {
+		return err
+	}
+	return engine.Tell(failure.Refusef("%q in the directory %q is new, renamed or moved, so it does not get the credentials %s yet. One of %s can allow that with this comment:\n\nchant grant %s %s %s",
+		member, dir, e.Name, strings.Join(e.Owners, ", "), s.in.Env.Name, e.Name, id))
+}
+
+// updateGrants follows the last applied commit or, before any apply, the default branch.
+func (s *Session) updateGrants(ctx context.Context, host stage.RootCredentials) error {
+	site, env, member := s.in.Site, s.in.Env.Name, s.in.Project.Member
+	entries := host.Entries(site.Repo, env)
+	if len(entries) == 0 {
+		return nil
+	}
+	snap, err := site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
+	if err != nil {
+		return err
+	}
+	applied := cmp.Or(records.Applied, &record.Apply{})
+	for _, e := range entries {
+		if err := host.Adopt(ctx, site.Repo, env, e, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, true) }); err != nil {
+			return err
+		}
+	}
+	return host.Expire(ctx, site.Repo, env, member, applied.Timestamp, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, false) })
+}
+
+// rootsAt returns the IDs of the roots of this project, or of all. "" is the default branch.
+func (s *Session) rootsAt(ctx context.Context, commit string, all bool) (ids []string, err error) {
+	site := s.in.Site
+	if commit == "" {
+		if commit, err = site.TipOf(ctx, site.DefaultBranch); err != nil {
+			return nil, err
+		}
+	}
+	dir := filepath.Join(s.in.RunDir, "existing-"+s.NewID())
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	checkout, err := site.Checkout(ctx, commit, dir)
+	if _, invalid := errors.AsType[project.Problems](err); invalid || errors.Is(err, project.ErrNoDeclaration) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	for _, p := range checkout.Workspace.Projects {
+		for member, at := range project.Locations(p) {
+			if all || p.Member == s.in.Project.Member {
+				ids = append(ids, grantID(p, member, at.Dir))
+			}
+		}
+	}
+	return ids, nil
+}

@@ -1,0 +1,111 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// anchorOf returns the path that a root was found by.
+func anchorOf(p project.Project, root project.Root) string {
+	return path.Join(p.Dir, cmp.Or(root.Origin.Path, root.Dir))
+}
+
+// anchors caches, by commit, the paths by which roots were declared there.
+type anchors struct {
+	mu sync.Mutex
+	at map[string]map[string]bool
+}
+
+// checkGuess refuses to create resources in an empty state that is only a guess. A root that existed before its
+// declaration probably has them in another state.
+func (p *planner) checkGuess(ctx context.Context, target engine.Target, planned engine.Planned) error {
+	if planned.Stored == nil || !planned.Stored.Empty || planned.NoChanges || target.Destroy || p.in.instance != nil {
+		return nil
+	}
+	problem, err := p.unconfirmed(ctx, target.Root)
+	if problem != "" {
+		return failure.Refusef("%s", problem)
+	}
+	return err
+}
+
+// unconfirmed says why a root with an empty state must not apply, or returns "".
+func (s *Session) unconfirmed(ctx context.Context, root project.Root) (string, error) {
+	guesses := root.StateGuesses()
+	if len(guesses) == 0 {
+		return "", nil
+	}
+	if older, err := s.in.predatesDeclaration(ctx, anchorOf(s.in.Project, root)); err != nil || !older {
+		return "", err
+	}
+	return fmt.Sprintf(`%s:%d: root %s is older than its declaration, and its state is empty. Its %s is a guess, so its resources may be in another state. `+
+		`Correct that setting. If the root was never applied, remove the setting from "guess"`, root.File, root.Line, root.Name, strings.Join(guesses, " and ")), nil
+}
+
+// predatesDeclaration reports whether a path was no root in the commit that added it, or may have had another name before.
+func (in PlanInput) predatesDeclaration(ctx context.Context, anchor string) (bool, error) {
+	pathspec := anchor
+	if anchor == "." {
+		pathspec = ""
+	}
+	commits, err := in.Site.Clone.Changing(ctx, in.Checkout.Commit, pathspec)
+	if err != nil || len(commits) == 0 { // it is in a submodule, or generated
+		return true, err
+	}
+	first := commits[len(commits)-1]
+	if moved, err := in.mayHaveMovedTo(ctx, first, anchor); err != nil || moved {
+		return true, err
+	}
+	added, known := first.SHA, &in.scope.anchors
+	known.mu.Lock()
+	defer known.mu.Unlock()
+	if known.at[added] == nil {
+		if known.at[added], err = in.anchorsAt(ctx, added); err != nil {
+			return false, err
+		}
+	}
+	return !known.at[added][anchor], nil
+}
+
+// mayHaveMovedTo reports whether a commit deletes a file with the name of one that it adds at a path.
+func (in PlanInput) mayHaveMovedTo(ctx context.Context, c git.Commit, anchor string) (bool, error) {
+	if c.Parent == "" {
+		return false, nil
+	}
+	files, err := in.Site.Clone.ChangedFiles(ctx, c.Parent, c.SHA)
+	if err != nil {
+		return false, err
+	}
+	added := map[string]bool{}
+	for _, file := range files {
+		added[path.Base(file)] = added[path.Base(file)] || strings.HasPrefix(file+"/", anchor+"/")
+	}
+	files = slices.DeleteFunc(files, func(file string) bool { return !added[path.Base(file)] })
+	remaining, err := in.Site.Clone.ObjectIDs(ctx, c.SHA, files...)
+	return len(remaining) < len(files), err
+}
+
+func (in PlanInput) anchorsAt(ctx context.Context, commit string) (map[string]bool, error) {
+	found := map[string]bool{}
+	if _, err := in.Site.Declaration(ctx, commit); failure.ForUser(err) != nil { // spares a checkout
+		return found, nil //nolint:nilerr // it declares nothing
+	}
+	return found, in.withCommit(ctx, commit, func(s *scanned) error {
+		if s != nil {
+			for _, root := range s.project.Roots {
+				found[anchorOf(s.project, root)] = true
+			}
+		}
+		return nil
+	})
+}

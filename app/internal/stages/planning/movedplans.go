@@ -1,0 +1,145 @@
+package planning
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// planSelection plans the selection against current outputs. Readers of a changing output outside
+// their group become holes, and their groups are replanned. It repeats until no more outputs
+// change.
+func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
+	in := p.ComposeInput(selection)
+	in.Unknown = p.unknown(ctx, selection.Order())
+	valueless := in
+	in.Unknown = maps.Clone(in.Unknown)
+	planned := map[string]*plannedGroup{} // by their members
+	for {
+		groups, err := p.planGroups(ctx, in, planned)
+		if err != nil {
+			return nil, nil, err
+		}
+		members := p.planAll(ctx, selection.Order(), groups.members)
+		p.refuseSharedStates(ctx, members)
+		if err := ctx.Err(); err != nil {
+			return nil, nil, err
+		}
+		moves, err := p.moves(members)
+		if err != nil {
+			return nil, nil, err
+		}
+		moved, err := groups.Moved(valueless, moves)
+		if err != nil {
+			return nil, nil, err
+		}
+		known := len(in.Unknown)
+		maps.Copy(in.Unknown, moved)
+		if len(in.Unknown) > known {
+			continue
+		}
+		p.makeHoles(ctx, members, moved)
+		p.previewHoles(ctx, members)
+		p.refuseSharedStates(ctx, members)
+		return groups, members, ctx.Err()
+	}
+}
+
+// moves returns the outputs that each component's plan changes. An already applied component
+// without resource changes has none.
+func (p *planner) moves(members []*member) (map[string][]string, error) {
+	moves := map[string][]string{}
+	for _, m := range members {
+		name := m.Component.Name
+		if len(m.planned.Planned.Moves) == 0 {
+			continue
+		}
+		if slices.Contains(p.in.Applied, name) {
+			doc, err := changeset.Compose([]changeset.Part{m.part}, p.Version)
+			if err != nil {
+				return nil, err
+			}
+			if cover.Nothing(doc, m.name, true) {
+				continue
+			}
+		}
+		moves[name] = append(moves[name], m.planned.Planned.Moves...)
+	}
+	return moves, nil
+}
+
+// makeHoles drops plans made with a value that will change. A valid root that failed may work with
+// the new value, so its error becomes a warning.
+func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[report.UnknownInput]bool) {
+	for _, m := range members {
+		if m.planned.Group != "" || m.planned.Error != "" && !m.rejected {
+			continue
+		}
+		unknown := slices.Clone(m.planned.Unknown)
+		for _, read := range m.outputReads() {
+			input := report.UnknownInput{From: read.Component, Output: read.Output}
+			same := func(r project.Read) bool {
+				return r.Component == read.Component && r.Output == read.Output && slices.Equal(r.Path, read.Path)
+			}
+			if (moved[input] || !slices.Contains(p.in.Applied, m.Component.Name) && phaseMoves(members, m, read)) && !slices.ContainsFunc(unknown, same) {
+				unknown = append(unknown, read)
+			}
+		}
+		if len(unknown) == len(m.planned.Unknown) || m.rejected && !p.valid(ctx, m) {
+			continue
+		}
+		p.Progress(m.name + " waits for its inputs")
+		p.in.trees.remove(m.name)
+		failure := m.planned.Error
+		m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown}
+		if failure != "" {
+			m.planned.Planned.Warnings = []string{"It does not plan with the current inputs, and is planned again after they change: " + strings.TrimSpace(failure)}
+		}
+		if err := p.hole(m); err != nil {
+			p.fail(ctx, m, err)
+		}
+	}
+}
+
+// valid reports whether a member's failure to plan can be due to its inputs.
+func (p *planner) valid(ctx context.Context, m *member) bool {
+	if m.Step().RootOf() == "" { // the preview reports an invalid step
+		driver, _, _ := p.withFiles(m.StepRef, nil)
+		_, can := driver.(kinds.Previewer)
+		return can
+	}
+	if p.outputs.cannotEvaluate(ctx, m.name) {
+		return true
+	}
+	validator, can := p.driver.(engine.Validator)
+	if !can {
+		return false
+	}
+	p.in.trees.remove(m.name) // the failed plan may have changed its files
+	defer p.in.trees.remove(m.name)
+	_, target, done, err := p.bind(ctx, m.StepRef, nil)
+	defer done()
+	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
+	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return validator.Validate(ctx, target) }) == nil
+}
+
+// phaseMoves reports whether an earlier step of m's component changes the output that it reads.
+func phaseMoves(members []*member, m *member, read project.Read) bool {
+	phase, ok := strings.CutPrefix(read.Component, phasePrefix)
+	return ok && slices.ContainsFunc(members, func(from *member) bool {
+		return slices.Contains(m.stepsOfPhase(phase), from.StepRef) && slices.ContainsFunc(from.planned.Planned.Moves, func(move string) bool {
+			move = "outputs." + move + "."
+			return strings.HasPrefix(move, read.Output+".") || strings.HasPrefix(read.Output+".", move)
+		})
+	})
+}

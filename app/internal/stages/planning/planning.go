@@ -1,0 +1,272 @@
+// Package planning selects the components that a change reaches and plans their steps.
+package planning
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// PlanInput is one project of one checkout, to be planned into one env.
+type PlanInput struct {
+	Site     *repository.Site
+	Checkout *repository.Checkout
+	Project  project.Project
+	Env      project.Env
+	// Envs are all declared environments. Nil means that Env is the only one.
+	Envs []project.Env
+	// Base and Head bound the change: what differs between them selects the
+	// components.
+	Base, Head string
+	// Onto is the commit that a pull request merges into, and States is what an apply found on the
+	// ledger. With either, a removed root is destroyed; otherwise it is refused.
+	Onto   string
+	States *record.States
+	// Tried lists commits in the range with an unfinished apply. Differences from them are selected
+	// too.
+	Tried []string
+	// Ahead has the members that are compared with a newer commit than Base. Unfinished members are
+	// selected whether or not they differ, because their apply has started or a merge has changed them.
+	Ahead      map[string]string
+	Unfinished []string
+	// Components are selected whether or not they changed.
+	Components []string
+	// Roots are selected in the same way, each with the addresses to replace in it. They need WaveByWave.
+	Roots map[string][]string
+	// Only are the members to plan, of those the change selects; nil is all.
+	Only []string
+	// Uncovered has plans to use in place of new ones, by member.
+	Uncovered map[string]*Uncovered
+	// WaveByWave plans each wave after the previous one applies, which disables groups.
+	WaveByWave bool
+	// Applied lists components already applied at this commit. They join no group.
+	Applied []string
+	// Passed lists the members that an earlier run finished at this commit, so that commands are not repeated.
+	Passed []string
+	// Gated has no effect: every apply checks the gates of components.
+	Gated bool
+	// Paths is x-bot.plan.paths. If set, only a pull request that touches one is planned.
+	Paths    []string
+	RunDir   string
+	Progress func(line string) // nil for none
+	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
+	Ending func()
+
+	// Open lists locked members, which are neither planned nor read.
+	Open statelock.Locked
+
+	scope    *scope
+	trees    *worktrees
+	keeper   engine.Keeper
+	kinds    kinds.Registry
+	instance *Instance
+	// KeepTrees preserves the worktrees in RunDir for the apply.
+	KeepTrees bool
+
+	busy      map[string]record.Stop // see LeaveOut
+	planOnly  bool                   // no apply follows
+	destroy   string                 // a root
+	unapplied string                 // see removal
+	survey    bool                   // see Survey
+	unnamed   bool                   // no checkout has the repository's name
+}
+
+// PlanMembers plans the selected components against current outputs. A member's failure is recorded
+// in the document, and is not an error.
+func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, error) {
+	s, err := NewSession(ctx, st, in, nil)
+	if err != nil {
+		return nil, err
+	}
+	selection, warnings, err := s.in.selectComponents(ctx)
+	if err != nil {
+		return nil, err
+	}
+	undeclared, err := s.in.checkUndeclared(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.plan(ctx, selection, append(undeclared, warnings...))
+}
+
+func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings []string) (*PlanSet, error) {
+	s, err := s.Open(ctx, stage.ForPlan)
+	if err != nil {
+		return nil, err
+	}
+	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepID]*member{}}
+	in := s.in
+	selection.Waves = filterWaves(selection.Waves, p.planned)
+	if err := p.prepare(ctx, selection.Order()); err != nil {
+		return nil, err
+	}
+	fanOut, err := graph.FanOutDigest(in.Project.Components, selection, nil)
+	if err != nil {
+		return nil, err
+	}
+	groups, members, err := p.planSelection(ctx, selection)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.skipPassed(members); err != nil {
+		return nil, err
+	}
+	if len(groups.plans) > 0 {
+		selection.Waves = groups.Waves
+	}
+	notices, err := p.checkStates(ctx, members)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range members {
+		if err := in.scope.bindMove(m); err != nil {
+			return nil, err
+		}
+	}
+	set, err := p.compose(members)
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(p.addSources(ctx, set, members), p.addChangedInputs(ctx, members)); err != nil {
+		return nil, err
+	}
+	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
+	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, p.destroyWarnings(members), warnings), p.upstream(selection.Order())
+	if set.adopted, err = p.adopted(ctx, members); err != nil {
+		return nil, err
+	}
+	if in.KeepTrees {
+		set.Trees = in.trees.dir
+	}
+	return set, errors.Join(p.nameUnreviewed(ctx, set), p.addRuleChanges(set, members))
+}
+
+// planner makes the plans of one set.
+type planner struct {
+	*Session
+	outputs *Outputs
+
+	alone  map[stepID]*member // planned outside a group
+	ending sync.Once
+}
+
+// prepare checks the members' names, and reads outputs before any plan uses their worktrees.
+func (p *planner) prepare(ctx context.Context, components []string) error {
+	var members []*member
+	for _, name := range components {
+		for _, ref := range MembersOf(p.components[name]) {
+			members = append(members, newMember(ref))
+		}
+	}
+	if err := uniqueNames(members); err != nil {
+		return err
+	}
+	p.outputs.of(ctx, readBy(p.components, components...)...)
+	parallel.Each(p.Parallel(), members, func(m *member) { p.outputs.forStep(ctx, m.StepRef) })
+	return nil
+}
+
+// planAll plans the remaining ungrouped steps concurrently. Only running steps have worktrees.
+func (p *planner) planAll(ctx context.Context, order []string, grouped map[string]*member) []*member {
+	var all, due, together []*member
+	for _, name := range order {
+		for _, ref := range MembersOf(p.components[name]) {
+			name := ref.Member()
+			switch m := grouped[name]; {
+			case m != nil:
+				together = append(together, m)
+			case !p.in.plans(name):
+			default:
+				of := ref.id()
+				if p.alone[of] == nil {
+					p.alone[of] = newMember(ref)
+					due = append(due, p.alone[of])
+				}
+				all = append(all, p.alone[of])
+			}
+		}
+	}
+	p.countDown(due)
+	parallel.Each(p.Parallel(), due, func(m *member) {
+		defer m.made()
+		p.Progress("planning " + m.name)
+		err := p.planStep(ctx, m)
+		if err == nil && len(m.planned.Unknown) > 0 {
+			if err = p.hole(m); err == nil && p.in.Only == nil { // else the first pass located it
+				err = p.locateState(ctx, m)
+			}
+		}
+		if !p.in.KeepTrees {
+			p.in.trees.remove(m.name)
+		}
+		if err != nil {
+			p.fail(ctx, m, err)
+			return
+		}
+		p.Progress("planned " + m.name)
+	})
+	return append(all, together...)
+}
+
+// countDown calls Ending once, after the last member's first plan.
+func (p *planner) countDown(members []*member) {
+	var left atomic.Int64
+	left.Store(int64(len(members)))
+	for _, m := range members {
+		m.made = sync.OnceFunc(func() {
+			if left.Add(-1) == 0 && p.in.Ending != nil {
+				p.ending.Do(p.in.Ending)
+			}
+		})
+	}
+}
+
+// fail records why a member failed to plan.
+func (p *planner) fail(ctx context.Context, m *member, err error) {
+	m.planned.Error, m.planned.Cause = p.Words(ctx, err), err
+	m.part = failedPart(m.name, m.planned.Error)
+	p.Progress("planning " + m.name + " failed")
+}
+
+// compose makes a set of planned members, without their sources.
+func (p *planner) compose(members []*member) (*PlanSet, error) {
+	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
+	set.renamed = p.in.scope.renamed
+	parts := make([]changeset.Part, 0, len(members))
+	for _, m := range members {
+		unit := m.Unit()
+		unit.Group = m.planned.Group
+		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
+		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
+		set.Units, parts = append(set.Units, unit), append(parts, m.part)
+		set.DependsOn[m.Component.Name] = m.Component.Dependencies()
+	}
+	var err error
+	set.Document, err = changeset.Compose(parts, p.Version)
+	return set, err
+}
+
+// plans reports whether a member is to be planned.
+func (in PlanInput) plans(member string) bool {
+	return in.Only == nil || slices.Contains(in.Only, member)
+}
+
+// planned reports whether a component has a step to plan.
+func (p *planner) planned(component string) bool {
+	return slices.ContainsFunc(MembersOf(p.components[component]), func(ref StepRef) bool { return p.in.plans(ref.Member()) })
+}

@@ -1,0 +1,245 @@
+package planning
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// PlanSet is a planned selection: its document and the saved plans to apply.
+type PlanSet struct {
+	// Selection has the waves to run. Each group is in one wave.
+	Selection graph.Selection `json:"selection"`
+	// FanOut is the selection's component-fan-out digest, which ignores groups.
+	FanOut   digest.Digest       `json:"fanOut"`
+	Document *changeset.Document `json:"document"`
+	// Sources is the hash of what each member was planned from.
+	Sources map[string]string         `json:"sources"`
+	Members map[string]*PlannedMember `json:"members"` // by change-set member
+	// SourcesV1 is Sources in version 1 of the hash.
+	SourcesV1 map[string]string `json:"sourcesV1,omitempty"`
+	// Units and DependsOn are what an apply runs, in order.
+	Units     []run.Unit          `json:"units"`
+	DependsOn map[string][]string `json:"dependsOn"`
+	// Upstream are the members outside the selection that it depends on.
+	Upstream []string `json:"-"`
+	// Positions say, by member, which steps may run at the same time.
+	Positions map[string]project.Position `json:"positions,omitempty"`
+	// Groups and Fallbacks list the groups, and why other components are in none.
+	Groups    []*GroupPlan      `json:"groups,omitempty"`
+	Fallbacks []report.Fallback `json:"fallbacks,omitempty"`
+	// Warnings are about the change as a whole; those of one plan are in its member.
+	Warnings []string `json:"warnings,omitempty"`
+	// StateChanges are those of Warnings about states that are destroyed or left behind.
+	StateChanges []string `json:"stateChanges,omitempty"`
+	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
+	Trees string `json:"trees"`
+
+	origin  *gating.Origin
+	adopted []report.RootState
+	renamed map[string]string // see gating.Origin
+	rules   string            // see gating.Origin
+	dir     string            // has the saved plans; in a stored set, that is the run directory
+}
+
+// PlannedMember is one member of a PlanSet, JSON-serialisable so that an apply
+// survives a restart.
+type PlannedMember struct {
+	Component string `json:"component"`
+	Step      int    `json:"step"` // index of the step in the component
+	// Group names the group that it is planned and applied with, if any.
+	Group string `json:"group,omitempty"`
+	// Planned is the zero value when the member failed to plan or is a hole.
+	Planned engine.Planned `json:"planned"`
+	// Reads has hashes of the upstream outputs that the plan used. Within lists the reads inside its
+	// group.
+	Reads   []run.InputRead `json:"reads"`
+	Within  []run.InputRead `json:"within,omitempty"`
+	Unknown []project.Read  `json:"unknown"` // reads without a value: the member is a hole or a preview
+	// Previewed says that the document shows a plan made with stand-ins for Unknown.
+	Previewed bool `json:"previewed,omitempty"`
+	// RemovedAt is set for a removed root, to the commit whose code destroys it.
+	RemovedAt string `json:"removedAt,omitempty"`
+	// Replanned says that the document shows a plan made with the apply credentials.
+	Replanned bool `json:"replanned,omitempty"`
+	// Done marks a member already applied at this commit with the same reads. It is not applied again.
+	Done  bool   `json:"done,omitempty"`
+	Error string `json:"error"`
+
+	// Cause is the error behind Error. It is not stored.
+	Cause error `json:"-"`
+}
+
+// Side converts the set for the coverage check.
+func (p *PlanSet) Side() cover.Side {
+	side := cover.Side{Doc: p.Document, Sources: p.Sources, SourcesV1: p.SourcesV1, Code: map[string]terraform.RunsCode{}}
+	side.Evidence = map[string]*terraform.Evidence{}
+	changed := map[string][]string{}
+	for name, m := range p.Members {
+		if side.Code[name] = m.Planned.Code; m.Planned.Evidence != nil {
+			side.Evidence[name] = m.Planned.Evidence
+		}
+		if len(m.Planned.ChangedInputs) > 0 {
+			changed[name] = m.Planned.ChangedInputs
+		}
+	}
+	return side.WithChangedInputs(changed)
+}
+
+// Nothing reports which members have nothing to apply.
+func (p *PlanSet) Nothing() map[string]bool {
+	out := map[string]bool{}
+	for name, m := range p.Members {
+		out[name] = cover.Nothing(p.Document, name, m.Planned.NoChanges || m.Done)
+	}
+	return out
+}
+
+// NotRun is Nothing without the members whose group has changes. A group's apply runs the code of
+// all its members, so that code needs an approval.
+func (p *PlanSet) NotRun() map[string]bool {
+	nothing := p.Nothing()
+	for _, g := range p.Groups {
+		if slices.ContainsFunc(g.Members, func(name string) bool { return p.Members[name] != nil && !nothing[name] }) {
+			for _, name := range g.Members {
+				delete(nothing, name)
+			}
+		}
+	}
+	return nothing
+}
+
+// Shown is what a reviewer of this plan is shown beside the document.
+func (p *PlanSet) Shown() gating.Shown {
+	shown := gating.ShownOf(p.Side())
+	shown.Origin = p.origin
+	return shown
+}
+
+// NothingDue reports that every member is planned and has nothing to apply.
+func (p *PlanSet) NothingDue() bool {
+	for _, nothing := range p.Nothing() {
+		if !nothing {
+			return false
+		}
+	}
+	return true
+}
+
+// LockIDs returns the locks that prevented planning.
+func (p *PlanSet) LockIDs() []string {
+	var ids []string
+	for _, m := range p.Members {
+		if o, is := errors.AsType[statelock.LockedError](m.Cause); is {
+			ids = lists.Union(ids, []string{o.ID})
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// LockMessage explains how to release each lock.
+func (p *PlanSet) LockMessage() string {
+	var messages []string
+	for _, u := range p.Units {
+		if m := p.Members[u.Member]; m != nil {
+			if _, is := errors.AsType[statelock.LockedError](m.Cause); is {
+				messages = lists.Union(messages, []string{m.Error})
+			}
+		}
+	}
+	return strings.Join(messages, "\n")
+}
+
+// Holes returns the members with unknown inputs, previewed or not.
+func (p *PlanSet) Holes() []string {
+	var out []string
+	for name, m := range p.Members {
+		if len(m.Unknown) > 0 {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
+// DigestOf returns the set digest of members, which a round or wave gate binds.
+func (p *PlanSet) DigestOf(members []string) (digest.Digest, error) {
+	return changeset.WaveDigest(slices.DeleteFunc(slices.Clone(p.Document.Members), func(m changeset.Member) bool {
+		return !slices.Contains(members, m.Member)
+	}))
+}
+
+// filterWaves filters the waves' components. Empty waves remain, to preserve numbering.
+func filterWaves(waves [][]string, wanted func(component string) bool) [][]string {
+	out := make([][]string, len(waves))
+	for i, wave := range waves {
+		out[i] = slices.DeleteFunc(slices.Clone(wave), func(name string) bool { return !wanted(name) })
+	}
+	return out
+}
+
+// Only returns a subset with its own document.
+func (p *PlanSet) Only(names []string) (*PlanSet, error) {
+	if len(names) == len(p.Members) {
+		return p, nil
+	}
+	doc, err := p.Document.Only(names...)
+	if err != nil {
+		return nil, err
+	}
+	set := &PlanSet{Document: doc, Sources: map[string]string{}, SourcesV1: map[string]string{}, Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Trees: p.Trees, Groups: p.Groups, Positions: p.Positions}
+	components := map[string]bool{}
+	for _, u := range p.Units {
+		if slices.Contains(names, u.Member) {
+			set.Units = append(set.Units, u)
+			set.Sources[u.Member], set.Members[u.Member] = p.Sources[u.Member], p.Members[u.Member]
+			set.SourcesV1[u.Member] = p.SourcesV1[u.Member]
+			set.DependsOn[u.Component], components[u.Component] = p.DependsOn[u.Component], true
+		}
+	}
+	set.Selection.Waves = filterWaves(p.Selection.Waves, func(name string) bool { return components[name] })
+	return set, nil
+}
+
+// Has reports whether the set has a member of the component.
+func (p *PlanSet) Has(component string) bool {
+	return slices.ContainsFunc(p.Units, func(u run.Unit) bool { return u.Component == component })
+}
+
+// PlanMissing reports whether a member's saved plan has been deleted.
+func (p *PlanSet) PlanMissing(member string) bool {
+	planned := p.Members[member].Planned
+	if planned.File == "" {
+		return false // a hole: nothing was saved
+	}
+	_, err := os.Stat(planned.File)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// HolesOf returns a document's holes and its number of members.
+func HolesOf(doc *changeset.Document) (holes []string, members int) {
+	if doc == nil {
+		return nil, 0
+	}
+	for _, m := range doc.Members {
+		if m.ReadsUnknown() {
+			holes = append(holes, m.Member)
+		}
+	}
+	return holes, len(doc.Members)
+}

@@ -1,0 +1,78 @@
+package planning
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// previewHoles replaces holes with previews, where their kinds can make one. Later passes
+// need none, since only an approval is given for a preview.
+func (p *planner) previewHoles(ctx context.Context, members []*member) {
+	parallel.Each(p.Parallel(), members, func(m *member) {
+		if p.in.Only != nil || len(m.planned.Unknown) == 0 || m.planned.Error != "" {
+			return
+		}
+		if m.Step().RootOf() != "" {
+			p.planOnMocks(ctx, m)
+			return
+		}
+		switch err := p.preview(ctx, m); {
+		case errors.Is(err, kinds.ErrNoPreview):
+			m.planned.Planned.Warnings = append(m.planned.Planned.Warnings, err.Error())
+		case err != nil:
+			p.fail(ctx, m, err)
+		}
+	})
+}
+
+func (p *planner) preview(ctx context.Context, m *member) error {
+	u := p.outputs.forStep(ctx, m.StepRef)
+	values, _, err := u.resolve(m.Step(), p.in.Env)
+	if err != nil {
+		return err
+	}
+	for _, read := range m.planned.Unknown {
+		if len(read.Path) == 1 { // such as the template or the region
+			return nil
+		}
+	}
+	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	defer done()
+	previewer, can := driver.(kinds.Previewer)
+	if err != nil || !can {
+		return err
+	}
+	target.PlanOnly = true
+	planned, err := p.callDriver(ctx, m, u, target, func(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
+		return previewer.Preview(ctx, t, m.planned.Unknown, sink)
+	})
+	if err != nil {
+		return err
+	}
+	shape, err := cover.NewShape(planned.Part, nil)
+	if err != nil {
+		return err
+	}
+	p.Progress("previewed " + m.name)
+	m.part, m.planned.Previewed = shape.Part, true
+	m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Warnings: planned.Warnings}
+	m.planned.Reads = slices.DeleteFunc(u.reads(m.StepRef), m.planned.AllowsAny)
+	return nil
+}
+
+// AllowsAny reports whether the member was previewed with a stand-in for a read. The approval
+// of a preview is for any value of it.
+func (m *PlannedMember) AllowsAny(r run.InputRead) bool {
+	return m.Previewed && slices.ContainsFunc(m.Unknown, func(u project.Read) bool { return u.Component == r.From && u.Output == r.Output })
+}
+
+// IsHole reports whether the member waits for an input and has no preview.
+func (m *PlannedMember) IsHole() bool { return len(m.Unknown) > 0 && !m.Previewed }

@@ -1,0 +1,305 @@
+package planning
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// PullInput is a pull request to plan.
+type PullInput struct {
+	Site *repository.Site
+	// Head is planned merged into BaseTip.
+	Head, BaseTip, BaseBranch string
+	Number                    int
+	// Env selects one environment; "" means all of the branch.
+	Env, Member string
+	// ServerOnly skips the environments that run in CI.
+	ServerOnly bool
+	// RootOnly selects only the root project if Member is "".
+	RootOnly bool
+	Gate     string // overrides the environment's gate if set
+	Dir      string // run directory; the caller removes it
+	Progress func(line string)
+	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
+	Ending func()
+}
+
+// PullPlan is the plan of one env and project.
+type PullPlan struct {
+	Policy gating.Policy
+	Member string
+	Set    *PlanSet // nil when nothing was planned
+	Tree   string   // git tree planned, "" on a conflict
+	Report report.Report
+}
+
+// Trust has the approval rules, which a pull request cannot change before it merges.
+type Trust struct {
+	Declaration *project.Declaration
+	// Changed: the head changes identity, security or x-bot; it counts after the
+	// merge.
+	Changed bool
+
+	commit string // the source of Declaration
+}
+
+// PlanPull plans a pull request's merge result for each environment and project. A conflict or
+// invalid declaration gives a failed report, not an error.
+func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, Trust, error) {
+	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return nil, Trust{}, err
+	}
+	commit, tree, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return nil, Trust{}, err
+	}
+	trust, problem := in.trust(ctx, commit)
+	if len(conflicts) == 0 && problem != nil && failure.ForUser(problem) == nil {
+		return nil, Trust{}, problem
+	}
+	if len(conflicts) > 0 {
+		problem = fmt.Errorf("does not merge into %s: conflict in %s; merge or rebase the branch and push", in.BaseBranch, strings.Join(conflicts, ", "))
+	}
+	if problem != nil {
+		return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
+	}
+	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "tree"))
+	if err != nil {
+		if problem := failure.ForUser(err); problem != nil {
+			return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
+		}
+		return nil, Trust{}, err
+	}
+	defer release()
+	all := in.wanted(trust.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv), checkout.Workspace.Projects)
+	var plans []PullPlan
+	for i, one := range all {
+		in := in
+		if i < len(all)-1 {
+			in.Ending = nil
+		}
+		plan, err := planPullProject(ctx, st, in, gating.PolicyOf(trust.Declaration, one.env), checkout, one.project, mergeBase)
+		if err != nil {
+			return nil, Trust{}, err
+		}
+		plan.Tree = tree
+		plan.addStateChanges(removedMembers(trust.Declaration, checkout.Workspace.Projects))
+		plans = append(plans, plan)
+	}
+	return plans, trust, nil
+}
+
+// Fail returns a failed plan for each environment and project. It reads only the base branch's declaration.
+func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([]PullPlan, Trust, error) {
+	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return nil, Trust{}, err
+	}
+	base, err := in.Site.Declaration(ctx, in.BaseTip)
+	if err != nil && failure.ForUser(err) == nil {
+		return nil, Trust{}, err
+	}
+	return in.failedPlans(ctx, Trust{Declaration: base, commit: in.BaseTip}, st.DefaultEnv, mergeBase, problem)
+}
+
+// envProject is one env and project to plan.
+type envProject struct {
+	env     project.Env
+	project project.Project
+}
+
+func (in PullInput) skips(env project.Env) bool {
+	return in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI()
+}
+
+// wanted returns the requested environments and projects.
+func (in PullInput) wanted(envs []project.Env, projects []project.Project) []envProject {
+	var all []envProject
+	for _, env := range envs {
+		if in.skips(env) {
+			continue
+		}
+		if in.Gate != "" {
+			env.Gate = in.Gate
+		}
+		for _, proj := range projects {
+			if in.Member == "" && !in.RootOnly || proj.Member == in.Member {
+				all = append(all, envProject{env: env, project: proj})
+			}
+		}
+	}
+	return all
+}
+
+// trust reads the base branch's declaration. If that is missing or invalid, planning uses the
+// head's, so that a fix gets a plan.
+func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error) {
+	base, baseErr := in.Site.Declaration(ctx, in.BaseTip)
+	head, headErr := in.Site.Declaration(ctx, mergeResult)
+	if headErr != nil {
+		return Trust{Declaration: base, commit: in.BaseTip}, headErr
+	}
+	if baseErr != nil {
+		if failure.ForUser(baseErr) == nil {
+			return Trust{}, baseErr
+		}
+		return Trust{Declaration: head, commit: mergeResult}, nil
+	}
+	return Trust{Declaration: base, Changed: project.TrustChanged(base, head), commit: in.BaseTip}, nil
+}
+
+func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gating.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
+	if snap, err := in.Site.Snapshot(ctx); err == nil { // without it, the record and the apply still check
+		if p, err = gating.InForce(ctx, in.Site, snap, p, proj.Member); err != nil {
+			return PullPlan{}, err
+		}
+	}
+	plan := PullPlan{Policy: p, Member: proj.Member}
+	started := st.Now()
+	set, err := PlanMembers(ctx, st, PlanInput{
+		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
+		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
+		Progress: in.Progress, Ending: in.Ending,
+	})
+	if err != nil {
+		problem := failure.ForUser(err)
+		if problem == nil {
+			return PullPlan{}, err
+		}
+		plan.Report, err = in.FailedReport(p, proj.Member, mergeBase, problem)
+		return plan, err
+	}
+	set.SetOrigin(in.BaseTip, in.Head, started)
+	for _, c := range proj.Components {
+		for _, step := range c.Steps() {
+			if step.Gate != nil && set.Has(c.Name) {
+				set.Warnings = append(set.Warnings, fmt.Sprintf("component %s has the gate %s, which needs its own approval after the merge", c.Name, step.Gate.Name))
+			}
+		}
+	}
+	plan.Set = set
+	if plan.Report, err = set.Report(report.Plan); err != nil {
+		return PullPlan{}, err
+	}
+	in.address(&plan.Report, p, proj.Member, mergeBase)
+	return plan, nil
+}
+
+// address sets a report's pull request, environment and gate.
+func (in PullInput) address(r *report.Report, p gating.Policy, member, mergeBase string) {
+	r.Env, r.Member, r.Base, r.Head = p.Env.Name, member, mergeBase, in.Head
+	r.Op, r.Gate = "pr-unknown", p.Env.Gate
+	if in.Number > 0 {
+		number := in.Number
+		r.PR, r.Op = &number, project.OpPull(in.Number, member)
+	}
+}
+
+// FailedReport returns the report of a project that failed to plan.
+func (in PullInput) FailedReport(p gating.Policy, member, mergeBase string, problem error) (report.Report, error) {
+	r, err := report.New(report.Plan, nil, nil)
+	if err != nil {
+		return report.Report{}, err
+	}
+	in.address(&r, p, member, mergeBase)
+	if r.Status, r.Message = report.PlanFailed, problem.Error(); errors.Is(problem, runctl.ErrCancelled) {
+		r.Cancelled = problem.Error()
+	}
+	return r, nil
+}
+
+// failedPlans returns a failed report per environment and project, so that each gets a status.
+// Without a declaration it uses the default environment.
+func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, mergeBase string, problem error) ([]PullPlan, Trust, error) {
+	b := repository.Undeclared()
+	if trust.Declaration != nil {
+		projects, err := in.Site.Projects(ctx, trust.commit, trust.Declaration)
+		if err != nil {
+			return nil, trust, err
+		}
+		b = repository.NewBound(trust.Declaration, projects)
+	}
+	var plans []PullPlan
+	for _, at := range b.Places(in.BaseBranch, defaultEnv) {
+		if in.skips(at.Env) || (in.Member != "" || in.RootOnly) && at.Member != in.Member {
+			continue
+		}
+		p := gating.PolicyOf(b.Declaration, at.Env)
+		r, err := in.FailedReport(p, at.Member, mergeBase, problem)
+		if err != nil {
+			return nil, trust, err
+		}
+		plans = append(plans, PullPlan{Policy: p, Member: at.Member, Report: r})
+	}
+	return plans, trust, nil
+}
+
+// Report converts the set to a report, without pull request, environment or gate.
+func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
+	components := make(map[string]string, len(p.Members))
+	for name, m := range p.Members {
+		components[name] = m.Component
+	}
+	r, err := report.New(stage, p.Document, components)
+	if err != nil {
+		return report.Report{}, err
+	}
+	r.Selection, r.Status, r.RunsCode = p.Selection, PlanStatus(p), p.RunsCode()
+	r.Details, r.Warnings, r.StateChanges, r.Sources = p.Details(), p.Warnings, p.StateChanges, p.Side().Hash()
+	r.Adopted = p.adopted
+	for i, row := range r.Members {
+		m := p.Members[row.Member]
+		planned, _ := p.Document.Member(row.Member)
+		r.Members[i].Previewed, r.Members[i].Provisional = m.Previewed, planned.Provisional
+		if stored := m.Planned.Stored; stored != nil && stored.Empty && !m.Planned.NoChanges {
+			r.NoState = append(r.NoState, row.Member)
+		}
+		for _, read := range m.Unknown {
+			r.Members[i].UnknownInputs = append(r.Members[i].UnknownInputs, report.UnknownInput{From: read.Component, Output: read.Output})
+		}
+	}
+	if len(p.Members) == 0 {
+		r.Digest = digest.Digest{}
+	}
+	p.reportGroups(&r)
+	return r, nil
+}
+
+// codeRow describes the code that a plan executes, or returns nil.
+func codeRow(code terraform.RunsCode) *report.RunsCode {
+	if len(code.Provisioners) == 0 && len(code.External) == 0 && !code.HasDeferredReads {
+		return nil
+	}
+	row := &report.RunsCode{External: code.External, DeferredReads: code.HasDeferredReads}
+	for _, p := range code.Provisioners {
+		row.Provisioners = append(row.Provisioners, report.Provisioner{Address: p.Address, Type: p.Type})
+	}
+	return row
+}
+
+// PlanStatus returns the report status of a set that has not been applied.
+func PlanStatus(p *PlanSet) report.Status {
+	if len(p.Members) == 0 {
+		return report.Nothing
+	}
+	for _, m := range p.Members {
+		if m.Error != "" {
+			return report.PlanFailed
+		}
+	}
+	return report.Planned
+}

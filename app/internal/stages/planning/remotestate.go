@@ -1,0 +1,133 @@
+package planning
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// stateReader is one terraform_remote_state block of a step.
+type stateReader struct {
+	*tfscan.RemoteState
+
+	component, root string
+	step            int
+}
+
+// linkRemoteStates turns each terraform_remote_state block into a dependency on the root
+// whose state it reads, and into reads of that root's outputs.
+func (s *scope) linkRemoteStates() {
+	claims := s.project.Claims()
+	roots := s.indexStates(slices.Sorted(maps.Keys(claims)))
+	for _, c := range s.project.Components {
+		for _, read := range c.Reads() {
+			if s.components[read.Component] != nil && !s.together(c.Name, read.Component) {
+				s.warnAcross(c.Name, read.Component)
+			}
+		}
+		for i, step := range c.Steps() {
+			if scan := s.roots[step.RootOf()]; scan != nil && !c.Disabled {
+				for _, state := range scan.RemoteStates {
+					s.linkReader(stateReader{state, c.Name, step.RootOf(), i}, c.DependsOn, roots, claims)
+				}
+			}
+		}
+	}
+}
+
+func (s *scope) linkReader(r stateReader, dependsOn []string, roots stateIndex, claims map[string]string) {
+	for _, location := range r.Locations {
+		var matches, possible []string
+		for _, root := range roots.candidates(location) {
+			switch state := s.roots[root].State; {
+			case !location.MayBe(state):
+			case location.Resolved() && state.Resolved():
+				matches = append(matches, root)
+			default:
+				possible = append(possible, root)
+			}
+		}
+		// Environments often use the same keys in buckets whose names are not known here.
+		if near := slices.DeleteFunc(slices.Clone(matches), func(root string) bool { return !s.together(r.component, claims[root]) }); len(near) > 0 {
+			matches = near
+		}
+		for _, root := range matches {
+			s.link(r, claims[root], root, s.outputsRead(r, root))
+		}
+		if len(matches) > 0 || len(possible) == 0 && location.Resolved() {
+			continue
+		}
+		warning := fmt.Sprintf("chant cannot tell which state %s of root %s reads; name the component that owns it in dependsOn of %s", r.Address, r.root, r.component)
+		if len(dependsOn) > 0 {
+			warning = fmt.Sprintf("chant cannot tell which state %s of root %s reads, and treats it as reading every output of %s", r.Address, r.root, strings.Join(dependsOn, ", "))
+			possible = nil
+		}
+		s.warn(r.component, warning)
+		for _, root := range possible {
+			s.warn(claims[root], warning)
+		}
+		for _, upstream := range dependsOn {
+			for _, root := range s.components[upstream].Roots() {
+				s.link(r, upstream, root, s.roots[root].Outputs)
+			}
+		}
+	}
+}
+
+// together reports whether two components are both in this environment or both outside it.
+func (s *scope) together(a, b string) bool {
+	return (s.components[a].Excluded == "") == (s.components[b].Excluded == "")
+}
+
+func (s *scope) outputsRead(r stateReader, root string) []string {
+	declared := s.roots[root].Outputs
+	names, all := r.Outputs()
+	if missing := lists.Without(names, declared); len(missing) > 0 && len(r.Locations) == 1 {
+		s.warn(r.component, fmt.Sprintf("root %s reads outputs that root %s does not declare: %s", r.root, root, strings.Join(missing, ", ")))
+	}
+	if all {
+		return lists.Union(names, declared)
+	}
+	// Even a block that uses no output fails until the state exists. One output shows when.
+	if plain := lists.Without(declared, s.roots[root].Sensitive); len(names) == 0 && len(plain) > 0 {
+		return plain[:1]
+	}
+	return names
+}
+
+func (s *scope) link(r stateReader, upstream, root string, outputs []string) {
+	if upstream == r.component { // its steps are in order already
+		return
+	}
+	reads := make([]project.Read, len(outputs))
+	for i, output := range outputs {
+		reads[i] = project.Read{Source: project.FromOutput, Component: upstream, Output: output, Step: r.step, State: r.Address}
+	}
+	switch {
+	case !s.together(r.component, upstream):
+		s.warnAcross(r.component, upstream)
+	case !project.Infer(s.components, r.component, upstream, reads):
+		s.warn(r.component, fmt.Sprintf("root %s reads the state of root %s, which forms a cycle; it is applied first and checked again at the end", r.root, root))
+	default:
+		return
+	}
+	s.unordered[r.component] = append(s.unordered[r.component], upstream)
+}
+
+func (s *scope) warnAcross(reader, upstream string) {
+	s.warn(upstream, fmt.Sprintf("%s reads outputs of %s from another environment, and environments apply independently; if those outputs change, apply %[1]s afterwards", reader, upstream))
+}
+
+// blocksRead reports whether a failure to read an upstream's outputs fails their reader.
+// Terraform reads remote state by itself, even if the upstream root does not initialise.
+func blocksRead(read project.Read, err error) bool {
+	_, unfinished := errors.AsType[statelock.LockedError](err)
+	return unfinished || err != nil && read.State == ""
+}

@@ -1,0 +1,59 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Root returns the step that applies a Terraform root in the session's environment.
+func (s *Session) Root(name string) (StepRef, error) {
+	if c := s.components[s.in.Project.Claims()[name]]; c != nil && !c.Disabled {
+		for _, ref := range MembersOf(c) {
+			if ref.Step().RootOf() == name {
+				return ref, nil
+			}
+		}
+	}
+	return StepRef{}, failure.Refusef("%s has no Terraform root %s at its applied commit %s; apply the root first", s.in.Env.Name, name, project.Short(s.in.Head))
+}
+
+// checkReplaced refuses a plan that leaves out a requested address, which Terraform ignores. A
+// resource that a failed replacement has destroyed is created.
+func checkReplaced(part changeset.Part, addresses []string) error {
+	for _, address := range addresses {
+		if !slices.ContainsFunc(part.Entries, func(e changeset.Entry) bool {
+			return e.Address == address && (e.Action == changeset.Replace || e.Action == changeset.Create)
+		}) {
+			return failure.Refusef("root %s has no resource instance %s; give the full address, with its module and its index or key", part.Member.Member, address)
+		}
+	}
+	return nil
+}
+
+// ReleaseLock releases the state lock of a root. The session must be open for applying.
+func (s *Session) ReleaseLock(ctx context.Context, root StepRef, id string) error {
+	driver, can := s.driver.(interface {
+		ReleaseLock(ctx context.Context, t engine.Target, id string) error
+	})
+	if !can {
+		return failure.Refusef("the driver of root %s cannot release state locks", root.Member())
+	}
+	_, target, done, err := s.bind(ctx, root, nil)
+	defer done()
+	if err != nil {
+		return err
+	}
+	ctx, step := runctl.Begin(ctx, runctl.Plan, root.Member())
+	err = driver.ReleaseLock(ctx, target, id)
+	if interrupted := step.End(); err != nil {
+		return cmp.Or(interrupted, err)
+	}
+	return nil
+}

@@ -1,0 +1,138 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// SetOrigin records the commits and the time of a pull request's plan.
+func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
+	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Renamed: p.renamed, Rules: p.rules}
+	for name, m := range p.Members {
+		if p.origin.Engines[name] = m.Planned.Engine; slices.Contains(p.Selection.Changed, m.Component) || name == project.RulesMember {
+			p.origin.Changed = append(p.origin.Changed, name)
+		}
+	}
+	slices.Sort(p.origin.Changed)
+}
+
+// OriginOf is empty for a plan that an earlier release stored.
+func OriginOf(s gating.Shown) gating.Origin { return *cmp.Or(s.Origin, &gating.Origin{}) }
+
+// Revision is the members of a plan as one commit has them.
+type Revision struct {
+	Sources  map[string]string
+	settings map[string]string // the source without its files
+	inputs   map[string]*tfscan.Inputs
+	declares func(file string) bool
+}
+
+// Revisions computes the sources that a plan's members have at other commits, without
+// running a planner.
+type Revisions struct {
+	in     PlanInput
+	shown  gating.Shown
+	byTree map[string]Revision
+}
+
+// NewRevisions returns the revisions of the plan that shown describes.
+func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown gating.Shown) *Revisions {
+	in := PlanInput{Site: site, Env: env, kinds: st.Kinds, Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+	return &Revisions{in: in, shown: shown, byTree: map[string]Revision{}}
+}
+
+// At has no members if commit is "" or has no valid declaration.
+func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
+	rev := Revision{Sources: map[string]string{}, settings: map[string]string{}, inputs: map[string]*tfscan.Inputs{}, declares: project.IsDeclaration}
+	if commit == "" {
+		return rev, nil
+	}
+	tree, err := r.in.Site.Clone.TreeOf(ctx, commit)
+	if known, ok := r.byTree[tree]; err != nil || ok {
+		return known, err
+	}
+	defer os.RemoveAll(r.in.RunDir)
+	err = r.in.withCommit(ctx, commit, func(s *scanned) error {
+		if s == nil {
+			return nil
+		}
+		rev.declares = s.declares
+		var failed error
+		for _, c := range s.project.Components {
+			for _, ref := range MembersOf(c) {
+				if r.shown.Sources[ref.Member()] != "" {
+					failed = errors.Join(failed, r.add(rev, s, ref))
+				}
+			}
+		}
+		return failed
+	})
+	r.byTree[tree] = rev
+	return rev, err
+}
+
+func (r *Revisions) add(rev Revision, s *scanned, ref StepRef) error {
+	root, inputs := s.inputsOf(ref)
+	m, name := newMember(ref), ref.Member()
+	m.planned.Planned.Engine = OriginOf(r.shown).Engines[name]
+	settings, err := sourceSettings(root, m, r.in.Env)
+	if err == nil && inputs == nil { // a component of gates
+		inputs, err = s.tree.Paths()
+	}
+	if err != nil {
+		return err
+	}
+	files, err := inputs.Hashes()
+	if err != nil {
+		return err
+	}
+	rev.inputs[name] = inputs
+	if rev.settings[name], err = sourceV2(settings, root, nil, ""); err == nil {
+		rev.Sources[name], err = sourceV2(settings, root, files, "")
+	}
+	return err
+}
+
+// Changed lists the files that differ between two commits and affect a member of now. Comments and spacing do not.
+func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to string) ([]string, error) {
+	all, err := r.in.Site.Clone.ChangedFiles(ctx, from, to)
+	inputs := now.inputs[member]
+	if err != nil || inputs == nil {
+		return all, err
+	}
+	files := codeAmong(inputs, all, func(file string) bool { return onlyLayout(ctx, r.in.Site.Clone, file, from, to) })
+	declarations := slices.DeleteFunc(all, func(file string) bool { return !now.declares(file) })
+	if len(declarations) == 0 {
+		return files, nil
+	}
+	before, err := r.At(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	after, err := r.At(ctx, to)
+	if before.settings[member] != after.settings[member] {
+		files = lists.Union(files, declarations)
+	}
+	return files, err
+}
+
+// Unread returns those of some files that were no input of a member at a commit.
+func (r *Revisions) Unread(ctx context.Context, commit, member string, files []string) ([]string, error) {
+	then, err := r.At(ctx, commit)
+	if err != nil || then.inputs[member] == nil {
+		return files, err
+	}
+	return slices.DeleteFunc(lists.Without(files, then.inputs[member].Among(files)), then.declares), nil
+}

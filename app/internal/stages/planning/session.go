@@ -1,0 +1,224 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Session is one project of one checkout, as one environment sees it. After Open it also has
+// one set of credentials and its own worktrees, and can call drivers.
+type Session struct {
+	*stage.Stage
+	in         PlanInput
+	components map[string]*project.Component
+
+	purpose     stage.CredentialKind
+	driver      stage.Driver // for Terraform; may be nil in a project without roots
+	credentials []string     // unless they depend on the root
+	approval    approval
+	removed     map[string]*Session // by removed root
+}
+
+// Instance makes a session deploy a pull request's own copy of each step.
+type Instance struct {
+	// Protected are the declared roots, whose states the copy must not touch.
+	Protected []project.Root
+	Destroy   bool
+}
+
+// NewSession reads the project's inputs and dependencies. instance is nil for a declared
+// environment.
+func NewSession(ctx context.Context, st *stage.Stage, in PlanInput, instance *Instance) (*Session, error) {
+	declared, resolved := in.Project, in.scope != nil
+	in.kinds, in.instance = st.Kinds, instance
+	if instance != nil {
+		in.Project.Roots, in.Envs = inWorkspace(declared.Roots, in.Env.Name), nil
+	}
+	err := in.resolve(ctx)
+	if err == nil && instance != nil {
+		in.scope.declared, err = in.scan(in.Checkout, declared)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := &Session{Stage: st, in: in, components: in.scope.components}
+	if !resolved && in.tracksStates() {
+		err = s.findRemovals(ctx)
+	}
+	if !resolved && err == nil {
+		err = s.readRules(ctx)
+	}
+	return s, err
+}
+
+// SessionAt is NewSession for a workspace member of a commit, which it checks out into the
+// subdirectory dir of in.RunDir.
+func SessionAt(ctx context.Context, st *stage.Stage, commit, member, dir string, in PlanInput) (s *Session, err error) {
+	if in.Checkout, err = in.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, dir)); err != nil {
+		return nil, err
+	}
+	if in.Project, err = repository.FindProject(in.Checkout.Workspace, member); err != nil {
+		return nil, err
+	}
+	return NewSession(ctx, st, in, nil)
+}
+
+func inWorkspace(roots map[string]project.Root, name string) map[string]project.Root {
+	out := make(map[string]project.Root, len(roots))
+	for key, root := range roots {
+		root.Workspace = name
+		out[key] = root
+	}
+	return out
+}
+
+// Open returns a copy of the session with the credentials for one purpose.
+func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Session, error) {
+	o := *s
+	o.purpose = purpose
+	err := o.openCredentials(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s credentials of env %s: %w", purpose, s.in.Env.Name, err)
+	}
+	if o.driver, err = s.TerraformDriver(ctx, s.in.Site.Repo, s.in.Env.Name, s.in.Project, purpose); err != nil {
+		return nil, err
+	}
+	o.in.keeper = statelock.For(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
+	if purpose == stage.ForPlan {
+		o.in.planOnly = !s.in.KeepTrees
+	}
+	if err := o.openRemovals(ctx); err != nil {
+		return nil, err
+	}
+	return &o, o.ResetWorktrees("")
+}
+
+// ResetWorktrees gives later steps fresh worktrees. planned is PlanSet.Trees of their plans.
+func (s *Session) ResetWorktrees(planned string) (err error) {
+	name := map[stage.CredentialKind]string{stage.ForPlan: "planning", stage.ForApply: "applying"}[s.purpose]
+	if s.in.trees, err = newWorktrees(s.Stage, s.in.Checkout, s.driver, s.in.RunDir, name); err == nil {
+		s.in.trees.written = planned
+	}
+	for _, old := range s.removed {
+		err = cmp.Or(err, old.ResetWorktrees(""))
+	}
+	return err
+}
+
+// RemoveWorktree removes the worktree of a member or a group.
+func (s *Session) RemoveWorktree(name string) { s.in.trees.remove(name) }
+
+// Block refuses to plan, or read the outputs of, members whose state is locked.
+func (s *Session) Block(locked statelock.Locked) { s.in.Open = locked }
+
+// Input returns what the session was made from. Its components have their inferred dependencies.
+func (s *Session) Input() PlanInput { return s.in }
+
+// Components returns the project's components by name.
+func (s *Session) Components() map[string]*project.Component { return s.components }
+
+// Parallel is how many steps are worth starting at once; 0 is any number.
+func (s *Session) Parallel() int {
+	if s.driver == nil {
+		return 0
+	}
+	return s.driver.Parallel()
+}
+
+// Progress reports one line to the user.
+func (s *Session) Progress(line string) {
+	if s.in.Progress != nil {
+		s.in.Progress(line)
+	}
+}
+
+// bind returns a step's driver and its target, with files, and with credentials until done is called.
+// done is never nil. values is nil unless the step is to be planned or read.
+func (s *Session) bind(ctx context.Context, ref StepRef, values map[string]digest.Value) (_ kinds.Driver, _ engine.Target, done func(), _ error) {
+	if old, step := s.owner(ref); old != s {
+		old.approval = s.approval
+		return old.bind(ctx, step, values)
+	}
+	driver, target, err := s.withFiles(ref, values)
+	if err != nil {
+		return nil, target, func() {}, err
+	}
+	targets := []engine.Target{target}
+	if done, err = s.login(ctx, ref.Member(), targets); err == nil {
+		err = s.prepareUnit(ctx, &targets[0])
+	}
+	return driver, targets[0], done, err
+}
+
+func (s *Session) withFiles(ref StepRef, values map[string]digest.Value) (kinds.Driver, engine.Target, error) {
+	kind, err := s.in.kindOf(ref.Step())
+	if err != nil {
+		return nil, engine.Target{}, err
+	}
+	target, err := s.in.bareTarget(ref, values)
+	switch {
+	case err != nil:
+	case ref.Step().RootOf() != "":
+		err = s.in.trees.prepare(&target, s.in.Project.Dir)
+	default:
+		target.Worktree = s.in.Checkout.Dir
+		target.ProjectDir = filepath.Join(target.Worktree, filepath.FromSlash(s.in.Project.Dir))
+	}
+	if err != nil {
+		return nil, target, err
+	}
+	runtime := s.Runtime(s.purpose)
+	runtime.Terraform = s.driver
+	driver, err := kind.Open(runtime)
+	return driver, target, err
+}
+
+// SavedPlan returns a step's plan in set with this session's credentials and files. For done, see bind.
+func (s *Session) SavedPlan(ctx context.Context, ref StepRef, set *PlanSet) (_ kinds.Driver, _ engine.Planned, done func(), _ error) {
+	at := *s
+	at.in.RunDir = cmp.Or(set.dir, s.in.RunDir)
+	plan := set.Members[ref.Member()].Planned
+	driver, target, done, err := at.bind(ctx, ref, nil)
+	plan.Target = target
+	return driver, plan, done, err
+}
+
+// SavedGroup is SavedPlan for a group.
+func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Grouper, _ engine.PlannedGroup, done func(), _ error) {
+	plan, done := g.Planned, func() {}
+	grouper, can := s.driver.(engine.Grouper)
+	if !can {
+		return nil, plan, done, fmt.Errorf("applying %s: the driver does not support groups", g)
+	}
+	var targets []engine.Target
+	claims := s.in.Project.Claims()
+	for _, name := range g.Members {
+		c := s.components[claims[name]]
+		if c == nil {
+			return nil, plan, done, failure.Refusef("no component has the root %s", name)
+		}
+		index := slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == name })
+		target, err := s.in.bareTarget(StepRef{c, index}, nil)
+		if err != nil {
+			return nil, plan, done, err
+		}
+		targets = append(targets, target)
+	}
+	done, err := s.login(ctx, g.Name(), targets)
+	if err == nil {
+		plan.Target, err = s.in.groupTarget(g, targets)
+	}
+	return grouper, plan, done, err
+}

@@ -1,0 +1,197 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// sourceHashes identify, by member, what plans were made from. Upstream outputs are no
+// part of that.
+type sourceHashes struct {
+	// current is version 2, over the content of the root's inputs.
+	current map[string]string
+	// v1 is what earlier releases recorded. A member that uses a newer setting has none.
+	v1 map[string]string
+	// stable is v1 where that covers every input, and current elsewhere. Fan-out and
+	// component gate digests are built on it, so that an upgrade does not change them.
+	stable map[string]string
+}
+
+func (s *Session) addSources(ctx context.Context, set *PlanSet, members []*member) error {
+	hashes, err := s.sources(ctx, members)
+	set.Sources, set.SourcesV1 = hashes.current, hashes.v1
+	return err
+}
+
+// ComponentSources identifies each component's declaration, input files and variables.
+func (s *Session) ComponentSources(ctx context.Context, names []string) (map[string]digest.Digest, error) {
+	out := map[string]digest.Digest{}
+	for _, name := range names {
+		var members []*member
+		for _, ref := range slices.DeleteFunc(StepsOf(s.components[name]), StepRef.IsGate) {
+			members = append(members, newMember(ref))
+		}
+		hashes, err := s.sources(ctx, members)
+		if err != nil {
+			return nil, err
+		}
+		composed, err := s.components[name].DeployDigest(s.in.Env.Name, s.in.Env.Vars, "")
+		if err != nil {
+			return nil, err
+		}
+		if out[name], err = digest.Of("component-source", digest.ObjectOf(map[string]digest.Value{
+			"composition": digest.StringOf(composed.String()), "members": textMap(hashes.stable),
+		})); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func (s *Session) sources(ctx context.Context, members []*member) (sourceHashes, error) {
+	h := sourceHashes{current: map[string]string{}, v1: map[string]string{}, stable: map[string]string{}}
+	for _, m := range members {
+		if err := s.addSource(ctx, h, m); err != nil {
+			return h, fmt.Errorf("source of %s: %w", m.name, err)
+		}
+	}
+	return h, nil
+}
+
+func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) error {
+	if old, step := s.owner(m.StepRef); old != s {
+		return old.addSource(ctx, h, &member{StepRef: step, name: m.name, planned: m.planned})
+	}
+	root, inputs := s.in.scope.inputsOf(m.StepRef)
+	subject, err := sourceSettings(root, m, s.in.Env)
+	if err != nil {
+		return err
+	}
+	var files map[string]string
+	if inputs != nil {
+		if files, err = inputs.Hashes(); err != nil {
+			return err
+		}
+	}
+	move := s.in.scope.moves[m.Component.Name]
+	if m.name == s.in.destroy {
+		move = "removed" + s.in.unapplied // an approval from before that commit does not count
+	}
+	v2, err := sourceV2(subject, root, files, move)
+	h.current[m.name], h.stable[m.name] = v2, v2
+	if err != nil || s.in.scope.steps[m.id()] != nil || s.in.scope.unitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile)+len(root.EnvVars) > 0 || root.Hooks.Any() {
+		return err
+	}
+
+	objects, ok, err := s.objectsV1(ctx, m)
+	if err != nil || !ok {
+		return err
+	}
+	subject["files"] = textMap(objects)
+	d, err := digest.Of("member-source", digest.ObjectOf(subject))
+	if err != nil {
+		return err
+	}
+	if h.v1[m.name] = d.String(); coversFiles(objects, files) {
+		h.stable[m.name] = d.String()
+	}
+	return nil
+}
+
+func sourceV2(settings map[string]digest.Value, root project.Root, files map[string]string, move string) (string, error) {
+	v2 := maps.Clone(settings)
+	v2["files"], v2["move"] = textMap(files), digest.StringOf(move)
+	v2["binary"], v2["version"] = digest.StringOf(root.Binary), digest.StringOf(root.Version)
+	v2["watch"], v2["volatile"] = textList(root.Watch), textList(root.Volatile)
+	if root.Hooks.Any() { // stored approvals have hashes without the field
+		v2["beforeInit"] = textList(root.Hooks.BeforeInit)
+	}
+	if len(root.EnvVars) > 0 {
+		v2["envVars"] = textMap(root.EnvVars)
+	}
+	d, err := digest.Of("member-source-2", digest.ObjectOf(v2))
+	return d.String(), err
+}
+
+// objectsV1 returns the git objects that version 1 hashed, by path. ok is false if its
+// scan fails on this checkout, in which case no approval can have that hash.
+func (s *Session) objectsV1(ctx context.Context, m *member) (objects map[string]string, ok bool, err error) {
+	root, declared := s.in.Project.Roots[m.name]
+	if !declared {
+		return nil, true, nil
+	}
+	given, err := variablesText(m, s.in.Env)
+	if err != nil {
+		return nil, false, err
+	}
+	paths, err := terraform.SourcePaths(s.in.Project.Dir, root, os.DirFS(s.in.Checkout.Dir), given)
+	if err != nil {
+		return nil, false, nil //nolint:nilerr // reported by ok
+	}
+	found, err := s.in.Site.Clone.ObjectIDs(ctx, s.in.Checkout.Commit, paths...)
+	objects = map[string]string{}
+	for _, name := range paths {
+		objects[name] = found[name]
+	}
+	return objects, true, err
+}
+
+func coversFiles(objects, files map[string]string) bool {
+	paths := slices.Collect(maps.Keys(objects))
+	for file := range files {
+		covers := func(p string) bool { return objects[p] != "" && (p == "." || strings.HasPrefix(file+"/", p+"/")) }
+		if !tfscan.IsSetting(file) && !slices.ContainsFunc(paths, covers) {
+			return false
+		}
+	}
+	return true
+}
+
+// variablesText returns a root's component and variables as text, since they may name files.
+func variablesText(m *member, env project.Env) (string, error) {
+	component, err := m.Component.Node.ToValue()
+	if err != nil {
+		return "", err
+	}
+	text, err := digest.ArrayOf(component, digest.ObjectOf(env.Vars)).MarshalJSON()
+	return string(text), err
+}
+
+// sourceSettings are the fields that both versions of the hash share.
+func sourceSettings(root project.Root, m *member, env project.Env) (map[string]digest.Value, error) {
+	component, err := m.Component.Node.ToValue()
+	return map[string]digest.Value{
+		"component": component,
+		"dir":       digest.StringOf(root.Dir),
+		"workspace": digest.StringOf(root.Workspace),
+		"backend":   textMap(root.BackendConfig),
+		"varFiles":  textList(root.VarFiles),
+		"vars":      digest.ObjectOf(env.Vars),
+		"engine":    digest.StringOf(m.planned.Planned.Engine),
+	}, err
+}
+
+func textMap(texts map[string]string) digest.Value {
+	values := make(map[string]digest.Value, len(texts))
+	for key, text := range texts {
+		values[key] = digest.StringOf(text)
+	}
+	return digest.ObjectOf(values)
+}
+
+func textList(texts []string) digest.Value {
+	values := make([]digest.Value, len(texts))
+	for i, text := range texts {
+		values[i] = digest.StringOf(text)
+	}
+	return digest.ArrayOf(values...)
+}

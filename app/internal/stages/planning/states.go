@@ -1,0 +1,251 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// stateCheck compares the states of planned roots with those of other roots and earlier commits.
+type stateCheck struct {
+	*planner
+
+	found   map[string]engine.Planned // by root
+	notices []string
+}
+
+// checkStates fails the members that would damage another root's state. It returns what reviewers must
+// know about states that are destroyed or left behind.
+func (p *planner) checkStates(ctx context.Context, members []*member) ([]string, error) {
+	if !p.in.tracksStates() || p.in.Only != nil {
+		return nil, nil
+	}
+	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, notices: slices.Clone(p.in.scope.notices)}
+	members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool {
+		return m.planned.Error != "" || m.Step().RootOf() == "" || p.in.busy[m.name].Busy()
+	})
+	for _, m := range members {
+		if m.planned.Planned.Stored != nil {
+			c.found[m.name] = m.planned.Planned
+		}
+	}
+	recorded, err := c.recorded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	earlier := map[string]*scanned{}
+	for _, m := range members {
+		base := cmp.Or(p.in.Onto, p.in.Ahead[m.name], p.in.Base)
+		if _, known := earlier[base]; !known {
+			if earlier[base], err = c.earlier(ctx, base, members); err != nil {
+				return nil, err
+			}
+		}
+		if problem := c.check(ctx, m, earlier[base], recorded.Roots[m.name]); problem != nil {
+			m.planned.Planned = engine.Planned{}
+			p.fail(ctx, m, problem)
+		}
+	}
+	return c.notices, ctx.Err()
+}
+
+// earlier returns the project at base, or nil if no member's state can have moved since. The changed
+// files often show that, which spares a checkout when a resource is edited in the backend's file.
+func (c *stateCheck) earlier(ctx context.Context, base string, members []*member) (*scanned, error) {
+	now, clone := c.in.scope, c.in.Site.Clone
+	files, err := clone.ChangedFiles(ctx, base, c.in.Checkout.Commit)
+	if err != nil || !slices.ContainsFunc(files, now.placesState) {
+		return nil, err
+	}
+	old := func(file string) ([]byte, error) {
+		text, _, err := clone.ReadFile(ctx, base, file)
+		return text, err
+	}
+	mayDeclare := func(file string) bool { return !tfscan.IsConfig(file) || now.declares(file) } // also through a link
+	if slices.ContainsFunc(files, mayDeclare) || slices.ContainsFunc(members, func(m *member) bool {
+		return now.roots[m.name] == nil || c.mayHaveMoved(m.name) || !now.roots[m.name].HadState(files, old)
+	}) {
+		return c.in.scanAt(ctx, base)
+	}
+	return nil, nil //nolint:nilnil // nothing to compare with
+}
+
+// check checks one root. before is nil if no change can have moved a state.
+func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last record.State) (err error) {
+	now, said := c.in.scope, len(c.notices)
+	if r := now.removals[m.name]; r != nil {
+		err = c.checkRemoval(ctx, m, r)
+	} else if before != nil && (before.roots[m.name] == nil || before.stateOf(m.name) != now.stateOf(m.name) || c.mayHaveMoved(m.name)) {
+		if err = c.checkShared(ctx, m.name); err == nil && before.roots[m.name] != nil {
+			err = c.checkMove(ctx, m.name, before)
+		}
+	} else {
+		err = c.checkTwins(ctx, m.name)
+	}
+	if stored := m.planned.Planned.Stored; err == nil && stored != nil && len(c.notices) == said && last.LeftFor(stored.Lineage, stored.Empty) {
+		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", m.name, resources(last.Resources)))
+	}
+	return err
+}
+
+// mayHaveMoved catches a change of a setting that a scan does not know or cannot evaluate.
+func (c *stateCheck) mayHaveMoved(root string) bool {
+	stored := c.found[root].Stored
+	return stored != nil && stored.Empty && !c.in.scope.roots[root].State.Exact()
+}
+
+// checkShared refuses a root that gets the state of another, which need not be in the plan.
+func (c *stateCheck) checkShared(ctx context.Context, root string) error {
+	now, own := c.in.scope, c.found[root]
+	for _, other := range slices.Sorted(maps.Keys(now.claims)) {
+		if other == root || now.roots[other] == nil || now.components[now.claims[other]].Disabled || !now.roots[other].State.MayBe(now.roots[root].State) {
+			continue
+		}
+		// Only init knows a location that comes from the environment. It is asked if there is a sign of a match.
+		location := now.roots[root].State
+		equal := location.Resolved() && location == now.roots[other].State
+		if equal && location.Exact() && !location.InCheckout() || own.Stored != nil && own.State != "" && (equal || !own.Stored.Empty) && c.stateOf(ctx, other).State == own.State {
+			return sharedState(other, root)
+		}
+	}
+	return nil
+}
+
+// checkTwins refuses a root that has shared its state since before the change. It asks init, which also knows
+// the settings that a scan leaves out, such as an endpoint.
+func (c *stateCheck) checkTwins(ctx context.Context, root string) error {
+	own := c.found[root].State
+	for _, other := range c.in.scope.twinsOf(root) {
+		theirs := c.stateOf(ctx, other).State
+		if own != "" && own == theirs || (own == "" || theirs == "") && c.in.scope.roots[root].State.Exact() {
+			return sharedState(other, root)
+		}
+	}
+	return nil
+}
+
+// twinsOf returns the other enabled roots whose files give the same state location, sorted.
+func (s *scope) twinsOf(root string) (twins []string) {
+	own := s.roots[root]
+	if own == nil || own.State.InCheckout() {
+		return nil
+	}
+	for other, scan := range s.roots {
+		if other == root || scan.State != own.State || s.claims[other] == "" || s.components[s.claims[other]].Disabled {
+			continue
+		}
+		if own.State.Resolved() || s.stateOf(other) == s.stateOf(root) {
+			twins = append(twins, other)
+		}
+	}
+	slices.Sort(twins)
+	return twins
+}
+
+// checkMove reads the state that a root had before the change.
+func (c *stateCheck) checkMove(ctx context.Context, root string, before *scanned) error {
+	old, err := c.sessionAt(ctx, before)
+	if err == nil {
+		old, err = old.Open(ctx, stage.ForPlan)
+	}
+	if err != nil {
+		return err
+	}
+	then, now := (&planner{Session: old, outputs: old.Outputs()}).inspect(ctx, root), c.stateOf(ctx, root)
+	switch {
+	case then.State != "" && then.State == now.State, before.roots[root].State.InCheckout():
+	case then.Stored == nil:
+		if before.stateOf(root) != c.in.scope.stateOf(root) {
+			c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location, and the old state could not be read; any resources in it are left behind", root))
+		}
+	case then.Stored.Resources == 0:
+	case now.Stored != nil && now.Stored.Resources == then.Stored.Resources && slices.Equal(slices.Sorted(maps.Keys(now.Stored.Objects)), slices.Sorted(maps.Keys(then.Stored.Objects))):
+		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location; the new state has the same %s as the old one", root, resources(then.Stored.Resources)))
+	default:
+		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location, and the old state with %s is left behind; migrate the state first, or restore its location", root, resources(then.Stored.Resources)))
+	}
+	return nil
+}
+
+// recorded returns the states of the last applies. A fetch is worth its time only if a state is empty,
+// and a second one only if the stage's ledger has a record of that root, which may be outdated.
+func (c *stateCheck) recorded(ctx context.Context) (record.States, error) {
+	if c.in.States != nil || len(c.found) == 0 {
+		return *cmp.Or(c.in.States, &record.States{}), nil
+	}
+	var empty []string
+	for root, plan := range c.found {
+		if plan.Stored.Empty {
+			empty = append(empty, root)
+		}
+	}
+	states := func(snap *ledger.Snapshot, err error) (record.States, error) {
+		if err != nil {
+			return record.States{}, err
+		}
+		env, err := repository.ReadStates(snap, project.LedgerPrefix(c.in.Project.Member), c.in.Env.Name)
+		return env.States, err
+	}
+	if len(empty) > 0 {
+		if _, err := c.in.Site.Snapshot(ctx); err != nil {
+			return record.States{}, err
+		}
+	}
+	recorded, err := states(c.in.Site.Ledger.Offline(ctx))
+	if slices.ContainsFunc(empty, func(root string) bool { _, found := recorded.Roots[root]; return found }) {
+		return states(c.in.Site.Ledger.Snapshot(ctx))
+	}
+	return recorded, err
+}
+
+func (c *stateCheck) stateOf(ctx context.Context, root string) engine.Planned {
+	if _, known := c.found[root]; !known {
+		c.found[root] = c.inspect(ctx, root)
+	}
+	return c.found[root]
+}
+
+// inspect reads the state of a root of this environment. Stored is nil if that is not possible.
+func (p *planner) inspect(ctx context.Context, root string) engine.Planned {
+	found, _ := p.read(ctx, root, false)
+	return found
+}
+
+func (p *planner) read(ctx context.Context, root string, listWorkspaces bool) (found engine.Planned, err error) {
+	inspector, can := p.driver.(engine.Inspector)
+	ref, err := p.Root(root)
+	if err := cmp.Or(err, p.in.Open.Of(root)); err != nil || !can {
+		return found, err
+	}
+	p.in.trees.remove(root) // a failed plan may have changed its files
+	defer p.in.trees.remove(root)
+	_, target, done, err := p.bind(ctx, ref, nil)
+	defer done()
+	if err != nil {
+		return found, err
+	}
+	target.Upstream, target.ListWorkspaces = p.outputs.ofUnitsAbove(ctx, root), listWorkspaces
+	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
+		found, err = inspector.Inspect(ctx, target)
+		return err
+	})
+	return found, err
+}
+
+func resources(n int) string {
+	if n == 1 {
+		return "1 resource"
+	}
+	return fmt.Sprintf("%d resources", n)
+}

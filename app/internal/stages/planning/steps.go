@@ -1,0 +1,228 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// member is one step while it is planned.
+type member struct {
+	StepRef
+	name string
+
+	planned  *PlannedMember
+	part     changeset.Part
+	made     func() // called after planning; idempotent
+	rejected bool   // the driver ran and failed
+}
+
+func newMember(ref StepRef) *member {
+	return &member{StepRef: ref, name: ref.Member(), planned: &PlannedMember{Component: ref.Component.Name, Step: ref.Index}}
+}
+
+// planStep plans one step against the current outputs. If it reads one that has no value, it
+// only sets Unknown.
+func (p *planner) planStep(ctx context.Context, m *member) error {
+	if stop, busy := p.in.busy[m.name]; busy {
+		return p.leaveOut(m, stop)
+	}
+	if m.IsGate() {
+		m.planned.Planned.NoChanges = true
+		return p.planComposition(m, "")
+	}
+	if err := cmp.Or(p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
+		return err
+	}
+	if m.Step().IsCommand() {
+		return p.planCommand(ctx, m)
+	}
+	if u := p.in.Uncovered[m.name]; u != nil {
+		*m.planned, m.part = *u.member.planned, u.member.part
+		return nil
+	}
+	if r := p.in.scope.removals[m.Step().RootOf()]; r != nil {
+		return p.planRemoval(ctx, m, r)
+	}
+	u := p.outputs.forStep(ctx, m.StepRef)
+	for _, read := range m.outputReads() {
+		if err := u.errs[read.Component]; blocksRead(read, err) {
+			return err
+		}
+	}
+	absent, err := p.outputs.absentDependencies(ctx, m.name)
+	if err := cmp.Or(err, p.refuseUndeclared(m)); err != nil {
+		return err
+	}
+	values, unresolved, err := u.resolve(m.Step(), p.in.Env)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
+		return p.missingVar(m.Step(), unresolved[i])
+	}
+	if m.planned.Unknown = slices.Concat(unresolved, u.missingImports(m.StepRef), absent.reads); len(m.planned.Unknown) > 0 {
+		return nil
+	}
+	m.planned.Reads = u.reads(m.StepRef)
+	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	defer done()
+	if err != nil {
+		return err
+	}
+	target.Made = m.made
+	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
+	if errors.Is(err, terraform.ErrExcluded) && !target.Destroy && len(target.Replace) == 0 {
+		m.rejected, m.planned.Reads = false, nil
+		m.planned.Planned = engine.Planned{NoChanges: true, Warnings: []string{"An exclude block skips this unit, so it is neither planned nor applied."}}
+		return p.planComposition(m, "")
+	}
+	if err == nil {
+		err = cmp.Or(checkReplaced(planned.Part, target.Replace), p.checkUnnamedState(ctx, target, planned), p.checkGuess(ctx, target, planned))
+	}
+	if err == nil {
+		m.planned.Planned, m.part = planned, planned.Part
+	}
+	return err
+}
+
+// callDriver makes a plan or a preview, with a log and a timeout.
+func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target engine.Target, plan func(context.Context, engine.Target, engine.Sink) (engine.Planned, error)) (engine.Planned, error) {
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.in.scope.checkInputs(kind, m.StepRef, target.Input)); err != nil {
+		return engine.Planned{}, err
+	}
+	target.Secrets = p.in.scope.secrets(m.StepRef, u)
+	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
+	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
+	var planned engine.Planned
+	err = runctl.Retry(stepCtx, func() (err error) { planned, err = plan(stepCtx, target, step.Line); return err })
+	if interrupted := step.End(); err != nil {
+		userErr, forUser := errors.AsType[*engine.Told](err)
+		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
+		if m.rejected && m.Step().RootOf() == "" {
+			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform names its own files
+		}
+		return engine.Planned{}, cmp.Or(interrupted, err)
+	}
+	if len(target.Checks) > 0 && !planned.NoChanges && len(planned.Details.Findings) == 0 {
+		return engine.Planned{}, failure.Refusef("the driver of root %s does not run policies", m.name)
+	}
+	redactFindings(&planned)
+	planned.Target = engine.Target{} // credentials and values are not stored with the plan
+	return planned, nil
+}
+
+func (s *Session) missingVar(step project.Step, read project.Read) error {
+	next := "declare it in x-bot.envs[].vars of env " + s.in.Env.Name
+	if s.in.instance != nil {
+		next = "a pull request environment has only $env.name"
+	}
+	return failure.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
+}
+
+// planComposition gives a member with no plan the digest of its component's declaration.
+func (p *planner) planComposition(m *member, source string) error {
+	d, err := m.Component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, source)
+	m.part = changeset.Part{Member: changeset.Member{
+		Member: m.name, Lexicon: "chant", Planner: "chant", Status: changeset.Planned, PlanDigest: &d,
+	}}
+	return err
+}
+
+// hole describes a member whose inputs have no value yet. No approval covers it.
+func (p *planner) hole(m *member) error {
+	kind, err := p.in.kindOf(m.Step())
+	if err := cmp.Or(err, p.planComposition(m, "")); err != nil {
+		return err
+	}
+	m.part.Member.Lexicon, m.part.Member.Planner = kind.Lexicon, kind.Planner
+	for _, read := range m.planned.Unknown {
+		m.part.Member.Holes = append(m.part.Member.Holes, changeset.Hole{
+			Address: read.Component + "." + read.Output, Type: changeset.InputHole,
+			Reason: fmt.Sprintf("inputs from %s; re-checked on apply", read.Component),
+		})
+	}
+	return nil
+}
+
+// bareTarget is a step's target without files.
+func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (engine.Target, error) {
+	step, name := ref.Step(), ref.Member()
+	target := engine.Target{
+		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values), Destroy: name == in.destroy,
+		Keeper: in.keeper, PlanOnly: in.planOnly, Replace: in.Roots[name],
+		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
+	}
+	if in.instance != nil {
+		target.Instance, target.Apart, target.Destroy = in.Env.Name, in.instance.Protected, in.instance.Destroy
+	}
+	if step.RootOf() == "" {
+		return target, nil
+	}
+	if values == nil {
+		target.Vars = in.fixedVars(step)
+	}
+	var declared bool
+	if target.Root, declared = in.Project.Roots[name]; !declared {
+		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
+	}
+	in.describeCheckout(&target)
+	target.Checks = in.checksOf(name)
+	if unit := in.scope.unitOf(name); unit != nil {
+		if unit.Stack != nil {
+			target.Stack = unit.Stack.Dir
+		}
+		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
+		target.SelectsWorkspace = !unit.Plain && in.scope.roots[name].SelectsWorkspace
+		if unit.Source != "" {
+			target.RemoteUnit = &engine.RemoteUnit{Source: unit.Source, Generated: unit.Generated}
+		}
+	}
+	return target, in.scope.refuseRoot(name)
+}
+
+// fixedVars are the variables of a step that read no output. OpenTofu may need them to find the state.
+func (in PlanInput) fixedVars(step project.Step) map[string]digest.Value {
+	values, unresolved, _ := upstream{}.resolve(step, in.Env) // planning reports an invalid step
+	vars := stepVars(values)
+	for _, read := range unresolved {
+		if len(read.Path) > 1 && read.Path[0] == "vars" {
+			delete(vars, read.Path[1])
+		}
+	}
+	return vars
+}
+
+// stepVars picks the vars object out of a resolved step.
+func stepVars(values map[string]digest.Value) map[string]digest.Value {
+	vars := map[string]digest.Value{}
+	v := values["vars"]
+	for _, key := range v.Keys() {
+		vars[key] = v.Get(key)
+	}
+	return vars
+}
+
+// SafeName turns a name into a unique path element.
+func SafeName(name string) string { return "m-" + url.PathEscape(name) }
+
+// failedPart is a member that could not be planned.
+func failedPart(name, message string) changeset.Part {
+	return changeset.Part{Member: changeset.Member{
+		Member: name, Lexicon: "chant", Planner: "chant", Status: changeset.Failed, Error: message,
+	}}
+}

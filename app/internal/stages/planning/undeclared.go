@@ -1,0 +1,114 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// usedDirs are those of roots, and those that they use.
+func (s *scanned) usedDirs() map[string]bool {
+	used := map[string]bool{}
+	for _, p := range s.checkout.Workspace.Projects {
+		for _, root := range p.Roots {
+			used[path.Join(p.Dir, root.Dir)] = true
+		}
+	}
+	for _, root := range s.roots {
+		for _, dir := range root.Uses {
+			used[dir] = true
+		}
+	}
+	return used
+}
+
+// accountsFor reports whether a directory is used, is excluded, or is another project's.
+func (s *scanned) accountsFor() func(dir string) bool {
+	w, used := s.checkout.Workspace, s.usedDirs()
+	return func(dir string) bool {
+		member, _ := w.Declaration.MemberOf(dir)
+		inOther := slices.ContainsFunc(w.Others, func(other string) bool { return strings.HasPrefix(dir+"/", other+"/") })
+		return used[dir] || s.project.Excludes(dir) || inOther || member.Dir != "" && member.Dir != s.project.Dir
+	}
+}
+
+// undeclared returns the directories of some files that have a backend or a unit, and that nothing accounts for.
+func (s *scanned) undeclared(files []string) ([]string, error) {
+	accounted, found, seen := s.accountsFor(), map[string]bool{}, map[string]bool{}
+	for _, file := range files {
+		if dir := path.Dir(file); path.Base(file) != tfscan.StackFile && (seen[dir] || accounted(dir)) {
+			continue
+		}
+		dirs, err := s.tree.Deployable(file)
+		if err != nil {
+			return nil, err
+		}
+		seen[path.Dir(file)] = seen[path.Dir(file)] || len(dirs) > 0 || tfscan.IsConfig(file)
+		for _, dir := range slices.DeleteFunc(dirs, accounted) {
+			found[dir] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(found)), nil
+}
+
+// checkUndeclared names the roots that a change has and the project lacks. With rules, that fails a pull request.
+// An apply only warns, since the other roots are not at fault.
+func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err error) {
+	if !in.tracksStates() || in.Only != nil {
+		return nil, nil
+	}
+	files, err := in.changedFiles(ctx, in.Base)
+	if err != nil || !touchesAny(in.Paths, files) {
+		return nil, err
+	}
+	s := in.scope
+	warnings = s.unpassed(files)
+	for _, dir := range s.leftDirs {
+		files = append(files, path.Join(dir, "main.tf"), path.Join(dir, tfscan.StackFile))
+	}
+	dirs, err := s.undeclared(files)
+	if len(dirs) > 0 && s.project.HasRootRules() && in.Onto != "" {
+		return nil, failure.Refusef("%s", undeclaredMessage(s.project, dirs))
+	} else if len(dirs) > 0 {
+		warnings = append(warnings, undeclaredMessage(s.project, dirs))
+	}
+	if s.project.Config != nil && slices.Contains(files, s.project.Config.File) {
+		warnings = append(warnings, s.project.RootRuleWarnings()...)
+	}
+	return warnings, err
+}
+
+func undeclaredMessage(p project.Project, dirs []string) string {
+	const shown = 20
+	names, config := strings.Join(dirs[:min(len(dirs), shown)], ", "), "chant.config.json"
+	if len(dirs) > shown {
+		names += fmt.Sprintf(" and %d more", len(dirs)-shown)
+	}
+	if p.Config != nil {
+		config = p.Config.File
+	}
+	return fmt.Sprintf("no root is declared for %s, where there is a backend or a Terragrunt unit, so nothing plans or applies it; "+
+		"in %s, declare it with a rule or a root, or list it in terraform.exclude", names, config)
+}
+
+// mayAddRoot judges a change by the text of its files, for a caller that has only the earlier checkout.
+func (in PlanInput) mayAddRoot(ctx context.Context, files []string) bool {
+	accounted := in.scope.accountsFor()
+	return slices.ContainsFunc(files, func(file string) bool {
+		switch {
+		case accounted(path.Dir(file)):
+			return false
+		case !tfscan.IsConfig(file):
+			return path.Base(file) == "terragrunt.hcl" || path.Base(file) == tfscan.StackFile
+		}
+		text, _, err := in.Site.Clone.ReadFile(ctx, in.Head, file)
+		return err != nil || tfscan.MayHaveBackend(text) // a link may lead to one
+	})
+}

@@ -1,0 +1,102 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Untouched reports whether merging a pull request into baseTip selects no component in any
+// environment or project, and changes no declaration. It is false for a fork, a conflict, and a
+// base branch that cannot be planned. It runs no planner.
+//
+// Only baseTip is checked out, so the pull request's submodules and LFS files are not fetched
+// either. That is enough: a root can gain an input only by a change to one that it already has, and
+// a new root has a path that a rule matches, or a backend.
+func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, change engine.Change, baseTip string) (bool, error) {
+	if change.Fork {
+		return false, nil
+	}
+	if err := site.FetchHead(ctx, change.Number, change.Head); err != nil {
+		return false, err
+	}
+	merged, _, conflicts, err := site.Clone.MergeResult(ctx, baseTip, change.Head)
+	if err != nil || len(conflicts) > 0 {
+		return false, err
+	}
+	in := PlanInput{Site: site, Base: baseTip, Head: merged, RunDir: filepath.Join(st.Dir, "untouched-"+st.NewID())}
+	defer func() { _ = git.RemoveWorktree(in.RunDir) }()
+	untouched, err := in.selectsNothing(ctx, st, change.BaseBranch)
+	if failure.ForUser(err) != nil {
+		return false, nil // a plan reports it
+	}
+	return untouched, err
+}
+
+func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch string) (bool, error) {
+	files, err := in.Site.Clone.ChangedFiles(ctx, in.Base, in.Head)
+	if err != nil {
+		return false, err
+	}
+	d, err := in.Site.Declaration(ctx, in.Base)
+	if err != nil {
+		return false, err
+	}
+	var release func()
+	if in.Checkout, release, err = repository.Borrow(ctx, in.Site, in.Base, filepath.Join(in.RunDir, "tree")); err != nil {
+		return false, err
+	}
+	defer release()
+	places := PullInput{}.wanted(d.EnvsOf(branch, st.DefaultEnv), in.Checkout.Workspace.Projects)
+	for _, at := range places {
+		p := gating.PolicyOf(d, at.env)
+		in.Project, in.Env, in.Envs, in.Paths = at.project, p.Env, p.Envs, p.Paths
+		s, err := NewSession(ctx, st, in, nil)
+		if err != nil {
+			return false, err
+		}
+		if changed, err := s.in.scope.declarationAmong(files); err != nil || changed || s.in.mayAddRoot(ctx, files) {
+			return false, err
+		}
+		selection, _, err := s.in.selectComponents(ctx)
+		if err != nil || len(selection.Order())+len(selection.Unclaimed) > 0 {
+			return false, err
+		}
+	}
+	return len(places) > 0, nil
+}
+
+// declarationAmong reports whether files include a declaration, an Op or the signers, also
+// through a link or a submodule.
+func (s *scanned) declarationAmong(files []string) (bool, error) {
+	d := s.checkout.Workspace.Declaration
+	paths := []string{d.File, project.TrustFile, project.SignersFile}
+	if d.Identity != nil && d.Identity.SignersFile != "" {
+		paths = append(paths, d.Identity.SignersFile)
+	}
+	for _, r := range cmp.Or(d.Bot, &project.Bot{}).Rules {
+		if paths = append(paths, r.Check.Paths()...); r.CodeOwners != nil {
+			paths = append(paths, r.CodeOwners.File)
+		}
+	}
+	for _, c := range s.project.Components {
+		paths = append(paths, c.File)
+	}
+	for _, root := range s.project.Roots {
+		paths = append(paths, root.File)
+	}
+	read, err := s.tree.Paths(paths...)
+	if err != nil {
+		return false, err
+	}
+	return read.Touched(files) || slices.ContainsFunc(files, s.declares) || touchesAny([]string{"**/*.op.*"}, files), nil
+}

@@ -1,0 +1,116 @@
+package planning
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+)
+
+// worktrees gives each member a private copy of its writable files, so that it cannot affect
+// another member or a later apply. The rest of the checkout is shared read-only if the sandbox
+// allows, and copied otherwise.
+type worktrees struct {
+	planner engine.Planner
+	from    string // directory of a Checkout
+	dir     string // of the copies, private to the phase
+	// written is the directory of the planning phase's copies, or empty. See restorePlanFiles.
+	written string
+
+	mu   sync.Mutex          // one copy at a time: the first member starts while the next is copied
+	made map[string][]string // private directories, by member
+	uses int                 // of roots with hooks
+}
+
+// newWorktrees creates a phase's directory. The name must be unique.
+func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planner, runDir, phase string) (*worktrees, error) {
+	t := &worktrees{planner: planner, from: c.Dir, dir: filepath.Join(runDir, phase+"-"+st.NewID()+savedByDriver), made: map[string][]string{}}
+	if err := repository.MakeDir(t.dir); err != nil {
+		return nil, fmt.Errorf("creating the directory of worktrees: %w", err)
+	}
+	return t, nil
+}
+
+// prepare sets the target's worktree, creating it on first use. projectDir is relative to it.
+func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	dir := filepath.Join(t.dir, SafeName(target.Member), target.CheckoutName)
+	own, made := t.made[target.Member]
+	if target.Root.Hooks.Any() { // what they write is found by comparing with the commit's files
+		t.uses++
+		dir, made = filepath.Join(t.dir, SafeName(target.Member), strconv.Itoa(t.uses), target.CheckoutName), false
+	}
+	if !made {
+		var err error
+		if own, err = t.copy(target, projectDir, dir); err != nil {
+			_ = os.RemoveAll(dir)
+			return fmt.Errorf("creating the worktree of %s: %w", target.Member, err)
+		}
+		t.made[target.Member] = own
+	}
+	target.Worktree, target.ProjectDir = dir, filepath.Join(dir, filepath.FromSlash(projectDir))
+	if !slices.Contains(own, ".") {
+		target.Base, target.Own = t.from, own
+	}
+	return nil
+}
+
+// prepareGroup gives all targets of a group one complete worktree.
+func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDir string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	dir := filepath.Join(t.dir, SafeName(name))
+	if _, made := t.made[name]; !made {
+		err := git.CopyWorktree(t.from, dir, ".")
+		if err == nil {
+			err = t.restorePlanFiles(name, dir)
+		}
+		if err != nil {
+			_ = os.RemoveAll(dir)
+			return fmt.Errorf("creating the worktree of %s: %w", name, err)
+		}
+		t.made[name] = []string{"."}
+	}
+	for i := range targets {
+		targets[i].Worktree, targets[i].ProjectDir = dir, filepath.Join(dir, filepath.FromSlash(projectDir))
+	}
+	return nil
+}
+
+// copy makes the member's own directories, with what its plan wrote there.
+func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]string, error) {
+	own, err := t.planner.Own(t.from, projectDir, target.Root)
+	if err := cmp.Or(err, repository.MakeDir(filepath.Dir(dir))); err != nil {
+		return nil, err
+	}
+	if target.Git != nil {
+		own = []string{"."}
+	}
+	if err := git.CopyWorktree(t.from, dir, own...); err != nil {
+		return own, err
+	}
+	if err := t.restorePlanFiles(target.Member, dir); err != nil {
+		return nil, fmt.Errorf("copying the files that its plan wrote: %w", err)
+	}
+	return own, nil
+}
+
+// remove deletes a member's worktree.
+func (t *worktrees) remove(member string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if _, made := t.made[member]; made {
+		delete(t.made, member)
+		// Leftovers are deleted with the run directory.
+		_ = git.RemoveWorktree(filepath.Join(t.dir, SafeName(member)))
+	}
+}

@@ -1,0 +1,61 @@
+package recording
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// DiffLinks makes links to the forge's comparison page. A link is optional, so errors leave it out.
+type DiffLinks struct {
+	Site *repository.Site
+	repo string
+}
+
+// ChangedFiles says which files make a source differ. It is empty without files.
+func ChangedFiles(files []string, where, from, to string) record.Uncovered {
+	const most = 5
+	if len(files) == 0 {
+		return record.Uncovered{}
+	}
+	names := "`" + strings.Join(files[:min(most, len(files))], "`, `") + "`"
+	if len(files) > most {
+		names += fmt.Sprintf(" and %d more", len(files)-most)
+	}
+	return record.Uncovered{Reason: names + " changed " + where, From: from, To: to}
+}
+
+// WithCause puts a reason before its cause and redacts the result.
+func WithCause(reason string, cause record.Uncovered) record.Uncovered {
+	if cause.Reason != "" {
+		reason += "; " + cause.Reason
+	}
+	cause.Reason = redact.Text(reason)
+	return cause
+}
+
+// To returns the link to the diff that left a member uncovered, or "".
+func (l *DiffLinks) To(ctx context.Context, u record.Uncovered) string {
+	if u.From == "" || l.Site.Forge == nil {
+		return ""
+	}
+	if l.repo == "" {
+		_, info, err := l.Site.Forge.Repository(ctx, l.Site.Repo)
+		if l.repo = info.HTMLURL; err != nil || l.repo == "" {
+			return ""
+		}
+	}
+	page, dots := "/compare/", ".."
+	if l.Site.Repo.Instance.Kind == engine.GitLab {
+		page = "/-/compare/"
+	}
+	if linear, _ := l.Site.Clone.IsAncestor(ctx, u.From, u.To); linear {
+		dots = "..."
+	}
+	return l.repo + page + u.From + dots + u.To
+}

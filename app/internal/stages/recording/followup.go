@@ -1,0 +1,90 @@
+package recording
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// followUpDepth bounds the merges that AppliedUnder reads.
+const followUpDepth = 50
+
+// AppliedUnder returns cover.Merge.Applied for a plan that was made on base, and merged into onto. What
+// cannot be read is left out, which covers less. So is everything under signatures, which these records lack.
+func AppliedUnder(snap *ledger.Snapshot, prefix string, p gating.Policy, approval gate.Record, base, onto string) func(string) []cover.Applied {
+	if p.Rule(approval.Op, approval.Gate).Signed() {
+		return nil
+	}
+	return func(member string) []cover.Applied {
+		w := &appliedWalk{snap: snap, prefix: prefix, env: p.Env.Name, member: member, base: base, created: map[string]string{}}
+		for i, commit := 0, onto; i < followUpDepth && commit != ""; i++ {
+			commit = w.visit(commit)
+		}
+		return w.plans
+	}
+}
+
+// appliedWalk goes back to the commit that a member had applied when a plan's base was merged.
+type appliedWalk struct {
+	snap                      *ledger.Snapshot
+	prefix, env, member, base string
+	merged                    string // when base was; "" above it
+	created                   map[string]string
+	plans                     []cover.Applied
+}
+
+// visit adds the plans of a commit, and returns the next commit or "".
+func (w *appliedWalk) visit(commit string) (next string) {
+	m, mergeErr := repository.ReadMerge(w.snap, w.prefix, w.env, commit)
+	applies, appliesErr := repository.ReadApplies(w.snap, w.prefix, w.env, commit)
+	runs, runsErr := repository.ReadChanges(w.snap, w.prefix, w.env, commit)
+	before := func(a record.Apply) bool { return a.Timestamp < w.merged && !slices.Contains(a.Behind, w.member) }
+	if errors.Join(mergeErr, appliesErr, runsErr) != nil || m == nil || slices.ContainsFunc(applies, before) {
+		return ""
+	}
+	maps.Copy(w.created, createdBy(runs, w.member)) // the first creation wins
+	if commit == w.base {
+		w.merged = m.Timestamp
+	}
+	if w.merged == "" {
+		return m.Base
+	}
+	if m.Approved != nil {
+		w.add(*m.Approved, m.Evidence)
+	}
+	for _, a := range applies {
+		w.add(a.Digest, a.Sources)
+	}
+	return m.Base
+}
+
+func (w *appliedWalk) add(plan digest.Digest, sources string) {
+	if plan.IsZero() {
+		return
+	}
+	if side, err := gating.ApprovedSide(w.snap, w.prefix, plan, sources); err == nil && cover.Shows(side.Doc, w.member) {
+		w.plans = append(w.plans, cover.Applied{Side: side, Created: w.created})
+	}
+}
+
+func createdBy(runs []record.Changes, member string) map[string]string {
+	created := map[string]string{}
+	for _, run := range runs {
+		for _, root := range run.Roots {
+			for _, r := range root.Resources {
+				if run.Cause == "" && root.Root == member && r.Created != "" {
+					created[r.Address] = r.Created
+				}
+			}
+		}
+	}
+	return created
+}

@@ -1,0 +1,162 @@
+package recording
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// tracer finds out who changed a member's source between an approved plan and a later one.
+type tracer struct {
+	*stage.Stage
+	PullQuestion
+
+	snap     *ledger.Snapshot
+	approval gate.Record
+
+	revs *planning.Revisions // nil until load
+	// then is the approved plan's commit and now the later one's. replayed has the approved
+	// changes on the later base.
+	then, now, replayed       planning.Revision
+	nowCommit, replayedCommit string
+	since                     []baseChange // newest first
+	valid                     map[record.Reliance]bool
+	merges                    map[string]gate.Verdict // by commit
+}
+
+// baseChange is a merge or a push on the base branch.
+type baseChange struct {
+	from, to string
+	merge    *record.Merge
+	applied  *record.Apply // the apply that included it
+}
+
+type trace struct {
+	cover.History
+
+	reliesOn []record.Reliance
+	cause    record.Uncovered // of a history that is not all approved, where it is known
+}
+
+func (t *tracer) load(ctx context.Context) error {
+	if t.revs != nil {
+		return nil
+	}
+	t.revs, t.valid = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Member, t.Plan.Shown), map[record.Reliance]bool{}
+	t.merges = map[string]gate.Verdict{}
+	origin, base := planning.OriginOf(t.Plan.Shown), t.approval.Base
+	then, err := t.Site.PlannedCommit(ctx, t.Number, base, t.approval.Head)
+	if err != nil || then == "" {
+		return err
+	}
+	if t.then, err = t.revs.At(ctx, then); err != nil {
+		return err
+	}
+	if t.nowCommit, err = t.Site.PlannedCommit(ctx, t.Number, origin.Base, origin.Head); err != nil || t.nowCommit == "" {
+		return err
+	}
+	if t.now, err = t.revs.At(ctx, t.nowCommit); err != nil {
+		return err
+	}
+	if reached, err := t.walk(ctx, base, origin.Base); err != nil || !reached {
+		return err
+	}
+	if t.replayedCommit, err = t.Site.Clone.Replay(ctx, base, then, origin.Base); err == nil {
+		t.replayed, err = t.revs.At(ctx, t.replayedCommit)
+	}
+	return err
+}
+
+// walk lists the changes from base to tip. reached is false if tip does not continue base.
+func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err error) {
+	line, err := t.Site.Clone.FirstParents(ctx, tip, git.Walk{Stop: base})
+	if err != nil {
+		return false, err
+	}
+	landings, err := repository.Landings(t.snap, t.prefix(), t.Policy.Env.Name, line)
+	if err != nil {
+		return false, err
+	}
+	var applied *record.Apply
+	for _, c := range line {
+		if applied, err = applyIncluding(t.snap, t.prefix(), t.Policy.Env.Name, c.SHA, applied); err != nil {
+			return false, err
+		}
+		if len(landings) > 0 && c.SHA == tip {
+			l := landings[0]
+			t.since, tip, landings = append(t.since, baseChange{from: l.From, to: l.To, merge: l.Merge, applied: applied}), l.From, landings[1:]
+		}
+	}
+	return tip == base, nil
+}
+
+// applyIncluding returns the apply that included a commit, given the one that included its child.
+func applyIncluding(snap *ledger.Snapshot, prefix, env, sha string, ofChild *record.Apply) (*record.Apply, error) {
+	own, err := repository.ReadApply(snap, prefix, env, sha)
+	if err != nil || own != nil || ofChild == nil || ofChild.Base == sha {
+		return own, err
+	}
+	return ofChild, nil
+}
+
+func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, err error) {
+	if err := t.load(ctx); err != nil || t.nowCommit == "" || approved == "" {
+		return tr, err
+	}
+	switch {
+	case member == project.RulesMember:
+		tr.cause.Reason = "the rules changed after the approval"
+		return tr, nil
+	case t.then.Sources[member] == "":
+		tr.cause.Reason = "the removed root changed after the approval"
+		return tr, nil
+	case t.then.Sources[member] != approved:
+		tr.cause.Reason = "the planner's version or the environment's settings changed after the approval"
+		return tr, nil
+	case t.replayedCommit == "":
+		tr.cause.Reason = "the approved changes no longer merge into the base branch"
+		return tr, nil
+	case t.replayed.Sources[member] != t.Plan.Shown.Sources[member]:
+		files, err := t.revs.Changed(ctx, t.now, member, t.replayedCommit, t.nowCommit)
+		onlyLayout := len(files) == 0 && t.replayed.Sources[member] != "" && t.now.Sources[member] == t.Plan.Shown.Sources[member]
+		if err != nil || !onlyLayout {
+			tr.cause = ChangedFiles(files, "in the pull request after the approval", t.approval.Head, planning.OriginOf(t.Plan.Shown).Head)
+			return tr, err
+		}
+	}
+	tr.OwnChangesApproved = true
+	var unapproved []string
+	var from, to string
+	for i, change := range slices.Backward(t.since) {
+		files, err := t.revs.Changed(ctx, t.now, member, change.from, change.to)
+		if err != nil {
+			return tr, err
+		}
+		if len(files) == 0 {
+			continue
+		}
+		side, reliesOn, err := t.approvalOf(ctx, i, member, files)
+		if err != nil {
+			return tr, err
+		}
+		pending := change.applied == nil || endOf(change.applied).After(planning.OriginOf(t.Plan.Shown).Started)
+		tr.Others = append(tr.Others, cover.Other{Approved: side.Doc, Evidence: side.Evidence[member], Pending: pending})
+		if tr.reliesOn = append(tr.reliesOn, reliesOn...); side.Doc == nil {
+			if unapproved, to = lists.Union(unapproved, files), change.to; from == "" {
+				from = change.from
+			}
+		}
+	}
+	tr.cause = ChangedFiles(unapproved, "on the base branch without a valid approval", from, to)
+	return tr, nil
+}

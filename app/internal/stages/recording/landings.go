@@ -1,0 +1,243 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges"
+)
+
+// landing is what one merge or one directly pushed commit added to a branch.
+type landing struct {
+	commit git.Commit
+	// rebased are the commits below commit that the same merge added, newest first.
+	rebased []git.Commit
+	change  engine.Change
+	merged  bool
+}
+
+// base is the tip of the branch before the landing.
+func (l landing) base() string {
+	if n := len(l.rebased); n > 0 {
+		return l.rebased[n-1].Parent
+	}
+	return l.commit.Parent
+}
+
+const (
+	// relinkDepth is how far below the tip a record without a pull request is completed.
+	relinkDepth = 20
+	// SearchDepth is how far below the tip the merge of a pull request is looked for.
+	SearchDepth = 500
+	// linkWait is how long a forge gets to mark a pull request merged after it moved the branch.
+	linkWait = 3 * time.Second
+)
+
+// landings lists what is to be recorded, oldest first: new commits, and unapplied ones whose record is
+// provisional or lacks the pull request that the forge now names.
+func (in RecordInput) landings(ctx context.Context, b repository.Bound, env project.Env) ([]landing, error) {
+	due, err := in.Unrecorded(ctx, b, env)
+	if err != nil {
+		return nil, err
+	}
+	unlinked, provisional, err := in.incomplete(ctx, b, env)
+	if err != nil {
+		return nil, err
+	}
+	var all []landing
+	for i, commit := range slices.Concat(unlinked, due) {
+		l, isNew := landing{commit: commit}, i >= len(unlinked)
+		l.change, l.merged, err = mergedBy(ctx, in.Site, commit.SHA, in.Branch)
+		if err == nil && !l.merged && isNew && commit.SHA == in.Tip {
+			l.change, l.merged, err = awaitLink(ctx, in.Site, commit.SHA, in.Branch)
+		}
+		if err == nil && l.merged {
+			l.rebased, err = rebasedWith(ctx, in.Site, l)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("recording %s in %s: %w", commit.SHA, env.Name, err)
+		}
+		all = slices.DeleteFunc(all, func(other landing) bool { return slices.Contains(repository.SHAs(l.rebased), other.commit.SHA) })
+		if l.merged || isNew || provisional[commit.SHA] {
+			all = append(all, l)
+		}
+	}
+	return all, nil
+}
+
+// incomplete lists the unapplied commits whose records are provisional or direct pushes, oldest first.
+func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env) (_ []git.Commit, provisional map[string]bool, _ error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	line, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Max: relinkDepth})
+	if err != nil {
+		return nil, nil, err
+	}
+	direct, provisional := map[string]bool{}, map[string]bool{}
+	for _, member := range repository.MembersOf(b) {
+		applied, err := LastApplied(snap, member, env.Name)
+		if err != nil {
+			return nil, nil, err
+		}
+		last := cmp.Or(applied, &record.Apply{}).Commit
+		if last != "" && !slices.Contains(repository.SHAs(line), last) {
+			if overtaken, _ := in.Site.Clone.IsAncestor(ctx, in.Tip, last); overtaken {
+				continue
+			}
+		}
+		for _, c := range repository.Between(line, in.Tip, last) {
+			m, err := repository.ReadMerge(snap, project.LedgerPrefix(member), env.Name, c.SHA)
+			if err != nil {
+				return nil, nil, err
+			}
+			direct[c.SHA] = direct[c.SHA] || m != nil && m.Direct() && in.Site.Forge != nil
+			provisional[c.SHA] = provisional[c.SHA] || m != nil && m.Provisional
+		}
+	}
+	slices.Reverse(line)
+	return slices.DeleteFunc(line, func(c git.Commit) bool { return !direct[c.SHA] && !provisional[c.SHA] }), provisional, nil
+}
+
+// RecordedAsDirect reports whether a commit has a readable record that names no pull request.
+func RecordedAsDirect(snap *ledger.Snapshot, at repository.StatusPlace, sha string) bool {
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, sha)
+	return err == nil && m != nil && m.Direct()
+}
+
+// IsProvisional reports whether a commit has a readable record that is provisional.
+func IsProvisional(snap *ledger.Snapshot, at repository.StatusPlace, sha string) bool {
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, sha)
+	return err == nil && m != nil && m.Provisional
+}
+
+// mergedBy finds the pull request whose merge made a commit. Repository, base branch and
+// commit must all match.
+func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engine.Change, bool, error) {
+	if s.Forge == nil {
+		return engine.Change{}, false, nil
+	}
+	changes, err := s.Forge.ChangesOfCommit(ctx, s.Repo, sha)
+	if err != nil && !errors.Is(err, forges.ErrNotFound) {
+		return engine.Change{}, false, fmt.Errorf("finding the pull request that merged %s: %w", sha, err)
+	}
+	// A stack can land as one commit. Only the plan of its top layer has all of it.
+	slices.SortStableFunc(changes, func(a, b engine.Change) int { return cmp.Compare(b.Layer, a.Layer) })
+	for _, c := range changes {
+		if c.Repo.ID != s.Repo.ID || c.BaseBranch != branch || c.State != engine.Merged {
+			continue
+		}
+		if c.MergeCommit, err = MergeCommit(ctx, s, c); err != nil {
+			return engine.Change{}, false, err
+		}
+		if c.MergeCommit == sha {
+			c, err = s.Forge.Change(ctx, s.Repo, c.Number) // a list leaves out who merged it
+			c.MergeCommit = sha
+			return c, err == nil, err
+		}
+	}
+	return engine.Change{}, false, nil
+}
+
+// awaitLink asks for a commit's pull request again, after a pause if one is still open.
+func awaitLink(ctx context.Context, s *repository.Site, sha, branch string) (engine.Change, bool, error) {
+	if s.Forge == nil {
+		return engine.Change{}, false, nil
+	}
+	open, err := s.Forge.OpenChanges(ctx, s.Repo)
+	if err != nil {
+		return engine.Change{}, false, err
+	}
+	if slices.ContainsFunc(open, func(c engine.Change) bool { return c.BaseBranch == branch }) {
+		select {
+		case <-ctx.Done():
+		case <-time.After(linkWait):
+		}
+	}
+	return mergedBy(ctx, s, sha, branch)
+}
+
+// MergeCommit returns the last commit that a merged pull request added to its base branch.
+// After a fast-forward merge train, GitLab names the head although it merged a rebased copy.
+func MergeCommit(ctx context.Context, s *repository.Site, change engine.Change) (string, error) {
+	if s.Repo.Instance.Kind != engine.GitLab || change.MergeCommit != change.Head {
+		return change.MergeCommit, nil
+	}
+	tip, err := s.TipOf(ctx, change.BaseBranch)
+	if err != nil {
+		return "", err
+	}
+	own, err := ownCommits(ctx, s, change, tip)
+	if err != nil || len(own) == 0 {
+		return change.MergeCommit, err
+	}
+	line, err := s.Clone.FirstParents(ctx, tip, git.Walk{Stop: change.Head, Max: SearchDepth})
+	if err != nil {
+		return "", err
+	}
+	for _, c := range line {
+		if id, err := s.Clone.Authorship(ctx, c.SHA); err != nil || slices.Contains(own, id) {
+			return c.SHA, err
+		}
+	}
+	return change.MergeCommit, nil
+}
+
+// ownCommits identifies the commits of a pull request that base does not have.
+func ownCommits(ctx context.Context, s *repository.Site, change engine.Change, base string) ([]string, error) {
+	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
+		return nil, err
+	}
+	commits, err := s.Clone.Commits(ctx, base, change.Head)
+	ids := make([]string, len(commits))
+	for i := 0; i < len(commits) && err == nil; i++ {
+		ids[i], err = s.Clone.Authorship(ctx, commits[i].SHA)
+	}
+	return ids, err
+}
+
+// rebasedWith finds the earlier commits of a rebase or fast-forward merge. Forges name only
+// the last one, and do not say which method was used.
+func rebasedWith(ctx context.Context, s *repository.Site, l landing) ([]git.Commit, error) {
+	if len(l.commit.Parents) > 1 && l.commit.SHA != l.change.Head {
+		return nil, nil
+	}
+	base, err := s.Clone.Resolve(ctx, cmp.Or(l.change.ForkPoint, l.commit.Parent))
+	if err != nil { // the branch was rewritten since
+		base = l.commit.Parent
+	}
+	own, err := ownCommits(ctx, s, l.change, base)
+	if err != nil || len(own) < 2 {
+		return nil, err
+	}
+	line, err := s.Clone.FirstParents(ctx, l.commit.SHA, git.Walk{Max: len(own)})
+	if err != nil {
+		return nil, err
+	}
+	var rebased []git.Commit
+	for i, c := range line {
+		if id, err := s.Clone.Authorship(ctx, c.SHA); err != nil || !slices.Contains(own, id) || c.Parent == "" {
+			return rebased, err
+		}
+		if i == 0 {
+			continue
+		}
+		// Stacked pull requests share commits.
+		if _, other, err := mergedBy(ctx, s, c.SHA, l.change.BaseBranch); err != nil || other {
+			return rebased, err
+		}
+		rebased = append(rebased, c)
+	}
+	return rebased, nil
+}

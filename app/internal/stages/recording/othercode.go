@@ -1,0 +1,128 @@
+package recording
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// approvalOf finds a valid approval of what the change t.since[at] did to some of a member's inputs:
+// that of its pull request, or that of a later plan which had those inputs. The side has no document
+// if there is none.
+func (t *tracer) approvalOf(ctx context.Context, at int, member string, files []string) (cover.Side, []record.Reliance, error) {
+	change := t.since[at]
+	if change.merge == nil {
+		return cover.Side{}, nil, nil
+	}
+	for _, later := range slices.Backward(t.since[:at+1]) {
+		side, reliesOn, err := t.byPull(ctx, change, later, member, files)
+		if err == nil && side.Doc == nil {
+			side, reliesOn, err = t.byGreenGate(ctx, change, later, member, files)
+		}
+		if err != nil || side.Doc != nil {
+			return side, reliesOn, err
+		}
+	}
+	return cover.Side{}, nil, nil
+}
+
+// byPull tries the approval of the pull request that made later, which may be the change itself.
+func (t *tracer) byPull(ctx context.Context, change, later baseChange, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
+	m := later.merge
+	if m == nil || m.Approved == nil || m.ApprovedSources[member] == "" {
+		return none, nil, nil
+	}
+	v, err := t.checkMerge(ctx, *m)
+	if err != nil || !v.Open || v.Lacks[member] != "" {
+		return none, nil, err
+	}
+	side, err := MergeSide(t.snap, t.prefix(), t.Policy, *m)
+	if err != nil || !cover.Shows(side.Doc, member) {
+		return none, nil, err
+	}
+	reliesOn := []record.Reliance{{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}}
+	if later.to == change.to {
+		files, err = t.pushedLate(ctx, change, *v.Basis, files)
+	} else {
+		// Under the other commit's name, the approver must not be one of its authors either.
+		reliesOn = append(reliesOn, record.Reliance{Commit: change.merge.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
+		if planned, _ := t.Site.Clone.IsAncestor(ctx, change.to, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
+			return none, nil, nil
+		}
+	}
+	if err != nil {
+		return none, nil, err
+	}
+	if ok, err := t.vouches(ctx, reliesOn[len(reliesOn)-1], later.to, member, files); err != nil || !ok {
+		return none, nil, err
+	}
+	return side, reliesOn, nil
+}
+
+// byGreenGate tries the approvals at the gates of later.
+func (t *tracer) byGreenGate(ctx context.Context, change, later baseChange, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
+	lines, err := gating.GateLines(t.snap, t.prefix(), project.OpGreen(later.to, t.Member))
+	if err != nil {
+		return none, nil, err
+	}
+	for _, l := range lines {
+		// The approver of a drift correction may have written the code.
+		if !l.IsResolution() || l.PlanDigest.IsZero() || project.DriftOf(l.Gate) > 0 {
+			continue
+		}
+		side, err := gating.SideUnder(project.ApprovalRule{}, t.snap, t.prefix(), l)
+		if err != nil {
+			return none, nil, err
+		}
+		if !cover.Shows(side.Doc, member) || cover.Nothing(side.Doc, member, true) {
+			continue
+		}
+		r := record.Reliance{Commit: change.merge.Commit, Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest}
+		if ok, err := t.vouches(ctx, r, later.to, member, files); err != nil || ok {
+			return side, []record.Reliance{r}, err
+		}
+	}
+	return none, nil, nil
+}
+
+// pushedLate returns the files that a merge changed otherwise than its approved head did.
+func (t *tracer) pushedLate(ctx context.Context, change baseChange, approval gate.Record, files []string) ([]string, error) {
+	planned, err := t.Site.PlannedCommit(ctx, *change.merge.PR, approval.Base, approval.Head)
+	if err != nil || planned == "" {
+		return files, err
+	}
+	replayed, err := t.Site.Clone.Replay(ctx, approval.Base, planned, change.from)
+	if err != nil || replayed == "" {
+		return files, err
+	}
+	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.to)
+	return lists.Among(files, differing), err
+}
+
+// vouches reports whether an approval is valid, and its plan at a commit had the files as inputs.
+func (t *tracer) vouches(ctx context.Context, r record.Reliance, commit, member string, files []string) (ok bool, err error) {
+	if len(files) > 0 {
+		if files, err = t.revs.Unread(ctx, commit, member, files); err != nil || len(files) > 0 {
+			return false, err
+		}
+	}
+	if _, known := t.valid[r]; !known {
+		t.valid[r], err = RelianceValid(ctx, t.Stage, t.Site, t.snap, t.prefix(), t.Policy, r)
+	}
+	return t.valid[r], err
+}
+
+func (t *tracer) checkMerge(ctx context.Context, m record.Merge) (v gate.Verdict, err error) {
+	v, known := t.merges[m.Commit]
+	if !known {
+		v, err = CheckMerge(ctx, t.Site, t.snap, t.prefix(), t.Policy, m)
+		t.merges[m.Commit], t.valid[record.Reliance{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}] = v, v.Open
+	}
+	return v, err
+}

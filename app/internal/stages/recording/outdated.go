@@ -1,0 +1,75 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// SourcesMoved reports whether a plan's members have other sources if its head is merged into tip.
+func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, tip string) (bool, error) {
+	commit, err := q.Site.PlannedCommit(ctx, q.Number, tip, head)
+	if err != nil {
+		return false, err
+	}
+	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown).At(ctx, commit)
+	then := maps.Clone(q.Plan.Shown.Sources)
+	delete(then, project.RulesMember) // see RulesMoved
+	return !maps.Equal(now.Sources, then), err
+}
+
+// LastApplied returns the record of an environment's newest apply, or nil.
+func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, error) {
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
+	return records.Applied, err
+}
+
+// AppliedSince reports whether an apply that ended after the plan began, and not after now, changed
+// one of a plan's members. The second bound stops a clock that runs ahead from outdating every plan.
+func AppliedSince(snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
+	started := cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)
+	applies, err := appliesSince(snap, q, started)
+	for _, a := range applies {
+		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {
+			continue
+		}
+		side, err := gating.ApprovedSide(snap, q.prefix(), a.Digest, "")
+		if err != nil || side.Doc == nil || slices.ContainsFunc(side.Doc.Members, func(m changeset.Member) bool {
+			return q.Plan.Shown.Sources[m.Member] != "" && !cover.Nothing(side.Doc, m.Member, true) && !slices.Contains(a.Behind, m.Member)
+		}) {
+			return err == nil, err
+		}
+	}
+	return false, err
+}
+
+// appliesSince returns the partial applies of the last attempted commit, and the complete ones since a time.
+func appliesSince(snap *ledger.Snapshot, q PullQuestion, since time.Time) (applies []record.Apply, err error) {
+	env, err := repository.ReadEnv(snap, q.prefix(), q.Policy.Env.Name)
+	a := env.Applied
+	if env.Attempt != nil {
+		applies, err = repository.ReadParts(snap, q.prefix(), q.Policy.Env.Name, env.Attempt.Commit)
+	}
+	for a != nil && err == nil && len(applies) < SearchDepth && endOf(a).After(since) {
+		applies = append(applies, *a)
+		a, err = repository.ReadApply(snap, q.prefix(), q.Policy.Env.Name, a.Base)
+	}
+	return applies, err
+}
+
+func endOf(a *record.Apply) time.Time {
+	t, _ := time.Parse(time.RFC3339Nano, a.Timestamp) // checked when it was parsed
+	return t
+}

@@ -1,0 +1,151 @@
+package recording
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// FirstContact is how many commits the first recording searches for approved merges.
+const FirstContact = 50
+
+// Unrecorded lists all commits after the newest recorded one, oldest first.
+func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env project.Env) ([]git.Commit, error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for most := FirstContact; ; most *= 8 {
+		line, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Max: most})
+		if err != nil {
+			return nil, err
+		}
+		due, met, err := aboveRecorded(snap, b, env, line)
+		if err != nil || met {
+			return due, err
+		}
+		begun, err := Begun(snap, b, env)
+		if err != nil {
+			return nil, err
+		}
+		// No older record exists on the first run, or after a force push replaced all recorded commits.
+		if !begun || len(line) < most {
+			return in.beginning(ctx, snap, b, line[:min(len(line), FirstContact)])
+		}
+	}
+}
+
+// aboveRecorded lists the commits after the newest recorded one, oldest first. met reports whether line
+// has a recorded commit. The projects of b are recorded together, so the record of any will do.
+func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) (due []git.Commit, met bool, err error) {
+	for _, c := range line {
+		for _, member := range repository.MembersOf(b) {
+			_, found, err := snap.Read(record.MergePath(project.LedgerPrefix(member), env.Name, c.SHA))
+			if err != nil {
+				return nil, false, err
+			}
+			if found {
+				slices.Reverse(due)
+				return due, true, nil
+			}
+		}
+		if c.Parent != "" { // nothing to measure a root commit from
+			due = append(due, c)
+		}
+	}
+	return nil, false, nil
+}
+
+// Begun reports whether an environment has any merge record.
+func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, error) {
+	for _, member := range repository.MembersOf(b) {
+		held, err := snap.List(path.Dir(path.Dir(record.MergePath(project.LedgerPrefix(member), env.Name, strings.Repeat("0", 40)))))
+		if err != nil || len(held) > 0 {
+			return len(held) > 0, err
+		}
+	}
+	return false, nil
+}
+
+// beginning lists the commits of the first recording: those after the previous green commit or after
+// Since, whichever is older, plus older merges of pull requests that have a gate. The first apply
+// starts where the records do, so it would lose a merge that is left out here.
+func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
+	previous, err := repository.LastGreen(ctx, in.Site, line[1:])
+	if err != nil {
+		return nil, err
+	}
+	commits := repository.SHAs(line)
+	newest := max(slices.Index(commits, previous), slices.Index(commits, in.Since))
+	if newest < 0 {
+		newest = 1
+	}
+	gates, err := pullGates(snap, b)
+	if err != nil {
+		return nil, err
+	}
+	var due []git.Commit
+	for i, c := range line {
+		if c.Parent == "" {
+			continue
+		}
+		take := i < newest
+		if !take && len(gates) > 0 {
+			change, merged, err := mergedBy(ctx, in.Site, c.SHA, in.Branch)
+			if err != nil {
+				return nil, err
+			}
+			take = merged && gates[change.Number]
+		}
+		if take {
+			due = append(due, c)
+		}
+	}
+	slices.Reverse(due)
+	return due, nil
+}
+
+// pullGates are the pull requests with a gate on the ledger.
+func pullGates(snap *ledger.Snapshot, b repository.Bound) (map[int]bool, error) {
+	gates := map[int]bool{}
+	for _, member := range repository.MembersOf(b) {
+		files, err := snap.List(path.Dir(gate.Path(project.LedgerPrefix(member), project.OpPull(1, member))))
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files {
+			if n, _, ok := project.PullOf(strings.TrimSuffix(file, ".jsonl")); ok {
+				gates[n] = true
+			}
+		}
+	}
+	return gates, nil
+}
+
+// RecordedFrom returns the parent of the oldest recorded merge, or nil. The first apply must
+// include merges from before the first green commit.
+func RecordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) (*record.FirstRoots, error) {
+	var first *record.FirstRoots
+	since := 0
+	for _, c := range line {
+		_, found, err := snap.Read(record.MergePath(prefix, env, c.SHA))
+		if err != nil {
+			return nil, err
+		}
+		if since++; found {
+			first, since = &record.FirstRoots{Base: record.Base{Env: env, Commit: c.Parent}}, 0
+		}
+		if since > FirstContact { // recording started here
+			break
+		}
+	}
+	return first, nil
+}

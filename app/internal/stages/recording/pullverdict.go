@@ -1,0 +1,277 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// PullQuestion asks whether a plan of a pull request, or of its merge, is approved. The note
+// and the merge record both ask it, so they cannot disagree.
+type PullQuestion struct {
+	Site   *repository.Site
+	Policy gating.Policy
+	Member string
+	Number int
+	Plan   StoredPlan
+	Who    *repository.Approvers
+
+	// reproduced is the plan of an approved head, where the approval stored none.
+	reproduced StoredPlan
+	mergedAt   string // see gate.Facts
+	// partly lets an approval count for the members that it covers, although others are uncovered.
+	partly bool
+}
+
+// pullVerdict answers a PullQuestion.
+type pullVerdict struct {
+	gate.Verdict
+
+	query    gate.Query
+	facts    gate.Facts
+	approved cover.Side
+	stored   bool // the ledger has approved
+	includes []report.Merge
+	reliesOn []record.Reliance
+	// uncovered says by member why the approval does not count.
+	uncovered map[string]record.Uncovered
+}
+
+func (p StoredPlan) side() cover.Side { return p.Shown.Side(p.Document) }
+
+func (p StoredPlan) gatePlan() gate.Plan {
+	return gate.Plan{Side: p.side(), Nothing: planning.OriginOf(p.Shown).Nothing}
+}
+
+func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Member) }
+
+// newestApproval finds the valid approval of the plan's digest, or else the newest valid one.
+func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (v pullVerdict, err error) {
+	v.query = gating.Query(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
+	origin := planning.OriginOf(q.Plan.Shown)
+	if q.Who != nil {
+		repository.SetPlanned(q.Who, func() (string, error) { return q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })
+	}
+	v.facts = gate.Facts{MergedAt: q.mergedAt, Owners: gate.Owners{ByMember: true, Asked: gate.Record{Head: origin.Head, Base: origin.Base}}}
+	if v.facts, err = gating.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan()); err == nil {
+		v.decide(cover.Pull{}) // closed until the plans are compared
+	}
+	return v, err
+}
+
+func (v *pullVerdict) decide(comparison cover.Pull) {
+	v.facts.Pull = &comparison
+	v.Verdict = gate.Decide(v.query, v.facts)
+}
+
+func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (pullVerdict, error) {
+	v, err := newestApproval(ctx, st, snap, q)
+	if err != nil {
+		return v, err
+	}
+	approval := cover.Merge{History: map[string]cover.History{}, Quorum: v.query.Rule.MinApprovals}
+	if v.includes, approval.Includes, err = q.included(ctx, snap); err != nil || v.Basis == nil || v.Basis.PlanDigest.IsZero() {
+		return v, err
+	}
+	t := &tracer{Stage: st, PullQuestion: q, snap: snap, approval: *v.Basis}
+	if v.approved, v.stored, err = t.approvedPlan(ctx); err != nil || v.approved.Doc == nil {
+		return v, err
+	}
+	traces := map[string]trace{}
+	if v.query.Rule.Signed() {
+		v.approved.Code = nil // see gating.SideUnder
+	}
+	for _, name := range cover.OtherSources(v.approved, q.Plan.side()) {
+		if v.query.Rule.Signed() { // the history is in merge records, which are not signed
+			traces[name] = trace{cause: record.Uncovered{Reason: "its inputs changed after the approval, and a signed approval is only for the inputs that it names"}}
+			continue
+		}
+		if traces[name], err = t.trace(ctx, name, v.approved.Sources[name]); err != nil {
+			return v, fmt.Errorf("comparing the sources of %s with the approved ones: %w", name, err)
+		}
+		approval.History[name] = traces[name].History
+	}
+	unreviewed, err := q.unreviewed(snap)
+	if err != nil {
+		return v, err
+	}
+	own := v.ofBasis()
+	approval.Includes, approval.Reviewers = append(approval.Includes, unreviewed...), own.Reviewers
+	approval.Applied = AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)
+	approval.Side, approval.Approvers, approval.Lacks = v.approved, gate.Names(own.Counted), own.Lacks
+	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
+		approval.Side = approval.WithDownloads(onlyPinned)
+	}
+	comparison := cover.ForPull(approval, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing)
+	// A member that fails to plan takes no approval from the others. The apply decides it.
+	comparison.Members = slices.DeleteFunc(comparison.Members, func(c cover.Verdict) bool {
+		m, _ := q.Plan.Document.Member(c.Member)
+		return m.Status == changeset.Failed
+	})
+	v.uncovered = map[string]record.Uncovered{}
+	for _, u := range comparison.Uncovered() {
+		v.uncovered[u.Member] = WithCause(u.Reason, traces[u.Member].cause)
+	}
+	if q.partly {
+		comparison = comparison.CoveredPart()
+	}
+	v.decide(comparison)
+	for _, name := range slices.Sorted(maps.Keys(v.facts.Pull.Sources)) {
+		for _, r := range traces[name].reliesOn {
+			if !slices.Contains(v.reliesOn, r) {
+				v.reliesOn = append(v.reliesOn, r)
+			}
+		}
+	}
+	return v, nil
+}
+
+// ofBasis returns the verdict on the plan that the basis approved.
+func (v *pullVerdict) ofBasis() gate.Verdict {
+	q, facts := v.query, v.facts
+	q.Digest, facts.Pull = v.Basis.PlanDigest, nil
+	return gate.Decide(q, facts)
+}
+
+// approvedPlan loads the plan that was approved. If the ledger lacks it, it takes a plan with the
+// approved digest and hash, or without a hash, with the sources of the approved head.
+func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool, err error) {
+	a := t.approval
+	side, err = gating.ApprovedSide(t.snap, t.prefix(), a.PlanDigest, a.Sources)
+	if err != nil || side.Sources != nil || a.Sources+a.Head == "" || a.HeadOnly() && t.Policy.Rule(a.Op, a.Gate).Signed() {
+		return side, true, err
+	}
+	for _, plan := range []StoredPlan{t.reproduced, t.Plan} {
+		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || gating.Withheld(plan.Document) != "" {
+			continue
+		}
+		found := plan.side()
+		if origin := planning.OriginOf(plan.Shown); !found.Has(a.Sources) && (origin.Head != a.Head || origin.Base != a.Base) {
+			if found, err = t.atApprovedHead(ctx, found); err != nil {
+				return side, false, err
+			}
+		}
+		switch {
+		case a.HeadOnly() && found.Sources != nil:
+			return found.WithDownloads(onlyPinned), false, nil
+		case a.Sources != "" && a.Sources == found.Hash():
+			return found, false, nil
+		case a.Sources != "" && a.Sources == found.WithChangedInputs(nil).Hash():
+			return found.WithChangedInputs(nil), false, nil
+		case found.Has(a.Sources): // an earlier release's hash, which names no evidence
+			found.Evidence = nil
+			return found, false, nil
+		}
+		side.Doc = plan.Document
+	}
+	return side, false, nil
+}
+
+// onlyPinned drops the downloads that the approved commit does not determine.
+func onlyPinned(_ string, all []terraform.Download) []terraform.Download {
+	return terraform.OnlyPinned(all)
+}
+
+// atApprovedHead gives a plan the sources that the approved head has, or none.
+func (t *tracer) atApprovedHead(ctx context.Context, plan cover.Side) (cover.Side, error) {
+	side := cover.Side{Doc: plan.Doc, Evidence: plan.Evidence}
+	if err := t.load(ctx); err != nil {
+		return side, err
+	}
+	if len(t.then.Sources) > 0 && t.sameVars(ctx) {
+		side.Sources = t.then.Sources
+	}
+	return side, nil
+}
+
+// addsUp reports whether a new approval of the question's plan would count together with an earlier one.
+func (q PullQuestion) addsUp(approval gate.Record) bool {
+	if approval.HeadOnly() {
+		origin := planning.OriginOf(q.Plan.Shown)
+		return approval.Head == origin.Head && approval.Base == origin.Base
+	}
+	return approval.Sources == q.Plan.Shown.Hash()
+}
+
+// sameVars reports whether the approved plan's base declares the environment's current vars.
+func (t *tracer) sameVars(ctx context.Context) bool {
+	env := t.Policy.Env
+	then, err := t.Site.Bound(ctx, t.approval.Base)
+	return err == nil && slices.ContainsFunc(then.Envs(env.Name), func(e project.Env) bool {
+		return e.Name == env.Name && maps.EqualFunc(e.Vars, env.Vars, digest.Equal)
+	})
+}
+
+// ApprovalOfPull reports whether the approvals of an open pull request would count if it
+// were merged with this plan.
+func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (report.Approval, error) {
+	v, err := evaluatePull(ctx, st, snap, q)
+	if err != nil {
+		return report.Approval{Status: report.Pending}, err
+	}
+	a := v.approval(ctx, q, snap)
+	if v.query.Rule.MergeApproves && !q.Policy.ReviewRules {
+		a = a.OrByMerge()
+	}
+	a.Includes, a.Needs = v.includes, v.facts.Owners.Needs
+	return a, nil
+}
+
+func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger.Snapshot) report.Approval {
+	a := report.ApprovalOf(v.Verdict)
+	switch {
+	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
+		return a
+	case v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
+		a.Partial, a.Uncovered = gate.Names(v.ofBasis().Counted), v.uncoveredRows(ctx, q)
+		return a
+	case v.Open:
+		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
+			a.Approved = &v.Basis.PlanDigest
+		}
+		return a
+	case v.ByDigest.Satisfied && (gating.Withheld(q.Plan.Document) != "" || gating.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
+		// Approving again cannot help, and blockMerge must be able to open.
+		v.facts.Pull, v.facts.Owners.ByMember = nil, false
+		a = report.ApprovalOf(gate.Decide(v.query, v.facts))
+		a.NotStored = true
+		return a
+	}
+	a = a.ChangedSince(cmp.Or(v.Basis, v.ByDigest.Mismatch))
+	if a.Partial = nil; v.Code == gate.CodeTooFew {
+		a.Code = gate.CodeOtherSources
+		a = a.ChangedSince(&v.Partial[0])
+	}
+	a.Uncovered = v.uncoveredRows(ctx, q)
+	return a
+}
+
+func (v *pullVerdict) uncoveredRows(ctx context.Context, q PullQuestion) (rows []report.Cover) {
+	links := DiffLinks{Site: q.Site}
+	for _, name := range slices.Sorted(maps.Keys(v.uncovered)) {
+		u := v.uncovered[name]
+		rows = append(rows, report.Cover{Member: name, Status: report.Uncovered, Code: v.codeOf(name), Reason: u.Reason, Diff: links.To(ctx, u)})
+	}
+	return rows
+}
+
+func (v *pullVerdict) codeOf(member string) cover.Code {
+	all := v.facts.Pull.Members
+	return all[slices.IndexFunc(all, func(c cover.Verdict) bool { return c.Member == member })].Code
+}

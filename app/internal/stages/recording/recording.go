@@ -1,0 +1,332 @@
+// Package recording records on the ledger what each merge planned and which approval covers it.
+package recording
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// StoredPlan is a saved plan of a pull request.
+type StoredPlan struct {
+	Tree     string // git tree that was planned
+	Status   string // of its report
+	Document *changeset.Document
+	Shown    gating.Shown
+}
+
+// PullPlans looks up stored plans.
+type PullPlans interface {
+	PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (StoredPlan, bool, error)
+}
+
+// NoPlans is the PullPlans of a host without a store. Every merge is planned again.
+type NoPlans struct{}
+
+// PullPlan finds nothing.
+func (NoPlans) PullPlan(context.Context, engine.Repo, int, string, string, string) (StoredPlan, bool, error) {
+	return StoredPlan{}, false, nil
+}
+
+// CommentReader records the approve and revoke comments of a pull request before its merge is recorded.
+type CommentReader interface {
+	ReadPull(ctx context.Context, st *stage.Stage, in RecordInput, env project.Env, member string, change engine.Change) error
+}
+
+// RecordInput is what a branch's merges are recorded from.
+type RecordInput struct {
+	Site   *repository.Site
+	Branch string
+	Tip    string // the branch's tip now
+	Plans  PullPlans
+	// Env limits recording to one environment; "" means all.
+	Env string
+	// Gate overrides the environment's gate.
+	Gate string
+	// RequireReview adds the review rule.
+	RequireReview bool
+	// OnlyMember limits recording to the project Member, for a job with only its credentials.
+	OnlyMember bool
+	Member     string
+	// Comments is nil where a server reads them. Package usecase sets it for ReadComments.
+	Comments     CommentReader
+	ReadComments bool
+	// Since is the commit after which the first recording starts, unless the previous green commit is older.
+	Since string
+	// ServerOnly skips the environments that run in CI.
+	ServerOnly bool
+	// LastTry makes the record of a planner failure final even if it may be temporary. See Unplanned.
+	LastTry  bool
+	Progress func(line string) // nil for none
+}
+
+// Record writes the missing merge records of a branch's first-parent commits, oldest first, for every
+// environment and project. It returns the records written, even with an error. After an *Unplanned
+// error, the caller should try again.
+func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merge, error) {
+	if err := in.Site.FetchTip(ctx, in.Branch, in.Tip); err != nil {
+		return nil, err
+	}
+	b, err := in.Site.BoundAt(ctx, in.Tip)
+	if err != nil {
+		return nil, err
+	}
+	if in.OnlyMember {
+		b = repository.NewBound(b.Declaration, []string{in.Member})
+	}
+	var written []record.Merge
+	var unplanned error
+	for _, env := range b.EnvsOf(in.Branch, st.DefaultEnv) {
+		if in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI() {
+			continue
+		}
+		env.Gate, env.RequireReview = cmp.Or(in.Gate, env.Gate), env.RequireReview || in.RequireReview
+		due, err := in.landings(ctx, b, env)
+		if err != nil {
+			return written, err
+		}
+		records, err := recordAll(ctx, st, in, b, gating.PolicyOf(b.Declaration, env), due)
+		written = append(written, records...)
+		if _, later := errors.AsType[*Unplanned](err); later {
+			unplanned = errors.Join(unplanned, err)
+		} else if err != nil {
+			return written, err
+		}
+	}
+	return written, unplanned
+}
+
+// recordAll records one environment's commits in order.
+func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, due []landing) ([]record.Merge, error) {
+	var written []record.Merge
+	var unplanned error
+	for _, l := range due {
+		r, err := planCommit(ctx, st, in, b, p, l)
+		var records []record.Merge
+		if err == nil {
+			records, err = r.write(ctx)
+		}
+		if err != nil {
+			return written, fmt.Errorf("recording %s in %s: %w", l.commit.SHA, p.Env.Name, err)
+		}
+		written = append(written, records...)
+		if i := slices.IndexFunc(r.drafts, r.provisional); i >= 0 && l.commit.SHA == in.Tip {
+			unplanned = &Unplanned{Commit: l.commit.SHA, Message: r.drafts[i].message}
+		}
+	}
+	return written, unplanned
+}
+
+// planCommit plans one commit, and reads who wrote and reviewed the pull request
+// it merged.
+func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, l landing) (*recording, error) {
+	if p.ReviewRules && in.Site.Forge == nil {
+		return nil, repository.ErrNoReviews // a record that names no author would let them approve
+	}
+	r := &recording{Stage: st, in: in, landing: l}
+	merged, err := r.policyAtBase(ctx, b, p)
+	if err == nil {
+		r.policy, _, err = gating.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
+	}
+	if err != nil {
+		return nil, err
+	}
+	reviewed, err := r.underReview(ctx, b)
+	if err == nil {
+		err = r.readPeople(ctx, reviewed || p.ReviewRules)
+	}
+	if err == nil {
+		r.drafts, err = r.plan(ctx, b, span{r.base(), r.commit.SHA})
+	}
+	for i := 0; i < len(r.drafts) && err == nil; i++ {
+		if in.Comments != nil && r.merged {
+			err = in.Comments.ReadPull(ctx, st, in, r.policy.Env, r.drafts[i].member, r.change)
+		}
+		if err == nil {
+			err = r.approveByMerge(ctx, r.drafts[i])
+		}
+		if err == nil {
+			r.drafts[i].reproduced, err = r.reproduce(ctx, r.drafts[i])
+		}
+	}
+	if err == nil && r.merged {
+		err = r.addRepeated(ctx, b)
+	}
+	return r, err
+}
+
+// readPeople reads the authors, and the reviewers if the review rule holds before or after the commit.
+func (r *recording) readPeople(ctx context.Context, reviewed bool) (err error) {
+	site := r.in.Site
+	if reviewed && site.Forge == nil {
+		return repository.ErrNoReviews
+	}
+	if !r.merged {
+		if reviewed {
+			r.authors, err = site.CommitAuthors(ctx, r.commit.SHA)
+		}
+		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
+		r.authors = repository.AuthorsRule(r.authors).Authors
+		if errors.Is(err, forges.ErrNotSupported) {
+			return nil
+		}
+		return err
+	}
+	if r.authors, err = site.Authors(ctx, r.change, r.base()); err == nil && reviewed {
+		r.rule, err = site.ReviewRule(ctx, r.change, r.base())
+	}
+	return err
+}
+
+// recording is the state of recording one commit in one environment.
+type recording struct {
+	*stage.Stage
+	landing
+	in      RecordInput
+	policy  gating.Policy
+	authors []string
+	rule    *gate.ReviewRule
+	drafts  []draftRecord
+}
+
+// draftRecord is the plan of one project of the commit.
+type draftRecord struct {
+	member  string
+	plan    StoredPlan
+	message string // why there is no plan
+	// reproduced is the approved plan, where it had to be made again.
+	reproduced StoredPlan
+	uncertain  bool // a member's failure may be temporary
+}
+
+// plan plans the commit in its own projects and in those of the branch's tip. An invalid commit is
+// recorded as failed, so it covers nothing and blocks no later record.
+func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) ([]draftRecord, error) {
+	dir := filepath.Join(r.Dir, "record", r.NewID())
+	defer os.RemoveAll(dir)
+	checkout, release, err := repository.Borrow(ctx, r.in.Site, r.commit.SHA, filepath.Join(dir, "tree"))
+	problem := failure.ForUser(err)
+	if err != nil && problem == nil {
+		return nil, err
+	}
+	var drafts []draftRecord
+	if problem == nil {
+		defer release()
+		for _, proj := range checkout.Workspace.Projects {
+			if r.in.OnlyMember && proj.Member != r.in.Member {
+				continue
+			}
+			d, err := r.planProject(ctx, checkout, proj, changes, dir)
+			if err != nil {
+				return nil, err
+			}
+			drafts = append(drafts, d)
+		}
+	}
+	for _, member := range repository.MembersOf(b) {
+		switch {
+		case problem != nil:
+			drafts = append(drafts, notPlannedDraft(member, problem.Error()))
+		case !slices.ContainsFunc(drafts, func(d draftRecord) bool { return d.member == member }):
+			drafts = append(drafts, draftRecord{member: member, plan: StoredPlan{Status: string(report.Nothing)}})
+		}
+	}
+	return drafts, nil
+}
+
+// maxMessage bounds what a record quotes, in characters.
+const maxMessage = 500
+
+func notPlannedDraft(member, why string) draftRecord {
+	if text := []rune(redact.Text(why)); len(text) > maxMessage {
+		why = string(text[:maxMessage]) + "..."
+	} else {
+		why = string(text)
+	}
+	return draftRecord{member: member, plan: StoredPlan{Status: string(report.PlanFailed)}, message: why}
+}
+
+// planProject takes the pull request's own plan where the tree planned is the
+// tree merged, and plans the merge commit otherwise.
+func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, changes span, dir string) (draftRecord, error) {
+	if r.merged {
+		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
+		if err != nil {
+			return draftRecord{}, err
+		}
+		// A plan of nothing may be from a moment when the branch had the merge, and the forge had not said so.
+		if found && stored.Tree == r.commit.Tree && stored.Status == string(report.Planned) && r.sameRules(ctx, proj.Member, stored) {
+			origin := planning.OriginOf(stored.Shown)
+			origin.Base, origin.Head = r.base(), r.commit.SHA
+			stored.Shown.Origin = &origin
+			return draftRecord{member: proj.Member, plan: stored}, nil
+		}
+	}
+	started := r.Now()
+	set, err := planning.PlanMembers(ctx, r.Stage, planning.PlanInput{
+		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
+		Base: changes.from, Head: changes.to, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
+	})
+	if problem := failure.ForUser(err); problem != nil {
+		return notPlannedDraft(proj.Member, problem.Error()), nil
+	}
+	if err != nil {
+		return draftRecord{}, err
+	}
+	set.SetOrigin(r.base(), r.commit.SHA, started)
+	set.PrintWarnings(r.in.Progress)
+	d := draftRecord{member: proj.Member, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planning.PlanStatus(set)), Document: set.Document, Shown: set.Shown()}}
+	err = d.outcomes(set)
+	return d, err
+}
+
+// outcomes stores the first failure's message. A failure of this host is an error. A user error makes
+// the failure certain.
+func (d *draftRecord) outcomes(set *planning.PlanSet) error {
+	userError := false
+	for _, name := range slices.Sorted(maps.Keys(set.Members)) {
+		m := set.Members[name]
+		switch {
+		case m.Error == "":
+			continue
+		case isHostFailure(m.Cause):
+			return fmt.Errorf("planning %s: %w", name, m.Cause)
+		case failure.ForUser(m.Cause) == nil:
+			d.uncertain = true
+		default:
+			userError = true
+		}
+		if d.message == "" {
+			d.message = notPlannedDraft("", name+": "+m.Error).message
+		}
+	}
+	d.uncertain = d.uncertain && !userError
+	return nil
+}
+
+// isHostFailure reports whether an error comes from this host rather than from the planner.
+func isHostFailure(err error) bool {
+	var file *fs.PathError
+	var call *os.SyscallError
+	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &file) || errors.As(err, &call)
+}

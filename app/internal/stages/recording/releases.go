@@ -1,0 +1,46 @@
+package recording
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/release"
+)
+
+// Releases returns an environment's releases and the number of unreadable lines.
+func Releases(ctx context.Context, site *repository.Site, member, env string) ([]release.Record, int, error) {
+	path, err := release.Path(project.LedgerPrefix(member), env)
+	if err != nil {
+		return nil, 0, &failure.Refusal{Message: err.Error()}
+	}
+	snap, err := site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	data, _, err := snap.Read(path)
+	if err != nil {
+		return nil, 0, err
+	}
+	records, skipped := release.Parse(data)
+	return records, skipped, nil
+}
+
+// AddRelease timestamps and appends a release. It fails unless the write reaches the remote.
+func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, member string, r *release.Record) error {
+	path, err := release.Path(project.LedgerPrefix(member), r.Env)
+	if err != nil {
+		return err
+	}
+	r.Timestamp = gate.Timestamp(st.Now())
+	if err := r.Check(); err != nil {
+		return err
+	}
+	return repository.Pushed(site.Ledger.Update(ctx, "Release record", func(*ledger.Snapshot) ([]ledger.File, error) {
+		return []ledger.File{{Path: path, Content: r.Line(), Append: true}}, nil
+	}))
+}

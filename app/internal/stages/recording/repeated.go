@@ -1,0 +1,65 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// span selects the members whose inputs differ between two commits.
+type span struct{ from, to string }
+
+// addRepeated extends the drafts to the members that a pull request edits as the branch already had.
+// The merge does not change them, but the approved plan has their unapplied changes.
+func (r *recording) addRepeated(ctx context.Context, b repository.Bound) error {
+	own, repeats, err := r.ownSpan(ctx)
+	if err != nil || !repeats {
+		return err
+	}
+	wider, err := r.plan(ctx, b, own)
+	for i := 0; i < min(len(wider), len(r.drafts)) && err == nil; i++ {
+		var more bool
+		wider[i].reproduced = r.drafts[i].reproduced
+		if more, err = r.approvesMore(ctx, wider[i], r.drafts[i]); more {
+			r.drafts[i] = wider[i]
+		}
+	}
+	return err
+}
+
+// ownSpan returns the span of the pull request's plans, and whether it has a file that the merge did not change.
+func (r *recording) ownSpan(ctx context.Context) (own span, repeats bool, _ error) {
+	clone := r.in.Site.Clone
+	fork, err := clone.MergeBase(ctx, r.base(), r.change.Head)
+	if errors.Is(err, git.ErrUnknownRevision) || fork == r.base() {
+		return own, false, nil
+	} else if err != nil {
+		return own, false, err
+	}
+	edited, editedErr := clone.ChangedFiles(ctx, fork, r.change.Head)
+	merged, mergedErr := clone.ChangedFiles(ctx, r.base(), r.commit.SHA)
+	return span{fork, r.change.Head}, len(lists.Without(edited, merged)) > 0, errors.Join(editedErr, mergedErr)
+}
+
+// approvesMore reports whether a plan has all that the merge changed, and further changes that are approved.
+func (r *recording) approvesMore(ctx context.Context, wider, merge draftRecord) (bool, error) {
+	all, part := planning.OriginOf(wider.plan.Shown), planning.OriginOf(merge.plan.Shown)
+	added := lists.Without(slices.Collect(maps.Keys(all.Nothing)), slices.Collect(maps.Keys(part.Nothing)))
+	if wider.plan.Status != string(report.Planned) || merge.message != "" || len(lists.Without(part.Changed, all.Changed)) > 0 ||
+		!slices.ContainsFunc(added, func(name string) bool { return !all.Nothing[name] }) {
+		return false, nil
+	}
+	snap, err := r.in.Site.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	v, err := evaluatePull(ctx, r.Stage, snap, r.question(wider))
+	return err == nil && v.Open && len(lists.Among(added, slices.Collect(maps.Keys(v.uncovered)))) == 0, err
+}

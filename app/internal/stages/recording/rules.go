@@ -1,0 +1,125 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges"
+)
+
+// policyAtBase returns the rules that the commit was merged under. A commit is not checked by its own rules,
+// and the apply checks the later ones. tip is used where the base lacks the environment.
+func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gating.Policy) (gating.Policy, error) {
+	p, site := tip, r.in.Site
+	d, err := site.Declaration(ctx, r.base())
+	if err != nil && failure.ForUser(err) == nil {
+		return p, err
+	}
+	if err == nil && d.HasEnvs() == b.HasEnvs() {
+		for _, env := range d.EnvsOf(r.in.Branch, tip.Env.Name) {
+			if env.Name == tip.Env.Name {
+				env.Gate, env.RequireReview, env.ByRoot = cmp.Or(r.in.Gate, env.Gate), env.RequireReview || r.in.RequireReview, tip.Env.ByRoot
+				p = gating.PolicyOf(d, env)
+			}
+		}
+	}
+	p.Env.DeclaredAt = r.base()
+	return p, nil
+}
+
+// underReview reports whether the review rule holds for any project before the commit.
+func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, error) {
+	snap, err := r.in.Site.Snapshot(ctx)
+	p := r.policy
+	for _, member := range repository.MembersOf(b) {
+		if err == nil {
+			p, err = gating.InForce(ctx, r.in.Site, snap, p, member)
+		}
+	}
+	return p.ReviewRules, err
+}
+
+// questionInForce is question with the earlier rules that still hold.
+func (r *recording) questionInForce(ctx context.Context, snap *ledger.Snapshot, d draftRecord) (_ PullQuestion, err error) {
+	own := *r
+	own.policy, err = gating.InForce(ctx, r.in.Site, snap, r.policy, d.member)
+	return own.question(d), err
+}
+
+// rulesWaivedBy returns the administrators who have waived every change to the rules in a pull request's plan.
+func (r *recording) rulesWaivedBy(ctx context.Context, v pullVerdict) ([]string, error) {
+	waivers := slices.DeleteFunc(slices.Clone(v.facts.Lines), func(l gate.Record) bool { return l.Waives == "" })
+	if len(waivers) == 0 {
+		return nil, nil
+	}
+	if v.query.Rule.Signed() {
+		comments, err := r.in.Site.Forge.RecentComments(ctx, r.in.Site.Repo, r.change.Number)
+		if err != nil {
+			return nil, err
+		}
+		self, err := r.in.Site.Forge.Self(ctx)
+		if err != nil {
+			return nil, err
+		}
+		v.facts.Owners.Confirmed = func(waiver gate.Record) bool {
+			return slices.ContainsFunc(comments, func(c forges.Comment) bool { return r.wrote(c, waiver, self) })
+		}
+	}
+	return gate.RulesWaivedBy(v.query, v.facts), nil
+}
+
+// wrote reports whether a comment is a person's own, unedited, and asks for a waiver.
+func (r *recording) wrote(c forges.Comment, waiver gate.Record, self engine.Actor) bool {
+	if c.Edited || repository.ByMachine(c) || !strings.EqualFold(r.in.Site.Repo.Instance.Principal(c.Author.Login), waiver.ResolvedBy) {
+		return false
+	}
+	return slices.ContainsFunc(command.Parse(c.Body, strings.TrimSuffix(self.Login, "[bot]")).Commands, func(cmd command.Command) bool {
+		return cmd.Finding == waiver.Waives && digest.Same(cmd.Digest, waiver.PlanDigest) && cmp.Or(cmd.Sources, waiver.Sources) == waiver.Sources
+	})
+}
+
+// heldRules returns the commits whose rules hold after a merge, because their owners did not approve a change.
+func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) ([]string, error) {
+	if m.ApprovedSources[project.RulesMember] != "" || len(m.RulesWaivedBy) > 0 {
+		return nil, nil
+	}
+	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Member)
+	if err != nil {
+		return nil, err
+	}
+	merged, err := rules.Planned(ctx, m.Commit)
+	if err == nil {
+		err = planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Member, rules.Rulebook, merged)
+	}
+	_, held := rules.Changes(merged)
+	return held, err
+}
+
+// RulesMoved reports whether a plan was checked by other rules than the environment has now.
+func RulesMoved(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (bool, error) {
+	rules, err := repository.ReadRules(ctx, q.Site, snap, q.Policy.Env, q.Member)
+	return err == nil && rules.Key() != planning.OriginOf(q.Plan.Shown).Rules, err
+}
+
+// sameRules reports whether a pull request's plan can stand for its merge's. Planning again reports an error.
+func (r *recording) sameRules(ctx context.Context, member string, plan StoredPlan) bool {
+	snap, err := r.in.Site.Snapshot(ctx)
+	if err != nil {
+		return false
+	}
+	moved, err := RulesMoved(ctx, snap, r.question(draftRecord{member: member, plan: plan}))
+	return err == nil && !moved
+}

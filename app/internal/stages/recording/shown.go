@@ -1,0 +1,79 @@
+package recording
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// PlansShown returns the plans that a pull request's note has shown, and then the one it is about to.
+func PlansShown(ctx context.Context, s *repository.Site, number int, plan planning.PullPlan) ([]note.ShownPlan, error) {
+	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := ShownAmong(ctx, s, comments, plan.Policy.Env.Name, plan.Member)
+	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
+		return shown, err
+	}
+	if plan.Policy.Env.MergeApproves { // only what it showed before the merge is approved
+		if change, err := s.Forge.Change(ctx, s.Repo, number); err != nil || change.State != engine.Open {
+			return shown, err
+		}
+	}
+	origin := planning.OriginOf(plan.Set.Shown())
+	next := note.ShownPlan{Digest: plan.Report.Digest, Sources: plan.Report.Sources, Head: origin.Head, Base: origin.Base}
+	for _, c := range comments {
+		// This is wider than the parser, which needs the name of the account that reads the comment.
+		text := strings.ToLower(c.Body)
+		if !strings.HasPrefix(c.Body, repository.CommentMarker) && (strings.Contains(text, string(command.Approve)) || strings.Contains(text, string(command.Waive))) {
+			next.After = max(next.After, c.CreatedAt.Unix())
+		}
+	}
+	// No approval was written while these were shown.
+	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
+}
+
+// ShownAmong returns the plans that chant's note has shown.
+func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) ([]note.ShownPlan, error) {
+	posted, err := NoteAmong(ctx, s, comments, env, member)
+	return note.ParseShown(posted.Body), err
+}
+
+// NoteAmong returns chant's note, or the zero Comment unless exactly one trusted comment is that note.
+func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) (forges.Comment, error) {
+	notes, err := TrustedWith(ctx, s, comments, project.NoteMarker(env, member))
+	if len(notes) != 1 {
+		return forges.Comment{}, err
+	}
+	return notes[0], nil
+}
+
+// TrustedWith returns the comments that start with marker, from bots and people with write permission.
+func TrustedWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) ([]forges.Comment, error) {
+	var found []forges.Comment
+	for _, c := range comments {
+		if !strings.HasPrefix(c.Body, marker) {
+			continue
+		}
+		trusted, err := c.Author.Bot, error(nil)
+		if !trusted {
+			trusted, err = repository.CanWrite(ctx, s, c.Author.Login)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if trusted {
+			found = append(found, c)
+		}
+	}
+	return found, nil
+}

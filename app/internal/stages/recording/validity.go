@@ -1,0 +1,94 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// RelianceValid reports whether the approval of another commit's code is still valid.
+func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, r record.Reliance) (bool, error) {
+	m, err := repository.ReadMerge(snap, prefix, p.Env.Name, r.Commit)
+	if err != nil || m == nil {
+		return false, err
+	}
+	if m.Approved != nil && r.Op == m.Op {
+		v, err := CheckMerge(ctx, site, snap, prefix, p, *m)
+		return v.Open, err
+	}
+	var rule *gate.ReviewRule
+	if p.ReviewRules {
+		rule = repository.AuthorsRule(m.Authors)
+	}
+	q := gating.Query(st, p, r.Op, r.Digest)
+	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
+	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
+	return v.Open, err
+}
+
+// CheckMerge decides whether the approval in a merge record is still valid, except for the members in Lacks.
+func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (gate.Verdict, error) {
+	rule, err := gating.CurrentRule(ctx, site, p, m)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	q, facts := MergeQuery(p, m)
+	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), facts)
+	if err != nil || !v.Open || !q.Rule.Signed() {
+		return v, err
+	}
+	if v.Open = v.Basis.Sources == facts.Sources; v.Open {
+		v.Open, err = confirmMerge(ctx, site, m)
+	}
+	if !v.Open {
+		v.Reason = gate.Reason{Code: gate.CodeOtherSources, Message: "the merge record does not match the signed approval"}
+	}
+	return v, err
+}
+
+// MergeQuery returns what to ask the gate of an approved merge.
+func MergeQuery(p gating.Policy, m record.Merge) (gate.Query, gate.Facts) {
+	q := gate.Query{Op: m.Op, Gate: m.Gate, Env: p.Env.Name, Digest: *m.Approved, OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: mergeRule(p, m)}
+	return q, gate.Facts{Owners: gate.Owners{ByMember: true}, MergedAt: m.Timestamp, Sources: cmp.Or(m.Evidence, cover.SourcesHash(m.Sources))}
+}
+
+// mergeRule does not use the record's op, which could name a gate without a rule.
+func mergeRule(p gating.Policy, m record.Merge) project.ApprovalRule {
+	return p.Rule(project.OpPull(*m.PR, ""), m.Gate)
+}
+
+// MergeSide loads the plan that an approved merge covers. Of the record, a signature vouches only
+// for the hash.
+func MergeSide(snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (cover.Side, error) {
+	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+	if err != nil || side.Doc == nil || m.Evidence != "" && side.Evidence == nil {
+		return cover.Side{}, err
+	}
+	covered := *side.Doc
+	covered.Members = slices.DeleteFunc(slices.Clone(covered.Members), func(member changeset.Member) bool {
+		_, uncovered := m.Uncovered[member.Member]
+		return uncovered
+	})
+	side.Doc = &covered
+	if side.Code = nil; m.Evidence == "" {
+		side.Sources = m.Sources
+	}
+	if mergeRule(p, m).Signed() {
+		return side, nil
+	}
+	side.Code = m.Code
+	return side.WithSources(m.ApprovedSources).WithDownloads(func(member string, own []terraform.Download) []terraform.Download {
+		return slices.Concat(own, m.Downloads[member])
+	}), nil
+}

@@ -1,0 +1,175 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// write decides each project's approval on the current ledger and stores all records in one
+// write. Only a provisional record is ever replaced, and that of a direct push by its pull request's.
+func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
+	var out []record.Merge
+	written, err := r.in.Site.Ledger.UpdateFetched(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		out = nil
+		var files []ledger.File
+		for _, d := range r.drafts {
+			earlier, err := repository.ReadMerge(snap, project.LedgerPrefix(d.member), r.policy.Env.Name, r.commit.SHA)
+			if err != nil {
+				return nil, err
+			}
+			if earlier != nil && (!earlier.Direct() || !r.merged) && (!earlier.Provisional || r.provisional(d)) {
+				continue
+			}
+			m, supplied, err := r.record(ctx, snap, d, earlier)
+			if err == nil {
+				m.HeldRules, err = r.heldRules(ctx, snap, m)
+			}
+			if err == nil {
+				m.Own, err = r.ownChanges(ctx, snap, d)
+			}
+			if err == nil {
+				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addReviewed(ctx, snap, &m, d))
+			}
+			if err != nil {
+				return nil, err
+			}
+			out, files = append(out, m), append(append(files, supplied...), r.files(m)...)
+		}
+		return files, nil
+	})
+	return out, repository.Pushed(written, err)
+}
+
+// files are a record and those of the earlier commits of its merge.
+func (r *recording) files(m record.Merge) []ledger.File {
+	prefix := project.LedgerPrefix(m.Member)
+	files := []ledger.File{{Path: record.MergePath(prefix, m.Env, m.Commit), Content: m.JSON()}}
+	for _, c := range r.rebased {
+		part := record.Merge{
+			Commit: c.SHA, Base: c.Parent, PartOf: m.Commit, Env: m.Env, Member: m.Member, Gate: m.Gate, Status: string(report.Nothing),
+			Approval: record.Approval{Status: "pending"}, Authors: m.Authors, MergedBy: m.MergedBy, Timestamp: m.Timestamp, HeldRules: m.HeldRules,
+		}
+		files = append(files, ledger.File{Path: record.MergePath(prefix, m.Env, c.SHA), Content: part.JSON()})
+	}
+	return files
+}
+
+func (r *recording) provisional(d draftRecord) bool { return d.uncertain && !r.in.LastTry }
+
+func (r *recording) question(d draftRecord) PullQuestion {
+	rule := r.rule
+	if !r.policy.ReviewRules {
+		rule = nil
+	}
+	return PullQuestion{
+		Site: r.in.Site, Policy: r.policy, Member: d.member, Number: r.change.Number,
+		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
+	}
+}
+
+// record returns one project's record, and the approved plan if the ledger lacks it.
+func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRecord, earlier *record.Merge) (record.Merge, []ledger.File, error) {
+	m := record.Merge{
+		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.member,
+		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
+		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
+		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
+	}
+	if d.plan.Document != nil {
+		m.Digest = d.plan.Document.Digest
+	}
+	if !r.merged {
+		return m, nil, nil
+	}
+	m.PR, m.Op = &r.change.Number, project.OpPull(r.change.Number, d.member)
+	if login := r.change.MergedBy.Login; login != "" {
+		m.MergedBy = r.in.Site.Repo.Instance.Principal(login)
+	}
+	if d.plan.Document == nil {
+		return m, nil, nil
+	}
+	q, err := r.questionInForce(ctx, snap, d)
+	if err != nil {
+		return m, nil, err
+	}
+	if earlier != nil {
+		q.mergedAt = earlier.Timestamp
+	}
+	v, err := evaluatePull(ctx, r.Stage, snap, q)
+	if err != nil {
+		return m, nil, err
+	}
+	// Later than every approval it was decided on, whichever clock runs ahead.
+	at, _ := gate.Stamp(v.facts.Lines, r.Now())
+	if m.Timestamp = gate.Timestamp(at); earlier != nil {
+		m.Timestamp = earlier.Timestamp
+	}
+	if !v.Open || v.facts.Pull.Sources[project.RulesMember] == "" {
+		if m.RulesWaivedBy, err = r.rulesWaivedBy(ctx, v); err != nil {
+			return m, nil, err
+		}
+	}
+	if m.Uncovered = v.uncovered; !v.Open {
+		if v.ByDigest.Mismatch != nil {
+			m.Approval.Status = "changed"
+		}
+		return m, nil, nil
+	}
+	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
+	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
+	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
+	if m.Downloads = v.facts.Pull.Downloads; len(v.approved.Evidence) > 0 {
+		m.Evidence = v.approved.Hash()
+	}
+	if v.stored {
+		return m, nil, nil
+	}
+	files, _, err := gating.ApprovalFiles(q.prefix(), v.approved.Doc, gating.ShownOf(v.approved))
+	return m, files, err
+}
+
+// reproduce plans the approved head again, if its approval stored no plan and the merge has
+// another one.
+func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, error) {
+	site := r.in.Site
+	snap, err := site.Snapshot(ctx)
+	if err != nil || !r.merged || d.plan.Document == nil {
+		return StoredPlan{}, err
+	}
+	q := r.question(d)
+	q.Who = nil // checked when the record is written
+	v, err := newestApproval(ctx, r.Stage, snap, q)
+	// Any other head has code that was never merged, and must not run in this job.
+	if a := v.Basis; err != nil || a == nil || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+		return StoredPlan{}, err
+	}
+	t := &tracer{Stage: r.Stage, PullQuestion: q, snap: snap, approval: *v.Basis}
+	if side, stored, err := t.approvedPlan(ctx); err != nil || stored || side.Sources != nil {
+		return StoredPlan{}, err
+	}
+	if onBranch, _ := site.Clone.IsAncestor(ctx, v.Basis.Base, r.base()); !onBranch {
+		return StoredPlan{}, nil
+	}
+	dir := filepath.Join(r.Dir, "record", r.NewID())
+	defer os.RemoveAll(dir)
+	plans, _, err := planning.PlanPull(ctx, r.Stage, planning.PullInput{
+		Site: site, Head: v.Basis.Head, BaseTip: v.Basis.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
+		Env: r.policy.Env.Name, Member: d.member, RootOnly: true, Dir: dir, Progress: r.in.Progress,
+	})
+	if err != nil || len(plans) == 0 || plans[0].Set == nil {
+		return StoredPlan{}, err
+	}
+	return StoredPlan{Document: plans[0].Set.Document, Shown: plans[0].Set.Shown()}, nil
+}

@@ -1,0 +1,68 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+)
+
+// LeftGroup identifies where an interrupted group was applied.
+type LeftGroup struct {
+	Repo   string // its key
+	Env    string
+	Member string // of the workspace
+
+	commit string
+}
+
+// OrphanOf reads a journal's origin. If ok is false, only the environment's next apply can recover
+// it.
+func OrphanOf(u engine.UnendedGroup) (left LeftGroup, ok bool) {
+	memo, err := memoOf(u)
+	if err != nil {
+		return LeftGroup{}, false
+	}
+	return LeftGroup{memo.Repo, memo.Env, memo.Member, memo.Commit}, memo.Repo != "" && memo.Env != ""
+}
+
+// RecoverOrphans recovers an environment's local journals without a run. It returns *lease.Held if
+// the environment is busy.
+func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site, left LeftGroup, dir string) error {
+	return st.WithLease(ctx, site, left.Env, left.Member, func(*lease.Lease) error {
+		declaration, err := site.Declaration(ctx, left.commit)
+		if err != nil {
+			return err
+		}
+		policy, err := gating.ManualPolicy(declaration, left.Env)
+		if err != nil {
+			return err
+		}
+		session, err := planning.SessionAt(ctx, st, left.commit, left.Member, "tree", planning.PlanInput{Site: site, Env: policy.Env, RunDir: dir})
+		if err != nil {
+			return err
+		}
+		ends, err := Recovery{Session: session}.start(ctx)
+		if err != nil {
+			return err
+		}
+		return ends.all(ctx)
+	})
+}
+
+// all recovers the local journals and returns their failures.
+func (e *recoverer) all(ctx context.Context) error {
+	if _, err := e.recoverLocal(ctx); err != nil {
+		return err
+	}
+	var errs []error
+	for _, why := range e.locked {
+		errs = append(errs, why)
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,161 @@
+package repairing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+const maxReason = 200
+
+// Freeze stores a freeze or unfreeze in each project that it concerns. It returns sentences that say
+// what is frozen now, with the names and texts of users passed through quote.
+func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string) string) (lines []string, err error) {
+	act.Reason = redact.Text(strings.Join(strings.Fields(act.Reason), " "))
+	switch {
+	case act.Reason == "" && !act.Ends:
+		return nil, failure.Refusef("a freeze needs a reason; add --reason")
+	case utf8.RuneCountInString(act.Reason) > maxReason || strings.ContainsFunc(act.Reason, unicode.IsControl):
+		return nil, failure.Refusef("the reason must be plain text of at most %d characters", maxReason)
+	}
+	roots := slices.Compact(slices.Sorted(slices.Values(act.Members)))
+	known, err := e.freezable(ctx, roots)
+	if err != nil {
+		return nil, err
+	}
+	message, overruled := "Freeze", false
+	if act.Ends {
+		message = "Unfreeze"
+	}
+	var ended []string
+	for _, p := range e.Projects {
+		act.Members = lists.Among(roots, namesOf(known[p]))
+		var before, after []record.Hold
+		if err := repository.EditHolds(ctx, e.site, message, project.LedgerPrefix(p), e.Name, func(env *rootstate.Env) {
+			if before = env.Holds.Freezes(); len(roots) == 0 || len(act.Members) > 0 {
+				overruled = env.Act(act, known[p]) || overruled
+			}
+			after = env.Holds.Freezes()
+		}); err != nil {
+			return nil, err
+		}
+		for _, hold := range after {
+			lines = append(lines, "Frozen in "+e.describe(p, hold, quote))
+		}
+		for _, hold := range before {
+			if len(roots)+len(after) == 0 && len(hold.Members) > 0 { // the person did not name it
+				ended = append(ended, "No longer frozen in "+e.describe(p, hold, quote))
+			}
+		}
+	}
+	if len(lines) == 0 {
+		lines = []string{"Nothing is frozen in " + quote(e.Name) + " now."}
+	}
+	if overruled {
+		lines = append(lines, "A later freeze or unfreeze takes precedence over this one.")
+	}
+	return append(ended, lines...), nil
+}
+
+// freezable checks roots, and returns those that each project has.
+func (e Env) freezable(ctx context.Context, roots []string) (map[string][]rootstate.Identity, error) {
+	known, names := map[string][]rootstate.Identity{}, map[string][]string{}
+	for _, find := range []func(context.Context, string) ([]rootstate.Identity, error){e.declared, e.frozen, e.deployed} {
+		for _, p := range e.Projects {
+			if e.checkRoots(roots, names) == nil && len(known) == len(e.Projects) || len(roots) == 0 {
+				return known, nil
+			}
+			found, err := find(ctx, p)
+			if err != nil {
+				return nil, err
+			}
+			found = slices.DeleteFunc(found, func(root rootstate.Identity) bool { return slices.Contains(names[p], root.Name) })
+			known[p] = append(known[p], found...)
+			names[p] = namesOf(known[p])
+		}
+	}
+	return known, e.checkRoots(roots, names)
+}
+
+func (e Env) declared(ctx context.Context, member string) ([]rootstate.Identity, error) {
+	return e.identities(ctx, e.tip, member)
+}
+
+// frozen returns the roots that a freeze names, so that one can be unfrozen after it was deleted.
+func (e Env) frozen(ctx context.Context, member string) (roots []rootstate.Identity, _ error) {
+	snap, err := e.site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	env, err := repository.ReadHolds(snap, project.LedgerPrefix(member), e.Name)
+	for _, hold := range env.Holds.Freezes() {
+		for _, name := range hold.Members {
+			roots = append(roots, rootstate.Identity{Name: name, Component: "frozen " + name, State: hold.States[name]})
+		}
+	}
+	return roots, err
+}
+
+// deployed returns the roots of the commits that the environment has deployed or started to, which include
+// those that wait to be destroyed or renamed.
+func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Identity, _ error) {
+	env, err := repository.EnvOf(ctx, e.site, member, e.Name)
+	if err != nil {
+		return nil, err
+	}
+	if env.Base() == "" { // the first apply has yet to choose its base
+		snap, snapErr := e.site.Snapshot(ctx)
+		line, lineErr := e.site.Clone.FirstParents(ctx, e.tip, git.Walk{})
+		if err := errors.Join(snapErr, lineErr); err != nil {
+			return nil, err
+		}
+		if env.First, err = recording.RecordedFrom(snap, project.LedgerPrefix(member), e.Name, line); err != nil {
+			return nil, err
+		}
+	}
+	for _, commit := range lists.Without(env.Deployments(), []string{"", e.tip}) {
+		found, err := e.identities(ctx, commit, member)
+		if err != nil && failure.ForUser(err) == nil {
+			return nil, err
+		}
+		roots = append(roots, found...)
+	}
+	return roots, nil
+}
+
+func (e Env) describe(member string, hold record.Hold, quote func(string) string) string {
+	names := func(roots []string) string {
+		quoted := make([]string, len(roots))
+		for i, root := range roots {
+			quoted[i] = quote(root)
+		}
+		return strings.Join(quoted, ", ")
+	}
+	what, where := names(hold.Members), quote(e.Name)
+	if len(hold.Members) == 0 {
+		what = "every root"
+	}
+	if len(hold.Except) > 0 {
+		what += " except " + names(hold.Except)
+	}
+	if member != "" {
+		where += " of " + quote(member)
+	}
+	since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
+	return fmt.Sprintf("%s: %s, by %s since %s. Reason: %s", where, what, quote(hold.By), since.UTC().Format("2006-01-02 15:04 UTC"), quote(hold.Reason))
+}

@@ -1,0 +1,54 @@
+package repairing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// ProjectOf returns the workspace member that has a root. member may be "", and "." names the root project.
+func (e Env) ProjectOf(ctx context.Context, root, member string) (string, error) {
+	members := map[string][]string{}
+	for _, p := range e.Projects {
+		roots, err := e.identities(ctx, e.tip, p)
+		if err != nil {
+			return "", err
+		}
+		members[p] = namesOf(roots)
+	}
+	if err := e.checkRoots([]string{root}, members); err != nil {
+		return "", err
+	}
+	var names, chosen []string
+	for _, p := range e.Projects {
+		if name := cmp.Or(p, "."); slices.Contains(members[p], root) {
+			if names = append(names, name); member == "" || member == name {
+				chosen = append(chosen, p)
+			}
+		}
+	}
+	if len(chosen) != 1 {
+		return "", failure.Refusef("name the workspace member of %s with --member, one of: %s", root, listed(names))
+	}
+	return chosen[0], nil
+}
+
+// Request stores a repair for the next apply job, once for each line of a comment.
+func (e Env) Request(ctx context.Context, member string, r record.Repair) error {
+	defer repository.SetSnapshot(e.site, nil)
+	prefix := project.LedgerPrefix(member)
+	return repository.Pushed(e.site.Ledger.Update(ctx, "Repair requested", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		all, err := repository.ReadRepairs(snap, prefix)
+		if err != nil || slices.ContainsFunc(all, func(other record.Repair) bool { return other.Comment == r.Comment }) {
+			return nil, err
+		}
+		r.Number, r.Env, r.Status = len(all)+1, e.Name, record.RepairWaiting
+		return repository.RepairFiles(snap, prefix, r)
+	}))
+}
