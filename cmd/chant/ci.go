@@ -8,7 +8,7 @@ import (
 )
 
 type ciCmd struct {
-	Run       ciRunCmd     `cmd:"" help:"Run one stage, as a CI job does."`
+	Run       ciRunCmd     `cmd:"" help:"Run one stage, as a CI job does: plan, record, apply, comment or queue."`
 	Tick      tickCmd      `cmd:"" help:"Read the checks of recent commits and push their ci/green and ci/revoked tags."`
 	Due       dueCmd       `cmd:"" help:"List the generated GitHub workflows whose apply is due, after reading the comments about their green commit."`
 	LastGreen lastGreenCmd `cmd:"" help:"Print the newest green commit; nothing is fetched."`
@@ -31,7 +31,7 @@ type ciRunCmd struct {
 	Plan    runPlanCmd    `cmd:"" help:"Plan the pull request of this job."`
 	Record  runRecordCmd  `cmd:"" help:"Record the branch's new merges. Applies nothing."`
 	Apply   runApplyCmd   `cmd:"" help:"Apply the newest green commit, or the one GREEN_SHA names."`
-	Comment runCommentCmd `cmd:"" help:"Record and answer approve and revoke comments. Runs no code of the repository."`
+	Comment runCommentCmd `cmd:"" help:"Answer the commands in comments, such as approve, revoke, apply, freeze and replace. Runs no code of the repository."`
 	Queue   runQueueCmd   `cmd:"" help:"Set the plan status of a merge queue's commit to success. Plans nothing."`
 }
 

@@ -91,9 +91,14 @@ func commandReference(t *testing.T) string {
 	shared := flagRows(kong.Must(&runOptions).Model.Flags)
 	sections := []flagSection{{"the [run flags](#run-flags)", shared}}
 	var pages strings.Builder
+	group := ""
 	for _, command := range parser.Model.Leaves(true) {
+		if title := command.ClosestGroup().Title; title != group {
+			group = title
+			fmt.Fprintf(&pages, "\n## %s\n", title)
+		}
 		name := command.FullPath()
-		fmt.Fprintf(&pages, "\n## %s\n\n%s\n", name, asText(command.Help))
+		fmt.Fprintf(&pages, "\n### %s\n\n%s\n", name, asText(command.Help))
 		var rows []string
 		for _, arg := range command.Positional {
 			rows = append(rows, flagItem(arg.Summary(), asText(arg.Help)))
