@@ -52,12 +52,12 @@ dist: ## Build release archives and checksums into dist (VERSION=v1.2.3, PLATFOR
 	$(GO) run ./app/internal/dev/dist/makedist -version '$(VERSION)' $(PLATFORMS)
 
 .PHONY: demo
-demo: build ## Play the whole loop on this machine (ARGS=--keep leaves the pages up)
+demo: build ## Run a pull request from plan to apply on this machine (ARGS=--verbose prints every note, --keep leaves the pages up)
 	$(INSTALL) planner
 	bin/chant demo $(ARGS)
 
 .PHONY: demo-composed
-demo-composed: build ## Play changes that reach what reads them: a group, a round, a wave gate, a failure carried on
+demo-composed: build ## Run the demo of dependent roots: a group, a round, a wave gate and a resumed failure
 	$(INSTALL) planner
 	bin/chant demo --composed $(ARGS)
 

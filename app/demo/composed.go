@@ -33,7 +33,7 @@ func (p *play) group(ctx context.Context) error {
 	if err := p.awaitStatus(ctx, pr.Head(), "success", "applied"); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "`: applied", "net and app were planned together, approved once and applied in one run, which gave app the new range:")
+	err = p.shows(ctx, pr, "`: applied", "net and app were planned together, approved once and applied in one run, which gave app the new range")
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (p *play) round(ctx context.Context) error {
 		return err
 	}
 	err = p.shows(ctx, pr, "To approve round 2",
-		"net is applied. edge needed the new zone, so it is planned now and waits for its own approval:")
+		"net is applied. edge needed the new zone, so it is planned now and waits for its own approval")
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (p *play) resumed(ctx context.Context) error {
 	if _, err := p.approvedAndMerged(ctx, pr); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "`data` failed", "data failed partway because the volume is not attached; jobs depends on data and did not run; edge was applied:")
+	err = p.shows(ctx, pr, "`data` failed", "data failed partway because the volume is not attached; jobs depends on data and did not run; edge was applied")
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (p *play) resumed(ctx context.Context) error {
 		return err
 	}
 	p.say("the volume is attached, and alice comments: chant apply")
-	if err := p.shows(ctx, pr, "`: applied", "the rest is applied under the original approval:"); err != nil {
+	if err := p.shows(ctx, pr, "`: applied", "the rest is applied under the original approval"); err != nil {
 		return err
 	}
 	after, err := os.ReadFile(p.StateFile("listener"))
@@ -133,7 +133,7 @@ func (p *play) waveGate(ctx context.Context) error {
 	if merge, err = p.approvedAndMerged(ctx, pr); err != nil {
 		return err
 	}
-	err = p.shows(ctx, pr, "To approve wave 2", "wave 1 is applied under the merge's approval. edge is planned now, with the new port, so wave 2 waits:")
+	err = p.shows(ctx, pr, "To approve wave 2", "wave 1 is applied under the merge's approval. edge is planned now, with the new port, so wave 2 waits")
 	if err != nil {
 		return err
 	}

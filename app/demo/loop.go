@@ -62,7 +62,7 @@ func (p *play) unapproved(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.say("no approval covers it, so it waits at %s; the note now reads:", op)
+	p.say("no approval covers it, so it waits at %s, and the note says why", op)
 	p.quote(pr)
 	if err := p.check("app", "service", "serves 10.0.0.0/16"); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	isolation "github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -25,6 +26,7 @@ type Options struct {
 	Out       io.Writer
 	Composed  bool // plays changes that reach their readers instead of the plain loop
 	Keep      bool // leave the server and its pages up until ctx ends
+	Verbose   bool // print every note and whole hashes, instead of only the first note
 }
 
 // play is one run of the demo.
@@ -33,6 +35,7 @@ type play struct {
 	Options
 	listen string
 	step   int
+	notes  int // how many the script has shown or left out
 	exited chan error
 }
 
@@ -80,16 +83,14 @@ func Play(ctx context.Context, o Options) error {
 		}
 	}
 	p.say("%s", played.end)
+	if !o.Verbose && !o.Keep {
+		fmt.Fprintln(p.Out, "\nAdd --verbose to see the other notes, or --keep to browse the server's pages. With make: make demo ARGS=--verbose")
+	}
 	if o.Keep {
 		p.say("The pages stay up at http://%s/ until you press Ctrl-C", p.listen)
 		<-ctx.Done()
 	}
 	return nil
-}
-
-func (p *play) say(format string, args ...any) {
-	p.step++
-	fmt.Fprintf(p.Out, "%2d. %s\n", p.step, fmt.Sprintf(format, args...))
 }
 
 // explain adds the server's last words to an error.
@@ -118,7 +119,8 @@ func (p *play) serve(ctx context.Context) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(p.Program, "serve", "--config", path)
+	setting, sandboxed := sandbox(ctx)
+	cmd := exec.Command(p.Program, "serve", "--config", path, "--set", "isolation="+setting)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting the server: %w", err)
@@ -163,8 +165,19 @@ func (p *play) serve(ctx context.Context) (stop func(), err error) {
 		return nil, fmt.Errorf("%w\n%s", err, text)
 	}
 	p.App.Deliver("http://"+p.listen+"/webhooks/github", p.Secret)
-	p.say("`chant serve` listens on http://%s as a GitHub App of a local fake GitHub; the demo runs plans without a sandbox", p.listen)
+	p.say("`chant serve` listens on http://%s as a GitHub App of a local fake GitHub; Terraform runs %s", p.listen, sandboxed)
 	return stop, nil
+}
+
+// sandbox returns the server's isolation setting, and the words for it. Isolation by user is not
+// used, because other users cannot reach the demo's directory.
+func sandbox(ctx context.Context) (setting, words string) {
+	for _, name := range []string{isolation.WallBwrap, isolation.WallLandlock} {
+		if _, err := isolation.DetectWall(ctx, name); err == nil {
+			return name, "in a sandbox (" + name + ")"
+		}
+	}
+	return isolation.WallNone, "without a sandbox, because neither bubblewrap nor Landlock works here"
 }
 
 // freeAddress is below the ports that the system assigns, so no connection takes it before the server does.
@@ -221,7 +234,7 @@ func (p *play) approvedAndMerged(ctx context.Context, pr *forgetest.Pull) (merge
 	if err != nil {
 		return "", err
 	}
-	p.say("chant plans it and writes the note, bound to a digest:")
+	p.say("chant plans it and writes the note, bound to a digest")
 	p.quote(pr)
 	if _, err := p.Forge.As(p.Alice).Review(pr, "APPROVE", "Read it.\n\n"+line); err != nil {
 		return "", err
@@ -317,22 +330,4 @@ func (p *play) shows(ctx context.Context, pr *forgetest.Pull, text, said string)
 	p.say("%s", said)
 	p.quote(pr)
 	return nil
-}
-
-// quote prints a note as text. Of what is folded it names the parts, and shows why
-// something was not planned with what it reads.
-func (p *play) quote(pr *forgetest.Pull) {
-	shown, folded := true, false
-	for line := range strings.SplitSeq(p.note(pr), "\n") {
-		switch title, opens := strings.CutPrefix(line, "<details><summary>"); {
-		case opens:
-			title = strings.TrimSuffix(title, "</summary>")
-			shown, folded = strings.HasPrefix(title, "Planned separately"), true
-			fmt.Fprintf(p.Out, "    | + %s\n", title)
-		case line == "</details>":
-			shown = false
-		case shown && !strings.HasPrefix(line, "<") && (line != "" || !folded):
-			fmt.Fprintf(p.Out, "    | %s\n", line)
-		}
-	}
 }

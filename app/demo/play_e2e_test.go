@@ -13,7 +13,7 @@ import (
 )
 
 func TestTheComposedDemoPrintsWhatTheManualQuotes(t *testing.T) {
-	isQuoted(t, play(t, demo.Options{Composed: true}))
+	isQuoted(t, play(t, demo.Options{Composed: true, Verbose: true}))
 }
 
 var (

@@ -4,17 +4,25 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/chant-bot/chant/app/demo"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // This is the journey of make test: the real program, git and Terraform. Play checks the states after each apply.
 func TestAPullRequestIsPlannedApprovedAndApplied(t *testing.T) {
-	play(t, demo.Options{})
+	printed := play(t, demo.Options{})
+	if notes := regexp.MustCompile(`(?m)(^    \|.*\n)+`).FindAllString(printed, -1); len(notes) != 1 {
+		t.Errorf("the demo printed %d notes, want 1:\n%s", len(notes), printed)
+	}
+	if sandbox, err := exec.DetectWall(t.Context(), exec.WallBwrap); err == nil && !strings.Contains(printed, "in a sandbox ("+sandbox.Name()+")") {
+		t.Errorf("bubblewrap works, but the demo did not use it:\n%s", printed)
+	}
 }
 
 func play(t *testing.T, o demo.Options) (printed string) {

@@ -17,6 +17,7 @@ import (
 type Demo struct {
 	Composed bool `help:"Run the demo with dependent components: a group, a round, a wave gate and a resumed failure."`
 	Keep     bool `help:"Keep the server running at the end."`
+	Verbose  bool `help:"Print every note and every approve line in full. Default: only the first note."`
 }
 
 // demoTimeout bounds a demo that nobody asked to keep.
@@ -41,5 +42,5 @@ func (d *Demo) Run() error {
 		ctx, cancel = context.WithTimeout(ctx, demoTimeout)
 		defer cancel()
 	}
-	return demo.Play(ctx, demo.Options{Program: program, Terraform: terraform, Out: os.Stdout, Composed: d.Composed, Keep: d.Keep})
+	return demo.Play(ctx, demo.Options{Program: program, Terraform: terraform, Out: os.Stdout, Composed: d.Composed, Keep: d.Keep, Verbose: d.Verbose})
 }

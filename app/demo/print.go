@@ -1,0 +1,41 @@
+package demo
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+var hashFlags = regexp.MustCompile(` --plan \S+ --sources \S+`)
+
+func (p *play) say(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if !p.Verbose {
+		text = hashFlags.ReplaceAllString(text, " --plan …")
+	}
+	p.step++
+	fmt.Fprintf(p.Out, "%2d. %s\n", p.step, text)
+}
+
+// quote prints a note as text. Of what is folded it names the parts, and shows why
+// something was not planned with what it reads.
+func (p *play) quote(pr *forgetest.Pull) {
+	if p.notes++; p.notes > 1 && !p.Verbose {
+		return
+	}
+	shown, folded := true, false
+	for line := range strings.SplitSeq(p.note(pr), "\n") {
+		switch title, opens := strings.CutPrefix(line, "<details><summary>"); {
+		case opens:
+			title = strings.TrimSuffix(title, "</summary>")
+			shown, folded = strings.HasPrefix(title, "Planned separately"), true
+			fmt.Fprintf(p.Out, "    | + %s\n", title)
+		case line == "</details>":
+			shown = false
+		case shown && !strings.HasPrefix(line, "<") && (line != "" || !folded):
+			fmt.Fprintf(p.Out, "    | %s\n", line)
+		}
+	}
+}
