@@ -36,6 +36,9 @@ func TestProgramDoesNotLinkTestenv(t *testing.T) {
 			t.Errorf("cmd/chant depends on %s", path)
 		}
 	}
+	if strings.Contains(string(out), module+"/app/internal/dev/") {
+		t.Error("cmd/chant depends on a package in app/internal/dev")
+	}
 }
 
 // goPackage is what `go list -json` says of a package.
@@ -147,6 +150,35 @@ func TestImportsGoOneWay(t *testing.T) {
 			}
 			if from != to && !slices.Contains(mayImport[from], to) {
 				t.Errorf("%s imports %s: %s may import %v only", p.ImportPath, path, from, mayImport[from])
+			}
+		}
+	}
+}
+
+// layers are the folders of app/internal. Each may import those before it.
+var layers = []string{"util", "rules", "kinds", "source", "host", "guards", "stages", "loop", "server", "install", "dev", "e2e"}
+
+// layerOf returns the index of a package's folder in layers, or -1 for an unknown folder.
+func layerOf(path string) (index int, internal bool) {
+	rest, internal := strings.CutPrefix(path, module+"/app/internal/")
+	folder, _, _ := strings.Cut(rest, "/")
+	return slices.Index(layers, folder), internal
+}
+
+func TestInternalPackagesFormLayers(t *testing.T) {
+	t.Parallel()
+	for _, p := range packages(t) {
+		from, internal := layerOf(p.ImportPath)
+		if !internal {
+			continue
+		}
+		if from < 0 {
+			t.Errorf("%s: move it to one of the folders %v", p.ImportPath, layers)
+			continue
+		}
+		for _, path := range p.Imports {
+			if to, internal := layerOf(path); internal && to > from {
+				t.Errorf("%s imports %s: it may import only from %v", p.ImportPath, path, layers[:from+1])
 			}
 		}
 	}
