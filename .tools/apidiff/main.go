@@ -5,7 +5,8 @@
 //
 // The apidiff command reports every type that moved to an internal package as changed, even
 // behind an alias, and does not compare it. This program uses the same library, and compares
-// such a type as if it were declared where its alias is.
+// such a type as if it were declared where its alias is. An internal package may also move to
+// another folder, because no other module can write its path.
 package main
 
 import (
@@ -112,7 +113,7 @@ func (l loader) check(p *packages.Package) (*types.Package, error) {
 		files = append(files, file)
 	}
 	config := types.Config{Importer: imports(p.Imports), IgnoreFuncBodies: true}
-	checked, err := config.Check(p.PkgPath, l.files, files, nil)
+	checked, err := config.Check(comparedPath(p), l.files, files, nil)
 	l.checked[key] = checked
 	return checked, err
 }
@@ -123,6 +124,15 @@ type imports map[string]*packages.Package
 func (i imports) Import(path string) (*types.Package, error) { return i[path].Types, nil }
 
 func internal(path string) bool { return strings.Contains(path+"/", "/internal/") }
+
+// comparedPath identifies an internal package of the module by its name, whichever folder it is in.
+func comparedPath(p *packages.Package) string {
+	parent, _, isInternal := strings.Cut(p.PkgPath, "/internal/")
+	if !isInternal || p.Module == nil || !p.Module.Main {
+		return p.PkgPath
+	}
+	return parent + "/internal/" + p.Name
+}
 
 func adoptAliases(p *types.Package) {
 	for _, name := range p.Scope().Names() {
