@@ -11,7 +11,7 @@ import (
 
 // UnlockOptions are those of `chant unlock`.
 type UnlockOptions struct {
-	Mark     string `arg:"" name:"lock" help:"ID of the lock, from the error message."`
+	Mark     string `arg:"" name:"id" help:"ID of the lock, from the error message."`
 	Approver string `placeholder:"WHO" help:"Account that checked the roots' states, such as github:alice. Default: the job's actor, or else USER."`
 	URL      string `name:"url" placeholder:"URL" help:"Link to store in the ledger."`
 }

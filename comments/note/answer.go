@@ -79,7 +79,7 @@ func Help(app string) string {
 		"chant correct <env> <root>                         plan a drift correction (approvers)",
 		"chant unlock <env> <root> --lock-id <id>           release a Terraform state lock (administrators)",
 		"chant unlock                                       release a stale lease (administrators)",
-		"chant unlock <lock>                                unlock roots after an interrupted apply (administrators)",
+		"chant unlock <id>                                  unlock roots after an interrupted apply (administrators)",
 		"chant help                                         this list",
 	}, "\n"))
 }
