@@ -25,7 +25,8 @@ type connectView struct {
 }
 
 // forgejoScopes goes with every refusal, because the forge reveals missing scopes one request at a time.
-const forgejoScopes = "chant needs a token with all of the scopes write:repository, write:issue, write:user and read:organization"
+const forgejoScopes = "chant needs a token with all of the scopes write:repository, write:issue, write:user and read:organization. " +
+	"With an administrator's token, name an account to create on the first page instead"
 
 var forgeNames = map[engine.ForgeKind]string{engine.GitHub: "GitHub", engine.GitLab: "GitLab", engine.Forgejo: "Forgejo or Gitea"}
 

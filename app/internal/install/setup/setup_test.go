@@ -162,7 +162,7 @@ func TestMissingAccessChangesNothing(t *testing.T) {
 	b.submit("repository", "other/repo").shows(refused, "at least one")
 	b.submit("repository", "acme/apps").shows(refused, `credentials[0].repository: "acme/infra" is not among repositories`)
 	b.submit("repository", "acme/infra", "repository", "acme/apps").
-		shows(refused, "acme/infra: chant needs the scope write:issue", "acme/apps: chant needs administrator access for chant", scopes)
+		shows(refused, "acme/infra: chant needs the scope write:issue", "acme/apps: chant needs administrator access for chant", scopes, "name an account to create")
 	if len(f.infra.WebhookURLs()) > 0 || strings.Contains(s.output(), serving) {
 		t.Error("a refused setup took effect")
 	}
