@@ -162,15 +162,36 @@ func (in Input) inheritedMain() []inheritedPlan {
 
 // inheritedLosses warns above the plan, because the counts there leave them out.
 func (in Input) inheritedLosses() []string {
-	n := 0
-	for _, p := range in.inheritedMain() {
-		t := changes.Count(p.ChangeSet)
-		n += t.Delete + t.Replace
+	lost := map[Part]bool{} // a gate's plan can repeat the main one
+	for _, p := range slices.Concat(in.inheritedMain(), in.inheritedAtGates()) {
+		for _, e := range cmp.Or(p.ChangeSet, &changeset.Document{}).Entries {
+			if e.Action == changeset.Delete || e.Action == changeset.Replace {
+				lost[report.PartOf(e)] = true
+			}
+		}
 	}
-	if n == 0 {
+	if len(lost) == 0 {
 		return nil
 	}
-	return []string{"**Inherited changes destroy or replace " + plural(n, "resource") + ".** An approval of this plan approves those too."}
+	return []string{"**Inherited changes destroy or replace " + plural(len(lost), "resource") + ".** An approval of this plan approves those too."}
+}
+
+// inheritedAtGates returns the inherited changes at the waiting gates of roots, rounds and waves that the note shows.
+func (in Input) inheritedAtGates() (plans []inheritedPlan) {
+	var gates []string
+	if a, ok := waitingAt(in.Report); ok && !a.round.Roots {
+		gates = append(gates, a.line.Gate)
+	}
+	all, each := rootGates(in.Report)
+	for _, round := range append(each, all) {
+		gates = append(gates, round.Gate)
+	}
+	for _, name := range gates {
+		if whole, known := in.wholeAskedAt(name); known {
+			plans = append(plans, in.inheritedIn(whole)...)
+		}
+	}
+	return plans
 }
 
 // showsOnlyGates reports that each root of a merged pull request is at a gate whose plan the note shows.

@@ -41,6 +41,21 @@ func TestInheritedChangesAreLabelled(t *testing.T) {
 	}
 }
 
+func TestAGateWarnsOfInheritedLossesAboveItsPlan(t *testing.T) {
+	t.Parallel()
+	for name, round := range map[string]report.Round{"the gate of roots": {Roots: true}, "a round": {Round: 2}} {
+		in := withInherited(greenApply(t))
+		in.Story.Merged, in.Report.Status, in.Report.Refusal = true, report.Waiting, ""
+		round.Gate, round.Status, round.Members = "g", report.WaveWaiting, []report.RoundMember{{Member: "net"}}
+		in.Report.Rounds, in.Asked = []report.Round{round}, []Asked{{Gate: "g", Document: only(in.Report.ChangeSet, "net")}}
+
+		above, _, found := strings.Cut(Render(in, 65_536), "**Inherited from")
+		if !found || !strings.Contains(above, "**Inherited changes destroy or replace 1 resource.**") {
+			t.Errorf("%s: the note starts\n%s", name, above)
+		}
+	}
+}
+
 func TestARootOfSeveralMerges(t *testing.T) {
 	t.Parallel()
 	in := withInherited(estate(t))
