@@ -19,6 +19,10 @@ var knownErrors = []struct {
 		"For a PostgreSQL role that only reads, set PG_SKIP_SCHEMA_CREATION, PG_SKIP_TABLE_CREATION and PG_SKIP_INDEX_CREATION to true in the plan credentials.",
 	},
 	{
+		regexp.MustCompile(`No valid credential sources found|could not find default credentials`),
+		"Terraform found no cloud credentials. It gets only those that chant has for this environment, under its exact name. See docs/guides/credentials.md.",
+	},
+	{
 		regexp.MustCompile(`not authorized to perform: kms:(Decrypt|GenerateDataKey)|Access to KMS is not allowed`),
 		"The AWS role may not use a KMS key. For plans, add the key to kms_keys" + printedRoles + "; every pull request can then decrypt with it. The key's policy must allow it too.",
 	},

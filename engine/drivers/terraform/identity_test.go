@@ -94,6 +94,8 @@ func TestATokenIsRenewedOnlyWhereTheNewPlanCanBeCovered(t *testing.T) {
 func TestAdviceForMissingRights(t *testing.T) {
 	t.Parallel()
 	for said, want := range map[string]string{
+		"Error: No valid credential sources found":                                                "no cloud credentials",
+		"google: could not find default credentials":                                              "no cloud credentials",
 		"AccessDenied: User: u is not authorized to\nperform: kms:Decrypt on resource: k":         "kms_keys",
 		"User: u is not authorized to perform: secretsmanager:GetSecretValue on resource: s":      "to secrets",
 		"User: u is not authorized to perform: sts:AssumeRole on resource: r":                     "other_accounts",

@@ -114,7 +114,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	_, several := errors.AsType[*failure.Refusal](err)
 	switch {
 	case errors.Is(err, approving.ErrNoReason):
-		offer.Detail = err.Error()
+		offer.Detail = approving.ErrNoReason.Error()
 		return note.NotDone, nil
 	case isRevoked && revoked.ActedAt == "":
 		offer.Since, _ = revoked.RevokedBefore()

@@ -33,7 +33,7 @@ func untouchedView(at place) view {
 }
 
 func supersededView(at place, commit string) view {
-	v := finalView(at, "superseded: reverted or overwritten, so the apply of "+project.Short(commit)+" had none of it")
+	v := finalView(at, "superseded: reverted or overwritten before it finished applying; see the apply of "+project.Short(commit))
 	v.superseded, v.final = true, true
 	return v
 }

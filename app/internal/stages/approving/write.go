@@ -65,7 +65,7 @@ func checkReason(a gate.Approval) error {
 }
 
 // ErrNoReason refuses the approval of a hotfix that does not say why it cannot wait.
-var ErrNoReason = failure.Refusef("not recorded: a hotfix needs a reason; add --reason, and say why it cannot wait")
+var ErrNoReason = failure.Refusef("not recorded: a hotfix needs a reason; end the line with --reason and your own words, not WHY")
 
 // ForgeApproval is an approval by a comment or a review.
 type ForgeApproval struct {
