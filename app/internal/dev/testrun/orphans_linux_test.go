@@ -11,8 +11,10 @@ import (
 func TestCPUTimeIncludesOrphans(t *testing.T) {
 	dir := t.TempDir()
 	times := filepath.Join(dir, "times")
-	// The orphan is killed once it has used a second. The test binary, here a shell, waits until it is gone.
-	const orphan = "#!/bin/sh\n" + `: >times; (sh -c 'ulimit -t 1; while :; do :; done' & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done`
+	// The orphan exits once it has used a second. It reads that from /proc, because ulimit -t counts sampled
+	// ticks and can end it early on a busy machine. The test binary, here a shell, waits until it is gone.
+	const spin = `while read -r stat </proc/self/stat; set -- $stat; [ $((${14} + ${15})) -lt 100 ]; do :; done`
+	const orphan = "#!/bin/sh\n: >times; (sh -c '" + spin + "' & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done"
 	if err := os.WriteFile(filepath.Join(dir, "test"), []byte(orphan), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +25,7 @@ func TestCPUTimeIncludesOrphans(t *testing.T) {
 	}
 	recorded, err := os.ReadFile(times)
 	var seconds float64
-	if _, scanErr := fmt.Sscan(string(recorded), &seconds); err != nil || scanErr != nil || seconds < 0.9 {
+	if _, scanErr := fmt.Sscan(string(recorded), &seconds); err != nil || scanErr != nil || seconds < 1 {
 		t.Errorf("recorded %q, %v; want a second", recorded, err)
 	}
 }
