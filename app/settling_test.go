@@ -171,7 +171,8 @@ func TestAPlanThatComesToNothingIsMadeOnce(t *testing.T) {
 	must(t)(w.Repo.Commit("add", map[string]string{"chant.workspace.json": strings.ReplaceAll(text, `"branch": "main"`, `"branch": "production"`)}, w.Bob))
 	pr := must(t)(w.Repo.OpenPullRequest(w.Bob, "add", "main", "Add chant")).(*forgetest.Pull)
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "uses the branch main")
-	if n := w.completed("plan"); n != 1 {
+	// A sweep can queue a second job as the first ends. That job finds the stored plan, and makes none.
+	if n := w.logged(`msg=plan `); n != 1 {
 		t.Errorf("%d plans of one head", n)
 	}
 }
