@@ -250,7 +250,11 @@ func (h *Host) lastGreen(ctx context.Context) (lastGreen, error) {
 	if err != nil {
 		return out, err
 	}
-	line, err := c.site.Clone.FirstParents(ctx, tip, git.Walk{})
+	mainline, err := repository.BranchMainline(ctx, c.site, out.Branch, tip)
+	if err != nil {
+		return out, err
+	}
+	line, err := mainline.Walk(ctx, tip, git.Walk{})
 	if err != nil {
 		return out, err
 	}
@@ -294,7 +298,7 @@ func (c *checkout) greenTip(ctx context.Context, out *lastGreen) (string, error)
 	return "", branchUnknown(out.Branch)
 }
 
-// newestGreen is the newest commit of a first-parent line with a counting green
+// newestGreen is the newest commit of a line with a counting green
 // tag, nil when there is none.
 func (c *checkout) newestGreen(ctx context.Context, line []git.Commit) (*lastGreenAt, error) {
 	sha, err := repository.LastGreen(ctx, c.site, line)

@@ -95,8 +95,11 @@ const shownRecords = 10
 
 // showFailedRecords shows which of the newest commits failed to plan, unless an apply includes them.
 func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, tip string, places []place) error {
-	line, err := client.Clone.FirstParents(ctx, tip, git.Walk{Max: shownRecords})
 	for _, at := range places {
+		line, err := mainlineAt(client, snap, at).Walk(ctx, tip, git.Walk{Max: shownRecords})
+		if err != nil {
+			return err
+		}
 		for _, c := range line {
 			m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, c.SHA)
 			// Unplanned shows a provisional tip, unless the next try succeeds.
@@ -111,7 +114,12 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 			}
 		}
 	}
-	return err
+	return nil
+}
+
+// mainlineAt returns the mainline of a place. snap may be nil.
+func mainlineAt(client *repository.Client, snap *ledger.Snapshot, at place) repository.Mainline {
+	return repository.MainlineOf(client, snap, at.Env.Name, at.Member)
 }
 
 // StageRecord is the recording of merges. Its failures are shown in the apply's status.

@@ -63,7 +63,7 @@ func isBehind(ctx context.Context, client *repository.Client, at place, run Run,
 	case run.Apply.Report.Head == applied:
 		return !run.succeeded() && run.Apply.Correction == nil, nil
 	}
-	_, line, err := client.History(ctx, at.Env.Branch)
+	line, err := mainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
 	return repository.Older(line, run.Apply.Report.Head, applied), err
 }
 
@@ -78,7 +78,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 			return err
 		}
 	}
-	line, err := client.Clone.FirstParents(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
+	line, err := mainlineAt(client, snap, at).Walk(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit, s := line[i].SHA, includedIn(done.Commit)
 		stale := posted != note.Success

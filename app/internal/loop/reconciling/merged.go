@@ -167,9 +167,7 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 	if m.record, err = repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), env, commit); err != nil {
 		return err
 	} else if m.record == nil {
-		due, err := unrecorded(ctx, m.client, m.change.BaseBranch, m.at.Env)
-		_, unfetched := m.client.Clone.Resolve(ctx, commit+"^{commit}")
-		m.facts.RecordDue = unfetched != nil || includes(due, commit)
+		m.facts.RecordDue, err = m.recordDue(ctx)
 		return err
 	}
 	m.facts.Record = report.Status(m.record.Status)
@@ -191,6 +189,18 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 	return err
 }
 
+// recordDue reports whether a merge without a record is newer than the recorded commits. Until it is recorded,
+// a later fast-forward can hide it from the mainline.
+func (m *merge) recordDue(ctx context.Context) (bool, error) {
+	due, err := unrecorded(ctx, m.client, m.change.BaseBranch, m.at.Env)
+	_, unfetched := m.client.Clone.Resolve(ctx, m.change.MergeCommit+"^{commit}")
+	if err != nil || unfetched != nil || len(due) == 0 {
+		return unfetched != nil, err
+	}
+	older, err := m.client.Clone.IsAncestor(ctx, m.change.MergeCommit, due[0].Parent)
+	return !older, err
+}
+
 func (m *merge) readApplied(ctx context.Context) (err error) {
 	m.applied, err = m.client.AppliedWith(ctx, m.snap, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
 	m.facts.Applied = m.applied != nil
@@ -202,7 +212,7 @@ func (m *merge) readJob(ctx context.Context) error {
 		return nil
 	}
 	last, lastErr := recording.LastApplied(m.snap, m.at.Member, m.at.Env.Name)
-	_, line, err := m.client.History(ctx, m.change.BaseBranch)
+	line, err := mainlineAt(m.client, m.snap, m.at).Of(ctx, m.change.BaseBranch)
 	reaches := func(commit string) bool {
 		return commit == m.change.MergeCommit || commit != "" && repository.Older(line, m.change.MergeCommit, commit)
 	}

@@ -28,7 +28,7 @@ func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client
 	before, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, target)
 	var line []git.Commit
 	if err == nil && len(lists.Without(before, slices.Collect(maps.Keys(shown)))) > 0 {
-		_, line, err = client.History(ctx, at.Env.Branch)
+		line, err = mainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
 	}
 	updates, pending := overtaken(before, shown, head, line)
 	for _, commit := range slices.Sorted(maps.Keys(updates)) {

@@ -42,7 +42,7 @@ func StateOf(cause record.Cause) State {
 	}
 }
 
-// Line is a branch's first-parent commits, newest first.
+// Line is a branch's mainline, newest first.
 type Line struct {
 	IDs   []string
 	index map[string]int

@@ -146,10 +146,8 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 	if len(places) == 0 {
 		return nil
 	}
-	_, commits, lineErr := site.History(ctx, branch)
-	lastGreen, tagsErr := repository.LastGreen(ctx, site, commits)
 	snap, err := site.Snapshot(ctx)
-	if err := errors.Join(lineErr, tagsErr, err); err != nil {
+	if err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -161,8 +159,13 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		}
 		c.tip, c.envs = bound.Commit, envs
 	}
-	line := rootstate.NewLine(repository.SHAs(commits))
 	for _, env := range c.envs {
+		commits, lineErr := repository.MainlineOf(site, snap, env.Settings.Name, env.Member).Of(ctx, branch)
+		lastGreen, err := repository.LastGreen(ctx, site, commits)
+		if err := errors.Join(lineErr, err); err != nil {
+			return err
+		}
+		line := rootstate.NewLine(repository.SHAs(commits))
 		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
 		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}
 		if err := p.read(); err != nil {

@@ -57,12 +57,16 @@ func (s *Site) PlannedCommit(ctx context.Context, number int, base, head string)
 	return commit, err
 }
 
-// History is a fetched branch's tip and first-parent line, newest first.
+// History is a fetched branch's tip and mainline, newest first. An environment has its own; see MainlineOf.
 func (s *Site) History(ctx context.Context, branch string) (tip string, line []git.Commit, err error) {
 	if tip, err = s.Clone.Resolve(ctx, s.BranchRef(branch)); err != nil {
 		return "", nil, err
 	}
-	line, err = s.Clone.FirstParents(ctx, tip, git.Walk{})
+	m, err := BranchMainline(ctx, s, branch, tip)
+	if err != nil {
+		return "", nil, err
+	}
+	line, err = m.Walk(ctx, tip, git.Walk{})
 	return tip, line, err
 }
 
@@ -72,7 +76,7 @@ func (s *Site) Refetch(ctx context.Context, branch string) error {
 	return s.FetchBranch(ctx, branch)
 }
 
-// Between lists the first-parent commits in (base, commit], newest first.
+// Between lists the commits of a line in (base, commit], newest first.
 func Between(line []git.Commit, commit, base string) []git.Commit {
 	var out []git.Commit
 	for _, c := range line {

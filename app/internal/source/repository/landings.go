@@ -12,7 +12,7 @@ type Landing struct {
 	Merge    *record.Merge
 }
 
-// Landings groups a first-parent line, newest first. The commits of a recorded rebase merge are one landing.
+// Landings groups a mainline, newest first. The commits of a recorded rebase merge are one landing.
 func Landings(snap *ledger.Snapshot, prefix, env string, line []git.Commit) (all []Landing, err error) {
 	for _, c := range line {
 		if len(all) > 0 && all[len(all)-1].From != c.SHA {

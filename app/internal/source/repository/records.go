@@ -22,7 +22,7 @@ func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, m
 	if err != nil || newest == nil && records.Attempt == nil {
 		return nil, err
 	}
-	_, line, err := s.History(ctx, branch)
+	line, err := MainlineOf(s, snap, env, member).Of(ctx, branch)
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (
 		return nil, err
 	}
 	const depth = 2000
-	line, err := r.site.Clone.FirstParents(ctx, commit, git.Walk{Max: depth})
+	line, err := MainlineOf(r.site, snap, r.env, r.member).Walk(ctx, commit, git.Walk{Max: depth})
 	for _, c := range line {
 		if env.IsApplied(c.SHA) {
 			fallback = []string{c.SHA}

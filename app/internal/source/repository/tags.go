@@ -28,7 +28,7 @@ func TagsUntil(ctx context.Context, s *Site, line []git.Commit, enough func(comm
 	}
 }
 
-// LastGreen returns the newest green commit of a first-parent line, or "".
+// LastGreen returns the newest green commit of a line, or "".
 func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, err error) {
 	_, err = TagsUntil(ctx, s, line, func(commits []string, tags []green.Tag) (found bool) {
 		last, found = green.Last(commits, tags)
@@ -37,7 +37,7 @@ func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, er
 	return last, err
 }
 
-// CountOne tells whether one commit is green on a first-parent line.
+// CountOne tells whether one commit is green on a line.
 func CountOne(ctx context.Context, s *Site, line []git.Commit, commit string) (green.Counting, error) {
 	tags, err := TagsOf(ctx, s, commit)
 	return green.Count(tags, SHAs(line[:IndexOf(line, commit)+1])), err

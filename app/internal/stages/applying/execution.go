@@ -45,13 +45,23 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 	if !a.gated() {
 		ex.uncovered = map[string]*planning.Uncovered{}
 	}
-	if _, ex.line, err = in.Site.History(ctx, a.Branch); err == nil {
+	if err = ex.readLine(ctx); err == nil {
 		ex.reader, err = session.Open(ctx, stage.ForPlan)
 	}
 	if ex.session = ex.reader; err == nil && (!a.byRoot() || len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)) {
 		ex.session, err = session.Open(ctx, stage.ForApply)
 	}
 	return ex, err
+}
+
+// readLine uses the ledger as it was last fetched, which has the commits that were recorded during the apply.
+func (ex *execution) readLine(ctx context.Context) error {
+	snap, err := ex.in.Site.Ledger.Offline(ctx)
+	if err != nil {
+		return err
+	}
+	ex.line, err = ex.in.mainline(snap).Of(ctx, ex.apply.Branch)
+	return err
 }
 
 // executor returns an executor for the current pass, with fresh worktrees and outputs.
@@ -169,7 +179,7 @@ func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	a, site := ex.apply, ex.in.Site
 	tip, err := site.Clone.Resolve(ctx, site.BranchRef(a.Branch))
 	if err == nil && (len(ex.line) == 0 || ex.line[0].SHA != tip) { // a long history is slow to read for each step
-		tip, ex.line, err = site.History(ctx, a.Branch)
+		err = ex.readLine(ctx)
 	}
 	if err != nil {
 		return "", err
@@ -181,7 +191,7 @@ func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	if !counting.Green[a.State.Commit] {
 		return notGreen(a.State.Commit, a.Branch, counting), nil
 	}
-	declaration, err := site.Declaration(ctx, tip)
+	declaration, err := site.Declaration(ctx, ex.line[0].SHA)
 	if err != nil {
 		if problem := failure.ForUser(err); problem != nil {
 			return fmt.Sprintf("the declaration on %s can't be read any more: %v", a.Branch, problem), nil

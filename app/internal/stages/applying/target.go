@@ -24,7 +24,7 @@ import (
 // Target is the commit to apply and its base.
 type Target struct {
 	Commit, base string
-	line         []git.Commit // the branch's first-parent line, newest first
+	line         []git.Commit // the branch's mainline, newest first
 	Policy       gating.Policy
 	Prefix       string
 	member       string
@@ -49,6 +49,11 @@ type Target struct {
 // follows returns the token of the previous attempt, or "".
 func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Attempt{}).Token }
 
+// mainline returns that of the environment. snap may be nil.
+func (in ApplyInput) mainline(snap *ledger.Snapshot) repository.Mainline {
+	return repository.MainlineOf(in.Site, snap, in.Env, in.Member)
+}
+
 // GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
 // attempt.
 func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, error) {
@@ -56,12 +61,12 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
 		return t, err
 	}
-	tip, line, err := in.Site.History(ctx, in.Branch)
+	line, err := in.mainline(nil).Of(ctx, in.Branch)
 	if err != nil {
 		return t, err
 	}
 	t.line = line
-	declaration, err := in.Site.Declaration(ctx, tip)
+	declaration, err := in.Site.Declaration(ctx, line[0].SHA)
 	if err != nil {
 		return t, err
 	}

@@ -25,7 +25,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 		}
 		return "", failure.Refusef("not recorded: %s is not an open request; ask for the replacement again", a.Op)
 	}
-	since, err := in.commitsSinceGreen(ctx, a)
+	since, err := in.commitsSinceGreen(ctx, snap, a)
 	if err != nil || len(since) == 0 {
 		return "", err
 	}
@@ -75,7 +75,7 @@ func (in HandApproval) onlyForItsCommit(a gate.Approval) bool {
 
 // commitsSinceGreen lists the branch from its tip down to the commit of a green op. It is empty
 // for any other op.
-func (in HandApproval) commitsSinceGreen(ctx context.Context, a gate.Approval) ([]git.Commit, error) {
+func (in HandApproval) commitsSinceGreen(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) ([]git.Commit, error) {
 	if !strings.HasPrefix(a.Op, "green-") {
 		return nil, nil
 	}
@@ -86,6 +86,6 @@ func (in HandApproval) commitsSinceGreen(ctx context.Context, a gate.Approval) (
 	if err != nil {
 		return nil, err
 	}
-	line, err := in.Site.Clone.FirstParents(ctx, tip, git.Walk{Max: recording.SearchDepth})
+	line, err := repository.MainlineOf(in.Site, snap, a.Env, in.Member).Walk(ctx, tip, git.Walk{Max: recording.SearchDepth})
 	return line[:1+slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })], err
 }

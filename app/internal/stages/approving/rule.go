@@ -101,7 +101,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if err := in.Site.FetchBranch(ctx, branch); err != nil {
 		return nil, err
 	}
-	_, line, err := in.Site.History(ctx, branch)
+	line, err := repository.MainlineOf(in.Site, nil, env.Name, in.Member).Of(ctx, branch)
 	if err != nil {
 		return nil, err
 	}

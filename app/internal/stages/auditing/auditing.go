@@ -214,7 +214,7 @@ func (e *environment) audit(ctx context.Context) error {
 	for _, r := range applies {
 		at, known := e.index[r.Commit]
 		if base := e.index[r.Base]; !known || base <= at {
-			e.gap(r.Commit, codeOffBranch, "the commit or its base is not in the first-parent history of "+branch+"; fetch that branch, or check whether it was rewritten")
+			e.gap(r.Commit, codeOffBranch, "the commit or its base is not in the history of "+branch+"; fetch that branch, or check whether it was rewritten")
 			continue
 		}
 		if isPart(r) {
@@ -314,7 +314,7 @@ func (e *environment) readBranch(ctx context.Context) (string, error) {
 		}
 	}
 	for _, branch := range branches {
-		_, line, err := e.site.History(ctx, branch)
+		line, err := repository.MainlineOf(e.site, e.snap, e.name, project.MemberOfPrefix(e.prefix)).Of(ctx, branch)
 		if errors.Is(err, git.ErrUnknownRevision) {
 			continue
 		}

@@ -195,7 +195,7 @@ func (in Input) progress(ctx context.Context) (p progress, err error) {
 // checkSettled refuses an environment with changes of an unfinished apply that the ledger does not
 // account for, which would read as drift. It returns the branch's commits, newest first.
 func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) ([]string, error) {
-	_, commits, err := in.Site.History(ctx, in.Branch)
+	commits, err := repository.MainlineOf(in.Site, nil, in.Env, in.Member).Of(ctx, in.Branch)
 	if err != nil {
 		return nil, err
 	}

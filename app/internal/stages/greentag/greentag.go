@@ -40,7 +40,7 @@ type Judged struct {
 	passed bool
 }
 
-// Tick checks the branch's recent and waiting first-parent commits, and pushes and returns their new
+// Tick checks the branch's recent and waiting mainline commits, and pushes and returns their new
 // tags. A dry run only returns them. Tags are never moved. The caller must fetch the branch and
 // tags first. A rejected tag is an error, but the others are still pushed.
 func Tick(ctx context.Context, st *stage.Stage, in TickInput) ([]green.TagDue, error) {

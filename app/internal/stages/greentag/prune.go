@@ -52,7 +52,7 @@ func Prune(ctx context.Context, st *stage.Stage, site *repository.Site, branch s
 		return 0, nil //nolint:nilerr // an invalid declaration has no setting
 	}
 	// Whole days, so that there is at most one round of pushes a day.
-	tags, err := recordPrunable(ctx, st, site, tip, st.Now().Add(-d.GreenTagRetention()).Truncate(24*time.Hour))
+	tags, err := recordPrunable(ctx, st, site, branch, tip, st.Now().Add(-d.GreenTagRetention()).Truncate(24*time.Hour))
 	if err != nil || len(tags) == 0 {
 		return 0, err
 	}
@@ -69,9 +69,9 @@ func Prune(ctx context.Context, st *stage.Stage, site *repository.Site, branch s
 	return len(tags), site.Refetch(ctx, branch)
 }
 
-func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site, tip string, before time.Time) (tags []git.TagRef, _ error) {
+func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site, branch, tip string, before time.Time) (tags []git.TagRef, _ error) {
 	b, boundErr := site.BoundAt(ctx, tip)
-	history, historyErr := site.Clone.FirstParents(ctx, tip, git.Walk{})
+	_, history, historyErr := site.History(ctx, branch)
 	all, err := site.GreenTags(ctx)
 	if err := errors.Join(boundErr, historyErr, err); err != nil {
 		return nil, err

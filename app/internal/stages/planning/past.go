@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -56,8 +57,18 @@ func (in PlanInput) commitsOf(ctx context.Context, p progress) ([]string, error)
 	if named = lists.Without(named, []string{"", p.Commit}); len(named) == 0 {
 		return []string{p.Commit}, nil
 	}
-	line, err := in.Site.Clone.FirstParents(ctx, cmp.Or(in.Onto, in.Checkout.Commit), git.Walk{Stop: p.Commit})
+	line, _, err := in.lineSince(ctx, p.Commit)
 	return append(slices.DeleteFunc(repository.SHAs(line), func(sha string) bool { return !slices.Contains(named, sha) }), p.Commit), err
+}
+
+// lineSince returns the mainline that the checkout follows, down to a commit, and the ledger that it was read with.
+func (in PlanInput) lineSince(ctx context.Context, commit string) ([]git.Commit, *ledger.Snapshot, error) {
+	snap, err := in.Site.Ledger.Offline(ctx) // it was fetched to find the commit
+	if err != nil {
+		return nil, nil, err
+	}
+	line, err := repository.MainlineOf(in.Site, snap, in.Env.Name, in.Project.Member).Walk(ctx, cmp.Or(in.Onto, in.Checkout.Commit), git.Walk{Stop: commit})
+	return line, snap, err
 }
 
 // mayHaveRun reports whether a root's state can come from the code of commits[i].

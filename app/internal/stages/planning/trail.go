@@ -40,11 +40,7 @@ type landing struct {
 
 // landingsSince lists them oldest first.
 func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []landing, err error) {
-	line, err := in.Site.Clone.FirstParents(ctx, cmp.Or(in.Onto, in.Checkout.Commit), git.Walk{Stop: commit})
-	if err != nil || len(line) == 0 {
-		return nil, err
-	}
-	snap, err := in.Site.Ledger.Offline(ctx) // it was fetched to find the commit
+	line, snap, err := in.lineSince(ctx, commit)
 	if err != nil {
 		return nil, err
 	}

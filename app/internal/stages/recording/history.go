@@ -79,7 +79,7 @@ func (t *tracer) load(ctx context.Context) error {
 
 // walk lists the changes from base to tip. reached is false if tip does not continue base.
 func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err error) {
-	line, err := t.Site.Clone.FirstParents(ctx, tip, git.Walk{Stop: base})
+	line, err := repository.MainlineOf(t.Site, t.snap, t.Policy.Env.Name, t.Member).Walk(ctx, tip, git.Walk{Stop: base})
 	if err != nil {
 		return false, err
 	}

@@ -52,7 +52,7 @@ func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (merges [
 	if applied != nil {
 		walk = git.Walk{Max: SearchDepth, Stop: applied.Commit}
 	}
-	line, err := q.Site.Clone.FirstParents(ctx, origin.Base, walk)
+	line, err := repository.MainlineOf(q.Site, snap, q.Policy.Env.Name, q.Member).Walk(ctx, origin.Base, walk)
 	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
 		return nil, r, nil
 	} else if err != nil {

@@ -46,11 +46,42 @@ const (
 // landings lists what is to be recorded, oldest first: new commits, and unapplied ones whose record is
 // provisional or lacks the pull request that the forge now names.
 func (in RecordInput) landings(ctx context.Context, b repository.Bound, env project.Env) ([]landing, error) {
-	due, err := in.Unrecorded(ctx, b, env)
+	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	unlinked, provisional, err := in.incomplete(ctx, b, env)
+	begun, err := Begun(snap, b, env)
+	if err != nil {
+		return nil, err
+	}
+	mainline, passed := in.mainline(b, env), map[string]bool{}
+	for {
+		all, err := in.landingsOn(ctx, b, env, mainline)
+		i := slices.IndexFunc(all, func(l landing) bool { return l.mayHideMerges() && !passed[l.change.ForkPoint] })
+		// A first recording may not include the fork point, and later readers would then take another way.
+		if err != nil || i < 0 || !begun {
+			return all, err
+		}
+		passed[all[i].change.ForkPoint] = true
+		mainline = mainline.Through(all[i].change.ForkPoint)
+	}
+}
+
+// mayHideMerges reports a fast-forward whose first parents miss the commit that the forge names as its base.
+// That happens if the merges which the pull request was updated with have no records yet.
+func (l landing) mayHideMerges() bool {
+	isMerge := func(c git.Commit) bool { return len(c.Parents) > 1 }
+	forked := l.change.ForkPoint
+	return l.merged && l.commit.SHA == l.change.Head && forked != "" && forked != l.base() &&
+		(isMerge(l.commit) || slices.ContainsFunc(l.rebased, isMerge))
+}
+
+func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) ([]landing, error) {
+	due, err := in.unrecorded(ctx, b, env, mainline)
+	if err != nil {
+		return nil, err
+	}
+	unlinked, provisional, err := in.incomplete(ctx, b, env, mainline)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +93,7 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 			l.change, l.merged, err = awaitLink(ctx, in.Site, commit.SHA, in.Branch)
 		}
 		if err == nil && l.merged {
-			l.rebased, err = rebasedWith(ctx, in.Site, l)
+			l.rebased, err = rebasedWith(ctx, in.Site, mainline, l)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("recording %s in %s: %w", commit.SHA, env.Name, err)
@@ -76,12 +107,12 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 }
 
 // incomplete lists the unapplied commits whose records are provisional or direct pushes, oldest first.
-func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env) (_ []git.Commit, provisional map[string]bool, _ error) {
+func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) (_ []git.Commit, provisional map[string]bool, _ error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	line, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Max: relinkDepth})
+	line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: relinkDepth})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -209,7 +240,7 @@ func ownCommits(ctx context.Context, s *repository.Site, change engine.Change, b
 
 // rebasedWith finds the earlier commits of a rebase or fast-forward merge. Forges name only
 // the last one, and do not say which method was used.
-func rebasedWith(ctx context.Context, s *repository.Site, l landing) ([]git.Commit, error) {
+func rebasedWith(ctx context.Context, s *repository.Site, mainline repository.Mainline, l landing) ([]git.Commit, error) {
 	if len(l.commit.Parents) > 1 && l.commit.SHA != l.change.Head {
 		return nil, nil
 	}
@@ -221,7 +252,7 @@ func rebasedWith(ctx context.Context, s *repository.Site, l landing) ([]git.Comm
 	if err != nil || len(own) < 2 {
 		return nil, err
 	}
-	line, err := s.Clone.FirstParents(ctx, l.commit.SHA, git.Walk{Max: len(own)})
+	line, err := mainline.Walk(ctx, l.commit.SHA, git.Walk{Max: len(own)})
 	if err != nil {
 		return nil, err
 	}

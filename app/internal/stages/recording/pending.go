@@ -19,12 +19,20 @@ const FirstContact = 50
 
 // Unrecorded lists all commits after the newest recorded one, oldest first.
 func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env project.Env) ([]git.Commit, error) {
+	return in.unrecorded(ctx, b, env, in.mainline(b, env))
+}
+
+func (in RecordInput) mainline(b repository.Bound, env project.Env) repository.Mainline {
+	return repository.MainlineOf(in.Site, nil, env.Name, repository.MembersOf(b)...)
+}
+
+func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) ([]git.Commit, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for most := FirstContact; ; most *= 8 {
-		line, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Max: most})
+		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: most})
 		if err != nil {
 			return nil, err
 		}

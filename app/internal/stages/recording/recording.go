@@ -80,7 +80,7 @@ type RecordInput struct {
 	Progress func(line string) // nil for none
 }
 
-// Record writes the missing merge records of a branch's first-parent commits, oldest first, for every
+// Record writes the missing merge records of a branch's mainline, oldest first, for every
 // environment and project. It returns the records written, even with an error. After an *Unplanned
 // error, the caller should try again.
 func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merge, error) {

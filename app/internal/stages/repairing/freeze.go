@@ -120,7 +120,7 @@ func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Ide
 	}
 	if env.Base() == "" { // the first apply has yet to choose its base
 		snap, snapErr := e.site.Snapshot(ctx)
-		line, lineErr := e.site.Clone.FirstParents(ctx, e.tip, git.Walk{})
+		line, lineErr := repository.MainlineOf(e.site, snap, e.Name, member).Walk(ctx, e.tip, git.Walk{})
 		if err := errors.Join(snapErr, lineErr); err != nil {
 			return nil, err
 		}

@@ -171,7 +171,7 @@ func (r *runner) addGates(a *applying.Apply) {
 func (r *runner) releaseLock(ctx context.Context) error {
 	in := r.in
 	env, envErr := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
-	_, line, err := in.Site.History(ctx, in.Branch)
+	line, err := repository.MainlineOf(in.Site, nil, in.Env, in.Member).Of(ctx, in.Branch)
 	if err := errors.Join(envErr, err); err != nil {
 		return err
 	}

@@ -1,0 +1,211 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/chant-bot/chant/app/internal/rules/mainline"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Mainline reads the commits that a branch has gone through; see package mainline. Whatever puts merges
+// or applies in order must use it instead of git's first parents.
+type Mainline struct {
+	client *Client
+	// snap is nil for the client's snapshot, which is then read only if the history has a merge commit.
+	snap *ledger.Snapshot
+	// The records of each environment in each project count, and tips as if they had one.
+	envs, members, tips []string
+}
+
+// MainlineOf returns the mainline by the records of an environment in some projects. snap may be nil.
+func MainlineOf(client *Client, snap *ledger.Snapshot, env string, members ...string) Mainline {
+	return Mainline{client: client, snap: snap, envs: []string{env}, members: members}
+}
+
+// BranchMainline returns the mainline by the records of all environments of a branch, for green tags,
+// which they share. It uses the ledger as it was last fetched.
+func BranchMainline(ctx context.Context, client *Client, branch, tip string) (Mainline, error) {
+	b, boundErr := client.Bound(ctx, tip)
+	snap, err := client.Ledger.Offline(ctx)
+	if err := errors.Join(boundErr, err); err != nil {
+		return Mainline{}, err
+	}
+	m := Mainline{client: client, snap: snap, members: b.members}
+	if b.HasEnvs() {
+		for _, env := range b.EnvsOf(branch, "") {
+			m.envs = append(m.envs, env.Name)
+		}
+		return m, nil
+	}
+	for _, member := range b.members { // the default environment can have any name
+		names, _ := DeployedEnvs(snap, project.LedgerPrefix(member)) // an apply reports an invalid record
+		m.envs = append(m.envs, names...)
+	}
+	return m, nil
+}
+
+// Through returns the mainline that also passes a commit which has no record yet.
+func (m Mainline) Through(commit string) Mainline {
+	m.tips = append(slices.Clip(m.tips), commit)
+	return m
+}
+
+// Of returns the whole mainline of a fetched branch, newest first.
+func (m Mainline) Of(ctx context.Context, branch string) ([]git.Commit, error) {
+	return m.Walk(ctx, m.client.BranchRef(branch), git.Walk{})
+}
+
+// Walk is [git.Clone.FirstParents] along the mainline, by w.Stop and w.Max. The Parent of each
+// commit is the one that the branch was at.
+func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commit, error) {
+	line, err := m.client.Clone.FirstParents(ctx, tip, w)
+	if err != nil || !slices.ContainsFunc(line, func(c git.Commit) bool { return len(c.Parents) > 1 }) {
+		return line, err
+	}
+	found, err := m.route(ctx, line[0].SHA, w.Stop)
+	if err != nil || found.runs == nil {
+		return line, err
+	}
+	line = nil
+	for i, run := range found.runs {
+		commits, err := m.client.Clone.FirstParents(ctx, run.Top, git.Walk{Max: run.Len})
+		if err != nil {
+			return nil, err
+		}
+		line = append(line, commits...)
+		line[len(line)-1].Parent = found.parentOf(i)
+		if w.Max > 0 && len(line) >= w.Max {
+			return line[:w.Max], nil
+		}
+	}
+	return line, nil
+}
+
+// route is a result of [mainline.Find]. The zero value follows the first parents.
+type route struct {
+	runs  []mainline.Run
+	below string
+}
+
+// parentOf returns the commit below a run.
+func (r route) parentOf(run int) string {
+	if run+1 < len(r.runs) {
+		return r.runs[run+1].Top
+	}
+	return r.below
+}
+
+// knownRoutes saves listing the records and reading the history for each of a job's many walks.
+var knownRoutes, _ = lru.New[string, route](128)
+
+func (m Mainline) route(ctx context.Context, tip, stop string) (_ route, err error) {
+	if m.snap == nil {
+		if m.snap, err = m.client.Snapshot(ctx); err != nil {
+			return route{}, err
+		}
+	}
+	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
+	if known, found := knownRoutes.Get(key); found {
+		return known, nil
+	}
+	found, err := m.findRoute(ctx, tip, stop)
+	if err == nil {
+		knownRoutes.Add(key, found)
+	}
+	return found, err
+}
+
+func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error) {
+	marks, err := m.marks()
+	if err != nil {
+		return route{}, err
+	}
+	if stop != "" {
+		marks[stop] = mainline.End
+	} else if all, err := m.firstParentsHave(ctx, tip, marks); err != nil || all {
+		return route{}, err
+	}
+	commits, err := m.client.Clone.Commits(ctx, stop, tip)
+	if err != nil {
+		return route{}, err
+	}
+	parents := make(map[string][]string, len(commits))
+	for _, c := range commits {
+		parents[c.SHA] = c.Parents
+	}
+	runs, below := mainline.Find(tip, parents, marks)
+	for i, run := range runs { // otherwise the cache would retain the whole log
+		runs[i].Top = strings.Clone(run.Top)
+	}
+	return route{runs, strings.Clone(below)}, nil
+}
+
+// firstParentsHave reports whether every marked commit is a first parent, which makes reading the others needless.
+func (m Mainline) firstParentsHave(ctx context.Context, tip string, marks map[string]mainline.Mark) (bool, error) {
+	line, err := m.client.Clone.FirstParents(ctx, tip, git.Walk{})
+	missing := len(marks)
+	for _, c := range line {
+		if marks[c.SHA] != 0 {
+			missing--
+		}
+	}
+	return missing == 0, err
+}
+
+// marks returns the commits that the ledger names.
+func (m Mainline) marks() (map[string]mainline.Mark, error) {
+	marks := map[string]mainline.Mark{}
+	add := func(mark mainline.Mark, commits []string) {
+		for _, commit := range commits {
+			marks[commit] = max(marks[commit], mark)
+		}
+	}
+	add(mainline.Recorded, m.tips)
+	for _, member := range m.members {
+		prefix := project.LedgerPrefix(member)
+		for _, name := range m.envs {
+			recorded, recordedErr := commitsWith(m.snap, record.MergePath, prefix, name)
+			applied, err := commitsWith(m.snap, record.AppliesPath, prefix, name)
+			if err := errors.Join(recordedErr, err); err != nil {
+				return nil, err
+			}
+			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
+			add(mainline.Recorded, recorded)
+			add(mainline.Applied, applied)
+			add(mainline.Deployed, env.Deployments())
+		}
+	}
+	return marks, nil
+}
+
+// commitsWith lists the commits that have a record of one kind.
+func commitsWith(snap *ledger.Snapshot, pathOf func(prefix, env, sha string) string, prefix, env string) (commits []string, _ error) {
+	dir := path.Dir(path.Dir(pathOf(prefix, env, "00")))
+	shards, err := snap.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, shard := range shards {
+		if !strings.HasSuffix(shard, "/") {
+			continue
+		}
+		files, err := snap.List(path.Join(dir, shard))
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files {
+			commits = append(commits, strings.TrimSuffix(file, ".json"))
+		}
+	}
+	return commits, nil
+}
