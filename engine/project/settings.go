@@ -27,13 +27,33 @@ func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
 	if i < 0 {
 		return approvalSettings{}, false
 	}
-	s := approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env)}
-	for _, gate := range slices.Sorted(maps.Keys(cmp.Or(d.Identity, &Identity{}).Gates)) {
+	return approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env), shared: sharedGates(d.Identity, envs)}, true
+}
+
+// settingsBefore is settingsOf for a declaration that precedes now. If it lacks the environment, that has its own
+// settings, but the declaration's review rule and identity block, and needs a person unless no environment did.
+func (d *Declaration) settingsBefore(now approvalSettings) (_ approvalSettings, found bool) {
+	if old, had := d.settingsOf(now.Name); had || d == nil {
+		return old, had
+	}
+	old, envs := now, d.Envs(now.Name)
+	old.id, old.shared = d.Identity, sharedGates(d.Identity, append(envs, now.Env))
+	old.RequireReview = d.ReviewRules
+	old.MergeApproves = now.MergeApproves && !slices.ContainsFunc(envs, func(e Env) bool { return !e.MergeApproves })
+	if !old.MergeApproves {
+		old.MinApprovals = max(1, old.MinApprovals)
+	}
+	return old, true
+}
+
+// sharedGates returns the signed gates that none of some environments owns.
+func sharedGates(id *Identity, envs []Env) (gates []string) {
+	for _, gate := range slices.Sorted(maps.Keys(cmp.Or(id, &Identity{}).Gates)) {
 		if !slices.ContainsFunc(envs, func(e Env) bool { return e.owns(gate) }) {
-			s.shared = append(s.shared, gate)
+			gates = append(gates, gate)
 		}
 	}
-	return s, true
+	return gates
 }
 
 // Earlier returns the environments that apply each change before one does, nearest first.
@@ -85,8 +105,12 @@ var whoApproves = []setting{
 	{"signers", showSigners, moreSigners},
 }
 
-// whenApplies are the settings that order environments.
+// whenApplies are the settings that delay an approved change.
 var whenApplies = []setting{
+	{
+		"applyOnMerge", func(s approvalSettings) string { return strconv.FormatBool(s.ApplyOnMerge) },
+		func(old, now approvalSettings) bool { return !old.ApplyOnMerge && now.ApplyOnMerge },
+	},
 	{
 		"after", func(s approvalSettings) string { return cmp.Or(strings.Join(s.earlier, ", "), "none") },
 		func(old, now approvalSettings) bool { return !within(old.earlier, now.earlier) },
@@ -168,21 +192,39 @@ func LostRules(old Env, oldID *Identity, e Env, id *Identity) (lost []string) {
 
 // weakenedSettings returns the settings that a later set weakens, as changes to rules of the environment's approvers.
 func (s RuleSet) weakenedSettings(later RuleSet) (changes []RuleChange) {
-	old, had := s.Declaration.settingsOf(s.EnvName)
 	now, has := later.Declaration.settingsOf(s.EnvName)
+	if !has {
+		return nil
+	}
+	old, had := s.Declaration.settingsBefore(now)
+	if !had {
+		return nil
+	}
 	for _, setting := range slices.Concat(whoApproves, whenApplies) {
-		if had && has && setting.weaker(old, now) {
-			rule := Rule{Name: setting.name, Approvers: old.Approvers, MinApprovals: old.MinApprovals}
-			changes = append(changes, RuleChange{Old: rule, From: setting.show(old), To: setting.show(now), ByMerge: old.MergeApproves})
+		if setting.weaker(old, now) {
+			changes = append(changes, old.change(setting.name, setting.show(old), setting.show(now)))
+		}
+	}
+	if s.Env == nil {
+		return changes
+	}
+	// A pull request has no plan for an environment that it adds, so the others of the branch show the change.
+	for _, e := range later.Declaration.EnvsOf(now.Branch, s.EnvName) {
+		if _, existed := s.Declaration.settingsOf(e.Name); !existed && e.MergeApproves {
+			changes = append(changes, old.change("minApprovals of "+e.Name, "no such environment", "0"))
 		}
 	}
 	return changes
 }
 
+func (s approvalSettings) change(name, from, to string) RuleChange {
+	return RuleChange{Old: Rule{Name: name, Approvers: s.Approvers, MinApprovals: s.MinApprovals}, From: from, To: to, ByMerge: s.MergeApproves}
+}
+
 // Beside returns an environment and its identity block with the approval rules of an earlier declaration
 // holding too. An approver or a key then counts only if both have it.
 func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
-	old, had := earlier.settingsOf(e.Name)
+	old, had := earlier.settingsBefore(approvalSettings{Env: e, id: id})
 	if !had {
 		return e, id
 	}
@@ -192,7 +234,7 @@ func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
 		old.id.Gates[e.Gate] = GateRule{Class: strings.Join(rule.Classes, bothClasses)}
 	}
 	both := StricterEnv(old.Env, e)
-	both.ApplyOnMerge, both.BlockMerge = e.ApplyOnMerge, e.BlockMerge
+	both.BlockMerge = e.BlockMerge
 	both.After, both.Wait = cmp.Or(e.After, old.After), max(e.Wait, old.Wait)
 	return both, stricterIdentity(old.id, id)
 }

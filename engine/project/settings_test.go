@@ -22,6 +22,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 	"Env.Approvers":           func(_ *Declaration, e *Env) { e.Approvers = []string{"a", "b", "c"} },
 	"Env.MinApprovals":        func(_ *Declaration, e *Env) { e.MinApprovals = 1 },
 	"Env.MergeApproves":       func(_ *Declaration, e *Env) { e.MergeApproves = true },
+	"Env.ApplyOnMerge":        func(_ *Declaration, e *Env) { e.ApplyOnMerge = true },
 	"Env.After":               func(d *Declaration, _ *Env) { d.Bot.Envs[1].After = "" },
 	"Env.Wait":                func(_ *Declaration, e *Env) { e.Wait = time.Minute },
 }
@@ -35,7 +36,7 @@ var notRules = map[string]string{
 	"says what is applied":                "Bot.Components Env.Components Env.Vars",
 	"moves states, which needs approvals": "Env.Name Env.Branch",
 	"says which commits are green":        "Declaration.Green Bot.Tick Bot.GreenOnMerge Bot.GitLabTagPipelines Bot.GreenTagRetention",
-	"says what runs, and where":           "Bot.Plan Env.ApplyOnMerge Env.Execution Env.ByRoot",
+	"says what runs, and where":           "Bot.Plan Env.Execution Env.ByRoot",
 	"leaves the apply's gate as it is":    "Env.BlockMerge",
 }
 
@@ -87,8 +88,8 @@ func TestAWeakerRuleHoldsUntilItIsReverted(t *testing.T) {
 		old := strict.Declaration.Envs("")[2]
 		both, id := weak.Declaration.Envs("")[2].Beside(weak.Declaration.Identity, strict.Declaration)
 		both.Rules = old.Rules // a Rulebook holds those
-		if lost := LostRules(old, strict.Declaration.Identity, both, id); len(lost) > 0 || both.Wait != old.Wait {
-			t.Errorf("%s: beside the old declaration, it lacks %v and waits %s", name, lost, both.Wait)
+		if lost := LostRules(old, strict.Declaration.Identity, both, id); len(lost) > 0 || both.Wait != old.Wait || both.ApplyOnMerge {
+			t.Errorf("%s: beside the old declaration, it lacks %v, waits %s and has applyOnMerge %t", name, lost, both.Wait, both.ApplyOnMerge)
 		}
 	}
 }
@@ -102,5 +103,61 @@ func TestAStricterRuleIsNoChangeAndCannotBeUndoneAsARevert(t *testing.T) {
 	}
 	if changes, _ := (Rulebook{stricter, old}).Changes(old); len(changes) != 1 || changes[0].Old.Name != "approvers" {
 		t.Errorf("adding an approver back has the changes %+v", changes)
+	}
+}
+
+// withTest adds the environment test, after an edit of the declaration.
+func withTest(env Env, edit func(*Declaration, *Env)) (prod, test RuleSet) {
+	prod = prodRules("added", edit)
+	env.Name, env.Gate = "test", "test"
+	d := prod.Declaration
+	d.Bot.Envs = append(d.Bot.Envs, env)
+	return prod, RuleSet{Commit: "added", Declaration: d, EnvName: "test", Env: &env, Rules: d.RulesOf("test")}
+}
+
+func changedRules(changes []RuleChange) (names []string) {
+	for _, c := range changes {
+		names = append(names, c.Old.Name)
+	}
+	return names
+}
+
+func TestANewEnvironmentHasTheRulesOfTheRepository(t *testing.T) {
+	t.Parallel()
+	own, alone := Env{MinApprovals: 1, ApplyOnMerge: true, ApproveOnReview: true}, Env{MergeApproves: true}
+	for name, tt := range map[string]struct {
+		env            Env
+		edit           func(*Declaration, *Env)
+		inTest, inProd string
+	}{
+		"its own settings":    {own, nil, "", ""},
+		"no second person":    {alone, nil, "approval by merge", "minApprovals of test"},
+		"no review rule":      {own, weakenings["Declaration.ReviewRules"], "requireReview", "requireReview"},
+		"another key":         {own, weakenings["Identity.Signers"], "signers", "signers"},
+		"no shared signature": {own, weakenings["Identity.Gates"], "identity.gates", "identity.gates"},
+	} {
+		base := prodRules("base", nil)
+		prod, test := withTest(tt.env, tt.edit)
+		if got := strings.Join(changedRules(base.Changes(prod)), ", "); got != tt.inProd {
+			t.Errorf("%s: prod has the changes %q, want %q", name, got, tt.inProd)
+		}
+		base.EnvName, base.Env = "test", nil
+		if got := strings.Join(changedRules(base.Changes(test)), ", "); got != tt.inTest {
+			t.Errorf("%s: test has the changes %q, want %q", name, got, tt.inTest)
+		}
+		both, _ := test.Env.Beside(test.Declaration.Identity, base.Declaration)
+		if !both.RequireReview || both.MergeApproves || both.MinApprovals != 1 || both.ApplyOnMerge != tt.env.ApplyOnMerge {
+			t.Errorf("%s: beside the base, test is %+v", name, both)
+		}
+	}
+}
+
+func TestRenamingTheOnlyEnvironmentWithoutASecondPersonIsNoChange(t *testing.T) {
+	t.Parallel()
+	rules := func(declared string) RuleSet {
+		return RuleSet{EnvName: "new", Declaration: &Declaration{Bot: &Bot{Envs: []Env{{Name: declared, MergeApproves: true}}}}}
+	}
+	if changes := rules("old").Changes(rules("new")); len(changes) > 0 {
+		t.Errorf("changes: %+v", changes)
 	}
 }

@@ -73,6 +73,7 @@ func jobs(w *world) func(event, *forgetest.Pull) {
 	c := newCheckout(w)
 	return func(e event, p *forgetest.Pull) {
 		gittest.Run(w.t, c.dir, "fetch", "-q")
+		c.follow(e)
 		for _, env := range w.envs {
 			flags := " --forge github --env " + env
 			switch e {
@@ -97,7 +98,8 @@ func jobs(w *world) func(event, *forgetest.Pull) {
 // poller polls once for each environment.
 func poller(w *world) func(event, *forgetest.Pull) {
 	c := newCheckout(w)
-	return func(event, *forgetest.Pull) {
+	return func(e event, _ *forgetest.Pull) {
+		c.follow(e)
 		for _, env := range w.envs {
 			run(c, cli.CIServe, "--once --apply-on-merge --forge github --env "+env+c.planner)
 		}
@@ -114,6 +116,13 @@ func newCheckout(w *world) *checkout {
 	c := &checkout{world: w, dir: w.t.TempDir(), outputs: filepath.Join(w.dir, "outputs"), planner: " --isolation none --terraform " + w.terraform + " --writable " + w.dir}
 	gittest.Run(w.t, c.dir, "clone", "-q", w.repo.Dir(), ".") // by path, which takes fewer processes than HTTP
 	return c
+}
+
+// follow checks out main after a merge, because a command accepts only the environments of its checkout.
+func (c *checkout) follow(e event) {
+	if e == merged {
+		gittest.Run(c.t, c.dir, "pull", "-q", "--ff-only")
+	}
 }
 
 // run runs a command. A stage may wait or fail, but only with a report.

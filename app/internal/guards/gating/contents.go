@@ -20,11 +20,10 @@ func WithContents(ctx context.Context, site *repository.Site, p Policy, commit s
 	if err != nil {
 		return p, false, err
 	}
-	named := func(e project.Env) bool { return e.Name == p.Env.Name }
-	// The default environment has every component, so it cannot stand for one of several.
-	if !slices.ContainsFunc(d.EnvsOf(p.Env.Branch, p.Env.Name), named) || !d.HasEnvs() && len(p.Envs) > 1 {
+	if !Declares(d, p) {
 		return p, false, nil
 	}
+	named := func(e project.Env) bool { return e.Name == p.Env.Name }
 	envs := d.Envs(p.Env.Name)
 	own := &envs[slices.IndexFunc(envs, named)]
 	p.Env.Components, p.Env.Vars = own.Components, own.Vars
@@ -33,4 +32,11 @@ func WithContents(ctx context.Context, site *repository.Site, p Policy, commit s
 	}
 	p.Envs = envs
 	return p, true, nil
+}
+
+// Declares reports whether a declaration has a policy's environment, on its branch.
+func Declares(d *project.Declaration, p Policy) bool {
+	named := func(e project.Env) bool { return e.Name == p.Env.Name }
+	// The default environment has every component, so it cannot stand for one of several.
+	return slices.ContainsFunc(d.EnvsOf(p.Env.Branch, p.Env.Name), named) && (d.HasEnvs() || len(p.Envs) <= 1)
 }

@@ -2,11 +2,13 @@ package reconciling
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -72,6 +74,29 @@ func blockedByChecks(g project.Green, commit string, revoked bool, failed []stri
 		required = append(required, g.Phases[phase].Runs...)
 	}
 	return blocked{note.Pending, waitsForGreen(commit), merge + "waits for its required checks: " + note.Inline(strings.Join(required, ", ")) + ".\n"}
+}
+
+// whyNotOnMerge says why the server does not apply a green commit although applyOnMerge is set, or returns "".
+func (r *Reconciler) whyNotOnMerge(ctx context.Context, client *repository.Client, at place, t applying.Target) (string, error) {
+	if r.Job != nil || !at.Env.ApplyOnMerge || t.Commit == "" || t.Policy.Env.ApplyOnMerge {
+		return "", nil
+	}
+	tip := t.Policy.Env.DeclaredAt
+	snap, snapErr := client.Snapshot(ctx)
+	d, err := client.Declaration(ctx, tip)
+	if err := errors.Join(snapErr, err); err != nil {
+		return "", err
+	}
+	recorded, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, tip)
+	switch {
+	case err != nil:
+		return "", err
+	case recorded != nil:
+		return "applyOnMerge was turned on without an approval; approve and merge a pull request with any edit to " + d.File, nil
+	case at.Env.InCI():
+		return "applyOnMerge takes effect when " + project.Short(tip) + " is recorded; run its record job again if that has failed", nil
+	}
+	return "applyOnMerge takes effect when " + project.Short(tip) + " is recorded", nil
 }
 
 func waitsForGreen(commit string) string {

@@ -34,7 +34,8 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	views, err := r.mergedViews(ctx, client, change, tip)
 	before, statesErr := PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
 	for i, v := range views {
-		if last, _ := StateAt(before, v.at.Env.Name, v.at.Member); isFinal(last) {
+		last, shown := StateAt(before, v.at.Env.Name, v.at.Member)
+		if isFinal(last) || !shown && v.predates && hasFinished(before) {
 			views[i].frozen, views[i].done = true, true
 		}
 	}
@@ -65,9 +66,11 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 		return nil, err
 	}
 	var errs []error
+	merged, _ := client.Declaration(ctx, change.MergeCommit) // nil if it is invalid or not fetched
 	for _, at := range places {
 		m := &merge{Reconciler: r, client: client, change: change, policy: gating.PolicyOf(b.Declaration, at.Env), at: at, snap: snap}
 		v, err := m.view(ctx)
+		v.predates = merged != nil && !gating.Declares(merged, m.policy)
 		v.keepNote = at.Env.MergeApproves && m.facts.RecordDue
 		v.unlinked = !r.byJob(at) && recording.RecordedAsDirect(snap, at, change.MergeCommit)
 		if errs = append(errs, err); err == nil {
@@ -363,11 +366,16 @@ func (m *merge) awaiting(ctx context.Context) (state, description string, err er
 	if b, err := m.whyBlocked(ctx, m.client, m.change); err != nil || b.State != "" {
 		return b.State, b.Description, err
 	}
-	_, err = applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
+	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
 	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 		return note.Failure, note.Description(refusal.Message), nil
+	} else if err != nil {
+		return "", "", err
 	}
-	return note.Pending, waitsForGreen(m.change.MergeCommit), err
+	if why, err := m.whyNotOnMerge(ctx, m.client, m.at, t); err != nil || why != "" {
+		return note.Pending, note.Description(why), err
+	}
+	return note.Pending, waitsForGreen(m.change.MergeCommit), nil
 }
 
 // addPlan keeps the pull request's plan in the note until a run replaces it.

@@ -40,7 +40,7 @@ func supersededView(at place, commit string) view {
 
 // isFinal reports whether a merged pull request was shown with each change applied or superseded.
 func isFinal(s PullState) bool {
-	return s.Done && s.Closed && (strings.HasPrefix(s.Status, "applied") || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
+	return s.finished() && (strings.HasPrefix(s.Status, "applied") || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
 }
 
 // IsSuperseded reports whether later merges undid a pull request before it applied. A state that an

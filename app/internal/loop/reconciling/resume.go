@@ -51,6 +51,7 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 
 func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Request) (a answer, _ error) {
 	var shown []note.Resumed
+	var off []string
 	kind := note.NothingStopped
 	if ask.Merge != "" {
 		kind = note.NothingOfPull
@@ -62,6 +63,14 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 		}
 		if ask.Merge != "" && (t.Commit == "" || t.Refusal != "" || !applying.Includes(t, ask.Merge)) {
 			kind = note.NotGreenYet
+			continue
+		}
+		why, err := q.whyNotOnMerge(ctx, q.client, at, t)
+		if err != nil {
+			return a, err
+		}
+		if why != "" {
+			off = append(off, at.Env.Name+": "+why)
 			continue
 		}
 		r, err := q.resumption(ctx, at, t, ask)
@@ -79,6 +88,9 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 		shown = append(shown, note.Resumed{
 			Env: at.Env.Name, Member: at.Member, Starts: r.Starts, Whole: !at.Env.ByRoot, Roots: r.Roots, Waits: r.Waits, Held: r.Held,
 		})
+	}
+	if a.rule == "" && len(off) > 0 {
+		return refusal(note.NotDone, note.Refused{Detail: strings.Join(off, "; ")}), nil
 	}
 	if a.rule == "" {
 		return refusal(kind, note.Refused{Resumed: shown}), nil

@@ -83,6 +83,14 @@ func StateAt(states []PullState, env, member string) (PullState, bool) {
 	return PullState{}, false
 }
 
+// finished reports that the pull request is merged or closed, and that nothing more was to happen in the place.
+func (p PullState) finished() bool { return p.Done && p.Closed }
+
+// hasFinished reports whether a pull request was shown, and has finished in every place.
+func hasFinished(states []PullState) bool {
+	return len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
+}
+
 func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []view, before []PullState) error {
 	states := make([]PullState, 0, len(views))
 	for _, v := range views {
@@ -118,7 +126,8 @@ func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change en
 func withFormer(views []view, before []PullState, change engine.Change) []view {
 	all := slices.Clone(views)
 	for _, old := range before {
-		if slices.ContainsFunc(views, func(v view) bool { return v.isAt(old.Env, old.Member) }) {
+		ended := old.finished() && change.State == engine.Merged // its result stays true
+		if ended || slices.ContainsFunc(views, func(v view) bool { return v.isAt(old.Env, old.Member) }) {
 			continue
 		}
 		state := note.Success // a place that was removed must not block the merge

@@ -35,6 +35,7 @@ type view struct {
 	done     bool            // nothing more will happen here
 	former   bool            // the pull request no longer concerns this place
 	unlinked bool            // its merge is recorded as a direct push
+	predates bool            // its merge is older than the environment
 	keepNote bool            // the merge record has yet to read which plan the note showed
 
 	final      bool // each of its changes is applied or superseded

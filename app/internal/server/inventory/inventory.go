@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -162,9 +163,11 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 	for _, env := range c.envs {
 		commits, lineErr := repository.MainlineOf(site, snap, env.Settings.Name, env.Member).Of(ctx, branch)
 		lastGreen, err := repository.LastGreen(ctx, site, commits)
-		if err := errors.Join(lineErr, err); err != nil {
+		policy, policyErr := gating.InForce(ctx, site, snap, gating.PolicyOf(bound.Declaration, env.Settings), env.Member)
+		if err := errors.Join(lineErr, policyErr, err); err != nil {
 			return err
 		}
+		env.Settings.ApplyOnMerge = policy.Env.ApplyOnMerge
 		line := rootstate.NewLine(repository.SHAs(commits))
 		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
 		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}

@@ -184,15 +184,11 @@ func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snap
 	if base != nil && recorded == nil && len(held) == 0 && t.records.Applied == nil { // the ledger knows no earlier rules
 		held = append(held, base)
 	}
-	return t.hold(in, tip, base, held...)
+	return t.hold(in, tip, held...)
 }
 
-// hold adds the rules of earlier declarations. An environment applies on merge only from a base at which it did too.
-// base may be nil.
-func (t *Target) hold(in ApplyInput, tip, base *project.Declaration, held ...*project.Declaration) error {
-	if base != nil && !slices.ContainsFunc(base.Envs(in.Env), func(env project.Env) bool { return env.Name == in.Env && env.ApplyOnMerge }) {
-		t.Policy.Env.ApplyOnMerge = false
-	}
+// hold adds the rules of earlier declarations.
+func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.Declaration) error {
 	t.Policy = gating.Beside(t.Policy, held...)
 	for _, d := range append([]*project.Declaration{tip}, held...) {
 		t.earlier = lists.Union(t.earlier, d.Earlier(in.Env))

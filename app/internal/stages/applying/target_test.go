@@ -22,7 +22,7 @@ func TestAHeldRuleBindsAnApplyBesideTheTip(t *testing.T) {
 			t.Parallel()
 			var got Target
 			in := ApplyInput{Branch: "main", Env: "prod"}
-			if err := errors.Join(got.bind(in, "prod", tt.tip), got.hold(in, tt.tip, tt.base, tt.base)); err != nil {
+			if err := errors.Join(got.bind(in, "prod", tt.tip), got.hold(in, tt.tip, tt.base)); err != nil {
 				t.Fatal(err)
 			}
 			if who := got.Policy.Env.Approvers; len(who) != 1 || who[0] != "github:alice" {

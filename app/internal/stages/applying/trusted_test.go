@@ -42,7 +42,7 @@ func TestAPolicyIsReadAtTheBaseAndAtTheTip(t *testing.T) {
 				t.Parallel()
 				var got Target
 				in := ApplyInput{Branch: "main", Env: "prod"}
-				if err := errors.Join(got.bind(in, "prod", at[1]), got.hold(in, at[1], at[0], at[0])); err != nil {
+				if err := errors.Join(got.bind(in, "prod", at[1]), got.hold(in, at[1], at[0])); err != nil {
 					t.Fatal(err)
 				}
 				env := got.Policy.Env

@@ -173,13 +173,14 @@ func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) {
 		return
 	}
 	ch.Roots = append(ch.Roots, s.declared.project.RootsChangedSince(before.project)...)
-	if env, declared := before.env(s.env.Name); declared {
-		_, stays := s.scanned.env(env.Name)
-		s.deletesEnv = !stays && before.checkout.Workspace.Declaration.HasEnvs() && len(s.envs) > 0
-		for _, c := range s.project.Components {
-			if c.ChangedByEnv(env, s.env) {
-				ch.Components = append(ch.Components, c.Name)
-			}
+	env, had := before.env(s.env.Name)
+	_, has := s.scanned.env(s.env.Name)
+	if had {
+		s.deletesEnv = !has && before.checkout.Workspace.Declaration.HasEnvs() && len(s.envs) > 0
+	}
+	for _, c := range s.project.Components {
+		if had && c.ChangedByEnv(env, s.env) || !had && has && s.env.Deploys(c) {
+			ch.Components = append(ch.Components, c.Name)
 		}
 	}
 	s.removed = lists.Union(s.removed, lists.Without(before.stacks(), s.stacks()))

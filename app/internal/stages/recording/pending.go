@@ -44,6 +44,12 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 		if err != nil {
 			return nil, err
 		}
+		if !begun {
+			due, err := in.sinceAdded(ctx, snap, b, env, line)
+			if err != nil || len(due) > 0 {
+				return due, err
+			}
+		}
 		// No older record exists on the first run, or after a force push replaced all recorded commits.
 		if !begun || len(line) < most {
 			return in.beginning(ctx, snap, b, line[:min(len(line), FirstContact)])

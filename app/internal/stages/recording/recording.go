@@ -96,7 +96,11 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	}
 	var written []record.Merge
 	var unplanned error
-	for _, env := range b.EnvsOf(in.Branch, st.DefaultEnv) {
+	envs, err := in.recordingOrder(ctx, b, b.EnvsOf(in.Branch, st.DefaultEnv))
+	if err != nil {
+		return nil, err
+	}
+	for _, env := range envs {
 		if in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI() {
 			continue
 		}

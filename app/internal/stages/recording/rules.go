@@ -21,7 +21,7 @@ import (
 )
 
 // policyAtBase returns the rules that the commit was merged under. A commit is not checked by its own rules,
-// and the apply checks the later ones. tip is used where the base lacks the environment.
+// and the apply checks the later ones. Where the base lacks the environment, tip holds beside the base's other rules.
 func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gating.Policy) (gating.Policy, error) {
 	p, site := tip, r.in.Site
 	d, err := site.Declaration(ctx, r.base())
@@ -29,6 +29,7 @@ func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip ga
 		return p, err
 	}
 	if err == nil && d.HasEnvs() == b.HasEnvs() {
+		p = gating.Beside(p, d)
 		for _, env := range d.EnvsOf(r.in.Branch, tip.Env.Name) {
 			if env.Name == tip.Env.Name {
 				env.Gate, env.RequireReview, env.ByRoot = cmp.Or(r.in.Gate, env.Gate), env.RequireReview || r.in.RequireReview, tip.Env.ByRoot
@@ -91,9 +92,13 @@ func (r *recording) wrote(c forges.Comment, waiver gate.Record, self engine.Acto
 	})
 }
 
+func approvesRules(m record.Merge) bool {
+	return m.ApprovedSources[project.RulesMember] != "" || len(m.RulesWaivedBy) > 0
+}
+
 // heldRules returns the commits whose rules hold after a merge, because their owners did not approve a change.
 func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) ([]string, error) {
-	if m.ApprovedSources[project.RulesMember] != "" || len(m.RulesWaivedBy) > 0 {
+	if approvesRules(m) {
 		return nil, nil
 	}
 	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Member)
@@ -104,7 +109,17 @@ func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m reco
 	if err == nil {
 		err = planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Member, rules.Rulebook, merged)
 	}
+	if err != nil {
+		return nil, err
+	}
 	_, held := rules.Changes(merged)
+	if len(held) == 0 || rules.Rulebook[0].Env != nil {
+		return held, nil
+	}
+	accepted, err := r.acceptsAdded(snap, m, rules.Rulebook[0], merged)
+	if accepted {
+		_, held = rules.Rulebook[1:].Changes(merged) // a reused name has its last rules there
+	}
 	return held, err
 }
 

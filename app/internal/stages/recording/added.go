@@ -1,0 +1,155 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// sinceAdded lists the first commits to record of an environment that was added to a branch in use, oldest first.
+// They start with the commit that added it, or with what an environment that it may replace has left unapplied.
+// For any other environment, it returns none.
+func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) ([]git.Commit, error) {
+	count, before, err := in.lastWithout(ctx, gating.PolicyOf(b.Declaration, env), line)
+	if err != nil || before == nil {
+		return nil, err
+	}
+	inUse := false
+	for _, member := range repository.MembersOf(b) {
+		bases, err := in.basesAt(snap, project.LedgerPrefix(member), before, line)
+		if err != nil {
+			return nil, err
+		}
+		inUse = inUse || len(bases) > 0
+		for name, base := range bases {
+			if hasEnv(b.Declaration, in.Branch, name) {
+				continue
+			}
+			unapplied, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Stop: base, Max: len(line)})
+			if err != nil && !errors.Is(err, git.ErrUnknownRevision) { // the branch was rewritten since
+				return nil, err
+			}
+			count = max(count, len(unapplied))
+		}
+	}
+	if !inUse {
+		return nil, nil
+	}
+	count = max(count, repository.IndexOf(line, in.Since))
+	due := slices.DeleteFunc(slices.Clone(line[:count]), func(c git.Commit) bool { return c.Parent == "" })
+	slices.Reverse(due)
+	return due, nil
+}
+
+// lastWithout finds the newest valid declaration on a line that lacks an environment, and its position.
+// It returns nil if the environment is as old as the declaration or the line.
+func (in RecordInput) lastWithout(ctx context.Context, p gating.Policy, line []git.Commit) (int, *project.Declaration, error) {
+	for i, c := range line {
+		d, err := in.Site.Declaration(ctx, c.SHA)
+		switch {
+		case errors.Is(err, project.ErrNoDeclaration):
+			return 0, nil, nil
+		case err != nil && failure.ForUser(err) == nil:
+			return 0, nil, err
+		case err == nil && !gating.Declares(d, p):
+			return i, d, nil
+		}
+	}
+	return 0, nil, nil
+}
+
+// basesAt returns the commit that each environment of a declaration has applied, or will first apply from.
+// It leaves out those without records.
+func (in RecordInput) basesAt(snap *ledger.Snapshot, prefix string, d *project.Declaration, line []git.Commit) (map[string]string, error) {
+	names, err := in.envNames(snap, prefix, d)
+	if err != nil {
+		return nil, err
+	}
+	bases := map[string]string{}
+	for _, name := range names {
+		env, err := repository.ReadDeployed(snap, prefix, name)
+		if err == nil && env.Base() == "" {
+			env.First, err = RecordedFrom(snap, prefix, name, line)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if env.Base() != "" {
+			bases[name] = env.Base()
+		}
+	}
+	return bases, nil
+}
+
+func (in RecordInput) envNames(snap *ledger.Snapshot, prefix string, d *project.Declaration) (names []string, _ error) {
+	if !d.HasEnvs() { // the default environment can have any name
+		return repository.DeployedEnvs(snap, prefix)
+	}
+	for _, env := range d.EnvsOf(in.Branch, "") {
+		names = append(names, env.Name)
+	}
+	return names, nil
+}
+
+func hasEnv(d *project.Declaration, branch, name string) bool {
+	return slices.ContainsFunc(d.EnvsOf(branch, name), func(e project.Env) bool { return e.Name == name })
+}
+
+// recordingOrder puts the environments last that the commits to record may add, because acceptsAdded reads
+// the records of the others.
+func (in RecordInput) recordingOrder(ctx context.Context, b repository.Bound, envs []project.Env) ([]project.Env, error) {
+	if len(envs) < 2 {
+		return envs, nil
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	before, _ := in.Site.Declaration(ctx, in.Tip+"^") // nil if there is no valid one
+	var older, unrecorded, added []project.Env
+	for _, env := range envs {
+		begun, err := Begun(snap, b, env)
+		switch {
+		case err != nil:
+			return nil, err
+		case before != nil && !hasEnv(before, in.Branch, env.Name):
+			added = append(added, env)
+		case !begun:
+			unrecorded = append(unrecorded, env)
+		default:
+			older = append(older, env)
+		}
+	}
+	return slices.Concat(older, unrecorded, added), nil
+}
+
+// acceptsAdded reports whether the rules of a base stop holding in an environment that its merge adds. The pull
+// request had no plan for that one, so the approvals of its rules in all the others count.
+func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, merged project.RuleSet) (accepted bool, _ error) {
+	if base.Declaration == nil || merged.Env == nil {
+		return false, nil
+	}
+	if !base.Declaration.HasEnvs() { // only the default environment had applyOnMerge off
+		other := func(c project.RuleChange) bool { return c.Old.Name != "applyOnMerge" }
+		return m.Env != r.DefaultEnv && !slices.ContainsFunc(base.Changes(merged), other), nil
+	}
+	for _, env := range base.Declaration.EnvsOf(r.in.Branch, "") {
+		if !hasEnv(merged.Declaration, r.in.Branch, env.Name) {
+			continue
+		}
+		theirs, err := repository.ReadMerge(snap, project.LedgerPrefix(m.Member), env.Name, m.Commit)
+		if err != nil || theirs == nil || !approvesRules(*theirs) {
+			return false, err
+		}
+		accepted = true
+	}
+	return accepted, nil
+}
