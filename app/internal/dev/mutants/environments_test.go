@@ -49,6 +49,30 @@ var environments = []mutant{
 		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{
+		name: "environment: applyOnMerge needs no approval", function: "whenApplies",
+		old: "!old.ApplyOnMerge && now.ApplyOnMerge", new: "false", killers: "./engine/project", run: "TestAWeakerRuleHolds",
+	},
+	{
+		name: "environment: a new one drops the review rule", function: "settingsBefore",
+		old: "old.RequireReview = d.ReviewRules", new: "_ = d", killers: "./engine/project", run: "TestANewEnvironment",
+	},
+	{
+		name: "environment: a new one needs no approval of the others", function: "acceptsAdded",
+		old: "!approvesRules(*theirs)", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange", slow: true,
+	},
+	{
+		name: "environment: a new one skips older roots", function: "compare",
+		old: "!had && has &&", new: "false && has &&", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange/an_added_environment.*/job", slow: true,
+	},
+	{
+		name: "environment: a new name forgets unapplied merges", function: "sinceAdded",
+		old: "max(count, len(unapplied))", new: "max(count, -len(unapplied))", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange", slow: true,
+	},
+	{
+		name: "environment: a fast-forward hides unrecorded merges", function: "mayHideMerges",
+		old: "return l.merged &&", new: "return false &&", killers: "./app/internal/e2e/scenarios", run: "TestFastForwardAfterAnUpdate/a_merge_becomes.*/job", slow: true,
+	},
+	{
 		name: "environment: any list of approvers is as strict", function: "widerApprovers",
 		old: "list != nil && within(list, old.Approvers)", new: "list != nil", killers: "./engine/project", run: "TestLostRules",
 	},

@@ -35,6 +35,9 @@ func MainlineOf(client *Client, snap *ledger.Snapshot, env string, members ...st
 // BranchMainline returns the mainline by the records of all environments of a branch, for green tags,
 // which they share. It uses the ledger as it was last fetched.
 func BranchMainline(ctx context.Context, client *Client, branch, tip string) (Mainline, error) {
+	if client.Ledger == nil {
+		return Mainline{client: client}, nil
+	}
 	b, boundErr := client.Bound(ctx, tip)
 	snap, err := client.Ledger.Offline(ctx)
 	if err := errors.Join(boundErr, err); err != nil {
@@ -69,7 +72,7 @@ func (m Mainline) Of(ctx context.Context, branch string) ([]git.Commit, error) {
 // commit is the one that the branch was at.
 func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commit, error) {
 	line, err := m.client.Clone.FirstParents(ctx, tip, w)
-	if err != nil || !slices.ContainsFunc(line, func(c git.Commit) bool { return len(c.Parents) > 1 }) {
+	if err != nil || len(m.envs) == 0 || !slices.ContainsFunc(line, func(c git.Commit) bool { return len(c.Parents) > 1 }) {
 		return line, err
 	}
 	found, err := m.route(ctx, line[0].SHA, w.Stop)

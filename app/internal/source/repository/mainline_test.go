@@ -1,0 +1,69 @@
+package repository_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// main was at start, first and second, and was then fast-forwarded to head. dev has recorded the other side.
+func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
+	t.Parallel()
+	remote, ids, names := gittest.Bare(t), map[string]string{}, map[string]string{}
+	declaration := map[string][]byte{"chant.workspace.json": []byte(`{"name": "w", "schema": 1, "x-bot": {"envs": [
+		{"name": "prod", "branch": "main"}, {"name": "dev", "gate": "dev", "branch": "develop"}]}}`)}
+	commit := func(name, from string, merge ...string) {
+		ids[name] = gittest.Write(t, remote, gittest.Commit{Branch: "main", Message: name, Files: declaration, From: ids[from], Merge: merge})
+		names[ids[name]] = name
+	}
+	commit("start", "")
+	commit("first", "start")
+	commit("second", "first")
+	commit("own", "start")
+	commit("update", "own", ids["second"])
+	commit("head", "update")
+	gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{
+		record.MergePath("", "prod", ids["first"]): []byte("{}"),
+		record.AppliesPath("", "dev", ids["own"]):  []byte("{}"),
+	}})
+	site := stagetest.NewSite(t, remote)
+	stagetest.Must(t, repository.FetchWithLedger(t.Context(), site, "main"))
+
+	check := func(what, want string, line []git.Commit, err error) {
+		t.Helper()
+		stagetest.Must(t, err)
+		var got []string
+		for _, c := range line {
+			got = append(got, names[c.SHA]+">"+names[c.Parent])
+		}
+		if !slices.Equal(got, strings.Fields(want)) {
+			t.Errorf("%s: got %v, want %s", what, got, want)
+		}
+	}
+	const whole = "head>update update>second second>first first>start start>"
+	for name, tt := range map[string]struct {
+		env  string
+		walk git.Walk
+		want string
+	}{
+		"all":                     {"prod", git.Walk{}, whole},
+		"the newest":              {"prod", git.Walk{Max: 3}, "head>update update>second second>first"},
+		"down to a second parent": {"prod", git.Walk{Stop: ids["second"]}, "head>update update>second"},
+		"past a second parent":    {"prod", git.Walk{Stop: ids["start"]}, "head>update update>second second>first first>start"},
+		"another environment":     {"dev", git.Walk{}, "head>update update>own own>start start>"},
+	} {
+		line, err := repository.MainlineOf(site, nil, tt.env, "").Walk(t.Context(), ids["head"], tt.walk)
+		check(name, tt.want, line, err)
+	}
+	_, line, err := site.History(t.Context(), "main")
+	check("the branch's", whole, line, err)
+	_, line, err = (&repository.Site{Clone: site.Clone}).History(t.Context(), "main")
+	check("without a ledger", "head>update update>own own>start start>", line, err)
+}
