@@ -25,6 +25,7 @@ var releasedDatabases = []struct {
 	{"e5b3fd1", "testdata/released/chant.db.gz", 14},
 	{"ec6d493", "testdata/released/ec6d493/chant.db.gz", 17},
 	{"7da1af66", "testdata/released/7da1af66/chant.db.gz", 17},
+	{"ff5245b1", "testdata/released/ff5245b1/chant.db.gz", 17},
 }
 
 func noError(t *testing.T, err error) {

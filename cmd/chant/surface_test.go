@@ -30,7 +30,10 @@ func TestReleasedSurfaceStillExists(t *testing.T) {
 		}
 		return
 	}
-	for _, file := range []string{"testdata/released/surface.txt", "testdata/released/ec6d493/surface.txt", "testdata/released/7da1af66/surface.txt"} {
+	for _, file := range []string{
+		"testdata/released/surface.txt", "testdata/released/ec6d493/surface.txt", "testdata/released/7da1af66/surface.txt",
+		"testdata/released/ff5245b1/surface.txt",
+	} {
 		released, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

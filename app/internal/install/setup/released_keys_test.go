@@ -33,7 +33,17 @@ func TestReleasedOIDCKeysStillSign(t *testing.T) {
 		newServer(t, "").writeKeys(filepath.Join(dir, "oidc"))
 		return
 	}
-	s := releasedServer(t, "7da1af66", "oidc")
+	for _, release := range []string{"7da1af66", "ff5245b1"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			keysStillSign(t, release)
+		})
+	}
+}
+
+func keysStillSign(t *testing.T, release string) {
+	t.Helper()
+	s := releasedServer(t, release, "oidc")
 	var released publicKeys
 	check(t, json.Unmarshal(s.stateFile("keys.json"), &released))
 	if got, want := must(json.Marshal(s.publicKeys())), must(json.Marshal(released)); !slices.Equal(got, want) {
