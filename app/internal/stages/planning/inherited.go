@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -45,12 +46,12 @@ func (s *scope) declaresHere(envs []project.Env, name string) bool {
 // inheritFrom handles one former owner. applied says that this environment has applied a commit.
 func (s *scope) inheritFrom(ctx context.Context, in PlanInput, snap *ledger.Snapshot, former string, applied bool) error {
 	gained := s.statesIn(s.env)
-	if applied {
-		if err := s.dropOwned(ctx, in, snap, former, gained); err != nil || len(gained) == 0 {
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), former)
+	if err == nil && applied {
+		if err := s.dropOwned(ctx, in, snap, records, gained); err != nil || len(gained) == 0 {
 			return err
 		}
 	}
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), former)
 	roots := records.Commits()
 	for _, commit := range lists.Union([]string{roots.Commit}, slices.Sorted(maps.Values(roots.Ahead))) {
 		if err == nil {
@@ -100,7 +101,7 @@ func (s *scope) inheritAt(ctx context.Context, in PlanInput, snap *ledger.Snapsh
 
 // dropOwned deletes the states that this environment has applied since the former owner went. It
 // could not have done so without the approval of their move.
-func (s *scope) dropOwned(ctx context.Context, in PlanInput, snap *ledger.Snapshot, former string, states map[stateID]*project.Component) error {
+func (s *scope) dropOwned(ctx context.Context, in PlanInput, snap *ledger.Snapshot, former rootstate.Env, states map[stateID]*project.Component) error {
 	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), s.env.Name)
 	if err != nil {
 		return err
@@ -109,12 +110,17 @@ func (s *scope) dropOwned(ctx context.Context, in PlanInput, snap *ledger.Snapsh
 	if err != nil {
 		return err
 	}
+	for _, theirs := range append(slices.Collect(maps.Values(former.Commits().Ahead)), former.Base()) {
+		if newer, _ := in.Site.Clone.IsAncestor(ctx, commit, theirs); newer { // as after renaming an environment back
+			return nil
+		}
+	}
 	if !slices.ContainsFunc(files, s.placesState) {
 		clear(states)
 		return nil
 	}
 	return in.withCommit(ctx, commit, func(last *scanned) error {
-		if last == nil || s.declaresHere(last.checkout.Workspace.Declaration.Envs(s.env.Name), former) {
+		if last == nil || s.declaresHere(last.checkout.Workspace.Declaration.Envs(s.env.Name), former.Name) {
 			return nil
 		}
 		if own, declared := last.env(s.env.Name); declared {
