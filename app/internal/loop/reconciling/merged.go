@@ -34,12 +34,14 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	views, err := r.mergedViews(ctx, client, change, tip)
 	before, statesErr := PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
 	for i, v := range views {
-		last, shown := StateAt(before, v.at.Env.Name, v.at.Member)
-		if isFinal(last) || !shown && v.predates && hasFinished(before) {
+		if hasEnded(v, before) {
 			views[i].frozen, views[i].done = true, true
 		}
 	}
 	err = r.show(ctx, client, change, views, errors.Join(err, statesErr))
+	if err == nil {
+		err = r.showFormerNames(ctx, client, change, views, before)
+	}
 	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
 		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
 	}

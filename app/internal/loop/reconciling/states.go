@@ -86,9 +86,12 @@ func StateAt(states []PullState, env, member string) (PullState, bool) {
 // finished reports that the pull request is merged or closed, and that nothing more was to happen in the place.
 func (p PullState) finished() bool { return p.Done && p.Closed }
 
-// hasFinished reports whether a pull request was shown, and has finished in every place.
-func hasFinished(states []PullState) bool {
-	return len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
+// hasEnded reports whether a merged pull request is not shown again in a view's place. It is final there, or it
+// had finished everywhere before that environment was added or got its name back.
+func hasEnded(v view, states []PullState) bool {
+	last, shown := StateAt(states, v.at.Env.Name, v.at.Member)
+	finished := len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
+	return isFinal(last) || finished && (!shown && v.predates || last.Former && slices.ContainsFunc(states, isFinal))
 }
 
 func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []view, before []PullState) error {
@@ -134,7 +137,11 @@ func withFormer(views []view, before []PullState, change engine.Change) []view {
 		if old.BaseBranch != change.BaseBranch {
 			state = note.Pending
 		}
-		v := progressView(old.place(), project.StagePlan, state, note.Description("not planned for pull requests into "+change.BaseBranch))
+		why := "not planned for pull requests into " + change.BaseBranch
+		if change.State == engine.Merged && old.BaseBranch == change.BaseBranch {
+			why = "no longer declared for " + change.BaseBranch + "; if it was renamed, see its new name"
+		}
+		v := progressView(old.place(), project.StagePlan, state, note.Description(why))
 		v.former, v.done = true, true
 		reused := slices.ContainsFunc(views, func(other view) bool {
 			name := v.at.Context(project.StagePlan)
