@@ -62,6 +62,10 @@ var environmentScenarios = []struct {
 		w.merge(p)
 		w.say(p, remark{"bob", w.line(p, "test", "green-"), refused("wrote")})
 		w.holds("b", "first")
+		if w.host == "server" { // the name that its status had before the merge
+			w.status(p, "chant/apply", "pending", "in test, ")
+			defer w.status(p, "chant/apply", "success", "")
+		}
 		w.approve(p, "test", "green-")
 		w.noted(p, "test", ": applied")
 		w.holds("b", "second")
@@ -81,6 +85,7 @@ var environmentScenarios = []struct {
 		w.envs = []string{"live"}
 		w.merge(p)
 		line := w.line(p, "live", "green-")
+		w.status(waiting, "chant/apply", "pending", "")
 		w.say(p, remark{"robot-admin", line, counted("")})
 		w.holds("b", "first") // its author alone has approved
 		w.say(waiting, remark{"alice", w.line(waiting, "live", "green-"), counted("")})
@@ -89,6 +94,18 @@ var environmentScenarios = []struct {
 		w.say(applied, remark{"reader", "chant help", counted("")})
 		w.status(applied, "chant/apply", "success", "applied")
 		w.status(applied, "chant/plan", "success", "planned: 1 root")
+	}},
+	{"an environment that gets its name back keeps its rules", "server", []string{prodOn}, func(w *world) {
+		w.ship("prod", "a", "second")
+		rename := w.declare("rename", strings.Replace(prodOn, "prod", "live", 1)+reviewed)
+		w.envs = []string{"live"}
+		w.merge(rename)
+		w.approve(rename, "live", "green-")
+		w.status(rename, "chant/apply", "success", "")
+		back := w.declare("back", prodOn+" ")
+		w.envs = []string{"prod"}
+		w.merge(back)
+		w.noted(back, "prod", "keeps the approval rules of environment")
 	}},
 	{"applyOnMerge is turned on after a trial", "only server", []string{prodOff}, func(w *world) {
 		approved, ignored := w.propose("a", "second"), w.propose("b", "second")

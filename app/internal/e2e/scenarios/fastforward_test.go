@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -93,6 +95,40 @@ var fastForwards = []struct {
 		w.holds("a", "second")
 		w.holds("b", "third")
 	}},
+	{"the author of a commit that was pulled and pushed", "job", `"applyBy": "root"` + reviewed, func(w *world) {
+		local := forgetest.Must(w.repo.Commit("local", root("b", "second"), w.forge.User("bob")))
+		p := w.ship("prod", "a", "second")
+		w.check(w.repo.ForcePush("main", w.mergeCommit(local, "main"), w.forge.User("alice")))
+		w.react(merged, p)
+		if got := w.mergeRecord("main").Authors; len(got) != 1 || !strings.HasSuffix(got[0], ":bob") {
+			w.t.Errorf("the authors are %v", got)
+		}
+		w.holds("b", "first")
+	}},
+	{"records that an earlier release skipped or misplaced", "job", `"applyBy": "root"` + reviewed, func(w *world) {
+		start, p := forgetest.Must(w.repo.Head("main")), w.propose("b", "second")
+		w.ship("prod", "a", "second")
+		w.say(p, remark{"alice", "chant freeze prod b --reason upgrade", counted("")})
+		w.update(p, "b-second")
+		w.approve(p, "prod", "pr-")
+		w.fastForward(p)
+		skipped, last := w.propose("a", "third"), w.propose("b", "third")
+		w.merge(skipped, last)
+
+		old, right := w.mergeRecord(p.Head()), w.mergeRecord(p.Head())
+		old.Base, old.Approved, old.Approval = start, nil, record.Approval{Status: "pending"}
+		forgetest.Must(w.repo.Commit(ledger.Branch, map[string]string{record.MergePath("", "prod", p.Head()): string(old.JSON())}, w.forge.User("robot")))
+		forgetest.Must(w.repo.Remove(ledger.Branch, w.forge.User("robot"), record.MergePath("", "prod", skipped.MergeCommit())))
+		w.react(merged, last)
+		if got := w.mergeRecord(p.Head()); got.Base != right.Base || got.Approved == nil || *w.mergeRecord(skipped.MergeCommit()).PR != skipped.Number {
+			w.t.Errorf("the record of #1 is %+v", got)
+		}
+	}},
+}
+
+func (w *world) mergeRecord(rev string) record.Merge {
+	commit := strings.TrimSpace(gittest.Run(w.t, w.repo.Dir(), "rev-parse", rev))
+	return forgetest.Must(record.ParseMerge([]byte(forgetest.Must(w.repo.ReadFile(ledger.Branch, record.MergePath("", "prod", commit))))))
 }
 
 func TestFastForwardAfterAnUpdate(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
@@ -108,6 +109,34 @@ func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) 
 		return nil, err
 	}
 	return s.principals(found), nil
+}
+
+// PushAuthors is CommitAuthors for a commit of a mainline. If that is the merge of a git pull, it returns the authors
+// of the commits that it adds to the branch, because those get no records of their own.
+func PushAuthors(ctx context.Context, s *Client, pushed git.Commit) (authors []string, _ error) {
+	if len(pushed.Parents) < 2 || pushed.Parent == pushed.Parents[0] {
+		return s.CommitAuthors(ctx, pushed.SHA)
+	}
+	commits, err := s.Clone.Commits(ctx, pushed.Parent, pushed.SHA)
+	if err != nil {
+		return nil, err
+	}
+	var seen []string
+	for _, c := range commits {
+		addresses, err := s.Clone.Addresses(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		if len(lists.Without(addresses, seen)) == 0 || len(commits) > 1 && s.Clone.OnlyMerges(ctx, c, pushed.Parent) {
+			continue
+		}
+		own, err := s.CommitAuthors(ctx, c.SHA)
+		if err != nil {
+			return nil, err
+		}
+		seen, authors = lists.Union(seen, addresses), lists.Union(authors, own)
+	}
+	return authors, nil
 }
 
 func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {

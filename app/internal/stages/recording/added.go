@@ -6,12 +6,15 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // sinceAdded lists the first commits to record of an environment that was added to a branch in use, oldest first.
@@ -44,9 +47,7 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 		return nil, nil
 	}
 	count = max(count, repository.IndexOf(line, in.Since))
-	due := slices.DeleteFunc(slices.Clone(line[:count]), func(c git.Commit) bool { return c.Parent == "" })
-	slices.Reverse(due)
-	return due, nil
+	return toRecord(line[:count]), nil
 }
 
 // lastWithout finds the newest valid declaration on a line that lacks an environment, and its position.
@@ -152,4 +153,42 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 		accepted = true
 	}
 	return accepted, nil
+}
+
+// underFormerName returns the draft of a commit from before the environment was declared, if the commit has
+// environments that are gone since. It cannot be planned, because its roots may name those. So it has the changes
+// that they have recorded and not applied, without their approvals. Otherwise found is false.
+func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *project.Declaration, member string) (draft draftRecord, found bool, _ error) {
+	prefix := project.LedgerPrefix(member)
+	snap, err := r.in.Site.Snapshot(ctx)
+	if err != nil || gating.Declares(d, r.policy) {
+		return draft, false, err
+	}
+	names, err := r.in.envNames(snap, prefix, d)
+	if err != nil {
+		return draft, false, err
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return hasEnv(b.Declaration, r.in.Branch, name) })
+	var changed []string
+	for _, name := range names {
+		env, envErr := repository.ReadDeployed(snap, prefix, name)
+		m, err := repository.ReadMerge(snap, prefix, name, r.commit.SHA)
+		if err := errors.Join(envErr, err); err != nil {
+			return draft, false, err
+		}
+		if env.Applied != nil {
+			if applied, _ := r.in.Site.Clone.IsAncestor(ctx, r.commit.SHA, env.Applied.Commit); applied {
+				continue
+			}
+		}
+		if m == nil || rootstate.Concerns(*m, "", nil) == rootstate.Possible {
+			return notPlannedDraft(member, "environment "+name+" was renamed or deleted before it had planned this merge"), true, nil
+		}
+		changed = lists.Union(changed, m.Changed)
+	}
+	draft = draftRecord{member: member, plan: StoredPlan{Status: string(report.Nothing)}}
+	if len(changed) > 0 {
+		draft.plan = StoredPlan{Status: string(report.Planned), Shown: gating.Shown{Origin: &gating.Origin{Changed: changed}}}
+	}
+	return draft, len(names) > 0, nil
 }

@@ -85,6 +85,7 @@ func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env pr
 	if err != nil {
 		return nil, err
 	}
+	unlinked = slices.DeleteFunc(unlinked, func(c git.Commit) bool { return repository.IndexOf(due, c.SHA) >= 0 })
 	var all []landing
 	for i, commit := range slices.Concat(unlinked, due) {
 		l, isNew := landing{commit: commit}, i >= len(unlinked)

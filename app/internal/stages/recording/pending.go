@@ -17,7 +17,7 @@ import (
 // FirstContact is how many commits the first recording searches for approved merges.
 const FirstContact = 50
 
-// Unrecorded lists all commits after the newest recorded one, oldest first.
+// Unrecorded lists all commits after the newest recorded one, and earlier ones that need a new record, oldest first.
 func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env project.Env) ([]git.Commit, error) {
 	return in.unrecorded(ctx, b, env, in.mainline(b, env))
 }
@@ -37,8 +37,14 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 			return nil, err
 		}
 		due, met, err := aboveRecorded(snap, b, env, line)
-		if err != nil || met {
-			return due, err
+		if err != nil {
+			return nil, err
+		}
+		if met {
+			flawed, err := in.flawed(ctx, snap, b, env, mainline)
+			again := slices.DeleteFunc(line[len(due):], func(c git.Commit) bool { return !flawed[c.SHA] })
+			slices.Reverse(again)
+			return append(again, due...), err
 		}
 		begun, err := Begun(snap, b, env)
 		if err != nil {
@@ -58,24 +64,33 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 }
 
 // aboveRecorded lists the commits after the newest recorded one, oldest first. met reports whether line
-// has a recorded commit. The projects of b are recorded together, so the record of any will do.
+// has a recorded commit.
 func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) (due []git.Commit, met bool, err error) {
 	for _, c := range line {
-		for _, member := range repository.MembersOf(b) {
-			_, found, err := snap.Read(record.MergePath(project.LedgerPrefix(member), env.Name, c.SHA))
-			if err != nil {
-				return nil, false, err
-			}
-			if found {
-				slices.Reverse(due)
-				return due, true, nil
-			}
+		found, err := isRecorded(snap, b, env, c.SHA)
+		if err != nil {
+			return nil, false, err
+		}
+		if found {
+			slices.Reverse(due)
+			return due, true, nil
 		}
 		if c.Parent != "" { // nothing to measure a root commit from
 			due = append(due, c)
 		}
 	}
 	return nil, false, nil
+}
+
+// isRecorded reports whether a commit has a record. The projects of b are recorded together, so that of any will do.
+func isRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, commit string) (bool, error) {
+	for _, member := range repository.MembersOf(b) {
+		_, found, err := snap.Read(record.MergePath(project.LedgerPrefix(member), env.Name, commit))
+		if err != nil || found {
+			return found, err
+		}
+	}
+	return false, nil
 }
 
 // Begun reports whether an environment has any merge record.
@@ -90,7 +105,7 @@ func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, er
 }
 
 // beginning lists the commits of the first recording: those after the previous green commit or after
-// Since, whichever is older, plus older merges of pull requests that have a gate. The first apply
+// Since, whichever is older, or from the oldest merge of a pull request that has a gate. The first apply
 // starts where the records do, so it would lose a merge that is left out here.
 func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
 	previous, err := repository.LastGreen(ctx, in.Site, line[1:])
@@ -106,25 +121,24 @@ func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b re
 	if err != nil {
 		return nil, err
 	}
-	var due []git.Commit
-	for i, c := range line {
-		if c.Parent == "" {
-			continue
+	count := newest
+	for i := newest; i < len(line) && len(gates) > 0 && line[i].Parent != ""; i++ {
+		change, merged, err := mergedBy(ctx, in.Site, line[i].SHA, in.Branch)
+		if err != nil {
+			return nil, err
 		}
-		take := i < newest
-		if !take && len(gates) > 0 {
-			change, merged, err := mergedBy(ctx, in.Site, c.SHA, in.Branch)
-			if err != nil {
-				return nil, err
-			}
-			take = merged && gates[change.Number]
-		}
-		if take {
-			due = append(due, c)
+		if merged && gates[change.Number] {
+			count = i + 1
 		}
 	}
+	return toRecord(line[:count]), nil
+}
+
+// toRecord returns commits oldest first, without a root commit, which has nothing to be measured from.
+func toRecord(line []git.Commit) []git.Commit {
+	due := slices.DeleteFunc(slices.Clone(line), func(c git.Commit) bool { return c.Parent == "" })
 	slices.Reverse(due)
-	return due, nil
+	return due
 }
 
 // pullGates are the pull requests with a gate on the ledger.

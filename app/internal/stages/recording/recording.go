@@ -187,7 +187,7 @@ func (r *recording) readPeople(ctx context.Context, reviewed bool) (err error) {
 	}
 	if !r.merged {
 		if reviewed {
-			r.authors, err = site.CommitAuthors(ctx, r.commit.SHA)
+			r.authors, err = repository.PushAuthors(ctx, site, r.commit)
 		}
 		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
 		r.authors = repository.AuthorsRule(r.authors).Authors
@@ -240,7 +240,10 @@ func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) 
 			if r.in.OnlyMember && proj.Member != r.in.Member {
 				continue
 			}
-			d, err := r.planProject(ctx, checkout, proj, changes, dir)
+			d, found, err := r.underFormerName(ctx, b, checkout.Workspace.Declaration, proj.Member)
+			if err == nil && !found {
+				d, err = r.planProject(ctx, checkout, proj, changes, dir)
+			}
 			if err != nil {
 				return nil, err
 			}

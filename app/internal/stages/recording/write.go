@@ -18,7 +18,7 @@ import (
 )
 
 // write decides each project's approval on the current ledger and stores all records in one
-// write. Only a provisional record is ever replaced, and that of a direct push by its pull request's.
+// write.
 func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 	var out []record.Merge
 	written, err := r.in.Site.Ledger.UpdateFetched(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
@@ -29,7 +29,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			if err != nil {
 				return nil, err
 			}
-			if earlier != nil && (!earlier.Direct() || !r.merged) && (!earlier.Provisional || r.provisional(d)) {
+			if earlier != nil && !r.replaces(*earlier, d) {
 				continue
 			}
 			m, supplied, err := r.record(ctx, snap, d, earlier)
@@ -50,6 +50,12 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 		return files, nil
 	})
 	return out, repository.Pushed(written, err)
+}
+
+// replaces reports whether a record is provisional, lacks its pull request, or has the wrong base. No other is replaced.
+func (r *recording) replaces(earlier record.Merge, d draftRecord) bool {
+	wrongBase := earlier.Base != r.base() && (r.merged || earlier.PR == nil)
+	return earlier.Provisional && !r.provisional(d) || earlier.Direct() && r.merged || wrongBase
 }
 
 // files are a record and those of the earlier commits of its merge.
