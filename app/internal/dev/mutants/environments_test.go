@@ -30,7 +30,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: skipping a state makes it its owner", function: "dropOwned",
-		old: "Envs(s.env.Name), former)", new: `Envs(s.env.Name), "")`, killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "Envs(s.env.Name), former.Name)", new: `Envs(s.env.Name), "")`, killers: "./app/usecase", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: a held move does not stop the apply", function: "selectChanged",
