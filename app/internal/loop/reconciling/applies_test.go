@@ -162,6 +162,8 @@ func TestAnApplyThatMissedARecordRunsAgain(t *testing.T) {
 	due(false)
 	recordMerge(t, remote, commit, commit)
 	due(true)
-	a.Merges = []record.Merge{{Commit: commit}}
+	a.Merges = []record.Merge{{Commit: commit, Base: commit}}
 	due(false)
+	a.Merges[0].Base = strings.Repeat("1", 40) // the record has been corrected since
+	due(true)
 }
