@@ -73,7 +73,7 @@ var environmentScenarios = []struct {
 		w.status(earlier, "chant/apply@test", "", "")
 		w.audited("test")
 	}},
-	{"a renamed environment takes over what has not applied", "server", []string{prodOn + reviewed}, func(w *world) {
+	{"a renamed environment takes over what has not applied", "only server", []string{prodOn + reviewed}, func(w *world) {
 		applied, waiting := w.ship("prod", "a", "second"), w.open(w.forge.User("robot-admin"), "waiting", root("b", "second"))
 		w.line(waiting, "prod", "pr-")
 		w.merge(waiting)
@@ -172,7 +172,7 @@ var environmentScenarios = []struct {
 		w.approve(next, "test", "green-")
 		w.holds("b", "second")
 	}},
-	{"a reused name keeps its last rules", "server", []string{prodWithA, testWithB + `, "minApprovals": 2`}, func(w *world) {
+	{"a reused name keeps its last rules", "job", []string{prodWithA, testWithB + `, "minApprovals": 2`}, func(w *world) {
 		first := w.propose("b", "second")
 		w.approve(first, "test", "pr-")
 		w.say(first, remark{"robot-admin", w.line(first, "test", "pr-"), counted("")})

@@ -50,7 +50,7 @@ var fastForwards = []struct {
 		w.status(earlier, "chant/apply", "success", "applied: 1 root")
 		w.audited("pr-1", "pr-2", "pr-3")
 	}},
-	{"the author pulls the update into commits of their own", "server", `"applyBy": "root"`, func(w *world) {
+	{"the author pulls the update into commits of their own", "job", `"applyBy": "root"`, func(w *world) {
 		p := w.propose("b", "second")
 		first := p.Head()
 		w.ship("prod", "a", "second")
@@ -105,7 +105,7 @@ var fastForwards = []struct {
 		}
 		w.holds("b", "first")
 	}},
-	{"records that an earlier release skipped or misplaced", "job", `"applyBy": "root"` + reviewed, func(w *world) {
+	{"records that an earlier release skipped or misplaced", "only job", `"applyBy": "root"` + reviewed, func(w *world) {
 		start, p := forgetest.Must(w.repo.Head("main")), w.propose("b", "second")
 		w.ship("prod", "a", "second")
 		w.say(p, remark{"alice", "chant freeze prod b --reason upgrade", counted("")})
