@@ -111,11 +111,13 @@ func (r route) parentOf(run int) string {
 // knownRoutes saves listing the records and reading the history for each of a job's many walks.
 var knownRoutes, _ = lru.New[string, route](128)
 
-func (m Mainline) route(ctx context.Context, tip, stop string) (_ route, err error) {
+func (m Mainline) route(ctx context.Context, tip, stop string) (route, error) {
 	if m.snap == nil {
-		if m.snap, err = m.client.Snapshot(ctx); err != nil {
+		snap, err := m.client.Snapshot(ctx)
+		if err != nil {
 			return route{}, err
 		}
+		m.snap = snap
 	}
 	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
 	if known, found := knownRoutes.Get(key); found {
