@@ -1,7 +1,6 @@
 package reconciling
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -176,44 +174,4 @@ func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, 
 		return err
 	}
 	return r.saveTrouble(ctx, client, branch, "")
-}
-
-// inQueue is true of whatever a merge queue merges.
-const inQueue = "in the merge queue: planned again once merged and green, and applied only if approved"
-
-// MergeQueue sets the statuses that a merge queue or train waits for. They succeed at once, because
-// a queue admits only pull requests whose own statuses did, and nothing applies because of them.
-func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, sha string) error {
-	changes, err := client.Forge.ChangesOfCommit(ctx, client.Repo, sha)
-	if err != nil {
-		return fmt.Errorf("reading the pull requests of the queued commit %s: %w", project.Short(sha), err)
-	}
-	for _, c := range changes {
-		if c.State == engine.Open && c.Head == sha { // a payload must not make a waiting plan succeed
-			return r.raise(ctx, client.Repo, PullOf(c.Number))
-		}
-	}
-	queued := status{project.StagePlan, note.Success, inQueue}
-	if r.Job != nil {
-		r.Job.logf("%s", inQueue)
-		_, at, err := r.jobPlace(ctx, client)
-		if err != nil {
-			return err
-		}
-		return r.setStatuses(ctx, client, sha, []place{at}, queued)
-	}
-	// The forge does not say which branch the queue merges into.
-	b, _, err := client.BoundNow(ctx, client.DefaultBranch)
-	if err != nil {
-		return unlessGone(err)
-	}
-	places := b.Places(client.DefaultBranch, r.DefaultEnv)
-	for _, env := range b.Envs(r.DefaultEnv) {
-		for _, at := range b.Places(cmp.Or(env.Branch, client.DefaultBranch), r.DefaultEnv) {
-			if !slices.ContainsFunc(places, func(p place) bool { return p.Context(project.StagePlan) == at.Context(project.StagePlan) }) {
-				places = append(places, at)
-			}
-		}
-	}
-	return r.setStatuses(ctx, client, sha, places, queued)
 }
