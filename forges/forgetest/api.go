@@ -237,7 +237,7 @@ func (c *call) pull() (*Pull, *APIError) {
 // the endpoints of another.
 func (c *call) stored(kind CommentKind) (*comment, *APIError) {
 	found := c.repo.comments[c.id("comment")]
-	if found == nil || found.kind != kind {
+	if found == nil || found.kind != kind || c.f.lag.misses(found.id, found.author) {
 		return nil, notFound()
 	}
 	return found, nil

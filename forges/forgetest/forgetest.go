@@ -78,6 +78,7 @@ type Forge struct {
 	ahead    time.Duration
 	lastID   int64
 	budgets  budgets
+	lag      lag
 	linked   map[string]bool   // paths by repository ID that a redirect or Link header gave out
 	accounts map[string]*User  // by lower-case login
 	teams    map[string]*Team  // by "org/slug", lower case

@@ -123,7 +123,7 @@ func (d github) listComments(kind CommentKind) handler {
 		if err != nil {
 			return 0, nil, err
 		}
-		list := c.repo.commentsOf(kind, func(x *comment) bool { return x.pull == p })
+		list := c.repo.commentsOf(kind, func(x *comment) bool { return x.pull == p && !d.lag.misses(x.id, x.author) })
 		return 200, eachOf(c, list, d.renderComment), nil
 	}
 }
@@ -167,7 +167,7 @@ func (d github) listCommitComments(c *call) (int, any, *APIError) {
 	if err != nil {
 		return 0, nil, err
 	}
-	list := c.repo.commentsOf(CommitComment, func(x *comment) bool { return x.sha == sha })
+	list := c.repo.commentsOf(CommitComment, func(x *comment) bool { return x.sha == sha && !d.lag.misses(x.id, x.author) })
 	return 200, eachOf(c, list, d.renderComment), nil
 }
 

@@ -12,9 +12,9 @@ func (d github) reviewRoutes() []route {
 	}
 }
 
-// visible hides a pending review from everybody but its author.
+// visible hides a pending review from everybody but its author, and one that lags from all.
 func (d github) visible(c *call, v *review) bool {
-	return v.state != "PENDING" || v.author == c.grant.user
+	return (v.state != "PENDING" || v.author == c.grant.user) && !d.lag.misses(v.id, v.author)
 }
 
 func (d github) listReviews(c *call) (int, any, *APIError) {

@@ -110,7 +110,7 @@ func (d github) one(name string, e event, payload object) ([]message, error) {
 
 func changesFrom(from map[string]string) object {
 	changes := object{}
-	for _, field := range []string{"title", "body"} {
+	for _, field := range []string{"title", "body", "default_branch"} {
 		if was, ok := from[field]; ok {
 			changes[field] = object{"from": was}
 		}
