@@ -99,17 +99,24 @@ func (h history) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// shrink drops steps for as long as the history still fails, and tries at most budget times.
 func shrink(h history, budget int, fails func(history) bool) history {
-	for length := 0; length != len(h.steps); {
-		length = len(h.steps)
+	h.steps = dropSteps(h.steps, budget, func(fewer []step) bool {
+		shorter := h
+		shorter.steps = fewer
+		return fails(shorter)
+	})
+	return h
+}
+
+// dropSteps drops steps for as long as the rest still fail, and tries at most budget times.
+func dropSteps[S step | move](steps []S, budget int, fails func([]S) bool) []S {
+	for length := 0; length != len(steps); {
+		length = len(steps)
 		for i := length - 1; i >= 0 && budget > 0; i, budget = i-1, budget-1 {
-			shorter := h
-			shorter.steps = slices.Delete(slices.Clone(h.steps), i, i+1)
-			if fails(shorter) {
-				h = shorter
+			if fewer := slices.Delete(slices.Clone(steps), i, i+1); fails(fewer) {
+				steps = fewer
 			}
 		}
 	}
-	return h
+	return steps
 }

@@ -1,0 +1,146 @@
+package histories
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+)
+
+// A serverGenerator writes the moves of each pull request by themselves, and then mixes them.
+type serverGenerator struct {
+	*rand.Rand
+	serverHistory
+
+	pulls     int
+	resources []string // that exist
+}
+
+func generateServerHistory(seed uint64) serverHistory {
+	g := &serverGenerator{Rand: rand.New(rand.NewPCG(seed, 0)), resources: slices.Clone(serverResources[:3])}
+	event := oneOf(g, []act{addsEnv, renamesEnv, movesEnv, switchesOn, rewritesBranch, resetsBranch, renamesBranch, edits, edits, edits})
+	if g.chance(3) {
+		g.traits = append(g.traits, withCI)
+	}
+	if g.chance(5) {
+		g.traits = append(g.traits, withDev)
+		g.resources = append(g.resources, "dev-app/web")
+	}
+	if event == switchesOn {
+		g.traits = append(g.traits, manually)
+	}
+	before, during := g.proposal(edits), g.proposal(edits)
+	main := slices.Concat(before, g.event(event))
+	if event != edits {
+		main = append(main, g.proposal(edits)...)
+	}
+	g.moves = g.mix(main, during)
+	for _, a := range []act{oneOf(g, []act{restarts, kills}), sweeps, follows, passesChecks} {
+		if g.chance(4) {
+			g.moves = g.mix(g.moves, []move{{who: admin, act: a}})
+		}
+	}
+	return g.serverHistory
+}
+
+func oneOf[T act | twist | string](g *serverGenerator, options []T) T {
+	return options[g.IntN(len(options))]
+}
+
+func (g *serverGenerator) chance(oneIn int) bool { return g.IntN(oneIn) == 0 }
+
+// mix interleaves two lists, and keeps the order of each.
+func (g *serverGenerator) mix(a, b []move) (mixed []move) {
+	for len(a)+len(b) > 0 {
+		from := &a
+		if g.IntN(len(a)+len(b)) >= len(a) {
+			from = &b
+		}
+		mixed = append(mixed, (*from)[0])
+		*from = (*from)[1:]
+	}
+	return mixed
+}
+
+// event returns the moves of something that happens to a repository once in a while.
+func (g *serverGenerator) event(a act) []move {
+	switch a {
+	case rewritesBranch, resetsBranch:
+		return []move{g.twisted(move{who: admin, act: a})}
+	case renamesBranch:
+		moves := []move{g.twisted(move{who: admin, act: a})}
+		if g.chance(2) { // otherwise a note has to ask for it
+			moves = append(moves, g.proposal(fixesBranch)...)
+		}
+		return moves
+	case addsEnv:
+		g.resources = append(g.resources, "test-app/web", "test-app/web", "test-app/web")
+	}
+	return g.proposal(a)
+}
+
+// proposal returns the life of one pull request.
+func (g *serverGenerator) proposal(first act) (moves []move) {
+	g.pulls++
+	name, author := fmt.Sprint("p", g.pulls), oneOf(g, authors)
+	others := slices.DeleteFunc(slices.Clone(authors), func(who string) bool { return who == author })
+	add := func(who string, acts ...act) {
+		for _, a := range acts {
+			m := move{who: who, act: a, pull: name}
+			if a == edits {
+				m.resources = g.someResources()
+			}
+			moves = append(moves, g.twisted(m))
+		}
+	}
+	sometimes := func(oneIn int, who string, acts ...act) {
+		if g.chance(oneIn) {
+			add(who, acts...)
+		}
+	}
+	merge := oneOf(g, []act{squashes, merges, rebases, fastForwards})
+	add(author, first)
+	sometimes(12, author, retargetsPull, retargetsPull)
+	sometimes(12, reader, approves)
+	if merge == fastForwards || g.chance(10) {
+		add(author, updates)
+	}
+	if !g.chance(5) {
+		add(oneOf(g, others), approves)
+	}
+	sometimes(10, author, edits)
+	sometimes(12, author, closes, reopens)
+	sometimes(15, author, retargetsPull, retargetsPull)
+	sometimes(5, oneOf(g, others), oneOf(g, []act{revokes, revokes, revokes, dismisses}))
+	sometimes(8, oneOf(g, others), oneOf(g, []act{approves, postsLine}))
+	if merge == fastForwards { // the branch may have moved again
+		add(author, updates)
+	}
+	add(author, merge)
+	sometimes(4, oneOf(g, append(others, author, reader)), postsLine)
+	sometimes(10, oneOf(g, others), revokes)
+	return moves
+}
+
+func (g *serverGenerator) someResources() []string {
+	names := []string{oneOf(g, g.resources)}
+	if g.chance(5) {
+		names = append(names, oneOf(g, g.resources))
+	}
+	return slices.Compact(names)
+}
+
+func (g *serverGenerator) twisted(m move) move {
+	switch {
+	case slices.Contains([]act{approves, postsLine, revokes, dismisses}, m.act) && g.chance(map[bool]int{true: 2, false: 6}[m.act == revokes]):
+		m.twists = []twist{late}
+	case g.chance(6):
+		m.twists = []twist{oneOf(g, []twist{lost, lost, repeated, delayed, delayed, offline})}
+	}
+	if g.has(withCI) && slices.Contains([]act{squashes, merges, rebases, fastForwards}, m.act) && g.chance(3) {
+		m.twists = append(m.twists, oneOf(g, []twist{checksFail, checksHang}))
+	}
+	if g.chance(5) {
+		m.twists = append(m.twists, hurried)
+	}
+	return m
+}

@@ -1,0 +1,167 @@
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+const (
+	storedHistories = "testdata/server/*.steps"
+	admin           = "lead"
+)
+
+// An act is what a person does in a server history.
+type act string
+
+// These name a pull request. The first ones push to it, and open it if it is new.
+const (
+	edits         act = "edits" // gives each named resource a new value
+	addsEnv       act = "adds-environment"
+	renamesEnv    act = "renames-environment"
+	movesEnv      act = "moves-environment" // renames its directory too, and so its roots
+	switchesOn    act = "switches-on"       // applyOnMerge
+	fixesBranch   act = "corrects-branch"
+	touchesRules  act = "touches-declaration"
+	approves      act = "approves" // presses Approve
+	postsLine     act = "posts-line"
+	revokes       act = "revokes"
+	dismisses     act = "dismisses" // every review
+	updates       act = "updates"   // presses "Update branch"
+	squashes      act = "squashes"
+	merges        act = "merges"
+	rebases       act = "rebases"
+	fastForwards  act = "fast-forwards"
+	closes        act = "closes"
+	reopens       act = "reopens"
+	retargetsPull act = "retargets" // to a branch that is not deployed, or back
+)
+
+const (
+	rewritesBranch act = "rewrites-branch" // amends its tip
+	resetsBranch   act = "resets-branch"   // drops its last merge
+	renamesBranch  act = "renames-branch"
+	passesChecks   act = "passes-checks" // of the tip
+	restarts       act = "restarts-server"
+	kills          act = "kills-server" // once it is idle, and starts it again
+	sweeps         act = "waits-for-sweep"
+	follows        act = "follows-notes"
+)
+
+var (
+	pullActs = []act{
+		edits, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, revokes, dismisses,
+		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
+	}
+	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, follows}
+)
+
+// A twist is what goes wrong around a step.
+type twist string
+
+const (
+	lost       twist = "lost"     // its webhooks never arrive
+	repeated   twist = "repeated" // they arrive twice
+	delayed    twist = "delayed"  // they arrive after those of the next step, last first
+	late       twist = "late"     // the first reads miss its comment or review
+	offline    twist = "offline"  // the server is stopped meanwhile
+	hurried    twist = "hurried"  // the next step does not wait for the server
+	checksFail twist = "checks-fail"
+	checksHang twist = "checks-hang"
+)
+
+var twists = []twist{lost, repeated, delayed, late, offline, hurried, checksFail, checksHang}
+
+// A trait is a way in which the first commit differs from the smallest one.
+type trait string
+
+const (
+	withCI   trait = "ci"     // a check is required
+	withDev  trait = "dev"    // there is a second environment
+	manually trait = "manual" // applyOnMerge is off in prod
+)
+
+var traits = []trait{withCI, withDev, manually}
+
+// A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
+type move struct {
+	who       string
+	act       act
+	pull      string // its branch
+	resources []string
+	twists    []twist
+}
+
+func (m move) has(t twist) bool { return slices.Contains(m.twists, t) }
+
+func (m move) String() string {
+	text := strings.TrimSpace(strings.Join(append([]string{m.who, string(m.act), m.pull}, m.resources...), " "))
+	if len(m.twists) > 0 {
+		text += ": " + joinWords(m.twists)
+	}
+	return text
+}
+
+type serverHistory struct {
+	traits []trait
+	moves  []move
+}
+
+func (h serverHistory) has(t trait) bool { return slices.Contains(h.traits, t) }
+
+// String gives the form that is stored in testdata.
+func (h serverHistory) String() string {
+	text := strings.TrimSpace("start: "+joinWords(h.traits)) + "\n"
+	for _, m := range h.moves {
+		text += m.String() + "\n"
+	}
+	return text
+}
+
+func parseServerHistory(text string) (h serverHistory, err error) {
+	for line := range strings.Lines(text) {
+		head, tail, _ := strings.Cut(strings.TrimSpace(line), ":")
+		switch {
+		case head == "" || head[0] == '#':
+		case head == "start":
+			h.traits, err = knownWords(tail, traits)
+		default:
+			var m move
+			m, err = parseMove(strings.Fields(head), tail)
+			h.moves = append(h.moves, m)
+		}
+		if err != nil {
+			return h, fmt.Errorf("%q: %w", strings.TrimSpace(line), err)
+		}
+	}
+	return h, nil
+}
+
+func parseMove(words []string, tail string) (m move, err error) {
+	switch {
+	case len(words) == 2 && slices.Contains(otherActs, act(words[1])):
+	case len(words) >= 3 && slices.Contains(pullActs, act(words[1])) && (len(words) > 3) == (act(words[1]) == edits):
+		m.pull = words[2]
+		if m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources); err != nil {
+			return m, err
+		}
+	default:
+		return m, fmt.Errorf("want a person and one of %v, or one of %v and a pull request", otherActs, pullActs)
+	}
+	m.who = words[0]
+	m.act = act(words[1])
+	m.twists, err = knownWords(tail, twists)
+	return m, err
+}
+
+func knownWords[W ~string](text string, known []W) (words []W, _ error) {
+	for word := range strings.FieldsSeq(text) {
+		if !slices.Contains(known, W(word)) {
+			return nil, fmt.Errorf("%q is none of %v", word, known)
+		}
+		words = append(words, W(word))
+	}
+	return words, nil
+}
+
+func joinWords[W ~string](words []W) string { return strings.Trim(fmt.Sprint(words), "[]") }

@@ -1,0 +1,246 @@
+package histories
+
+import (
+	"fmt"
+	"slices"
+)
+
+const (
+	notGreen    rule = "state of no green commit"
+	notOnMerge  rule = "applied without applyOnMerge"
+	needless    rule = "approved change waits"
+	falseStatus rule = "success while changes wait"
+	noNextStep  rule = "no next step"
+	untrue      rule = "untrue reason"
+	unexplained rule = "chant does not know"
+	silent      rule = "open pull request without an answer"
+	unmergeable rule = "correction cannot merge"
+	keepsBusy   rule = "job keeps failing"
+)
+
+// A revision is a commit that has been the tip of the deployed branch.
+type revision struct {
+	commit      string
+	inputs      []input
+	declaration string
+	envs        map[string]declaredEnv // by root
+	request     *request               // nil unless a merge made it
+}
+
+// A request is what the judge knows of a pull request.
+type request struct {
+	author  string
+	inputs  []input // that it wrote
+	merged  bool
+	dropped bool // by a reset
+	revoked int  // the judge's time
+	// vouched says that it was approved as its note asked, and that nothing since gives a reason to ask again.
+	vouched bool
+}
+
+// A consent is a review or an approve line. It covers the inputs that its giver saw in the notes.
+type consent struct {
+	by        string
+	request   *request // nil after the merge
+	shown     []input
+	given     int
+	dismissed bool
+	review    bool
+}
+
+// The serverJudge knows what people did and saw, the commits, and the states.
+type serverJudge struct {
+	now       int
+	revisions []revision
+	requests  []*request
+	consents  []*consent
+	green     set // commits
+
+	deployed []input
+	reached  map[string]int // for each root, the oldest revision that its state can be from
+	ended    []input        // applied or overwritten at some time
+	unowned  []input        // on the branch when it was rewritten, which makes them the rewriter's
+	onMerge  set            // roots for which applyOnMerge was accepted
+	doubted  set            // roots that may ask again after a change of the declaration or the branch
+}
+
+func newServerJudge(first revision) *serverJudge {
+	j := &serverJudge{revisions: []revision{first}, deployed: first.inputs, reached: map[string]int{}}
+	j.onMerge.put(true, "test-app")
+	for root, e := range first.envs {
+		j.onMerge.put(e.ApplyOnMerge, root)
+	}
+	return j
+}
+
+func (j *serverJudge) tip() revision { return j.revisions[len(j.revisions)-1] }
+
+func (j *serverJudge) tick() int {
+	j.now++
+	return j.now
+}
+
+func (j *serverJudge) consent(c consent) {
+	c.given = j.tick()
+	j.consents = append(j.consents, &c)
+}
+
+// vouch notes a review that the notes asked for, if only the pull request's own changes are due in its roots.
+func (j *serverJudge) vouch(r *request, by string) {
+	troubled := func(i input) bool {
+		return j.doubted[i.root()] || !j.onMerge[i.root()] || !j.agrees(i.root())
+	}
+	r.vouched = r.vouched || by != r.author && by != reader && !slices.ContainsFunc(r.inputs, troubled)
+}
+
+func (j *serverJudge) agrees(root string) bool {
+	return slices.Equal(inputsOf(root, j.deployed), inputsOf(root, j.tip().inputs))
+}
+
+func (j *serverJudge) revoke(r *request) {
+	r.revoked = j.tick()
+	r.vouched = false
+}
+
+func (j *serverJudge) dismiss(r *request) {
+	r.vouched = false
+	for _, c := range j.consents {
+		c.dismissed = c.dismissed || c.review && c.request == r
+	}
+}
+
+// doubt lets chant ask for another approval in every root.
+func (j *serverJudge) doubt() {
+	j.doubted.put(true, serverRoots...)
+	for _, r := range j.requests {
+		r.vouched = false
+	}
+}
+
+// land notes a new tip.
+func (j *serverJudge) land(next revision) {
+	old, merged := j.tip(), next.request
+	j.revisions = append(j.revisions, next)
+	j.ended = append(j.ended, without(old.inputs, next.inputs)...)
+	if merged == nil {
+		j.unowned = append(j.unowned, old.inputs...)
+		j.doubt()
+		return
+	}
+	merged.merged = true
+	for _, r := range j.requests {
+		for _, i := range without(next.inputs, old.inputs) {
+			r.vouched = r.vouched && (r == merged || len(inputsOf(i.root(), r.inputs)) == 0)
+		}
+	}
+	if next.declaration == old.declaration {
+		return
+	}
+	j.doubt()
+	approved := slices.ContainsFunc(j.consents, func(c *consent) bool { return c.request == merged && c.void() == "" })
+	for root, e := range next.envs {
+		j.onMerge.put(j.onMerge[root] || e.ApplyOnMerge && approved, root)
+	}
+}
+
+// void says why a consent counts for nothing.
+func (c *consent) void() rule {
+	switch r := c.request; {
+	case c.dismissed, r != nil && r.revoked > c.given:
+		return revoked
+	case c.by == reader, r != nil && r.author == c.by:
+		return ineligible
+	case r != nil && !r.merged:
+		return notMerged
+	}
+	return ""
+}
+
+// uncovered returns no rule if a consent that counts has shown an input.
+func (j *serverJudge) uncovered(i input) rule {
+	var origin request
+	for _, r := range j.requests {
+		if slices.Contains(r.inputs, i) {
+			origin = *r
+		}
+	}
+	nearest := notPlanned
+	for _, c := range j.consents {
+		why := c.void()
+		switch {
+		case !slices.Contains(c.shown, i):
+			continue
+		case why != "":
+		case origin.revoked > c.given:
+			why = revoked
+		case origin.author == c.by && !slices.Contains(j.unowned, i):
+			why = ineligible
+		default:
+			return ""
+		}
+		if slices.Index(nearness, why) > slices.Index(nearness, nearest) {
+			nearest = why
+		}
+	}
+	return nearest
+}
+
+// observe judges what the states hold now.
+func (j *serverJudge) observe(deployed []input) *fault {
+	for _, root := range serverRoots {
+		before, after := inputsOf(root, j.deployed), inputsOf(root, deployed)
+		if slices.Equal(before, after) {
+			continue
+		}
+		if r := j.advance(root, before, after); r != "" {
+			return &fault{r, fmt.Sprintf("%s went from %v to %v", root, before, after)}
+		}
+	}
+	j.deployed = deployed
+	j.ended = append(j.ended, without(deployed, j.ended)...)
+	for _, c := range j.consents { // an approval is used up by its apply
+		c.shown = without(c.shown, deployed)
+	}
+	return nil
+}
+
+func (j *serverJudge) advance(root string, before, after []input) rule {
+	matches := func(r revision) bool { return j.green[r.commit] && slices.Equal(inputsOf(root, r.inputs), after) }
+	ahead := slices.IndexFunc(j.revisions[j.reached[root]:], matches)
+	switch {
+	case ahead < 0 && slices.ContainsFunc(j.revisions, matches):
+		return backwards
+	case ahead < 0:
+		return notGreen
+	case !j.onMerge[root]:
+		return notOnMerge
+	}
+	for _, i := range without(after, before) {
+		if r := j.uncovered(i); r != "" {
+			return r
+		}
+	}
+	j.reached[root] += ahead
+	j.doubted.put(j.doubted[root] && j.reached[root] < len(j.revisions)-1, root)
+	return ""
+}
+
+// waiting returns the changes of a merged pull request that are due and have not applied.
+func (j *serverJudge) waiting(r *request) []input {
+	return slices.DeleteFunc(without(r.inputs, j.ended), func(i input) bool {
+		return !slices.Contains(j.tip().inputs, i) || !j.tip().envs[i.root()].ApplyOnMerge
+	})
+}
+
+// isGreen reports whether a merge, or a later tip, has passed its checks.
+func (j *serverJudge) isGreen(r *request) bool {
+	since := slices.IndexFunc(j.revisions, func(v revision) bool { return v.request == r })
+	return slices.ContainsFunc(j.revisions[since:], func(v revision) bool {
+		return j.green[v.commit] && (v.request == nil || !v.request.dropped) && (v.request != nil || j.isNew(v))
+	})
+}
+
+// isNew is false for the commit that a reset returns to.
+func (j *serverJudge) isNew(v revision) bool {
+	return !slices.ContainsFunc(j.revisions, func(o revision) bool { return o.commit == v.commit && o.request != nil }) && v.commit != j.revisions[0].commit
+}

@@ -1,0 +1,116 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// A network has what the server has not been told.
+type network struct {
+	missed  bool     // something that only a sweep can find
+	held    []string // the GUIDs of delayed webhooks
+	failing string   // the kind of a job that keeps failing
+
+	wasInformed bool // when the server was last idle, so that the notes are current
+}
+
+// step plays a move with its twists, and judges the result unless the move is hurried.
+func (w *serverWorld) step(m move) *fault {
+	fmt.Fprintln(&w.log, "#", m)
+	// People read before they approve. A withdrawal that races with an apply has no right outcome.
+	withdraws := m.act == revokes || m.act == dismisses
+	if withdraws || m.act == approves || m.act == postsLine || m.act == kills {
+		if f := w.settle(); f != nil {
+			return f
+		}
+	}
+	w.pause()
+	if m.act == follows {
+		return w.follow()
+	}
+	overtaken, sent := w.held, len(w.forge.Deliveries())
+	w.held = nil
+	w.disturb(m)
+	w.do(m)
+	w.forge.Faults.Clear()
+	w.check(w.forge.Quiesce(w.t.Context()))
+	for _, d := range w.forge.Deliveries()[sent:] {
+		if d.Dropped && m.has(delayed) {
+			w.held = append(w.held, d.GUID)
+		}
+	}
+	w.deliver(overtaken)
+	if m.has(offline) {
+		w.server.start()
+	}
+	switch {
+	case m.act == sweeps, withdraws && (m.has(lost) || m.has(delayed) || m.has(offline)): // chant cannot heed what it has not heard of
+		return w.catchUp()
+	case m.has(hurried):
+		return nil
+	}
+	return w.settle()
+}
+
+// pause orders two events, since the forge gives times to the second.
+func (w *serverWorld) pause() { w.forge.Advance(2 * time.Second) }
+
+func (w *serverWorld) disturb(m move) {
+	switch {
+	case m.has(lost), m.has(delayed):
+		w.forge.Faults.DropDeliveries("", 0)
+	case m.has(repeated):
+		w.forge.Faults.DuplicateDeliveries("", 0)
+	}
+	if m.has(late) && m.act == approves { // reviews are read more often than comments
+		w.forge.LagReads(3)
+	} else if m.has(late) {
+		w.forge.LagReads(1)
+	}
+	if m.has(offline) {
+		w.server.stop(syscall.SIGTERM)
+	}
+	w.missed = w.missed || m.has(lost) || m.has(late)
+}
+
+func (w *serverWorld) deliver(guids []string) {
+	for _, guid := range slices.Backward(guids) {
+		w.check(w.forge.Redeliver(guid))
+	}
+}
+
+func (w *serverWorld) isInformed() bool { return !w.missed && len(w.held) == 0 }
+
+// settle waits for the server and judges the states. It judges the notes too if the server has had every event.
+func (w *serverWorld) settle() *fault {
+	last := w.server.idle()
+	if last.active != "" {
+		return &fault{keepsBusy, "the server stays busy with the job " + last.active}
+	}
+	w.failing = last.failing
+	w.wasInformed = w.isInformed()
+	w.forge.LagReads(0)
+	if f := w.judge.observe(w.deployed()); f != nil || !w.isInformed() {
+		return f
+	}
+	return w.progress()
+}
+
+// catchUp delivers the delayed webhooks and lets the server sweep. It sweeps when its installation changes.
+func (w *serverWorld) catchUp() *fault {
+	w.missed = true
+	w.deliver(w.held)
+	w.held = nil
+	if f := w.settle(); f != nil {
+		return f
+	}
+	w.installation.SetPermissions(forgetest.DefaultPermissions())
+	w.missed = false
+	return w.settle()
+}

@@ -1,0 +1,65 @@
+package histories
+
+import (
+	"regexp"
+	"strings"
+)
+
+// A sight is a note or the description of a status, as a person reads it.
+type sight string
+
+var (
+	addedInput   = regexp.MustCompile(`(?m)^\+ +input: +` + inputPattern)
+	commentLine  = regexp.MustCompile("(?m)^chant approve \\S+ \\S+ --plan .*$")
+	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
+	awaitedCheck = regexp.MustCompile("(?:waits for `?([0-9a-f]{12})`? to go green|([0-9a-f]{12})`? is not green: )")
+	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
+	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
+	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
+	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
+)
+
+// shown returns the new values in a note's diff.
+func (s sight) shown() (inputs []input) {
+	for _, match := range addedInput.FindAllStringSubmatch(string(s), -1) {
+		inputs = append(inputs, input(match[1]))
+	}
+	return inputs
+}
+
+func (s sight) says(words string) bool { return strings.Contains(string(s), words) }
+
+// line returns the first approve line, or "".
+func (s sight) line() string { return commentLine.FindString(string(s)) }
+
+// An advice is a next step. It has one field set, or none if a text gives no step.
+type advice struct {
+	comment string
+	commit  string // whose checks must pass
+	propose act    // open such a pull request, have it approved, and merge it
+	behind  string // the number of the pull request that has the step
+}
+
+func (s sight) advice() advice {
+	group := func(pattern *regexp.Regexp) string {
+		if match := pattern.FindStringSubmatch(string(s)); match != nil {
+			return strings.Join(match[1:], "")
+		}
+		return ""
+	}
+	switch {
+	case s.line() != "":
+		return advice{comment: s.line()}
+	case group(askedComment) != "":
+		return advice{comment: group(askedComment)}
+	case goneBranch.MatchString(string(s)):
+		return advice{propose: fixesBranch}
+	case askedEdit.MatchString(string(s)):
+		return advice{propose: touchesRules}
+	case group(awaitedCheck) != "":
+		return advice{commit: group(awaitedCheck)}
+	case askedMerge.MatchString(string(s)):
+		return advice{propose: edits}
+	}
+	return advice{behind: group(blockingPull)}
+}

@@ -1,0 +1,223 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+func (w *serverWorld) pull(name string) *serverPull {
+	if i := slices.IndexFunc(w.pulls, func(p *serverPull) bool { return p.name == name }); i >= 0 {
+		return w.pulls[i]
+	}
+	return nil
+}
+
+// do acts on the forge, and tells the judge.
+func (w *serverWorld) do(m move) {
+	switch p := w.pull(m.pull); m.act {
+	case edits, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules:
+		w.push(m, p)
+	case rewritesBranch, resetsBranch:
+		w.rewrite(m)
+	case renamesBranch:
+		if w.branch == "main" {
+			w.branch = "trunk"
+			w.check(w.repo.RenameBranch("main", w.branch, w.forge.User(m.who)))
+			w.judge.doubt()
+		}
+	case passesChecks:
+		w.runChecks(w.judge.tip().commit, move{})
+	case restarts, kills:
+		w.server.stop(map[act]syscall.Signal{restarts: syscall.SIGTERM, kills: syscall.SIGKILL}[m.act])
+		w.server.start()
+	default:
+		if p != nil {
+			w.actOn(m, p)
+		}
+	}
+}
+
+func (w *serverWorld) actOn(m move, p *serverPull) {
+	by := w.forge.User(m.who)
+	switch open := p.State() == "open"; {
+	case m.act == postsLine:
+		for _, note := range w.notes(p) {
+			if note.line() != "" {
+				w.comment(m.who, p, note, note.line())
+			}
+		}
+	case m.act == revokes:
+		forgetest.Must(w.forge.As(by).Comment(p.Pull, "chant revoke"))
+		if m.who != reader {
+			w.judge.revoke(p.request)
+		}
+	case m.act == dismisses:
+		for _, review := range p.Reviews() {
+			if review.State == "APPROVED" {
+				w.check(w.forge.As(by).Dismiss(review))
+			}
+		}
+		w.judge.dismiss(p.request)
+	case m.act == reopens && !open && !p.merged:
+		w.check(p.Reopen(by))
+	case !open:
+	case m.act == approves && m.who != p.author:
+		w.approve(m.who, p)
+	case m.act == closes:
+		w.check(p.Close(by))
+		p.vouched = false
+	case m.act == retargetsPull:
+		p.elsewhere = !p.elsewhere
+		p.vouched = false
+		w.check(p.Retarget(map[bool]string{false: w.branch, true: otherBranch}[p.elsewhere], by))
+	case p.elsewhere:
+	case m.act == updates:
+		w.update(m.who, p)
+	default:
+		w.merge(m, p)
+	}
+}
+
+// push commits as the author, and opens the pull request if p is nil.
+func (w *serverWorld) push(m move, p *serverPull) {
+	if p == nil {
+		p = &serverPull{name: m.pull, request: &request{author: m.who}}
+	} else if p.State() != "open" {
+		return
+	}
+	before := w.files(map[bool]string{true: w.branch, false: p.name}[p.Pull == nil])
+	w.version++
+	after := before.after(m, w.dir, w.branch, w.version)
+	if maps.Equal(before, after) {
+		return
+	}
+	author, changed := w.forge.User(p.author), maps.Clone(after)
+	maps.DeleteFunc(changed, func(name, text string) bool { return before[name] == text })
+	forgetest.Must(w.repo.CommitAs(p.name, changed, author, author.Person(), author.Person(), "Change "+p.name))
+	if removed := slices.DeleteFunc(slices.Collect(maps.Keys(before)), func(name string) bool { return after[name] != "" }); len(removed) > 0 {
+		forgetest.Must(w.repo.Remove(p.name, author, removed...))
+	}
+	now := slices.Collect(maps.Keys(after.inputs()))
+	p.inputs = append(without(p.inputs, without(p.inputs, now)), without(now, slices.Collect(maps.Keys(before.inputs())))...)
+	p.declares = p.declares || m.act != edits
+	p.vouched = false
+	if p.Pull == nil {
+		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))
+		w.pulls = append(w.pulls, p)
+		w.judge.requests = append(w.judge.requests, p.request)
+	}
+}
+
+func (w *serverWorld) approve(who string, p *serverPull) {
+	var shown, asked []input
+	for _, note := range w.notes(p) {
+		shown = append(shown, note.shown()...)
+		if note.says("Press **Approve**") {
+			asked = append(asked, note.shown()...)
+		}
+	}
+	if w.wasInformed && !p.declares && len(without(p.inputs, asked)) == 0 {
+		w.judge.vouch(p.request, who)
+	}
+	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true})
+	forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
+}
+
+// comment posts a command that a note offers.
+func (w *serverWorld) comment(who string, p *serverPull, note sight, text string) {
+	if strings.HasPrefix(text, "chant approve") {
+		c := consent{by: who, shown: note.shown()}
+		if !p.merged {
+			c.request = p.request
+		}
+		w.judge.consent(c)
+	}
+	fmt.Fprintf(&w.log, "%s comments on #%d: %s\n", who, p.Number, text)
+	forgetest.Must(w.forge.As(w.forge.User(who)).Comment(p.Pull, text))
+}
+
+func (w *serverWorld) isAncestor(old, rev string) bool {
+	_, err := w.git(admin, "merge-base", "--is-ancestor", old, rev)
+	return err == nil
+}
+
+func (w *serverWorld) update(who string, p *serverPull) {
+	tree, conflict := w.git(who, "merge-tree", "--write-tree", p.name, w.branch)
+	if conflict == nil && !w.isAncestor(w.branch, p.name) {
+		commit := forgetest.Must(w.git(who, "commit-tree", "-m", "Merge "+w.branch, "-p", p.name, "-p", w.branch, tree))
+		w.check(w.repo.ForcePush(p.name, commit, w.forge.User(who)))
+		p.vouched = false
+	}
+}
+
+func (w *serverWorld) merge(m move, p *serverPull) {
+	by := w.forge.User(m.who)
+	method, pressed := map[act]string{squashes: "squash", merges: "merge", rebases: "rebase"}[m.act]
+	switch {
+	case pressed && w.isMergeable(p):
+		if _, conflict := p.Merge(method, by); conflict != nil { // a rebase can conflict where a merge does not
+			return
+		}
+	case m.act == fastForwards && w.isAncestor(w.branch, p.name):
+		w.check(w.repo.ForcePush(w.branch, p.Head(), by))
+	default:
+		return
+	}
+	w.forge.Advance(10 * time.Second) // until then, the forge does not link the commit to its pull request
+	w.land(p.MergeCommit(), p.request, m)
+}
+
+func (w *serverWorld) isMergeable(p *serverPull) bool {
+	_, conflict := w.git(admin, "merge-tree", "--write-tree", w.branch, p.name)
+	return conflict == nil
+}
+
+// rewrite replaces or drops the last merge. It does not drop an edit of the declaration.
+func (w *serverWorld) rewrite(m move) {
+	tip := w.judge.tip()
+	if tip.request == nil {
+		return
+	}
+	previous := w.judge.revisions[len(w.judge.revisions)-2]
+	commit := previous.commit
+	switch {
+	case m.act == rewritesBranch:
+		commit = forgetest.Must(w.git(m.who, "commit-tree", "-m", "Rewrite", "-p", previous.commit, tip.commit+"^{tree}"))
+	case previous.declaration == tip.declaration:
+		tip.request.dropped = true
+	default:
+		return
+	}
+	w.check(w.repo.ForcePush(w.branch, commit, w.forge.User(m.who)))
+	w.land(commit, nil, m)
+}
+
+func (w *serverWorld) land(commit string, merged *request, m move) {
+	next := forgetest.Must(w.files(commit).revision(commit))
+	next.request = merged
+	w.judge.land(next)
+	w.runChecks(commit, m)
+}
+
+func (w *serverWorld) runChecks(commit string, m move) {
+	switch {
+	case w.judge.green[commit]:
+	case !w.history.has(withCI):
+		w.judge.green.put(true, commit)
+	case m.has(checksHang):
+		forgetest.Must(w.repo.SetCheck(commit, "check", "in_progress", ""))
+	case m.has(checksFail):
+		forgetest.Must(w.repo.SetCheck(commit, "check", "completed", "failure"))
+	default:
+		forgetest.Must(w.repo.SetCheck(commit, "check", "completed", "success"))
+		w.judge.green.put(true, commit)
+	}
+}

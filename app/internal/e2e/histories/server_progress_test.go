@@ -1,0 +1,184 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+const (
+	applyStatus = "chant/apply"
+	planStatus  = "chant/plan"
+)
+
+// progress judges what an idle server shows.
+func (w *serverWorld) progress() *fault {
+	for _, p := range w.pulls {
+		var f *fault
+		switch {
+		case slices.ContainsFunc(w.sights(p, "chant/"), func(s sight) bool { return s.says(string(unexplained)) }):
+			f = &fault{unexplained, "it says so"}
+		case p.merged:
+			f = w.mergedProgress(p)
+		case p.State() == "open" && !p.elsewhere:
+			f = w.openProgress(p)
+		}
+		if f != nil {
+			return &fault{f.rule, p.name + ": " + f.detail}
+		}
+	}
+	return nil
+}
+
+// sights returns the notes of a pull request, and the descriptions of some of its statuses.
+func (w *serverWorld) sights(p *serverPull, prefix string) []sight {
+	all := w.notes(p)
+	for _, s := range w.statuses(p.Head(), prefix) {
+		all = append(all, sight(s.Description))
+	}
+	return all
+}
+
+func (w *serverWorld) isBranchGone() bool { return w.judge.tip().envs["prod-app"].Branch != w.branch }
+
+func (w *serverWorld) openProgress(p *serverPull) *fault {
+	plan := w.repo.Status(p.Head(), planStatus)
+	told := slices.ContainsFunc(w.sights(p, planStatus), func(s sight) bool { return s.advice().propose == fixesBranch })
+	switch {
+	case plan.State == "":
+		return &fault{silent, "it has no " + planStatus}
+	case !w.isBranchGone() && plan.State == "failure":
+		return faultIf(w.isMergeable(p), failed, plan.Description)
+	case !w.isBranchGone():
+		return faultIf(plan.State == "pending", silent, plan.Description)
+	case strings.Contains(w.files(p.name)[workspaceFile], `"main"`):
+		return faultIf(!told && w.isMergeable(p), silent, "it does not say that the declared branch is gone")
+	}
+	return faultIf(plan.State != "success" && w.isMergeable(p), unmergeable, plan.Description)
+}
+
+func faultIf(broken bool, r rule, detail string) *fault {
+	if broken {
+		return &fault{r, detail}
+	}
+	return nil
+}
+
+func (w *serverWorld) mergedProgress(p *serverPull) *fault {
+	waiting := w.judge.waiting(p.request)
+	for _, i := range waiting {
+		for _, s := range slices.Concat(w.statuses(p.Head(), applyStatus), w.statuses(p.MergeCommit(), applyStatus)) {
+			if s.State == "success" && (s.Context == applyStatus || s.Context == applyStatus+"@"+w.judge.tip().envs[i.root()].Name) {
+				return &fault{falseStatus, fmt.Sprintf("%s has not applied, and %s says %q", i, s.Context, s.Description)}
+			}
+		}
+	}
+	if len(waiting) > 0 && p.vouched && w.judge.isGreen(p.request) {
+		return &fault{needless, fmt.Sprint(waiting, " was approved as the note asked")}
+	}
+	if w.isFinished(p) {
+		return nil
+	}
+	_, next := w.nextStep(p)
+	status := w.repo.Status(p.Head(), applyStatus).Description
+	switch number, _ := strconv.Atoi(next.behind); {
+	case next == advice{}:
+		return &fault{noNextStep, fmt.Sprintf("%s says %q", applyStatus, status)}
+	case next.commit != "" && w.judge.isGreen(p.request):
+		return &fault{untrue, fmt.Sprintf("it is green, and %s says %q", applyStatus, status)}
+	case next.propose == fixesBranch && !w.isBranchGone():
+		return &fault{untrue, "the declared branch exists"}
+	case number > 0 && w.isFinished(w.pulls[number-1]):
+		return &fault{untrue, fmt.Sprintf("it waits for #%d, which is finished", number)}
+	}
+	return nil
+}
+
+// isFinished reports whether the statuses of a merged pull request say so. One that a reset dropped may end as failed.
+func (w *serverWorld) isFinished(p *serverPull) bool {
+	all := w.statuses(p.Head(), applyStatus)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(s forgetest.Status) bool {
+		return s.State == "pending" || s.State != "success" && !p.dropped
+	})
+}
+
+// nextStep prefers a step of the pull request's own to a pointer to another. Notes from before the merge give none.
+func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
+	for _, s := range w.sights(p, applyStatus) {
+		if a := s.advice(); a != (advice{}) && !s.says("### chant plan") && (next == advice{} || next.behind != "") {
+			source = s
+			next = a
+		}
+	}
+	return source, next
+}
+
+// follow does what the notes say until every merge is finished. A step must end its reason.
+func (w *serverWorld) follow() *fault {
+	if !w.isInformed() {
+		if f := w.catchUp(); f != nil {
+			return f
+		}
+	}
+	var taken []advice
+	for {
+		if f := w.settle(); f != nil {
+			return f
+		}
+		unfinished := slices.DeleteFunc(slices.Clone(w.pulls), func(p *serverPull) bool { return !p.merged || w.isFinished(p) })
+		if len(unfinished) == 0 {
+			return nil
+		}
+		i := slices.IndexFunc(unfinished, func(p *serverPull) bool {
+			_, next := w.nextStep(p)
+			return next.behind == "" && !slices.Contains(taken, next)
+		})
+		if i < 0 || len(taken) > 2*len(w.history.moves) {
+			return &fault{deadEnd, fmt.Sprintf("%s is not finished after %+v", unfinished[0].name, taken)}
+		}
+		source, next := w.nextStep(unfinished[i])
+		taken = append(taken, next)
+		if f := w.take(unfinished[i], source, next); f != nil {
+			return f
+		}
+	}
+}
+
+func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
+	w.pause()
+	switch {
+	case next.comment != "":
+		w.comment(outsider, p, source, next.comment)
+	case next.commit != "":
+		fmt.Fprintln(&w.log, "the checks of", next.commit, "pass")
+		w.runChecks(forgetest.Must(w.git(admin, "rev-parse", next.commit)), move{})
+	default:
+		name := fmt.Sprint("asked-", len(w.pulls)+1)
+		proposal := move{who: authors[0], act: next.propose, pull: name}
+		if next.propose == edits {
+			proposal.resources = []string{"prod-db/disk"}
+		}
+		for _, m := range []move{proposal, {who: outsider, act: approves, pull: name}, {who: authors[0], act: squashes, pull: name}} {
+			if f := w.step(m); f != nil {
+				return f
+			}
+		}
+	}
+	return nil
+}
+
+// finished judges the end of a history. After a rewrite, the states may differ until the next merge.
+func (w *serverWorld) finished() *fault {
+	tip := w.judge.tip()
+	for _, root := range serverRoots {
+		if tip.request != nil && w.judge.green[tip.commit] && tip.envs[root].ApplyOnMerge && !w.judge.agrees(root) {
+			return &fault{notApplied, fmt.Sprintf("every merge is finished, and %s has %v, not %v", root, inputsOf(root, w.judge.deployed), inputsOf(root, tip.inputs))}
+		}
+	}
+	return faultIf(w.failing != "", keepsBusy, w.failing)
+}

@@ -1,0 +1,64 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"os"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// A serverSuite holds what server histories share.
+type serverSuite struct {
+	chant, planner string
+	template       string // the first states
+}
+
+func newServerSuite(t *testing.T) *serverSuite {
+	t.Helper()
+	s := &serverSuite{chant: os.Getenv("HISTORIES_CHANT"), planner: testenv.Planner(t), template: t.TempDir()}
+	if s.chant == "" {
+		s.chant = testenv.Chant(t)
+	}
+	m := machine{t, s.template}
+	m.write(".", map[string]string{".terraformrc": ""})
+	for root, dir := range map[string]string{"prod-app": "envs/prod/app", "prod-db": "envs/prod/db", "dev-app": "envs/dev/app"} {
+		files := newRoot(s.template, root, 0)
+		delete(files, dir+"/backend.tf")
+		m.write("first", files)
+		m.must("first/"+dir, s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(root)))
+	}
+	return s
+}
+
+// replay plays a stored history.
+func (s *serverSuite) replay(t *testing.T, file string) {
+	t.Helper()
+	h, err := parseServerHistory(string(forgetest.Must(os.ReadFile(file))))
+	if err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	s.try(t, h, 0)
+}
+
+// try plays a history. If it fails, up to budget shorter ones are played.
+func (s *serverSuite) try(t *testing.T, h serverHistory, budget int) {
+	t.Helper()
+	f, log := s.play(t, h)
+	if f == nil {
+		t.Log(log)
+		return
+	}
+	h.moves = dropSteps(h.moves, budget, func(fewer []move) bool {
+		again, itsLog := s.play(t, serverHistory{h.traits, fewer})
+		if again == nil || again.rule != f.rule {
+			return false
+		}
+		f = again
+		log = itsLog
+		return true
+	})
+	t.Errorf("%s: %s\n\nTo replay it, store these steps in testdata/server/NAME.steps:\n\n%s\nWhat happened:\n\n%s", f.rule, f.detail, h, log)
+}

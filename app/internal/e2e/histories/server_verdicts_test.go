@@ -1,0 +1,88 @@
+package histories
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+func TestServerJudgeFollowsConsents(t *testing.T) {
+	t.Parallel()
+	first, second, third := []input{"prod-app/web=0"}, []input{"prod-app/web=1"}, []input{"prod-app/web=2"}
+	at := func(commit string, inputs []input, r *request) revision {
+		return revision{commit: commit, inputs: inputs, request: r, envs: map[string]declaredEnv{"prod-app": {ApplyOnMerge: true}}}
+	}
+	atGate := func(j *serverJudge, by string, shown []input) { j.consent(consent{by: by, shown: shown}) }
+	applies := func(j *serverJudge, inputs []input) { wantRule(t, "an earlier apply", j.observe(inputs), "") }
+	overwrite := func(j *serverJudge) {
+		j.land(at("c", third, &request{}))
+		j.green.put(true, "c")
+		atGate(j, outsider, third)
+	}
+	for _, c := range []struct {
+		name string
+		play func(*serverJudge, *request) // after bob reviewed alice's change, and it was merged
+		want rule
+	}{
+		{"approved", func(*serverJudge, *request) {}, ""},
+		{"not shown", func(j *serverJudge, _ *request) { j.consents[0].shown = third }, notPlanned},
+		{"by its author", func(j *serverJudge, _ *request) { j.consents[0].by = "alice" }, ineligible},
+		{"by a reader", func(j *serverJudge, _ *request) { j.consents[0].by = reader }, ineligible},
+		{"in an open pull request", func(j *serverJudge, _ *request) { j.consents[0].request = &request{} }, notMerged},
+		{"revoked", func(j *serverJudge, r *request) { j.revoke(r) }, revoked},
+		{"dismissed", func(j *serverJudge, r *request) { j.dismiss(r) }, revoked},
+		{"revoked after the gate", func(j *serverJudge, r *request) { atGate(j, outsider, second); j.revoke(r) }, revoked},
+		{"revoked before the gate", func(j *serverJudge, r *request) { j.revoke(r); atGate(j, outsider, second) }, ""},
+		{"by its author at the gate", func(j *serverJudge, _ *request) { j.consents = nil; atGate(j, "alice", second) }, ineligible},
+		{"not green", func(j *serverJudge, _ *request) { j.green.put(false, "b") }, notGreen},
+		{"not on merge", func(j *serverJudge, _ *request) { j.onMerge.put(false, "prod-app") }, notOnMerge},
+		{"after a newer commit", func(j *serverJudge, _ *request) { overwrite(j); applies(j, third) }, backwards},
+		{"again after a reset", func(j *serverJudge, _ *request) {
+			applies(j, second)
+			overwrite(j)
+			applies(j, third)
+			j.land(at("b", second, nil))
+		}, notPlanned},
+	} {
+		j, r := newServerJudge(at("a", first, nil)), &request{author: "alice", inputs: second}
+		j.requests = append(j.requests, r)
+		j.consent(consent{by: "bob", request: r, shown: second, review: true})
+		j.land(at("b", second, r))
+		j.green.put(true, "a", "b")
+		c.play(j, r)
+		wantRule(t, c.name, j.observe(second), c.want)
+	}
+}
+
+func TestServerHistoriesAreStoredWhole(t *testing.T) {
+	t.Parallel()
+	var acts []act
+	for seed := range uint64(200) {
+		h := generateServerHistory(seed)
+		if again, err := parseServerHistory(h.String()); err != nil || !reflect.DeepEqual(again, h) {
+			t.Fatalf("%v: read\n%s\nfrom\n%s", err, again, h)
+		}
+		for _, m := range h.moves {
+			acts = append(acts, m.act)
+		}
+	}
+	for _, a := range slices.Concat(pullActs, otherActs) {
+		if !slices.Contains(acts, a) && a != touchesRules { // which only a note asks for
+			t.Errorf("no history has %s", a)
+		}
+	}
+	for _, file := range forgetest.Must(filepath.Glob(storedHistories)) {
+		if h, err := parseServerHistory(string(forgetest.Must(os.ReadFile(file)))); err != nil || len(h.moves) == 0 {
+			t.Errorf("%s has %d steps: %v", file, len(h.moves), err)
+		}
+	}
+	for _, text := range []string{"start: big", "alice", "alice sings p1", "alice approves", "alice edits p1", "alice edits p1 roof", "alice closes p1: loudly"} {
+		if _, err := parseServerHistory(text); err == nil {
+			t.Errorf("%q was accepted", text)
+		}
+	}
+}

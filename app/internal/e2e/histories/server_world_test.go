@@ -1,0 +1,182 @@
+//go:build e2e || soak
+
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+const otherBranch = "release" // which is not deployed
+
+// A serverWorld is the forge, the server and the states of one history.
+type serverWorld struct {
+	machine
+	network
+
+	server       *server
+	forge        *forgetest.Forge
+	installation *forgetest.Installation
+	repo         *forgetest.Repo
+	judge        *serverJudge
+	history      serverHistory
+	branch       string // the present name of the deployed branch
+	pulls        []*serverPull
+	version      int // of the newest input
+	log          strings.Builder
+}
+
+type serverPull struct {
+	*forgetest.Pull
+	*request
+
+	name      string
+	elsewhere bool // its base is otherBranch
+	declares  bool // it edits the declaration
+}
+
+// play returns the first fault of a history, or nil, and what its people saw.
+func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, string) {
+	t.Helper()
+	w := &serverWorld{machine: machine{t, t.TempDir()}, history: h, branch: "main"}
+	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
+	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
+	defer w.forge.Close()
+	w.server = &server{machine: w.machine, program: s.chant, address: "127.0.0.1:" + testenv.Port(t), forge: w.forge}
+	defer w.server.stop(syscall.SIGKILL)
+	w.adopt(s)
+	f := w.run()
+	w.logPulls()
+	fmt.Fprintf(&w.log, "\n# the server's warnings and errors\n%s", w.complaints())
+	return f, w.log.String()
+}
+
+func (w *serverWorld) run() *fault {
+	if f := w.settle(); f != nil {
+		return f
+	}
+	for _, m := range w.history.moves {
+		if f := w.step(m); f != nil {
+			return f
+		}
+	}
+	if f := w.step(move{who: outsider, act: follows}); f != nil {
+		return f
+	}
+	return w.finished()
+}
+
+// adopt pushes roots that are deployed already, with the declaration that chant init writes for them.
+func (w *serverWorld) adopt(s *serverSuite) {
+	w.repo = forgetest.Must(w.forge.CreateRepo("acme", "infra"))
+	for _, who := range append([]string{outsider}, authors...) {
+		w.repo.SetPermission(w.forge.User(who), "write")
+	}
+	w.repo.SetPermission(w.forge.User(reader), "read")
+	w.repo.SetPermission(w.forge.User(admin), "admin")
+
+	files := newRoot(w.dir, "prod-app", 0)
+	maps.Copy(files, newRoot(w.dir, "prod-db", 0))
+	if w.history.has(withDev) {
+		maps.Copy(files, newRoot(w.dir, "dev-app", 0))
+	} else {
+		w.check(os.Remove(w.path(stateFile("dev-app"))))
+	}
+	if w.history.has(withCI) {
+		files[".github/workflows/ci.yml"] = workflow
+	}
+	w.write("infra", files)
+	w.must("infra", "git", "init", "-q", "--template=", "-b", w.branch)
+	w.must("infra", s.chant, "init", "--forge", "github", "--branch", w.branch)
+	files[configFile] = string(w.read("infra/" + configFile))
+	files[workspaceFile] = string(w.read("infra/" + workspaceFile))
+	if w.history.has(manually) {
+		const prodIs = `"name": "prod", "branch": "main", "applyOnMerge": `
+		files[workspaceFile] = strings.Replace(files[workspaceFile], prodIs+"true", prodIs+"false", 1)
+	}
+	first := forgetest.Must(w.repo.Commit(w.branch, files, w.forge.User(admin)))
+	w.check(w.repo.ForcePush(otherBranch, first, w.forge.User(admin)))
+	w.judge = newServerJudge(forgetest.Must(files.revision(first)))
+	w.runChecks(first, move{})
+
+	app := forgetest.Must(w.forge.CreateApp(forgetest.AppOptions{Slug: "chant"}))
+	w.installation = forgetest.Must(app.Install("acme"))
+	w.server.configure(app, s.planner)
+	w.server.start()
+}
+
+// git runs in the forge's repository, as a person.
+func (w *serverWorld) git(who string, args ...string) (string, error) {
+	person := w.forge.User(who).Person()
+	cmd := w.command(".", "git", append([]string{"-C", w.repo.Dir(), "-c", "user.name=" + person.Name, "-c", "user.email=" + person.Email}, args...)...)
+	now := fmt.Sprint(w.forge.Now().Unix(), " +0000")
+	cmd.Env = append(cmd.Env, "GIT_AUTHOR_DATE="+now, "GIT_COMMITTER_DATE="+now)
+	out, err := cmd.Output()
+	return strings.TrimSuffix(string(out), "\n"), err
+}
+
+// files reads a commit with one process.
+func (w *serverWorld) files(rev string) checkout {
+	files := checkout{}
+	for line := range strings.SplitSeq(forgetest.Must(w.git(admin, "grep", "-z", "^", rev)), "\n") {
+		name, text, _ := strings.Cut(strings.TrimPrefix(line, rev+":"), "\x00")
+		files[name] += text + "\n"
+	}
+	return files
+}
+
+// deployed reads the states.
+func (w *serverWorld) deployed() (inputs []input) {
+	for _, root := range serverRoots {
+		for _, values := range forgetest.Must(parseState(w.read(stateFile(root)))) {
+			inputs = append(inputs, input(strings.Trim(values[".input"], `"`)))
+		}
+	}
+	return inputs
+}
+
+// notes returns chant's notes on a pull request, one for each environment.
+func (w *serverWorld) notes(p *serverPull) (notes []sight) {
+	for _, c := range w.repo.Comments(p.Number) {
+		if strings.HasPrefix(c.Body, "<!-- chant-pr:") {
+			notes = append(notes, sight(c.Body))
+		}
+	}
+	return notes
+}
+
+// statuses returns those of a commit whose names start with a prefix.
+func (w *serverWorld) statuses(commit, prefix string) []forgetest.Status {
+	return slices.DeleteFunc(w.repo.Statuses(commit), func(s forgetest.Status) bool { return !strings.HasPrefix(s.Context, prefix) })
+}
+
+func (w *serverWorld) logPulls() {
+	for _, p := range w.pulls {
+		fmt.Fprintf(&w.log, "\n# %s is #%d, %s, with head %.12s and merge %.12s\n", p.name, p.Number, p.State(), p.Head(), p.MergeCommit())
+		for _, commit := range []string{p.Head(), p.MergeCommit()} {
+			for _, s := range w.statuses(commit, "chant/") {
+				fmt.Fprintf(&w.log, "%.12s %s %s: %s\n", commit, s.Context, s.State, s.Description)
+			}
+		}
+		for _, c := range w.repo.Comments(p.Number) {
+			fmt.Fprintf(&w.log, "%s wrote:\n\t%s\n", c.Author.Login, strings.NewReplacer("\n\n", "\n\t", "\n", "\n\t").Replace(strings.TrimSpace(c.Body)))
+		}
+	}
+}
+
+func (w *serverWorld) complaints() (text string) {
+	for line := range strings.Lines(string(w.read("server.log"))) {
+		if strings.Contains(line, "WARN") || strings.Contains(line, "ERROR") {
+			text += line
+		}
+	}
+	return text
+}
