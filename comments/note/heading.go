@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -162,8 +163,11 @@ func waitsAt(in Input) string {
 	} else if ok {
 		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
 	}
-	if lost := lostRoots(in.Report); len(lost) > 0 {
+	if lost := rootsWith(in.Report, record.Unreachable); len(lost) > 0 {
 		return nameList(lost, 3) + " may still be applying on a lost machine"
+	}
+	if lost := rootsWith(in.Report, record.Interrupted); len(lost) > 0 {
+		return "the apply of " + nameList(lost, 3) + " was interrupted"
 	}
 	if words := stoppedWords(in.Report); words != "" {
 		return words

@@ -69,6 +69,8 @@ func stopsBlock(in Input) string {
 			stops.add(in.frozenBy(*freeze)+". To end that, comment "+Inline("chant unfreeze "+strings.Join(append([]string{in.Report.Env}, freeze.Members...), " ")), m.Member)
 		case stop.Cause == record.Unreachable:
 			stops.add(in.stopWords(stop)+". No state lock shows that it has ended. Check that it has, and then comment "+Inline(releaseCommand(in.Report)), m.Member)
+		case stop.Cause == record.Interrupted:
+			stops.add(in.stopWords(stop)+". Applying again could create or run something twice. Check what it has done, and then comment "+Inline(releaseCommand(in.Report)), m.Member)
 		case waitsOutside(stop.Cause):
 			stops.add(in.stopWords(stop), m.Member)
 		}
@@ -77,7 +79,7 @@ func stopsBlock(in Input) string {
 	for _, words := range stops.words {
 		lines = append(lines, capital(subjects(stops.names[words]))+words+".")
 	}
-	return bullets(lines) + hotfixBlock(in.Report)
+	return bullets(lines) + mayExistBlock(in.Report) + hotfixBlock(in.Report)
 }
 
 // hotfixBlock offers the lines that end a wait for earlier environments.
@@ -98,7 +100,7 @@ func hotfixBlock(r report.Report) string {
 }
 
 func waitsOutside(c record.Cause) bool {
-	return slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable, record.Applying, record.Queued}, c)
+	return slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable, record.Interrupted, record.Applying, record.Queued}, c)
 }
 
 // bullets is a list of the first few lines, with a blank line after it.
@@ -111,25 +113,6 @@ func bullets(lines []string) string {
 		return ""
 	}
 	return "- " + strings.Join(lines, "\n- ") + "\n\n"
-}
-
-// lostRoots returns the roots whose steps may still be running on another machine.
-func lostRoots(r report.Report) (roots []string) {
-	for _, m := range r.Members {
-		if m.Cause == record.Unreachable {
-			roots = append(roots, m.Member)
-		}
-	}
-	return roots
-}
-
-// releaseCommand names the lost roots, unless they are too many for a status.
-func releaseCommand(r report.Report) string {
-	const longest = 40
-	if roots := strings.Join(lostRoots(r), " "); len(roots) <= longest {
-		return strings.TrimSpace("chant apply " + r.Env + " " + roots)
-	}
-	return "chant apply " + r.Env
 }
 
 // stoppedWords describes an apply that waits at no gate, or is "".

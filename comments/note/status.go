@@ -90,6 +90,8 @@ func StoppedStatus(forge engine.Instance, stops map[string]record.Stop) (state, 
 			state = Failure
 		} else if c == record.Unreachable {
 			hint = "once it has ended, comment `chant apply`"
+		} else if c == record.Interrupted && hint == "" {
+			hint = "check what it has done, then comment `chant apply`"
 		}
 	}
 	if hint != "" {
@@ -211,8 +213,11 @@ func refusedStatus(r report.Report) (state, description string) {
 }
 
 func waitingStatus(r report.Report) string {
-	if lost := lostRoots(r); len(lost) > 0 {
+	if lost := rootsWith(r, record.Unreachable); len(lost) > 0 {
 		return WithHint("waits: "+strings.Join(lost, ", ")+" may still be applying on a lost machine", "once it has ended, comment `"+releaseCommand(r)+"`")
+	}
+	if lost := rootsWith(r, record.Interrupted); len(lost) > 0 {
+		return WithHint("waits: the apply of "+strings.Join(lost, ", ")+" was interrupted", "read the note, then comment `"+releaseCommand(r)+"`")
 	}
 	for _, w := range r.Waves {
 		if w.Status == report.WaveWaiting {

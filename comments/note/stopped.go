@@ -15,6 +15,8 @@ type Stop struct {
 	Failed, InPlan bool
 	// Lost reports that their steps may still be running on another machine.
 	Lost bool
+	// Interrupted reports that their steps have ended with an unknown outcome.
+	Interrupted bool
 }
 
 // Stopped is the comment that mentions who has to act: the author after a failure, and the approvers at a gate.
@@ -35,6 +37,8 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 		switch {
 		case s.Lost:
 			what = "may still be running on a machine that was lost"
+		case s.Interrupted:
+			what = "was interrupted, and its outcome is unknown"
 		case s.InPlan:
 			what = "failed to plan"
 		case s.Failed:

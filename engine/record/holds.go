@@ -50,6 +50,9 @@ const (
 	After Cause = "after"
 	// Unreachable means that an earlier step of the member may still be running on the host in By.
 	Unreachable Cause = "unreachable"
+	// Interrupted means that an earlier step of the member has an unknown outcome, so that another
+	// could create or run something twice.
+	Interrupted Cause = "interrupted"
 	// Dependency means that the member depends on one that is stopped, or is read by one that is Unreachable.
 	Dependency Cause = "dependency"
 	// NotStarted means that the apply ended before it reached the member.
@@ -59,6 +62,9 @@ const (
 	// Queued means that the member reads one that is Applying, or is read by it.
 	Queued Cause = "queued"
 )
+
+// Lost reports whether the member waits for a person to check a step whose end nobody saw.
+func (c Cause) Lost() bool { return c == Unreachable || c == Interrupted }
 
 // Hold stops some members from applying.
 type Hold struct {
@@ -107,6 +113,8 @@ func (s Stop) String() string {
 		return "is frozen by " + s.By
 	case Unreachable:
 		return "may still be applying on " + s.By + ", which was lost during an earlier apply"
+	case Interrupted:
+		return "was interrupted during an earlier apply, whose outcome is unknown"
 	case Cancelled:
 		return "was cancelled"
 	case Failed:

@@ -15,6 +15,12 @@ type Running struct {
 	State  string `json:"state,omitempty"`
 	// Locks reports that the step holds its backend's lock while it runs.
 	Locks bool `json:"locks,omitempty"`
+	// Repeatable reports that its plan creates nothing and runs no command.
+	Repeatable bool `json:"repeatable,omitempty"`
+	// Group reports that it belongs to a group, whose lock on the ledger excludes other machines.
+	Group bool `json:"group,omitempty"`
+	// Started reports that it is known to have started, and that nobody saw its result.
+	Started bool `json:"started,omitempty"`
 	// Lost reports that a later apply has stopped for the step, and asked a person to check it.
 	Lost bool `json:"lost,omitempty"`
 }

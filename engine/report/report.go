@@ -181,6 +181,8 @@ type Member struct {
 	// Cause says why the member was not allowed to start. Reason continues a sentence that begins with its name.
 	Cause  record.Cause `json:"cause,omitempty"`
 	Reason string       `json:"reason,omitempty"`
+	// MayExist has the resources that a lost step was to create or replace. They may exist outside the state.
+	MayExist []string `json:"mayExist,omitempty"`
 }
 
 // Counts are entries by action; a replacement counts once, under Replace.

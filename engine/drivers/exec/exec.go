@@ -87,10 +87,19 @@ type ExitError struct {
 }
 
 func (e *ExitError) Error() string {
-	if e.Stderr == "" {
-		return fmt.Sprintf("%s exited with %d", e.Command, e.ExitCode)
+	text := fmt.Sprintf("%s exited with %d", e.Command, e.ExitCode)
+	if name := fatalSignals[syscall.Signal(e.ExitCode-128)]; name != "" {
+		text += " (killed by " + name + ")"
 	}
-	return fmt.Sprintf("%s exited with %d: %s", e.Command, e.ExitCode, e.Stderr)
+	if e.Stderr == "" {
+		return text
+	}
+	return text + ": " + e.Stderr
+}
+
+// fatalSignals are those that commonly end a command.
+var fatalSignals = map[syscall.Signal]string{
+	syscall.SIGHUP: "SIGHUP", syscall.SIGINT: "SIGINT", syscall.SIGABRT: "SIGABRT", syscall.SIGKILL: "SIGKILL", syscall.SIGSEGV: "SIGSEGV", syscall.SIGTERM: "SIGTERM",
 }
 
 const maxErrorText = 8 << 10

@@ -43,6 +43,13 @@ func TestANonZeroExitIsAResultNotAnError(t *testing.T) {
 	}
 }
 
+func TestAnExitErrorNamesTheSignal(t *testing.T) {
+	t.Parallel()
+	if got := (Result{ExitCode: 137}).Err("tool plan").Error(); got != "tool plan exited with 137 (killed by SIGKILL)" {
+		t.Errorf("the error is %q", got)
+	}
+}
+
 func TestAChildEndedBySignalReports128PlusItsNumber(t *testing.T) {
 	t.Parallel()
 	res, err := Run(context.Background(), shell("kill -TERM $$"))

@@ -6,6 +6,8 @@ import "regexp"
 const inPlaceOfTarget = "chant has no `-target` or `-exclude`. Merge the resources that the unknown value comes from in a pull request of their own, " +
 	"and add what uses the value once they are applied. If both are merged already, first take out what uses it."
 
+const ifKilled = "Unless the run was cancelled or timed out, the usual cause is a lack of memory. Give chant more memory, or lower its `workers` setting so that fewer roots run at once."
+
 const printedRoles = " in the Terraform that `chant oidc aws` prints"
 
 // knownErrors are those with a way out that Terraform does not name. Most are rights that a first set-up lacks.

@@ -58,7 +58,11 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 			return engine.Outcome{}, err
 		}
 	}
-	return w.apply(ctx, supervised, sink)
+	out, err := w.apply(ctx, supervised, sink)
+	if w.scratch == "" { // it may still be running
+		return out, err
+	}
+	return w.withLeftLock(ctx, p, out), err
 }
 
 // copyIn puts the saved plan where the run finds it, if it is the one planned.
@@ -179,6 +183,8 @@ func (w *workdir) settle(ctx context.Context, res exec.Result, interrupted error
 			text = fmt.Sprintf("interrupted (%v): %s", interrupted, text)
 		}
 		out := engine.Outcome{Error: text, Moved: w.targetMoved(res)}
+		// A killed tool has not written down what it was creating. An interrupt ends it so only before it begins.
+		out.Unknown = res.ExitCode == killedCode+int(syscall.SIGKILL) || res.ExitCode > killedCode && interrupted == nil
 		if w.d.keepErrored(ctx, w.t, isPrinted(res.Stderr), &out); out.Fault == nil {
 			w.d.seenToEnd(w.t)
 		}
@@ -210,7 +216,7 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 	case st.State == exec.None:
 		return engine.Outcome{}, false, nil
 	case st.State == exec.Unknown:
-		return d.unknown(ctx, p.Target), true, nil
+		return d.cutOff(ctx, p), true, nil
 	}
 	w, err := d.openWith(ctx, p.Target, d.ifInstalled(ctx, p.Engine))
 	if err != nil && p.Target.Root.Hooks.Any() && ctx.Err() == nil { // a state that the apply left must still be kept
@@ -227,7 +233,7 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 	} else if err != nil {
 		return unread(err), true, nil
 	}
-	return w.settle(ctx, st.Result, nil), true, nil
+	return w.withLeftLock(ctx, p, w.settle(ctx, st.Result, nil)), true, nil
 }
 
 // holdFile is the lock that an apply of the member holds while anything of it

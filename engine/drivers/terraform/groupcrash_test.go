@@ -352,7 +352,7 @@ func groupMeetsALock(t *testing.T, binary func(*Config)) {
 	}()
 	await(t, ready)
 	out := s.applyGroup(g, p)
-	if statuses(out) != "net not-started, app not-started" || !strings.Contains(out.Error, "root app: its state is locked by another process, so nothing was changed; try again") {
+	if statuses(out) != "net not-started, app not-started" || !strings.Contains(out.Error, "root app: its state is locked by another process, so this run did not start; try again") {
 		t.Errorf("%s: %s", statuses(out), out.Error)
 	}
 	if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {

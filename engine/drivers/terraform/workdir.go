@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -382,12 +383,15 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	err := res.Err(w.name(c))
 	// Without who holds it, it is a backend that gives nobody the lock.
 	if text := err.Error(); says(text, "acquiring the state lock") && says(text, "lock info:") {
-		err = fmt.Errorf("its state is locked by another process, so nothing was changed; try again later, or release a stale lock with the comment `chant unlock ENV %s --lock-id ID` or with %s force-unlock: %w", w.t.Root.Name, w.d.planner, err)
+		err = fmt.Errorf("its state is locked by another process, so this run did not start; try again later. An interrupted apply can leave its lock: release that with the comment `chant unlock ENV %s --lock-id %s` or with %s force-unlock: %w", w.t.Root.Name, cmp.Or(lockIDIn(text), "ID"), w.d.planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
 	text := w.explainHCP(w.withoutPaths(err.Error()))
 	if w.t.Base != "" && says(text, readOnly) {
 		text = report.WithAdvice(text, fmt.Sprintf(`In the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with "../" in its configuration.`, w.t.Root.Name, strings.Join(w.t.Own, ", ")))
+	}
+	if res.ExitCode == killedCode+int(syscall.SIGKILL) {
+		text = report.WithAdvice(text, ifKilled)
 	}
 	for _, advice := range adviceFor(text) {
 		text = report.WithAdvice(text, advice)

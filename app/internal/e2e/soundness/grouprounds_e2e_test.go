@@ -50,6 +50,9 @@ func TestAGroupOfARoundWhoseServerIsKilledEndsOnce(t *testing.T) {
 			}
 			at.release()
 			w.start()
+			if tt.command == "apply" { // a new plan would create again
+				w.resumeInterrupted(pr, tt.applies-1)
+			}
 			w.await("the apply to end", func() bool { return w.applied("prod") == merge })
 			w.holds("app", "reads two")
 			w.holds("edge", "reads on from two")

@@ -85,11 +85,12 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 	for _, tt := range []struct {
 		name, command, place string
 		all                  bool // what the server started is killed too
+		waits                bool // for a person, because a new plan would create again
 		applies              int
 	}{
 		{name: "while the locks are taken", command: "console", place: "start", applies: 1},
 		{name: "before terraform applies", command: "apply", place: "start", applies: 1},
-		{name: "before terraform applies and it with the server", command: "apply", place: "start", all: true, applies: 2},
+		{name: "before terraform applies and it with the server", command: "apply", place: "start", all: true, waits: true, applies: 2},
 		{name: "after terraform applied", command: "apply", place: "end", applies: 1},
 		{name: "after terraform applied and its supervisor with the server", command: "apply", place: "end", all: true, applies: 1},
 		{name: "before the first state is given back", command: "state-push", place: "start", applies: 1},
@@ -115,6 +116,9 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 			}
 			at.release() // what lives goes on
 			w.start()
+			if tt.waits {
+				w.resumeInterrupted(pr, tt.applies-1)
+			}
 			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 			w.holds("net", "two")
 			w.holds("app", "reads two")

@@ -10,11 +10,12 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 // The server, the supervisor and terraform all die: nobody saw how the step
 // ended, so its plan is never applied again. A fresh plan of the same commit
-// decides.
+// would create again, so it waits for a person.
 func TestAnApplyNobodySawEndIsPlannedAnewAndNotRepeated(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -33,17 +34,32 @@ func TestAnApplyNobodySawEndIsPlannedAnewAndNotRepeated(t *testing.T) {
 	}
 	running.release()
 	w.start()
-	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-	w.holds("app", "two")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: the apply of app was interrupted")
+	w.awaitNote(pr, "In `app`: `terraform_data.")
+	w.sweep()
 	if n := w.tool.runs("plan") - planned; n != 1 {
 		t.Errorf("%d fresh plans, want one", n)
 	}
+	w.resumeInterrupted(pr, 1)
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.holds("app", "two")
 	if n := w.tool.runs("apply"); n != 2 { // the one that died before it did anything, and the fresh plan's
 		t.Errorf("terraform applied %d times", n)
 	}
 	if got := w.applied("prod"); got != merge {
 		t.Errorf("the ledger says %q was applied", got)
 	}
+}
+
+// resumeInterrupted checks that a merge waits after so many runs of terraform apply, and then asks for another.
+func (w *world) resumeInterrupted(pr *forgetest.Pull, applies int) {
+	w.t.Helper()
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "was interrupted")
+	w.awaitNote(pr, "may exist outside the state")
+	if n := w.tool.runs("apply"); n != applies {
+		w.t.Fatalf("terraform applied %d times before anyone asked, want %d", n, applies)
+	}
+	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(w.t)
 }
 
 // While a server was down another one applied in its place: what it had planned

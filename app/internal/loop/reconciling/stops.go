@@ -33,7 +33,7 @@ type Reason struct {
 }
 
 // storedFailures are the stored forms of the failures. That of any other reason is its gate.
-var storedFailures = map[record.Cause]string{record.Failed: "(failed)", record.PlanFailed: "(plan failed)", record.Unreachable: "(unreachable)"}
+var storedFailures = map[record.Cause]string{record.Failed: "(failed)", record.PlanFailed: "(plan failed)", record.Unreachable: "(unreachable)", record.Interrupted: "(interrupted)"}
 
 func (r Reason) stored() string { return cmp.Or(storedFailures[r.Cause], r.Gate) }
 
@@ -74,8 +74,8 @@ func ReasonsOf(a *applying.Apply) Reasons {
 	}
 	for _, m := range rep.Members {
 		switch {
-		case m.Cause == record.Unreachable:
-			reasons[m.Member] = Reason{Cause: record.Unreachable}
+		case m.Cause.Lost():
+			reasons[m.Member] = Reason{Cause: m.Cause}
 		case m.Status == report.MemberPlanFailed || m.Cause == record.PlanFailed:
 			reasons[m.Member] = Reason{Cause: record.PlanFailed}
 		case m.Status == report.MemberFailed && m.Cause != record.Cancelled:
@@ -107,7 +107,7 @@ func uncovered(rep report.Report) (roots []string) {
 // Split returns the roots that failed and those that wait for an approval, sorted.
 func (rs Reasons) Split() (failed, waiting []string) {
 	for _, root := range slices.Sorted(maps.Keys(rs)) {
-		if cause := rs[root].Cause; rootstate.StateOf(cause) == rootstate.Failed || cause == record.Unreachable {
+		if cause := rs[root].Cause; rootstate.StateOf(cause) == rootstate.Failed || cause.Lost() {
 			failed = append(failed, root)
 		} else {
 			waiting = append(waiting, root)
@@ -178,9 +178,9 @@ func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, 
 // stops groups roots by what has to be done about them.
 func (rs Reasons) stops() (stops []note.Stop) {
 	failed, waiting := rs.Split()
-	for _, cause := range []record.Cause{record.Failed, record.PlanFailed, record.Unreachable} {
+	for _, cause := range []record.Cause{record.Failed, record.PlanFailed, record.Unreachable, record.Interrupted} {
 		if roots := slices.DeleteFunc(slices.Clone(failed), func(root string) bool { return rs[root].Cause != cause }); len(roots) > 0 {
-			stops = append(stops, note.Stop{Roots: lists.Without(roots, []string{""}), Failed: true, InPlan: cause == record.PlanFailed, Lost: cause == record.Unreachable})
+			stops = append(stops, note.Stop{Roots: lists.Without(roots, []string{""}), Failed: true, InPlan: cause == record.PlanFailed, Lost: cause == record.Unreachable, Interrupted: cause == record.Interrupted})
 		}
 	}
 	if len(waiting) > 0 {

@@ -16,6 +16,11 @@ type Apply struct {
 	Path         Path
 	Commit, Base string
 	Machine      string // the ID of the one that applies
+	// ByHand reports that a person has run the job or command. Beside has the tokens of the running applies.
+	ByHand bool
+	Beside []string
+	// Unlocked are the interrupted groups whose states an administrator has checked.
+	Unlocked []record.ReleasedGroup
 	// ByRoot reports that roots advance separately. Otherwise the apply is a whole, and Approved
 	// reports that its approvals or its gate let it start.
 	ByRoot, Approved bool
@@ -36,6 +41,8 @@ type Plan struct {
 	// Empty reports that it has no changes. Its code Runs even so if its group has changes.
 	Empty, Runs bool
 	Failed      bool
+	// Once reports that applying it twice could create or run something twice.
+	Once bool
 	// Hole reports that it reads an output that has no value yet.
 	Hole bool
 	// Source is the hash of the root's inputs.

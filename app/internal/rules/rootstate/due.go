@@ -72,7 +72,7 @@ func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.T
 		return n
 	}
 	for _, name := range slices.Sorted(maps.Keys(e.Holds.Stopped)) {
-		if root := e.Root(name); root.isReleased(earlier, now) || root.Stop.Cause == record.Unreachable && !slices.Contains(e.Lost(), name) {
+		if root := e.Root(name); root.isReleased(earlier, now) || root.Stop.Cause.Lost() && !slices.Contains(e.Lost(), name) {
 			n.released = append(n.released, name+e.releaseOf(name))
 		}
 	}

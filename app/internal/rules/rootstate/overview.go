@@ -33,7 +33,7 @@ func StateOf(cause record.Cause) State {
 		return Frozen
 	case record.Failed, record.PlanFailed, record.Cancelled:
 		return Failed
-	case record.NotApproved, record.ReadChanged, record.Unreachable:
+	case record.NotApproved, record.ReadChanged, record.Unreachable, record.Interrupted:
 		return Waiting
 	case record.Applying:
 		return Applying

@@ -59,7 +59,7 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 		}
 	}
 	for _, root := range lists.Without(left, out.Roots) {
-		if cause := e.Holds.Stopped[root].Cause; needsRetry(cause) || cause == record.Unreachable {
+		if cause := e.Holds.Stopped[root].Cause; needsRetry(cause) || cause.Lost() {
 			out.Held = append(out.Held, root)
 		}
 	}
@@ -69,7 +69,7 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 			out.Waits[root] = record.Stop{Cause: record.Dependency, By: held[0]}
 		} else if freeze := e.Holds.Freeze(root); freeze != nil {
 			out.Waits[root] = record.Stop{Cause: record.Frozen, By: freeze.By}
-		} else if stop.Cause == record.After || StateOf(stop.Cause) == Waiting && stop.Cause != record.Unreachable {
+		} else if stop.Cause == record.After || StateOf(stop.Cause) == Waiting && !stop.Cause.Lost() {
 			out.Waits[root] = stop
 		}
 	}

@@ -7,21 +7,41 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// unreachable returns the stop of a root whose step may still be running on another machine, or the zero
-// Stop. That machine's lease has lapsed, which does not end its processes. On this machine, the driver
-// refuses to start beside a running step.
-func (a Apply) unreachable(root string) record.Stop {
-	p := a.Plans[root]
+// Unended returns the steps of a root whose end nobody has recorded, apart from those of running applies and
+// of unlocked groups.
+func (a Apply) Unended(root string) (steps []record.Running) {
 	for _, step := range a.Holds.Running {
-		switch {
-		case step.Member != root || step.Machine == a.Machine:
-		case (p.Empty || p.Hole) && p.Source == step.Source: // it has finished, or cannot have started
-		case p.Runs && p.Locks && step.Locks: // the apply takes the lock, and refuses a plan of an older state
-		default:
-			return record.Stop{Cause: record.Unreachable, By: step.Host, Started: step.Commit}
+		unlocked := func(g record.ReleasedGroup) bool { return g.Run == step.Token && slices.Contains(g.Members, root) }
+		if step.Member == root && !slices.Contains(a.Beside, step.Token) && !slices.ContainsFunc(a.Unlocked, unlocked) {
+			steps = append(steps, step)
 		}
 	}
-	return record.Stop{}
+	return steps
+}
+
+// lost returns the stop of a root that has an unended step, or the zero Stop.
+func (a Apply) lost(root string) (stop record.Stop) {
+	p := a.Plans[root]
+	for _, step := range a.Unended(root) {
+		sameCode, sameApply := p.Source == step.Source, a.Commit == step.Commit
+		switch {
+		case p.Empty && sameCode: // it has finished
+		case p.Hole && sameCode && sameApply && !step.Started: // its upstream has not applied, so it cannot have started
+		case a.mayOverlap(step, p):
+			return record.Stop{Cause: record.Unreachable, By: step.Host, Started: step.Commit}
+		case a.ByHand && sameApply:
+		case p.Once || !sameCode && !step.Repeatable: // a plan of other code cannot show what the step has left
+			stop = record.Stop{Cause: record.Interrupted, Started: step.Commit}
+		}
+	}
+	return stop
+}
+
+// mayOverlap reports whether a plan could apply while a step still runs. A lapsed lease does not end the
+// processes of another machine. On this one, the driver refuses to start beside a running step.
+func (a Apply) mayOverlap(step record.Running, p Plan) bool {
+	locked := p.Runs && p.Locks && step.Locks // the apply takes the lock, and refuses a plan of an older state
+	return step.Machine != a.Machine && !step.Group && !locked
 }
 
 // stopUpstreamOfLost adds the changed roots that an unreachable step reads. A step of this same commit
@@ -40,12 +60,29 @@ func (a Apply) stopUpstreamOfLost(stops Stops) Stops {
 	return stops
 }
 
-// Track replaces the steps that an apply may be running on a machine. Of those that it had on other
-// machines, before it was resumed here, only the unknown ones remain.
-func (e *Env) Track(token, machine string, steps []record.Running, unknown []string) {
-	e.Holds.Running = append(e.runningWithout(func(s record.Running) bool {
-		return s.Token == token && (s.Machine == machine || !slices.Contains(unknown, s.Member))
-	}), steps...)
+// Tracked is what an apply knows about its own steps.
+type Tracked struct {
+	Token, Machine string
+	// Open are the steps that it may still start or finish on Machine.
+	Open []record.Running
+	// Unknown are the roots whose steps started, and left no result. Unsure are those that another machine
+	// may have started before the apply was resumed here.
+	Unknown, Unsure []string
+}
+
+// Track replaces the steps of an apply with those that have not ended. An open step also replaces the
+// earlier ones of its root on this machine, since they did not stop it.
+func (e *Env) Track(t Tracked) {
+	e.Holds.Running = e.runningWithout(func(s record.Running) bool {
+		if s.Token != t.Token {
+			return s.Machine == t.Machine && slices.ContainsFunc(t.Open, func(open record.Running) bool { return open.Member == s.Member })
+		}
+		return !slices.Contains(t.Unknown, s.Member) && (s.Machine == t.Machine || !slices.Contains(t.Unsure, s.Member))
+	})
+	for i, s := range e.Holds.Running {
+		e.Holds.Running[i].Started = s.Started || s.Token == t.Token && slices.Contains(t.Unknown, s.Member)
+	}
+	e.Holds.Running = append(e.Holds.Running, t.Open...)
 }
 
 // recordRunning forgets the steps of the roots that an apply has brought up to date or no longer has, and
@@ -58,11 +95,11 @@ func (e *Env) recordRunning(a Apply, end End, own func(root string) bool) {
 		return ran && included && own(s.Member) && left[s.Member].Cause == "" && (planned || end.Record != nil && !slices.Contains(a.Roots, s.Member))
 	})
 	for i, s := range e.Holds.Running {
-		e.Holds.Running[i].Lost = s.Lost || own(s.Member) && left[s.Member].Cause == record.Unreachable
+		e.Holds.Running[i].Lost = s.Lost || own(s.Member) && left[s.Member].Cause.Lost()
 	}
 }
 
-// Lost returns the roots that wait for a person to check a step on another machine.
+// Lost returns the roots that wait for a person to check a step whose end nobody saw.
 func (e Env) Lost() (roots []string) {
 	for _, s := range e.Holds.Running {
 		if s.Lost && !slices.Contains(roots, s.Member) {

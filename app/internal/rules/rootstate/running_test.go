@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 func TestAStepOnAnotherMachineStopsItsRoot(t *testing.T) {
@@ -64,7 +65,7 @@ func TestALostStepStopsTheRootsThatItReads(t *testing.T) {
 func TestARequestReleasesOnlyStepsThatHaveStoppedAnApply(t *testing.T) {
 	t.Parallel()
 	var e Env
-	e.Track("killed", "there", []record.Running{{Member: "db", Token: "killed", Machine: "there"}, {Member: "web", Token: "killed", Machine: "there"}}, nil)
+	e.Track(Tracked{Token: "killed", Machine: "there", Open: []record.Running{{Member: "db", Token: "killed", Machine: "there"}, {Member: "web", Token: "killed", Machine: "there"}}})
 	if e.ReleaseLost(Scope{All: true}); len(e.Holds.Running) != 2 {
 		t.Fatalf("a request before anyone was told leaves %+v", e.Holds.Running)
 	}
@@ -90,5 +91,75 @@ func TestARunningStepFollowsItsRenamedRoot(t *testing.T) {
 	e.Follow([]Identity{{Name: "other-check"}, {Name: "database", State: "s1"}})
 	if got := e.Holds.Running; got[0].Member != "database" || got[1].Member != "check" {
 		t.Errorf("the steps are %+v", got)
+	}
+}
+
+func TestAnInterruptedStepIsNotRepeatedUnasked(t *testing.T) {
+	t.Parallel()
+	creates, updates := Plan{Runs: true, Once: true, Locks: true}, Plan{Runs: true}
+	here, hole := record.Running{Machine: "here"}, Plan{Runs: true, Once: true, Hole: true}
+	for _, c := range []struct {
+		name   string
+		step   record.Running
+		plan   Plan
+		byHand bool
+		stops  bool
+	}{
+		{name: "it would create again", step: here, plan: creates, stops: true},
+		{name: "a lock does not help", step: record.Running{Machine: "there", Locks: true}, plan: creates, stops: true},
+		{name: "nor does that of a group", step: record.Running{Machine: "there", Group: true}, plan: creates, stops: true},
+		{name: "only updates are left", step: here, plan: updates},
+		{name: "nothing is left", step: here, plan: Plan{Empty: true}},
+		{name: "a revert hides what it created", step: here, plan: Plan{Empty: true, Source: "reverted"}, stops: true},
+		{name: "newer code after updates", step: record.Running{Machine: "here", Repeatable: true}, plan: Plan{Runs: true, Source: "newer"}},
+		{name: "its upstream has not applied", step: here, plan: hole},
+		{name: "a newer commit changes what it read", step: record.Running{Machine: "here", Commit: "older"}, plan: hole, stops: true},
+		{name: "what it read changes in every plan", step: record.Running{Machine: "here", Started: true}, plan: hole, stops: true},
+		{name: "a person runs it again", step: here, plan: creates, byHand: true},
+		{name: "a person runs a newer commit", step: record.Running{Machine: "here", Commit: "older"}, plan: creates, byHand: true, stops: true},
+		{name: "its group was unlocked", step: record.Running{Machine: "there", Group: true, Token: "unlocked"}, plan: creates},
+		{name: "its apply is still running", step: record.Running{Machine: "here", Token: "running"}, plan: creates},
+	} {
+		for _, byRoot := range []bool{true, false} {
+			c.step.Member = "db"
+			a := Apply{Machine: "here", ByRoot: byRoot, Approved: !byRoot, ByHand: c.byHand, Beside: []string{"running"}, Plans: map[string]Plan{"db": c.plan}}
+			a.Holds.Running = []record.Running{c.step}
+			a.Unlocked = []record.ReleasedGroup{{OpenGroup: record.OpenGroup{Run: "unlocked", Members: []string{"db"}}}}
+			if got := a.Decide(cover.Report{}, time.Time{})["db"].Cause; c.stops && got != record.Interrupted || !c.stops && got != "" {
+				t.Errorf("%s, by root %v: the cause is %q", c.name, byRoot, got)
+			}
+		}
+	}
+}
+
+func TestAStepWithAnUnknownOutcomeWaitsThroughLaterApplies(t *testing.T) {
+	t.Parallel()
+	var e Env
+	killed := Tracked{Token: "killed", Machine: "here"}
+	for _, root := range []string{"db", "web"} {
+		killed.Open = append(killed.Open, record.Running{Member: root, Token: "killed", Machine: "here", Commit: "first"})
+	}
+	e.Track(killed)
+	e.Track(Tracked{Token: "killed", Machine: "here", Unknown: []string{"db"}, Unsure: []string{"web"}})
+	apply := func(commit string) Stops {
+		creates := Plan{Runs: true, Once: true}
+		a := Apply{Range: Range{Holds: e.Holds, Commits: []string{"second", "first"}}, Commit: commit, Machine: "here", ByRoot: true, Plans: map[string]Plan{"db": creates, "web": creates}}
+		stops := a.Decide(cover.Report{}, time.Time{})
+		e.Attempt = &record.Attempt{Token: commit, Commit: commit}
+		e.Track(Tracked{Token: commit, Machine: "here"})
+		e.After(a, End{Token: commit, Stops: stops, Results: map[string]Result{"web": {Status: run.Applied}}})
+		return stops
+	}
+	for _, commit := range []string{"first", "first", "second"} {
+		if stops := apply(commit); len(stops) != 1 || stops["db"].Cause != record.Interrupted {
+			t.Fatalf("the apply of %s has the stops %+v", commit, stops)
+		}
+	}
+	e.ReleaseLost(Scope{Roots: []string{"db"}})
+	if !e.News("second", nil, Chain{}, time.Time{}).Resumes(true) {
+		t.Error("no apply is due after the request")
+	}
+	if stops := apply("second"); len(stops) > 0 {
+		t.Errorf("after the request, the stops are %+v", stops)
 	}
 }

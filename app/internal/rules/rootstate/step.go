@@ -128,7 +128,7 @@ func (e Env) checkAttempt(s Step) Check {
 
 func (e Env) checkFreezes(s Step) Check {
 	if lost := lists.Among(e.Lost(), s.Roots); s.Path == Manual && len(lost) > 0 { // the other paths have decided that
-		return Checked(fmt.Sprintf("%s may still be applying on another machine; once that has ended, comment `chant apply %s %[1]s` or run the apply again", lost[0], e.Name))
+		return Checked(fmt.Sprintf("an earlier apply of %s has an unknown outcome; check that it has ended and what it has created, then comment `chant apply %s %[1]s` or run the apply again", lost[0], e.Name))
 	}
 	i := slices.IndexFunc(s.Roots, func(root string) bool { return e.Root(root).Freeze != nil })
 	if i < 0 {

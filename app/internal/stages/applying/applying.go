@@ -154,6 +154,10 @@ type Apply struct {
 	// caughtUp is the result of CaughtUp. restored says that the stored state may be from a backup.
 	caughtUp, restored bool
 	handedOver         bool
+	// byHand, beside and unlocked are those of rootstate.Apply.
+	byHand   bool
+	beside   []string
+	unlocked []record.ReleasedGroup
 }
 
 // Journal stores an apply across restarts. Save returns only when it is durable.
@@ -229,7 +233,7 @@ func decideApply(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, *
 	if err := storeBase(ctx, in, t); err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(a.readAttempted(ctx, in.Site), in.releaseLost(ctx, &t, st.Now())); err != nil {
+	if err := errors.Join(a.readAttempted(ctx, in.Site), a.releaseLost(ctx, in, &t, st.Now())); err != nil {
 		return nil, nil, err
 	}
 	a.Unfinished = t.records.Unfinished(repository.SHAs(t.line))

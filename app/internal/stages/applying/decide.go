@@ -24,7 +24,7 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 	if err != nil {
 		return err
 	}
-	if err := a.noteConfirmed(snap); err != nil {
+	if err := errors.Join(a.noteConfirmed(snap), a.readUnended(snap)); err != nil {
 		return err
 	}
 	var merges []cover.Merge
@@ -46,6 +46,7 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 	if err != nil {
 		return err
 	}
+	a.warnOfUnended(in.Earlier)
 	a.relyOnHotfixes()
 	return a.offerHotfixes(ctx, st, in.Site)
 }

@@ -46,17 +46,18 @@ func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
 		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories, Machine: a.machine.ID, Busy: a.Stops,
+		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked,
 	}
 	if a.Set == nil {
 		return f
 	}
 	f.Plans = make(map[string]rootstate.Plan, len(a.Set.Members))
-	nothing, notRun := a.Set.Nothing(), a.Set.NotRun()
+	nothing, notRun, once := a.Set.Nothing(), a.Set.NotRun(), onceOnly(a.Set)
 	for name, m := range a.Set.Members {
 		f.Plans[name] = rootstate.Plan{
 			Empty: nothing[name], Runs: !notRun[name], Failed: m.Error != "", Hole: m.IsHole(), Source: a.Set.Sources[name],
 			Wave: cmp.Or(a.State.Members[name], &run.MemberState{}).Wave, Group: a.Set.WithGroups([]string{name}), Hotfix: a.hotfixes[name] != nil,
-			Locks: m.Planned.Stored != nil && m.Planned.Stored.Locks,
+			Locks: m.Planned.Stored != nil && m.Planned.Stored.Locks, Once: once[name],
 		}
 	}
 	return f

@@ -35,7 +35,7 @@ func (a *Apply) NoteMessage() string {
 	case len(a.Stops)+len(a.RootGates) == 0, status == report.Planned, status == report.Refused:
 		return a.Report.Message
 	case a.Passes() == nil:
-		return nothingApplied
+		return a.notStarted()
 	}
 	return a.withCancel(a.endMessage())
 }

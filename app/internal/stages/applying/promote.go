@@ -68,7 +68,7 @@ func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Appl
 			return nil, nil, err
 		}
 	}
-	if err := in.releaseLost(ctx, &t, st.Now()); err != nil {
+	if err := a.releaseLost(ctx, in.ApplyInput, &t, st.Now()); err != nil {
 		return nil, nil, err
 	}
 	session, err := planTarget(ctx, st, in.ApplyInput, t, a)

@@ -11,47 +11,47 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// trackSteps records the steps that the apply may start on this machine. Groups are left out, because
-// each takes a lock on the ledger.
+// trackSteps records the steps that the apply may start on this machine.
 func (a *Apply) trackSteps(env *rootstate.Env) {
-	var steps []record.Running
-	plans := a.facts().Plans
+	tracked, plans := a.tracked(), a.facts().Plans
 	for _, m := range a.Passes().Members() {
 		p, open := plans[m.Member], !m.Status.Final() || m.Status == run.Held
-		if a.machine.ID == "" || !open || !p.Runs && !p.Hole || m.Group != "" || a.Stops[m.Member].Cause != "" {
+		if a.machine.ID == "" || !open || !p.Runs && !p.Hole || a.Stops[m.Member].Cause != "" {
 			continue
 		}
 		step := record.Running{
 			Member: m.Member, Token: a.Token, Commit: a.Report.Head, Machine: a.machine.ID, Host: a.machine.Host, Source: p.Source, Locks: p.Locks,
+			Repeatable: !p.Once, Group: m.Group != "",
 		}
 		if i := slices.IndexFunc(a.identities, func(root rootstate.Identity) bool { return root.Name == m.Member }); i >= 0 {
 			step.State = a.identities[i].State
 		}
-		steps = append(steps, step)
+		tracked.Open = append(tracked.Open, step)
 	}
-	env.Track(a.Token, a.machine.ID, steps, a.unknownMembers())
+	env.Track(tracked)
 }
 
 // untrackSteps records that the apply runs no step on this machine.
-func (a *Apply) untrackSteps(env *rootstate.Env) {
-	env.Track(a.Token, a.machine.ID, nil, a.unknownMembers())
-}
+func (a *Apply) untrackSteps(env *rootstate.Env) { env.Track(a.tracked()) }
 
-// unknownMembers returns the members that may be running on the machine that began the apply.
-func (a *Apply) unknownMembers() (names []string) {
+// tracked lists the members whose steps stay on the ledger although the apply does not run them.
+func (a *Apply) tracked() rootstate.Tracked {
+	t := rootstate.Tracked{Token: a.Token, Machine: a.machine.ID}
 	for _, m := range a.Passes().Members() {
-		if m.Status == run.Unknown || a.restored && m.Started == 0 {
-			names = append(names, m.Member)
+		if m.Status == run.Unknown {
+			t.Unknown = append(t.Unknown, m.Member)
+		} else if a.restored && m.Started == 0 {
+			t.Unsure = append(t.Unsure, m.Member)
 		}
 	}
-	return names
+	return t
 }
 
-// releaseLost releases the roots that stopped the last apply of a commit, if a person runs that apply
-// again. It is what `chant apply` does where nobody can comment.
-func (in ApplyInput) releaseLost(ctx context.Context, t *Target, now time.Time) error {
-	automatic := runctl.IsUnattended(ctx) || in.IfDue || in.Wave > 1 || in.Earlier != nil
-	if automatic || in.DryRun || len(t.records.Lost()) == 0 || !t.records.StoppedAt(t.Commit) {
+// releaseLost notes whether a person has started the apply. If so, it releases the roots that stopped the
+// last apply of the commit. It is what `chant apply` does where nobody can comment.
+func (a *Apply) releaseLost(ctx context.Context, in ApplyInput, t *Target, now time.Time) error {
+	a.beside = in.overlap.tokens()
+	if runctl.IsUnattended(ctx) || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
 		return nil
 	}
 	if in.Job { // an approval, or a request for another root, may have started it
@@ -59,10 +59,14 @@ func (in ApplyInput) releaseLost(ctx context.Context, t *Target, now time.Time) 
 			return err
 		}
 	}
+	a.byHand = true
+	if in.Wave > 1 || len(t.records.Lost()) == 0 || !t.records.StoppedAt(t.Commit) { // a wave's job follows the last one's
+		return nil
+	}
 	scope := rootstate.Scope{Roots: t.records.Lost()}
 	t.records.ReleaseLost(scope)
 	return EndHolds(ctx, in.Site, in.Member, in.Env, scope)
 }
 
-// LostRoots returns the roots of a target that wait for a person to check a step on another machine.
+// LostRoots returns the roots of a target that wait for a person to check a step whose end nobody saw.
 func LostRoots(t Target) []string { return t.records.Lost() }

@@ -21,11 +21,19 @@ func (a *Apply) stopMembers(now time.Time) {
 		a.Stops = a.decided
 	case len(a.decided) > 0:
 		a.Stops, a.State, a.Report.Status = a.decided.Waits(), run.State{}, report.Waiting
-		a.Report.Message = nothingApplied + " " + a.reportStops()
+		a.Report.Message = a.notStarted() + " " + a.reportStops()
 	}
 }
 
-const nothingApplied = "Nothing was applied."
+// notStarted is the message of a whole that a stop has ended.
+func (a *Apply) notStarted() string {
+	for _, stop := range a.Stops {
+		if stop.Cause.Lost() { // that step may have applied anything
+			return "The apply has not resumed."
+		}
+	}
+	return "Nothing was applied."
+}
 
 // holdStopped takes the stopped members out of the run. A failed one blocks its dependents.
 func (a *Apply) holdStopped() error {
@@ -69,8 +77,11 @@ func (a *Apply) reportStops() string {
 		if stop.Cause == record.Unreachable {
 			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
 		}
-		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable}, stop.Cause) || stop.Busy() {
-			sentences = append(sentences, m.Member+" "+row.Reason+".")
+		if stop.Cause == record.Interrupted {
+			row.Reason += fmt.Sprintf("; check what it has done, then comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
+		}
+		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency}, stop.Cause) || stop.Cause.Lost() || stop.Busy() {
+			sentences = append(sentences, m.Member+" "+row.Reason+"."+mayExistSentence(m.MayExist))
 		}
 	}
 	return strings.Join(sentences, " ")

@@ -1,0 +1,54 @@
+package terraform
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// plainID matches no character that could end a code span or add a word to a command.
+var plainID = regexp.MustCompile(`^[\w./:-]{1,200}$`)
+
+// lockIDIn returns the ID of the state lock that an error names, or "".
+func lockIDIn(text string) string {
+	if found := lockID.FindStringSubmatch(text); found != nil && plainID.MatchString(found[1]) {
+		return found[1]
+	}
+	return ""
+}
+
+// cutOff is the outcome of an apply that was killed together with its supervisor.
+func (d *Driver) cutOff(ctx context.Context, p engine.Planned) engine.Outcome {
+	out := d.unknown(ctx, p.Target)
+	if !takesLock(p) {
+		return out
+	}
+	w, err := d.openWith(ctx, p.Target, d.ifInstalled(ctx, p.Engine))
+	if err != nil {
+		return out
+	}
+	defer w.close()
+	if err := w.initAsPlanned(ctx, nil); err != nil {
+		return out
+	}
+	return w.withLeftLock(ctx, p, out)
+}
+
+func takesLock(p engine.Planned) bool { return p.Stored != nil && p.Stored.Locks }
+
+// withLeftLock names the state lock that is still held after an apply with an unknown outcome. Plans take no
+// lock, so otherwise only the next apply would find it, as it does if the backend cannot be asked now.
+func (w *workdir) withLeftLock(ctx context.Context, p engine.Planned, out engine.Outcome) engine.Outcome {
+	if !out.Unknown || !takesLock(p) {
+		return out
+	}
+	res, err := w.run(ctx, lockProbe())
+	if id := lockIDIn(w.mask(string(res.Stderr))); err == nil && id != "" {
+		out.Error = report.WithAdvice(out.Error, fmt.Sprintf(
+			"The state was still locked after the interrupted apply. If no other process holds that lock, an administrator releases it with the comment `chant unlock ENV %s --lock-id %s`.", p.Target.Root.Name, id))
+	}
+	return out
+}
