@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
+	"github.com/chant-bot/chant/app/internal/server/subpath"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -31,7 +32,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 	}
 	s.wireSignIn(server, where)
 	served := &http.Server{
-		Addr: s.config.Listen, Handler: newIssuer(s.config, s.db, s.log).Serve(server.Handler()),
+		Addr: s.config.Listen, Handler: subpath.Handler(s.config.ExternalURL, newIssuer(s.config, s.db, s.log).Serve(server.Handler())),
 		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
 	}
 	served.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/install/setup"
+	"github.com/chant-bot/chant/app/internal/server/subpath"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -172,7 +173,11 @@ func (l *lifecycle) pages(ctx context.Context, stored setup.Store, next http.Han
 			}
 		},
 	}
-	return pages.Handler(next)
+	handler, err := pages.Handler(next)
+	if err != nil {
+		return nil, err
+	}
+	return subpath.Handler(stored.Config.ExternalURL, handler), nil
 }
 
 // keyIsPrivate refuses a key file that code in the sandbox can read.

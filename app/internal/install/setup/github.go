@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/server/subpath"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/github"
 )
@@ -66,7 +67,7 @@ func manifestPage(r *http.Request, v *session, f Forge) (view, error) {
 	// The redirects go to the origin that has the session's cookie.
 	m := manifest{
 		Name: name[:min(len(name), maxAppName)], URL: v.Draft.ExternalURL, CallbackURLs: []string{v.Draft.callback()},
-		RedirectURL: origin(r) + "/setup/github", SetupURL: origin(r) + "/setup/repositories",
+		RedirectURL: origin(r) + subpath.Prefix(r) + "/setup/github", SetupURL: origin(r) + subpath.Prefix(r) + "/setup/repositories",
 		Public: public, Events: github.AppEvents(), Permissions: map[string]string{},
 	}
 	m.Hook.URL, m.Hook.Active = v.Draft.ExternalURL+"/webhooks/github", true

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/chant-bot/chant/app/internal/server/subpath"
 )
 
 // lifetime limits a link, and the browser session that it starts.
@@ -94,7 +96,7 @@ func (v *session) redeem(w http.ResponseWriter, r *http.Request, token string, n
 	v.UsedLink, v.Link = v.Link, ""
 	v.Cookie, v.CSRF, v.State, v.Expires = rand.Text(), rand.Text(), rand.Text(), now.Add(lifetime)
 	http.SetCookie(w, &http.Cookie{ //nolint:gosec // setup must also work over plain HTTP on loopback
-		Name: cookieName, Value: v.Cookie, Path: "/setup", MaxAge: int(lifetime.Seconds()), HttpOnly: true,
+		Name: cookieName, Value: v.Cookie, Path: subpath.Prefix(r) + "/setup", MaxAge: int(lifetime.Seconds()), HttpOnly: true,
 		SameSite: http.SameSiteLaxMode, // GitHub redirects back here
 		Secure:   strings.EqualFold(r.Header.Get("X-Forwarded-Proto"), "https"),
 	})

@@ -2,6 +2,7 @@
 package signin
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -15,6 +16,7 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/chant-bot/chant/app/internal/server/subpath"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -143,12 +145,16 @@ func derive(purpose, token string) string {
 
 func (s *Service) secure() bool { return strings.HasPrefix(s.ExternalURL, "https:") }
 
-// cookieName has the __Host- prefix over HTTPS, which stops other subdomains from setting it.
+// cookieName has the __Host- prefix over HTTPS, which stops other subdomains from setting it. Browsers
+// refuse that prefix under a path, where the cookie must not reach the host's other applications.
 func (s *Service) cookieName(name string) string {
-	if s.secure() {
-		return "__Host-" + name
+	switch {
+	case !s.secure():
+		return name
+	case subpath.Of(s.ExternalURL) != "":
+		return "__Secure-" + name
 	}
-	return name
+	return "__Host-" + name
 }
 
 func (s *Service) cookie(r *http.Request, name string) string {
@@ -161,7 +167,7 @@ func (s *Service) cookie(r *http.Request, name string) string {
 
 func (s *Service) setCookie(w http.ResponseWriter, name, value string, age time.Duration) {
 	http.SetCookie(w, &http.Cookie{ //nolint:gosec // browsers drop a Secure cookie over plain HTTP
-		Name: s.cookieName(name), Value: value, Path: "/", MaxAge: int(age.Seconds()),
+		Name: s.cookieName(name), Value: value, Path: cmp.Or(subpath.Of(s.ExternalURL), "/"), MaxAge: int(age.Seconds()),
 		HttpOnly: true, Secure: s.secure(), SameSite: http.SameSiteLaxMode,
 	})
 }
