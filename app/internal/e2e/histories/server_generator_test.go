@@ -13,6 +13,7 @@ type serverGenerator struct {
 
 	pulls     int
 	resources []string // that exist
+	edited    []string
 }
 
 func generateServerHistory(seed uint64) serverHistory {
@@ -28,12 +29,21 @@ func generateServerHistory(seed uint64) serverHistory {
 	if event == switchesOn {
 		g.traits = append(g.traits, manually)
 	}
-	before, during := g.proposal(edits), g.proposal(edits)
-	main := slices.Concat(before, g.event(event))
-	if event != edits {
-		main = append(main, g.proposal(edits)...)
+	if event == edits || event == rewritesBranch || event == resetsBranch || !g.chance(3) {
+		g.moves = g.proposal(edits)
 	}
-	g.moves = g.mix(main, during)
+	g.moves = append(g.moves, g.event(event)...)
+	// The last pull request merges after the event, and may have been open before it.
+	last := g.proposal(edits)
+	early := g.IntN(slices.IndexFunc(last, move.isMerge) + 1)
+	if event == addsEnv && g.chance(2) {
+		last[0].resources = []string{"test-app/web"}
+		early = 0
+	}
+	g.moves = append(g.mix(g.moves, last[:early]), last[early:]...)
+	if g.chance(map[bool]int{true: 2, false: 5}[event == edits]) {
+		g.moves = g.mix(g.moves, g.proposal(edits))
+	}
 	for _, a := range []act{oneOf(g, []act{restarts, kills}), sweeps, follows, passesChecks} {
 		if g.chance(4) {
 			g.moves = g.mix(g.moves, []move{{who: admin, act: a}})
@@ -72,8 +82,8 @@ func (g *serverGenerator) event(a act) []move {
 			moves = append(moves, g.proposal(fixesBranch)...)
 		}
 		return moves
-	case addsEnv:
-		g.resources = append(g.resources, "test-app/web", "test-app/web", "test-app/web")
+	case edits:
+		return nil
 	}
 	return g.proposal(a)
 }
@@ -83,11 +93,15 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	g.pulls++
 	name, author := fmt.Sprint("p", g.pulls), oneOf(g, authors)
 	others := slices.DeleteFunc(slices.Clone(authors), func(who string) bool { return who == author })
+	var resources []string
+	for first == edits && (resources == nil || g.chance(8)) {
+		resources = slices.Compact(append(resources, g.someResource()))
+	}
 	add := func(who string, acts ...act) {
 		for _, a := range acts {
 			m := move{who: who, act: a, pull: name}
 			if a == edits {
-				m.resources = g.someResources()
+				m.resources = resources
 			}
 			moves = append(moves, g.twisted(m))
 		}
@@ -97,7 +111,7 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 			add(who, acts...)
 		}
 	}
-	merge := oneOf(g, []act{squashes, merges, rebases, fastForwards})
+	merge := oneOf(g, mergeActs)
 	add(author, first)
 	sometimes(12, author, retargetsPull, retargetsPull)
 	sometimes(12, reader, approves)
@@ -107,7 +121,9 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	if !g.chance(5) {
 		add(oneOf(g, others), approves)
 	}
-	sometimes(10, author, edits)
+	if first == edits {
+		sometimes(10, author, edits)
+	}
 	sometimes(12, author, closes, reopens)
 	sometimes(15, author, retargetsPull, retargetsPull)
 	sometimes(5, oneOf(g, others), oneOf(g, []act{revokes, revokes, revokes, dismisses}))
@@ -121,12 +137,15 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	return moves
 }
 
-func (g *serverGenerator) someResources() []string {
-	names := []string{oneOf(g, g.resources)}
-	if g.chance(5) {
-		names = append(names, oneOf(g, g.resources))
+// someResource prefers one that nobody has edited, since a pull request with a conflict cannot merge.
+func (g *serverGenerator) someResource() string {
+	fresh := slices.DeleteFunc(slices.Clone(g.resources), func(name string) bool { return slices.Contains(g.edited, name) })
+	if len(fresh) == 0 || g.chance(4) {
+		fresh = g.resources
 	}
-	return slices.Compact(names)
+	name := oneOf(g, fresh)
+	g.edited = append(g.edited, name)
+	return name
 }
 
 func (g *serverGenerator) twisted(m move) move {
@@ -136,7 +155,7 @@ func (g *serverGenerator) twisted(m move) move {
 	case g.chance(6):
 		m.twists = []twist{oneOf(g, []twist{lost, lost, repeated, delayed, delayed, offline})}
 	}
-	if g.has(withCI) && slices.Contains([]act{squashes, merges, rebases, fastForwards}, m.act) && g.chance(3) {
+	if g.has(withCI) && m.isMerge() && g.chance(3) {
 		m.twists = append(m.twists, oneOf(g, []twist{checksFail, checksHang}))
 	}
 	if g.chance(5) {

@@ -53,6 +53,7 @@ var (
 		edits, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, revokes, dismisses,
 		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
 	}
+	mergeActs = []act{squashes, merges, rebases, fastForwards}
 	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, follows}
 )
 
@@ -93,6 +94,8 @@ type move struct {
 }
 
 func (m move) has(t twist) bool { return slices.Contains(m.twists, t) }
+
+func (m move) isMerge() bool { return slices.Contains(mergeActs, m.act) }
 
 func (m move) String() string {
 	text := strings.TrimSpace(strings.Join(append([]string{m.who, string(m.act), m.pull}, m.resources...), " "))

@@ -53,7 +53,7 @@ func (w *serverWorld) openProgress(p *serverPull) *fault {
 	case plan.State == "":
 		return &fault{silent, "it has no " + planStatus}
 	case !w.isBranchGone() && plan.State == "failure":
-		return faultIf(w.isMergeable(p), failed, plan.Description)
+		return faultIf(!strings.Contains(plan.Description, "does not merge"), failed, plan.Description)
 	case !w.isBranchGone():
 		return faultIf(plan.State == "pending", silent, plan.Description)
 	case strings.Contains(w.files(p.name)[workspaceFile], `"main"`):
@@ -85,7 +85,10 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return nil
 	}
 	_, next := w.nextStep(p)
-	status := w.repo.Status(p.Head(), applyStatus).Description
+	var status []string
+	for _, s := range w.statuses(p.Head(), applyStatus) {
+		status = append(status, s.Description)
+	}
 	switch number, _ := strconv.Atoi(next.behind); {
 	case next == advice{}:
 		return &fault{noNextStep, fmt.Sprintf("%s says %q", applyStatus, status)}
