@@ -134,3 +134,13 @@ func followRunning(steps []record.Running, roots []Identity) []record.Running {
 	}
 	return steps
 }
+
+// LockedAt returns the commit whose approved code may have left a lock on a root's state, or "".
+func (e Env) LockedAt(root string) string {
+	for _, step := range slices.Backward(e.Holds.Running) {
+		if step.Member == root && (step.Started || step.Locks) { // a hole has neither, and may not be approved
+			return step.Commit
+		}
+	}
+	return e.Root(root).LastRun()
+}

@@ -163,3 +163,14 @@ func TestAStepWithAnUnknownOutcomeWaitsThroughLaterApplies(t *testing.T) {
 		t.Errorf("after the request, the stops are %+v", stops)
 	}
 }
+
+func TestTheLockOfALostStepIsReleasedAtItsCommit(t *testing.T) {
+	t.Parallel()
+	e := Env{Applied: &record.Apply{Commit: "applied"}}
+	e.Holds.Running = []record.Running{{Member: "db", Commit: "lost", Locks: true}, {Member: "round", Commit: "lost", Started: true}, {Member: "hole", Commit: "lost"}}
+	for root, want := range map[string]string{"db": "lost", "round": "lost", "hole": "applied", "other": "applied"} {
+		if got := e.LockedAt(root); got != want {
+			t.Errorf("%s: %q, want %q", root, got, want)
+		}
+	}
+}

@@ -175,7 +175,7 @@ func (r *runner) releaseLock(ctx context.Context) error {
 	if err := errors.Join(envErr, err); err != nil {
 		return err
 	}
-	commit := env.Root(r.Root).LastRun()
+	commit := env.LockedAt(r.Root)
 	if !slices.Contains(repository.SHAs(line), commit) {
 		return failure.Refusef("no approved apply of %s has started on %s, so chant does not open its state; merge an approved change first", r.Root, in.Branch)
 	}
