@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Clone is one local repository. All its methods may be called concurrently.
@@ -25,6 +26,8 @@ type Clone struct {
 	env     []string
 	process map[string]string // variables of this process that name the committer
 	owned   bool              // made by Open: nothing of the user's configuration applies
+	cache   bool              // owned and not a submodule's: it may be pruned and made again
+	health  health
 	hash    hashFormat
 
 	cat     *catFile
@@ -48,25 +51,48 @@ const ciTagRefspec = "+refs/tags/ci/*:refs/tags/ci/*"
 // talk to the remote: Fetch brings what is missing. One process at a time owns
 // dir. The URL must hold no credentials; they come from auth, as one header
 // that reaches git by its environment only.
+//
+// The clone repairs itself: it prunes refs that are in the way, clears old lock
+// files, and is made again from the remote if it is damaged.
 func Open(ctx context.Context, dir, remoteURL string, auth Auth) (*Clone, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, fmt.Errorf("opening the clone %s: %w", dir, err)
 	}
-	if err := os.MkdirAll(abs, 0o700); err != nil {
+	if err := finishCloning(abs); err != nil {
+		return nil, fmt.Errorf("opening the clone: %w", err)
+	}
+	c, err := create(ctx, abs, auth)
+	if err != nil {
+		return nil, err
+	}
+	if err = c.adopt(ctx, remoteURL); err == nil || !c.health.due(time.Now()) {
+		return c, err
+	}
+	if err := c.cloneAgain(ctx, remoteURL); err != nil {
+		return nil, err
+	}
+	c.health.cloned(time.Now(), nil)
+	return c, c.adopt(ctx, remoteURL)
+}
+
+// create makes a bare repository in dir, unless there is one.
+func create(ctx context.Context, dir string, auth Auth) (*Clone, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("opening the clone: %w", err)
 	}
 	program, err := find()
 	if err != nil {
 		return nil, fmt.Errorf("opening the clone %s: %w", dir, err)
 	}
-	c := &Clone{program: program, dir: abs, remote: "origin", auth: auth, env: ownedEnv(abs), owned: true, process: committerVars(environ())}
-	if _, err := os.Stat(filepath.Join(abs, "HEAD")); err != nil {
-		if _, err := c.git(ctx, "init", "--bare", "--quiet", "--template=", abs); err != nil {
+	env := append(ownedEnv(dir), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // git must not pass over a broken one
+	c := &Clone{program: program, dir: dir, remote: "origin", auth: auth, env: env, owned: true, cache: true, process: committerVars(environ())}
+	if _, err := os.Stat(filepath.Join(dir, "HEAD")); err != nil {
+		if _, err := c.git(ctx, "init", "--bare", "--quiet", "--template=", dir); err != nil {
 			return nil, fmt.Errorf("making the clone %s: %w", dir, err)
 		}
 	}
-	return c, c.adopt(ctx, remoteURL)
+	return c, nil
 }
 
 // adopt makes a clone of ours what Open promises.
@@ -214,6 +240,9 @@ func (c *Clone) Close() {
 // Maintain packs what has piled up, when git thinks it is time. Fetch never
 // does, so that no fetch waits for it; call it now and then.
 func (c *Clone) Maintain(ctx context.Context) error {
+	c.clearLocks() // which is not possible while it packs
+	c.health.packing.Add(1)
+	defer c.health.packing.Add(-1)
 	if _, err := c.git(ctx, "gc", "--auto", "--quiet"); err != nil {
 		return fmt.Errorf("packing the repository in %s: %w", c.dir, err)
 	}

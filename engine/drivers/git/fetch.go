@@ -23,6 +23,7 @@ func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 	if len(refspecs) == 0 {
 		refspecs = []string{"+refs/heads/*:refs/remotes/" + c.remote + "/*", ciTagRefspec}
 	}
+	c.mend(ctx)
 	asked, moved := c.ask(ctx, refspecs)
 	if !moved {
 		return nil
@@ -40,6 +41,7 @@ func (c *Clone) FetchCommit(ctx context.Context, commit, source, ref string) err
 	if c.remote == "" {
 		return errors.New("fetching: the repository has no remote")
 	}
+	c.mend(ctx)
 	return c.fetches.do(ctx, commit+" "+source, func(ctx context.Context) error {
 		if _, err := c.Resolve(ctx, commit+"^{commit}"); err == nil {
 			return nil
@@ -63,10 +65,16 @@ func (c *Clone) fetch(ctx context.Context, refspecs []string) error {
 	for tries := 1; tries < 3 && err == nil && hasAny(string(res.Stderr), " but expected ", "incorrect old value", "reference already exists"); tries++ {
 		res, err = c.run(ctx, fetch)
 	}
+	if err == nil && res.ExitCode != 0 && c.cache && isBlockedRef(string(res.Stderr)) && c.prune(ctx) == nil {
+		res, err = c.run(ctx, fetch)
+	}
 	if err == nil {
 		err = failure("git fetch", res)
 	}
-	if err != nil {
+	if c.cache && errors.Is(err, ErrUnknownRevision) {
+		c.forgetMissing(ctx, string(res.Stderr))
+	}
+	if err = c.health.fetched(err); err != nil {
 		return fmt.Errorf("fetching %s: %w", strings.Join(refspecs, " "), err)
 	}
 	return nil

@@ -58,6 +58,9 @@ type Auth struct {
 	// Header returns one HTTP header, "Authorization: Basic ...". It is asked
 	// before each command that talks to the remote and may return "".
 	Header func(ctx context.Context) (string, error)
+	// Refused is called when the remote refuses the header. If it reports that there is a new one,
+	// the command is repeated. It may be nil.
+	Refused func() bool
 	// Allowed returns the source of a submodule or LFS address that may be fetched with
 	// credentials. Other addresses, and all of them if it is nil, are fetched anonymously.
 	Allowed func(ctx context.Context, address *url.URL) (Source, bool, error)

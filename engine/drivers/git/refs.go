@@ -53,6 +53,9 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 	}
 	defer c.listed.forget()
 	err := c.transact(ctx, input.String())
+	if errors.Is(err, ErrStaleLock) && c.clearLocks() {
+		err = c.transact(ctx, input.String())
+	}
 	if err == nil {
 		return nil
 	}

@@ -139,6 +139,7 @@ func (c *Clone) converse(ctx context.Context, dir fs.FileInfo, args ...string) (
 	ended := make(chan error, 1)
 	go func() {
 		res, err := exec.Run(running, cmd)
+		c.health.observe(res)
 		if err == nil {
 			err = failure("git "+args[0], res)
 		}

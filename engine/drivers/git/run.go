@@ -26,8 +26,24 @@ type call struct {
 	remote   bool      // talks to the remote: credentials and a time limit
 }
 
-// run runs a command. A non-zero exit is no error.
+// run runs a command, and repeats it once if what stopped it is gone. A non-zero exit is no error.
 func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
+	res, err := c.runOnce(ctx, k)
+	c.health.observe(res)
+	again := false
+	switch stderr := string(res.Stderr); {
+	case isStaleLock(stderr) || strings.Contains(stderr, "could not lock config file"):
+		again = c.clearLocks() && k.args[0] != "push" // which meets a lock here only after it has changed the remote
+	case k.remote && c.auth.Refused != nil && hasAny(stderr, "Authentication failed", "could not read Username", "returned error: 401"):
+		again = c.auth.Refused()
+	}
+	if err != nil || res.ExitCode == 0 || !again || k.stdin != nil {
+		return res, err
+	}
+	return c.runOnce(ctx, k)
+}
+
+func (c *Clone) runOnce(ctx context.Context, k call) (exec.Result, error) {
 	cmd := exec.Cmd{Args: append([]string{c.program}, k.args...), Dir: c.dir, Env: c.env, Stdin: k.stdin, Grace: time.Second}
 	if k.remote {
 		bounded, cancel := context.WithTimeoutCause(ctx, remoteTimeout,

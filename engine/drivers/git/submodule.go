@@ -150,7 +150,7 @@ func (c *Clone) cachedSubmodule(ctx context.Context, source Source, commit strin
 	env := withSettings(c.env, append(slices.Clip(extra), setting{"remote.origin.url", source.URL}))
 	clone := &Clone{
 		program: c.program, dir: dir, remote: "origin", owned: c.owned, token: c.token,
-		auth: Auth{Header: source.Auth.Header, Allowed: c.auth.Allowed},
+		auth: Auth{Header: source.Auth.Header, Refused: source.Auth.Refused, Allowed: c.auth.Allowed},
 		env:  append(env, "GIT_DIR="+dir, "GIT_PROTOCOL_FROM_USER=0"), // as `git submodule` sets it
 	}
 	clone.url.Store(&source.URL)

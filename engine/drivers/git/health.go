@@ -1,0 +1,84 @@
+package git
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/chant-bot/chant/engine/drivers/exec"
+)
+
+const (
+	// maxFailures is how many fetches in a row may fail for no known reason before a clone counts as broken.
+	maxFailures = 3
+	// clonePause limits the cost of a fault that a new clone does not cure.
+	clonePause = 5 * time.Minute
+)
+
+// damage matches git's words for files of its own that it cannot read.
+var damage = regexp.MustCompile(`is corrupt|corrupt loose object|object file .* is empty|index file .* is too small|does not match index|` +
+	`fatal: not a git repository|bad config line|line in .*packed-refs|bad object refs/|reference broken`)
+
+// health tells when a clone has to be made again.
+type health struct {
+	packing  atomic.Int32
+	clearing sync.Mutex
+
+	mu       sync.Mutex
+	damaged  bool
+	failures int
+	tried    time.Time // when it was last made again
+	problem  error     // why that failed
+}
+
+// observe looks for signs of damage in what a command has printed, apart from the remote's messages.
+func (h *health) observe(res exec.Result) {
+	for line := range strings.Lines(string(res.Stderr)) {
+		if !strings.HasPrefix(line, "remote:") && damage.MatchString(line) {
+			h.mu.Lock()
+			h.damaged = true
+			h.mu.Unlock()
+		}
+	}
+}
+
+// fetched counts the result of a fetch. It adds to an error why the clone could not be made again.
+func (h *health) fetched(err error) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	_, exited := errors.AsType[*exec.ExitError](err)
+	switch {
+	case err == nil:
+		h.failures = 0
+		h.problem = nil
+	case exited && !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrUnknownRevision) && !errors.Is(err, ErrStaleLock):
+		h.failures++
+	}
+	if err != nil && h.problem != nil {
+		return fmt.Errorf("%w; %s", err, h.problem.Error()) // callers decide by the fetch's error alone
+	}
+	return err
+}
+
+// due reports whether the clone should be made again now.
+func (h *health) due(now time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return (h.damaged || h.failures >= maxFailures) && now.Sub(h.tried) >= clonePause
+}
+
+// cloned records an attempt to make the clone again.
+func (h *health) cloned(now time.Time, err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.tried = now
+	h.problem = err
+	if err == nil {
+		h.damaged = false
+		h.failures = 0
+	}
+}

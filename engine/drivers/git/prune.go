@@ -1,0 +1,47 @@
+package git
+
+import (
+	"context"
+	"regexp"
+	"strings"
+)
+
+const trackingPrefix = "refs/remotes/origin/"
+
+var missingBranch = regexp.MustCompile(`couldn't find remote ref refs/heads/(\S+)`)
+
+// isBlockedRef reports whether a ref could not be written because another has the name of its directory, or the reverse.
+func isBlockedRef(stderr string) bool {
+	return hasAny(stderr, "exists; cannot create", "Not a directory", "blocking reference", "refname conflict", "git remote prune")
+}
+
+// prune removes the tracking refs of the branches that the remote no longer has.
+func (c *Clone) prune(ctx context.Context) error {
+	// In this order, a branch that is pushed meanwhile is never taken for a deleted one.
+	here, err := c.localRefs(ctx, trackingPrefix)
+	if err != nil {
+		return err
+	}
+	there, err := c.RemoteRefs(ctx, "refs/heads/*")
+	if err != nil {
+		return err
+	}
+	var gone []Move
+	for ref, oid := range here {
+		if there["refs/heads/"+strings.TrimPrefix(ref, trackingPrefix)] == "" {
+			gone = append(gone, Move{Ref: ref, Old: oid})
+		}
+	}
+	return c.MoveRefs(ctx, gone...)
+}
+
+// forgetMissing removes the tracking ref of the branch that a fetch did not find.
+func (c *Clone) forgetMissing(ctx context.Context, stderr string) {
+	found := missingBranch.FindStringSubmatch(stderr)
+	if found == nil {
+		return
+	}
+	if oid, err := c.Ref(ctx, trackingPrefix+found[1]); err == nil {
+		_ = c.MoveRefs(ctx, Move{Ref: trackingPrefix + found[1], Old: oid}) // prune removes it once it is in the way
+	}
+}

@@ -1,0 +1,150 @@
+package git
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// A clone's successor is made beside it, and the broken one stays until the next time.
+const (
+	nextSuffix   = ".next"
+	brokenSuffix = ".broken"
+)
+
+// mend makes a broken clone again. If that fails, the fetch that follows says so.
+func (c *Clone) mend(ctx context.Context) {
+	if !c.cache || !c.health.due(time.Now()) {
+		return
+	}
+	_ = c.fetches.do(ctx, "clone again", func(ctx context.Context) error {
+		if !c.health.due(time.Now()) { // another caller came first
+			return nil
+		}
+		err := c.cloneAgain(ctx, c.remoteURL())
+		c.Close()
+		c.listed.forget()
+		if ctx.Err() == nil {
+			c.health.cloned(time.Now(), err)
+		}
+		return err
+	})
+}
+
+// cloneAgain replaces the repository with a new one that has the remote's branches and ci tags, and the refs
+// that only this one has. Worktrees are copies, so running steps lose nothing.
+func (c *Clone) cloneAgain(ctx context.Context, remoteURL string) error {
+	next, broken := c.dir+nextSuffix, c.dir+brokenSuffix
+	err := c.makeNext(ctx, next, remoteURL)
+	if err == nil {
+		err = RemoveWorktree(broken)
+	}
+	if err == nil {
+		err = os.Rename(c.dir, broken)
+	}
+	if err != nil {
+		return fmt.Errorf("the clone %s is broken, and cloning again failed: %w", c.dir, errors.Join(err, os.RemoveAll(next)))
+	}
+	return os.Rename(next, c.dir)
+}
+
+// finishCloning puts a successor in place, if a crash came between the two renames.
+func finishCloning(dir string) error {
+	_, missing := os.Stat(dir)
+	_, brokenErr := os.Stat(dir + brokenSuffix)
+	if _, err := os.Stat(dir + nextSuffix); err == nil && brokenErr == nil && errors.Is(missing, fs.ErrNotExist) {
+		return os.Rename(dir+nextSuffix, dir)
+	}
+	return nil
+}
+
+func (c *Clone) makeNext(ctx context.Context, dir, remoteURL string) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	next, err := create(ctx, dir, c.auth)
+	if err == nil {
+		err = next.adopt(ctx, remoteURL)
+	}
+	if err != nil {
+		return err
+	}
+	defer next.Close()
+	if err := next.fetch(ctx, []string{originRefspec, ciTagRefspec}); err != nil {
+		return err
+	}
+	own, err := ownRefs(c.dir)
+	if err != nil {
+		return err
+	}
+	var moves []Move
+	complete := true
+	for ref, oid := range own {
+		_, err := next.cat.info(ctx, oid)
+		complete = complete && err == nil
+		moves = append(moves, Move{Ref: ref, New: oid})
+	}
+	if complete {
+		return next.MoveRefs(ctx, moves...)
+	}
+	if err := next.rescue(ctx, c.dir, moves); err != nil {
+		return fmt.Errorf("it has ledger commits that the remote lacks, and they cannot be read; check that nobody has reset the ledger, then stop the server and move the clone away: %w", err)
+	}
+	return nil
+}
+
+// rescue sets refs whose objects are only in another repository, and copies those.
+func (c *Clone) rescue(ctx context.Context, from string, moves []Move) error {
+	alternates := filepath.Join(c.objects, "info", "alternates")
+	if err := os.WriteFile(alternates, []byte(filepath.Join(from, "objects")+"\n"), 0o600); err != nil {
+		return err
+	}
+	if err := c.MoveRefs(ctx, moves...); err != nil {
+		return err
+	}
+	if _, err := c.git(ctx, "repack", "-a", "-d", "--quiet"); err != nil {
+		return err
+	}
+	return os.Remove(alternates)
+}
+
+// isOwnRef reports whether no fetch can restore a ref: it has unpushed commits, or the last tip of the
+// ledger that was trusted.
+func isOwnRef(ref string) bool {
+	return strings.HasPrefix(ref, "refs/heads/") || strings.HasPrefix(ref, "refs/chant/ledger-")
+}
+
+// ownRefs reads such refs without git, which may refuse the repository. One that names no commit has nothing to keep.
+func ownRefs(dir string) (map[string]string, error) {
+	refs, files := map[string]string{}, os.DirFS(dir)
+	add := func(ref, oid string) {
+		if isOwnRef(ref) && validRef(ref) && IsCommitID(oid) {
+			refs[ref] = oid
+		}
+	}
+	packed, err := fs.ReadFile(files, "packed-refs")
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for line := range strings.Lines(string(packed)) {
+		oid, ref, _ := strings.Cut(strings.TrimSpace(line), " ")
+		add(ref, oid)
+	}
+	err = fs.WalkDir(files, "refs", func(ref string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() && isOwnRef(ref) {
+			var oid []byte
+			oid, err = fs.ReadFile(files, ref)
+			add(ref, strings.TrimSpace(string(oid)))
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+	return refs, err
+}
