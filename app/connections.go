@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
@@ -34,6 +35,7 @@ type connection struct {
 	forget func(installation int64)
 	moved  func(repo engine.Repo)
 	me     int64 // our own account, 0 where the forge is to be asked
+	token  *rotating
 }
 
 // connections are the configured forges.
@@ -63,19 +65,14 @@ func connect(c *config.Config, through via) (connections, error) {
 
 func connectTo(f config.Connection, network http.RoundTripper) (*connection, error) {
 	c := &connection{instance: f.Instance, first: f.First, shared: f.Shared(), me: f.BotID, forget: func(int64) {}, moved: func(engine.Repo) {}}
+	c.token = newRotating(f.Token)
+	if f.Instance.Kind == engine.GitHub {
+		return c, c.toGitHub(f, network)
+	}
+	network = reauthenticating{next: network, token: c.token, refused: func() { c.token.reread() }}
 	token, one := string(f.Token.Value()), forges.Forge(nil)
 	var err error
 	switch f.Instance.Kind {
-	case engine.GitHub:
-		var all *github.Connections
-		if all, err = github.New(github.Config{
-			Instance: f.Instance, APIURL: f.APIURL, AppID: f.AppID, PrivateKey: f.PrivateKey.Value(), Token: token,
-			Transport: network,
-		}); err != nil {
-			return nil, err
-		}
-		c.decoder, c.reach, c.forget, c.moved = hooksgithub.New(f.Instance, f.Secrets()), all.For, all.Forget, all.Moved
-		return c, nil
 	case engine.GitLab:
 		if c.decoder, err = hooksgitlab.New(f.Instance, f.Secrets(), time.Now); err == nil {
 			one, err = gitlab.New(gitlab.Config{Instance: f.Instance, APIURL: orUsual(f, "/api/v4/"), Token: token, Transport: network})
@@ -86,6 +83,33 @@ func connectTo(f config.Connection, network http.RoundTripper) (*connection, err
 	}
 	c.reach = func(context.Context, engine.Repo) (forges.Forge, error) { return one, nil }
 	return c, err
+}
+
+// toGitHub completes a connection. An app's new private key needs new connections, since they sign with it.
+func (c *connection) toGitHub(f config.Connection, network http.RoundTripper) error {
+	var all atomic.Pointer[github.Connections]
+	key := newRotating(f.PrivateKey)
+	settings := github.Config{Instance: f.Instance, APIURL: f.APIURL, AppID: f.AppID, Token: string(f.Token.Value())}
+	open := func() error {
+		withKey := settings
+		withKey.PrivateKey = []byte(key.current())
+		made, err := github.New(withKey)
+		if err == nil {
+			all.Store(made)
+		}
+		return err
+	}
+	settings.Transport = reauthenticating{next: network, token: c.token, refused: func() {
+		c.token.reread()
+		if key.reread() {
+			_ = open() // after an invalid key, the forge's refusal is reported
+		}
+	}}
+	c.decoder = hooksgithub.New(f.Instance, f.Secrets())
+	c.reach = func(ctx context.Context, repo engine.Repo) (forges.Forge, error) { return all.Load().For(ctx, repo) }
+	c.forget = func(installation int64) { all.Load().Forget(installation) }
+	c.moved = func(repo engine.Repo) { all.Load().Moved(repo) }
+	return open()
 }
 
 // orUsual is the address of the API, which is usually below that of the pages.

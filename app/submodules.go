@@ -17,8 +17,12 @@ func (s *sites) gitAuth(repo engine.Repo) git.Auth {
 		if err != nil {
 			return "", err
 		}
-		return forge.GitHeader(ctx, repo)
-	}, Account: func(ctx context.Context) (who git.Person, err error) {
+		header, err := forge.GitHeader(ctx, repo)
+		if err != nil {
+			return "", err
+		}
+		return s.forges.tokenOf(repo).in(header), nil
+	}, Refused: func() bool { return s.forges.tokenOf(repo).reread() }, Account: func(ctx context.Context) (who git.Person, err error) {
 		forge, err := s.forges.For(ctx, repo)
 		if account, ok := forge.(forges.Committers); ok && err == nil {
 			who.Name, who.Email, err = account.Committer(ctx)

@@ -17,6 +17,7 @@ import (
 type Secret struct {
 	text  string // as written
 	value string // what it stands for, after resolve
+	path  string // of its file, after resolve
 }
 
 const redacted = "[redacted]"
@@ -76,13 +77,24 @@ func (s *Secret) resolve(dir string, env map[string]string) error {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
 	}
-	content, err := os.ReadFile(path)
+	s.path = path
+	value, err := s.Reread()
+	s.value = string(value)
+	return err
+}
+
+// Reread is Value, except that it returns what a secret's file has now.
+func (s Secret) Reread() ([]byte, error) {
+	if s.path == "" {
+		return s.Value(), nil
+	}
+	content, err := os.ReadFile(s.path)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s.value = strings.TrimRight(string(declare.UTF8(content)), "\r\n")
-	if s.value == "" {
-		return fmt.Errorf("the file %s is empty", path)
+	value := strings.TrimRight(string(declare.UTF8(content)), "\r\n")
+	if value == "" {
+		return nil, fmt.Errorf("the file %s is empty", s.path)
 	}
-	return nil
+	return []byte(value), nil
 }

@@ -1,0 +1,107 @@
+package app
+
+import (
+	"encoding/base64"
+	"net/http"
+	"strings"
+	"sync"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine"
+)
+
+// rotating is a secret of a forge that is read again when the forge refuses it.
+type rotating struct {
+	secret config.Secret
+
+	mu    sync.Mutex
+	value string
+}
+
+func newRotating(secret config.Secret) *rotating {
+	return &rotating{secret: secret, value: string(secret.Value())}
+}
+
+func (r *rotating) current() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.value
+}
+
+// reread reports whether the secret has changed. A file that is missing or empty is probably being replaced,
+// so the value stays, and the caller reports the forge's refusal.
+func (r *rotating) reread() (changed bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	value, err := r.secret.Reread()
+	if err != nil || string(value) == r.value {
+		return false
+	}
+	r.value = string(value)
+	return true
+}
+
+// in returns credentials of the form "PREFIX TOKEN" or "PREFIX BASE64(USER:TOKEN)" with the current token.
+// Adapters know only the one that the server started with. Any other credentials are unchanged.
+func (r *rotating) in(credentials string) string {
+	first, at := string(r.secret.Value()), strings.LastIndexByte(credentials, ' ')+1
+	if first == "" {
+		return credentials
+	}
+	if credentials[at:] == first {
+		return credentials[:at] + r.current()
+	}
+	basic, err := base64.StdEncoding.DecodeString(credentials[at:])
+	if user, password, _ := strings.Cut(string(basic), ":"); err == nil && password == first {
+		return credentials[:at] + base64.StdEncoding.EncodeToString([]byte(user+":"+r.current()))
+	}
+	return credentials
+}
+
+// reauthenticating sends API requests with the current token, and repeats one whose token has been replaced.
+type reauthenticating struct {
+	next  http.RoundTripper
+	token *rotating
+	// refused reads the secrets again.
+	refused func()
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t reauthenticating) RoundTrip(req *http.Request) (*http.Response, error) {
+	given := req.Header.Get("Authorization")
+	if given == "" {
+		return t.next.RoundTrip(req)
+	}
+	sent := t.token.in(given)
+	resp, err := t.next.RoundTrip(withAuthorization(req, sent))
+	if err != nil || resp.StatusCode != http.StatusUnauthorized {
+		return resp, err
+	}
+	t.refused()
+	renewed := t.token.in(given)
+	if renewed == sent || req.GetBody == nil && req.Body != nil && req.Body != http.NoBody {
+		return resp, nil
+	}
+	resp.Body.Close()
+	again := withAuthorization(req, renewed)
+	if req.GetBody != nil {
+		if again.Body, err = req.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+	return t.next.RoundTrip(again)
+}
+
+func withAuthorization(req *http.Request, value string) *http.Request {
+	req = req.Clone(req.Context())
+	req.Header.Set("Authorization", value)
+	return req
+}
+
+// tokenOf returns the token of a repository's forge. It is empty for an app.
+func (f connections) tokenOf(repo engine.Repo) *rotating {
+	if c, err := f.of(repo.Instance); err == nil && c.token != nil {
+		return c.token
+	}
+	return new(rotating)
+}
