@@ -17,7 +17,7 @@ import (
 func (s *Server) receivers(where *sites) map[string]http.Handler {
 	out := map[string]http.Handler{}
 	for _, c := range s.forges {
-		handler := s.metrics.Receives(c.instance, webhooks.Receiver(c.decoder, inbox{s.inbox, s.metrics}, where.serves, time.Now, s.log))
+		handler := s.metrics.Receives(c.instance, webhooks.Receiver(c.decoder, inbox{s.inbox, s.metrics}, where.admits, time.Now, s.log))
 		out[string(c.instance.Kind)+"/"+c.instance.Host] = handler
 		if c.first {
 			out[string(c.instance.Kind)] = handler

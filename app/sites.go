@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -33,11 +34,14 @@ type sites struct {
 	settings store.Settings
 	holder   string
 	now      func() time.Time
+	log      *slog.Logger
 
 	mu     sync.Mutex // held for no longer than a look at what it guards
 	open   map[string]*opened
 	served map[string]string // keys the allow-list resolved to, by the name listed
 	asked  map[string]error  // what came of asking the forge last and of the sweep after it, by the name listed
+	// conflicts has what the operator must decide about a name that another repository has taken, keyed like served.
+	conflicts map[string]string
 	// ledgers are those of all that is open: a clone that is being made holds up
 	// nobody who counts.
 	ledgers []*ledger.Ledger
@@ -76,7 +80,10 @@ func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error
 		return nil, err
 	}
 	if repo.CloneURL == "" || repo.DefaultBranch == "" {
-		if repo, err = s.learn(ctx, forge, repo.Repo); err != nil {
+		if _, err := s.learn(ctx, forge, repo.Repo); err != nil {
+			return nil, err
+		}
+		if repo, err = s.repos.Get(ctx, key); err != nil {
 			return nil, err
 		}
 	}
@@ -141,23 +148,39 @@ func (s *sites) ask(ctx context.Context, forge forges.Forge, repo engine.Repo) (
 
 // learn remembers what the forge says of a repository. One that is on the
 // allow-list by the name it was asked by is served from then on, whatever it is
-// called later.
+// called later. If that name still stands for another one, learn returns that.
 func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
 	known, err := s.ask(ctx, forge, repo)
 	if err != nil {
 		return store.Repo{}, err
 	}
-	listed := s.config.Allows(repo)
+	if !s.config.Allows(repo) {
+		return known, s.db.InTx(ctx, func(tx *sql.Tx) error { return s.repos.Upsert(ctx, tx, known) })
+	}
+	keeper, kept, err := s.keeper(ctx, repo, known.Repo)
+	if err != nil {
+		return store.Repo{}, err
+	}
+	conflict, asked := "", known
+	if kept {
+		known = keeper
+	}
+	if kept && listing(keeper.Repo) != listing(repo) {
+		conflict = nameTaken(repo, keeper.Repo)
+	}
 	err = s.db.InTx(ctx, func(tx *sql.Tx) error {
-		if err := s.repos.Upsert(ctx, tx, known); err != nil || !listed {
+		if kept && s.serves(asked.Repo) { // under another listed name
+			if err := s.repos.Upsert(ctx, tx, asked); err != nil {
+				return err
+			}
+		}
+		if err := s.repos.Upsert(ctx, tx, known); err != nil {
 			return err
 		}
 		return s.settings.Put(ctx, tx, listing(repo), []byte(known.Key()), s.now())
 	})
-	if err == nil && listed {
-		s.mu.Lock()
-		s.served[listing(repo)] = known.Key()
-		s.mu.Unlock()
+	if err == nil {
+		s.bind(ctx, repo, known.Key(), conflict)
 	}
 	return known, err
 }
@@ -235,6 +258,7 @@ func (s *sites) reached() []httpd.Listed {
 		listed := httpd.Listed{Name: name, Asked: asked, Err: err}
 		if repo, err := s.config.Named(name); err == nil {
 			listed.Key = s.served[listing(repo)]
+			listed.Conflict = s.conflicts[listing(repo)]
 		}
 		out = append(out, listed)
 	}
@@ -248,19 +272,20 @@ func (s *sites) serves(repo engine.Repo) bool {
 	return served
 }
 
-// listedAs is a repository by the name that the configuration has for it.
+// listedAs is a repository by the name that the configuration has for it. One that
+// is not served has no name, so that it matches no credentials.
 func (s *sites) listedAs(repo engine.Repo) (listed engine.Repo, served bool) {
-	if s.config.Allows(repo) {
-		return repo, true
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if key := s.served[listing(repo)]; s.config.Allows(repo) && (key == "" || key == repo.Key()) {
+		return repo, true
+	}
 	for _, name := range s.config.Repositories {
 		if named, err := s.config.Named(name); err == nil && s.served[listing(named)] == repo.Key() {
 			return named, true
 		}
 	}
-	return repo, false
+	return engine.Repo{Instance: repo.Instance, ID: repo.ID}, false
 }
 
 // Know implements jobs.Sites: a repository seen for the first time, or under a

@@ -70,6 +70,8 @@ type Listed struct {
 	Key   string // what the name resolved to last; empty before it ever did
 	Asked bool   // since the server started
 	Err   error
+	// Conflict says what the operator must decide, because another repository has taken the name.
+	Conflict string
 }
 
 // Handler is the router.

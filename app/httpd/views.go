@@ -106,7 +106,7 @@ func (l Listed) problem() string {
 	case l.Key == "" && !l.Asked:
 		return "Not checked yet."
 	}
-	return ""
+	return l.Conflict
 }
 
 // mostTargets is how many repositories, envs and projects the first page shows.
