@@ -83,6 +83,12 @@ func (h *Host) printAudit(report auditing.Report) {
 		}
 		h.sayf("%s: %s %s %s at %s%s", place(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
 	}
+	for _, r := range report.Rewrites {
+		h.sayf("%s: the branch was rewritten and lost %s, at %s", place(r.Env, r.Member, r.Commit), project.Short(r.Replaced), r.Timestamp)
+		for _, commit := range r.Untraced {
+			h.sayf("  %s was applied before; its approvals cannot be checked", project.Short(commit))
+		}
+	}
 	for _, r := range report.Redactions {
 		h.sayf("ledger: %s redacted values at %s: %q, %s", r.By, r.At, r.Reason, describeSignature(r.Key, r.Listed))
 		for _, file := range r.Files {

@@ -11,6 +11,12 @@ import (
 // RulesMember is the member of a pull request's plan that shows its changes to rules. No root can have this name.
 const RulesMember = "(rules)"
 
+// LostRulesName names the rule that replaces those which cannot be read since a force push. Its only owner is Nobody.
+const (
+	LostRulesName = "(lost in a force push)"
+	Nobody        = "(nobody)"
+)
+
 // Rule is an entry of x-bot.owners or, with a Check, of x-bot.policies. A nil selector selects everything.
 type Rule struct {
 	Name    string   `json:"name"`

@@ -143,6 +143,8 @@ type Apply struct {
 	Members []string `json:"members,omitempty"`
 	Behind  []string `json:"behind,omitempty"`
 	Pending []string `json:"pending,omitempty"`
+	// Void is set at GreenApplyPath after a [Rewrite]. The record then counts as absent.
+	Void bool `json:"void,omitempty"`
 }
 
 // Gate is a gate that opened, with what was approved there. Sources may be empty.
@@ -177,6 +179,8 @@ type Attempt struct {
 	Passed []string `json:"passed,omitempty"`
 	// Beside has, by token, the applies that continue with some members while newer ones start.
 	Beside map[string]Reservation `json:"beside,omitempty"`
+	// Void is set after a [Rewrite]. The record then counts as absent.
+	Void bool `json:"void,omitempty"`
 }
 
 // Reservation is the members that only one apply may change. It has none once that apply has ended.

@@ -10,6 +10,8 @@ type States struct {
 	Roots   map[string]State `json:"roots,omitempty"`
 	// Idle has, by root, the code that it has deployed and not run.
 	Idle map[string]Idle `json:"idle,omitempty"`
+	// Rewrite is set from a rewrite of the branch until every root has applied it.
+	Rewrite *Rewrite `json:"rewrite,omitempty"`
 }
 
 // Idle is the merges that a root has passed with an empty plan since it last applied changes.
@@ -62,6 +64,9 @@ func (s States) JSON() []byte {
 func ParseStates(data []byte) (s States, err error) {
 	if err = decode(data, &s); err == nil {
 		err = errors.Join(version(s.Version), named("env", s.Env))
+	}
+	if s.Rewrite != nil {
+		err = errors.Join(err, s.Rewrite.check())
 	}
 	for root, idle := range s.Idle {
 		for _, m := range idle.Merges {

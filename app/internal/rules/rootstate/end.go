@@ -122,6 +122,7 @@ func (e *Env) After(a Apply, end End) {
 	switch {
 	case end.Record != nil:
 		e.Applied = end.Record
+		e.States.Rewrite = nil
 		e.recordIdle(a, end, finished)
 	case a.ByRoot && end.Results != nil:
 		e.advance(a, finished)

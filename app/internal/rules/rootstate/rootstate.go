@@ -78,6 +78,9 @@ func (e Env) Deployments() []string {
 	for _, s := range e.States.Roots {
 		commits = append(commits, s.Started)
 	}
+	if r := e.States.Rewrite; r != nil {
+		commits = append(commits, r.Commit)
+	}
 	return lists.Without(slices.Compact(slices.Sorted(slices.Values(commits))), []string{""})
 }
 
@@ -90,6 +93,9 @@ func (e Env) IsApplied(commit string) bool { return e.Applied != nil && e.Applie
 // Fence returns why an apply of a commit must not continue, or nil. line is the branch, newest first.
 // token is "" until the apply has claimed the attempt.
 func (e Env) Fence(commit string, line []string, token string) error {
+	if err := e.fenceRewrite(commit, line); err != nil {
+		return err
+	}
 	return record.Fence(commit, line, e.Attempt, e.Applied, token)
 }
 
@@ -120,6 +126,9 @@ func (e *Env) Claim(path Path, attempt record.Attempt, follows string, line []st
 	attempt.Settled = path == Correction && e.Attempt != nil && e.Attempt.Settled
 	attempt.Beside = e.reservations(beside)
 	e.Attempt = &attempt
+	if r := e.States.Rewrite; r != nil && path == GreenApply {
+		r.Approved = true
+	}
 	return nil
 }
 

@@ -110,9 +110,24 @@ func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 
 // Declaration reads the declaration as commit has it, without a checkout.
 func (s *Site) Declaration(ctx context.Context, commit string) (*project.Declaration, error) {
-	d, err := declare.LoadLinked(func(path string) ([]byte, bool, error) {
-		return s.Clone.ReadFile(ctx, commit, path)
-	}, func(path string) ([]byte, bool, error) { return readLinked(ctx, s.Clone, commit, path) })
+	return loadDeclaration(ctx, s, commit, func(string, []byte) {})
+}
+
+// loadDeclaration passes each file that it reads to seen.
+func loadDeclaration(ctx context.Context, s *Site, commit string, seen func(name string, data []byte)) (*project.Declaration, error) {
+	watched := func(read func(name string) ([]byte, bool, error)) func(string) ([]byte, bool, error) {
+		return func(name string) ([]byte, bool, error) {
+			data, found, err := read(name)
+			if found {
+				seen(name, data)
+			}
+			return data, found, err
+		}
+	}
+	d, err := declare.LoadLinked(
+		watched(func(name string) ([]byte, bool, error) { return s.Clone.ReadFile(ctx, commit, name) }),
+		watched(func(name string) ([]byte, bool, error) { return readLinked(ctx, s.Clone, commit, name) }),
+	)
 	if err != nil {
 		return nil, err
 	}

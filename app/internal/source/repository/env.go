@@ -26,6 +26,9 @@ func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) 
 	if err := errors.Join(err, attemptErr, holdsErr, statesErr); err != nil {
 		return rootstate.Env{}, err
 	}
+	if attempt != nil && attempt.Void {
+		attempt = nil
+	}
 	env.Attempt, env.Holds, env.States = attempt, held.Holds, states.States
 	return env, nil
 }
@@ -45,6 +48,9 @@ func ReadStates(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, erro
 // ReadDeployed is ReadEnv with the deployed commits only. No other record has to be valid for it.
 func ReadDeployed(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	applied, err := read(snap, record.GreenApplyPath(prefix, name), record.ParseApply)
+	if applied != nil && applied.Void {
+		applied = nil
+	}
 	env := rootstate.Env{Name: name, Applied: applied}
 	if err == nil && applied == nil {
 		env.First, err = read(snap, record.BasePath(prefix, name), record.ParseFirstRoots)
@@ -80,11 +86,13 @@ func update(read func(*ledger.Snapshot, string, string) (rootstate.Env, error), 
 			return nil, err
 		}
 		before := encodeEnv(prefix, env)
+		void := voided(prefix, env)
 		files, err := edit(snap, &env)
 		if err != nil {
 			return nil, err
 		}
-		after := encodeEnv(prefix, env)
+		after := void
+		maps.Copy(after, encodeEnv(prefix, env))
 		for _, file := range slices.Sorted(maps.Keys(after)) {
 			if !bytes.Equal(before[file], after[file]) {
 				files = append(files, ledger.File{Path: file, Content: after[file]})
@@ -114,6 +122,23 @@ func encodeEnv(prefix string, env rootstate.Env) map[string][]byte {
 	}
 	if env.Attempt != nil {
 		files[record.AttemptPath(prefix, env.Name)] = env.Attempt.JSON()
+	}
+	return files
+}
+
+// voided returns what the files of an environment's last apply and attempt become if an edit removes those.
+// The ledger never deletes a file.
+func voided(prefix string, env rootstate.Env) map[string][]byte {
+	files := map[string][]byte{}
+	if env.Applied != nil {
+		applied := *env.Applied
+		applied.Void = true
+		files[record.GreenApplyPath(prefix, env.Name)] = applied.JSON()
+	}
+	if env.Attempt != nil {
+		attempt := *env.Attempt
+		attempt.Void = true
+		files[record.AttemptPath(prefix, env.Name)] = attempt.JSON()
 	}
 	return files
 }

@@ -2,7 +2,9 @@ package repository
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,16 +24,17 @@ type Rules struct {
 	project.Rulebook
 
 	site        *Client
+	snap        *ledger.Snapshot
 	env, member string
 }
 
 // ReadRules returns the rules of the commit that declared env, and the earlier ones that still hold there.
 func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (Rules, error) {
-	r := Rules{site: s, env: env.Name, member: member}
+	r := Rules{site: s, snap: snap, env: env.Name, member: member}
 	if env.DeclaredAt == "" {
 		return r, nil
 	}
-	held, err := r.held(ctx, snap, env.DeclaredAt)
+	held, err := r.held(ctx, env.DeclaredAt)
 	for _, commit := range lists.Union([]string{env.DeclaredAt}, held) {
 		set, readErr := r.at(ctx, commit)
 		r.Rulebook, err = append(r.Rulebook, set), errors.Join(err, readErr)
@@ -44,20 +47,42 @@ func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env
 	if env.DeclaredAt == "" {
 		return nil, nil
 	}
-	commits, err := Rules{site: s, env: env.Name, member: member}.held(ctx, snap, env.DeclaredAt)
-	for _, commit := range lists.Without(commits, []string{env.DeclaredAt}) {
-		if d, err := s.Declaration(ctx, commit); err == nil {
-			held = append(held, d)
-		} else if failure.ForUser(err) == nil {
+	commits, err := Rules{site: s, snap: snap, env: env.Name, member: member}.held(ctx, env.DeclaredAt)
+	if err != nil {
+		return nil, err
+	}
+	return DeclarationsAt(ctx, s, snap, env.Name, member, lists.Without(commits, []string{env.DeclaredAt}))
+}
+
+// DeclarationsAt returns the valid declarations of some commits, or the ledger's copies of those that the clone lacks.
+func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, member string, commits []string) (all []*project.Declaration, _ error) {
+	for _, commit := range commits {
+		d, err := s.Declaration(ctx, commit)
+		if err != nil && lacks(ctx, s, commit) {
+			var set project.RuleSet
+			set, err = Rules{site: s, snap: snap, env: env, member: member}.stored(commit)
+			d = set.Declaration
+		}
+		if err != nil && failure.ForUser(err) == nil {
 			return nil, err
 		}
+		if d != nil {
+			all = append(all, d)
+		}
 	}
-	return held, err
+	return all, nil
 }
 
 // held returns the newest recorded commit, and those that its record names. Without records, it is the last applied one.
-func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (fallback []string, _ error) {
-	prefix := project.LedgerPrefix(r.member)
+// Until a rewrite is recorded, they are those that held before it.
+func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ error) {
+	prefix, snap := project.LedgerPrefix(r.member), r.snap
+	states, _ := ReadStates(snap, prefix, r.env) // an apply reports an invalid record
+	if rewrite := states.States.Rewrite; rewrite != nil {
+		if m, err := ReadMerge(snap, prefix, r.env, rewrite.Commit); err != nil || m == nil {
+			return rewrite.Rules, err
+		}
+	}
 	if m, err := ReadMerge(snap, prefix, r.env, commit); err != nil {
 		return nil, err
 	} else if m != nil {
@@ -85,13 +110,35 @@ func (r Rules) held(ctx context.Context, snap *ledger.Snapshot, commit string) (
 
 // at reads a commit's rules. An invalid declaration has none, so the earlier ones hold.
 func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
-	set := project.RuleSet{Commit: commit, EnvName: r.env}
 	d, err := r.site.Declaration(ctx, commit)
-	if failure.ForUser(err) != nil {
-		return set, nil //nolint:nilerr // see above
-	} else if err != nil {
-		return set, err
+	switch {
+	case err != nil && lacks(ctx, r.site, commit):
+		return r.stored(commit)
+	case failure.ForUser(err) != nil:
+		return project.RuleSet{Commit: commit, EnvName: r.env}, nil //nolint:nilerr // see above
+	case err != nil:
+		return project.RuleSet{Commit: commit, EnvName: r.env}, err
 	}
+	set := r.declared(commit, d)
+	for i, rule := range set.Rules {
+		if !rule.IsPolicy() {
+			continue
+		}
+		content, err := contentOf(ctx, r.site, rule.Check)
+		if err != nil {
+			return set, err
+		}
+		set.Rules[i].Check.Content = content
+	}
+	if set.ByRoot() {
+		set.Members, err = r.members(ctx, commit)
+	}
+	return set, err
+}
+
+// declared returns what a commit's declaration says about its rules.
+func (r Rules) declared(commit string, d *project.Declaration) project.RuleSet {
+	set := project.RuleSet{Commit: commit, EnvName: r.env}
 	for _, e := range d.Envs(r.env) {
 		if e.Name == r.env && d.HasEnvs() {
 			set.Env = &e
@@ -102,17 +149,11 @@ func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 		if owners := set.Rules[i].CodeOwners; owners != nil && r.site.Repo.Instance.Kind == engine.GitLab {
 			set.Rules[i].CodeOwners = owners.OnGitLab()
 		}
-		if check := &set.Rules[i].Check; set.Rules[i].IsPolicy() {
-			check.Commit = commit
-			if check.Content, err = contentOf(ctx, r.site, *check); err != nil {
-				return set, err
-			}
+		if set.Rules[i].IsPolicy() {
+			set.Rules[i].Check.Commit = commit
 		}
 	}
-	if set.ByRoot() {
-		set.Members, err = r.members(ctx, commit)
-	}
-	return set, err
+	return set
 }
 
 // ByRoot reports whether the rules depend on which roots a planned commit has.
@@ -158,6 +199,10 @@ func (r Rules) members(ctx context.Context, commit string) (map[string]project.L
 func (r Rules) Remember(c *Checkout) map[string]project.Location {
 	p, _ := FindProject(c.Workspace, r.member)
 	found := project.Locations(p)
+	for name, at := range found { // backend settings can be secret, and the ledger stores these
+		at.State = fmt.Sprintf("%x", sha256.Sum256([]byte(at.State)))
+		found[name] = at
+	}
 	knownMembers.Add([2]string{c.Commit, r.member}, found)
 	return found
 }

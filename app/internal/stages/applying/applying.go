@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/cover"
@@ -172,6 +173,9 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	in.overlap.Lease = cmp.Or(in.overlap.Lease, new(stage.SharedLease))
 	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		if err := repository.FetchForStage(ctx, in.Site, in.Branch); err != nil {
+			return err
+		}
+		if err := recording.RestartIfRewritten(ctx, st, in.Site, in.Branch, in.Env); err != nil {
 			return err
 		}
 		mark, err := prepareJob(ctx, st, in)

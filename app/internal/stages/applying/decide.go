@@ -34,8 +34,12 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 	if err == nil && a.path() == rootstate.GreenApply {
 		err = errors.Join(a.tracePast(ctx, session, snap, t, merges), a.findHotfixes(merges))
 	}
-	switch {
+	switch rewrite := rootstate.Unapproved(a.States); {
 	case err != nil:
+	case rewrite != nil && a.Release == nil && len(a.Set.Members) > 0:
+		if err = approveRewrite(ctx, st, in, t, a, rewrite); err == nil {
+			a.stopMembers(st.Now())
+		}
 	case a.byRoot():
 		err = decideRoots(ctx, st, in, t, a, snap, merges)
 	default:

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -46,6 +47,11 @@ func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, err
 
 // decideRelease finds and plans the commit, and checks the release's own gate.
 func decideRelease(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, *planning.Session, error) {
+	if !in.DryRun {
+		if err := errors.Join(in.Site.FetchBranch(ctx, in.Branch), recording.RestartIfRewritten(ctx, st, in.Site, in.Branch, in.Env)); err != nil {
+			return nil, nil, err
+		}
+	}
 	t, err := GreenTarget(ctx, st, in.ApplyInput)
 	if err != nil {
 		return nil, nil, err

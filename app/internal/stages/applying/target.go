@@ -103,7 +103,12 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return err
 	}
 	env, line := t.records, repository.SHAs(t.line)
+	if missing := env.Missing(line); missing != "" {
+		t.absent = true
+		return &failure.Refusal{Message: whyOffBranch(in.Branch, in.Env, missing)}
+	}
 	if err := env.Fence(t.Commit, line, ""); err != nil {
+		t.absent = env.States.Rewrite != nil && in.Commit == ""
 		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
 	}
 	if env.Base() == "" {
@@ -125,6 +130,9 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	}
 	if err := t.holdRules(ctx, in, snap, declaration); err != nil {
 		return err
+	}
+	if rootstate.Unapproved(&env.States) != nil { // one approval is for every root
+		t.Policy.Env.ByRoot = false
 	}
 	var declared bool
 	if t.Policy, declared, err = gating.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
@@ -222,6 +230,9 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 		return gating.Policy{}, err
 	}
 	p, _, err := gating.WithContents(ctx, site, t.Policy, a.Report.Head)
+	if rootstate.Unapproved(a.States) != nil {
+		p.Env.ByRoot = false
+	}
 	return a.Correction.rename(p), err
 }
 

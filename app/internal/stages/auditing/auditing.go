@@ -29,6 +29,7 @@ type Report struct {
 	Repairs []Repair `json:"repairs,omitempty"`
 
 	Redactions []Redaction `json:"redactions,omitempty"`
+	Rewrites   []Rewrite   `json:"rewrites,omitempty"`
 }
 
 // Apply is one applied commit.
@@ -208,12 +209,19 @@ func (e *environment) audit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	rewrites, err := e.listRewrites()
+	if err != nil {
+		return err
+	}
 	e.checkAhead(parts)
 	applies = slices.Concat(slices.DeleteFunc(parts, func(r record.Apply) bool { return len(r.Members) == 0 }), applies)
 	slices.SortStableFunc(applies, func(x, y record.Apply) int { return cmp.Compare(e.index[y.Commit], e.index[x.Commit]) })
 	for _, r := range applies {
 		at, known := e.index[r.Commit]
 		if base := e.index[r.Base]; !known || base <= at {
+			if rewrites.lose(r) {
+				continue
+			}
 			e.gap(r.Commit, codeOffBranch, "the commit or its base is not in the history of "+branch+"; fetch that branch, or check whether it was rewritten")
 			continue
 		}
@@ -224,7 +232,7 @@ func (e *environment) audit(ctx context.Context) error {
 			e.advance(r)
 			continue
 		}
-		if before, ok := e.index[previous]; ok && before > e.index[r.Base] {
+		if before, ok := e.index[previous]; ok && before > e.index[r.Base] && !rewrites.startAt(r.Base) {
 			e.gap(r.Commit, codeMissing, fmt.Sprintf("no apply is recorded for the commits from %s to its base %s", project.Short(previous), project.Short(r.Base)))
 		}
 		previous = r.Commit
@@ -292,6 +300,7 @@ func (e *environment) readRecords(paths []string) (applies []record.Apply, err e
 		r, err := record.ParseApply(data)
 		if err == nil {
 			r.Ahead = nil // only the newest copy is updated
+			r.Void = false
 			data = r.JSON()
 		}
 		switch {

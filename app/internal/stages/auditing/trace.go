@@ -83,14 +83,8 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (gating.Poli
 	if err == nil && m != nil {
 		held = m.HeldRules
 	}
-	for _, commit := range held {
-		if earlier, err := e.site.Declaration(ctx, commit); err == nil {
-			p = gating.Beside(p, earlier)
-		} else if failure.ForUser(err) == nil {
-			return p, err
-		}
-	}
-	return p, nil
+	earlier, err := repository.DeclarationsAt(ctx, e.site, e.snap, e.name, e.member, held)
+	return gating.Beside(p, earlier...), err
 }
 
 func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, message) }

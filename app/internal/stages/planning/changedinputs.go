@@ -156,7 +156,11 @@ func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env
 	defer os.RemoveAll(in.RunDir)
 	for i := range book {
 		book[i].Inputs = map[string][]string{}
-		if err := in.withCommit(ctx, book[i].Commit, func(s *scanned) error {
+		commit := book[i].Commit
+		if _, err := site.Clone.Resolve(ctx, commit); err != nil { // a force push removed it
+			commit = book[0].Commit
+		}
+		if err := in.withCommit(ctx, commit, func(s *scanned) error {
 			if s != nil {
 				for name, inputs := range s.inputsByMember() {
 					book[i].Inputs[name] = inputs.Files()

@@ -107,6 +107,13 @@ func (in PlanInput) changes(ctx context.Context) (graph.Changes, error) {
 	for _, r := range s.sortedRemovals() {
 		ch.Components = append(ch.Components, r.component)
 	}
+	if in.States != nil && in.States.Rewrite != nil && in.States.Rewrite.Base == in.Base { // no commit says what is deployed
+		for _, c := range in.Project.Components {
+			if !c.Disabled {
+				ch.Components = append(ch.Components, c.Name)
+			}
+		}
+	}
 	for _, from := range append([]string{in.Base}, in.Tried...) {
 		files, err := in.changedFiles(ctx, from)
 		if err != nil {

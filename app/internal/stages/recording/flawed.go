@@ -10,7 +10,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 )
 
 // flawed returns the recent unapplied commits whose records an earlier release skipped, or measured from a
@@ -18,11 +17,11 @@ import (
 func (in RecordInput) flawed(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, mainline repository.Mainline) (map[string]bool, error) {
 	found := map[string]bool{}
 	for _, member := range repository.MembersOf(b) {
-		applied, err := LastApplied(snap, member, env.Name)
+		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env.Name)
 		if err != nil {
 			return nil, err
 		}
-		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: FirstContact, Stop: cmp.Or(applied, &record.Apply{}).Commit})
+		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: FirstContact, Stop: records.Base()})
 		if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, or the branch was rewritten
 			continue
 		}

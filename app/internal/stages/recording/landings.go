@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -119,11 +118,11 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 	}
 	direct, provisional := map[string]bool{}, map[string]bool{}
 	for _, member := range repository.MembersOf(b) {
-		applied, err := LastApplied(snap, member, env.Name)
+		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env.Name)
 		if err != nil {
 			return nil, nil, err
 		}
-		last := cmp.Or(applied, &record.Apply{}).Commit
+		last := records.Base()
 		if last != "" && !slices.Contains(repository.SHAs(line), last) {
 			if overtaken, _ := in.Site.Clone.IsAncestor(ctx, in.Tip, last); overtaken {
 				continue

@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -31,12 +32,13 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 	if err != nil {
 		return nil, err
 	}
+	rewrite := rewriteOf(snap, b, env.Name)
 	for most := FirstContact; ; most *= 8 {
 		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: most})
 		if err != nil {
 			return nil, err
 		}
-		due, met, err := aboveRecorded(snap, b, env, line)
+		due, met, err := aboveRecorded(snap, b, env, line, cmp.Or(rewrite, &record.Rewrite{}).Base)
 		if err != nil {
 			return nil, err
 		}
@@ -64,14 +66,14 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 }
 
 // aboveRecorded lists the commits after the newest recorded one, oldest first. met reports whether line
-// has a recorded commit.
-func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) (due []git.Commit, met bool, err error) {
+// has a recorded commit. The base of a rewrite, which may be "", counts as one.
+func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit, rewriteBase string) (due []git.Commit, met bool, err error) {
 	for _, c := range line {
 		found, err := isRecorded(snap, b, env, c.SHA)
 		if err != nil {
 			return nil, false, err
 		}
-		if found {
+		if found || c.SHA == rewriteBase {
 			slices.Reverse(due)
 			return due, true, nil
 		}

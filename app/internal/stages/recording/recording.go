@@ -105,6 +105,9 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 			continue
 		}
 		env.Gate, env.RequireReview = cmp.Or(in.Gate, env.Gate), env.RequireReview || in.RequireReview
+		if err := RestartIfRewritten(ctx, st, in.Site, in.Branch, env.Name); err != nil {
+			return written, err
+		}
 		due, err := in.landings(ctx, b, env)
 		if err != nil {
 			return written, err
@@ -148,6 +151,13 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
 	r := &recording{Stage: st, in: in, landing: l}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if rewrite := rewriteOf(snap, b, p.Env.Name); rewrite != nil && rewrite.Commit == l.commit.SHA {
+		r.rewrite = rewrite
+	}
 	merged, err := r.policyAtBase(ctx, b, p)
 	if err == nil {
 		r.policy, _, err = gating.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
@@ -158,6 +168,9 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	reviewed, err := r.underReview(ctx, b)
 	if err == nil {
 		err = r.readPeople(ctx, reviewed || p.ReviewRules)
+	}
+	if err == nil && r.rewrite != nil {
+		return r, r.draftRewrite(ctx, b, reviewed || p.ReviewRules)
 	}
 	if err == nil {
 		r.drafts, err = r.plan(ctx, b, span{r.base(), r.commit.SHA})
@@ -211,6 +224,8 @@ type recording struct {
 	authors []string
 	rule    *gate.ReviewRule
 	drafts  []draftRecord
+	// rewrite is set for the first landing after one.
+	rewrite *record.Rewrite
 }
 
 // draftRecord is the plan of one project of the commit.

@@ -24,6 +24,10 @@ import (
 // and the apply checks the later ones. Where the base lacks the environment, tip holds beside the base's other rules.
 func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gating.Policy) (gating.Policy, error) {
 	p, site := tip, r.in.Site
+	if r.rewrite != nil { // its base may never have been the branch's tip
+		p.Env.DeclaredAt = r.commit.SHA
+		return p, nil
+	}
 	d, err := site.Declaration(ctx, r.base())
 	if err != nil && failure.ForUser(err) == nil {
 		return p, err
@@ -97,19 +101,24 @@ func approvesRules(m record.Merge) bool {
 }
 
 // heldRules returns the commits whose rules hold after a merge, because their owners did not approve a change.
-func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) ([]string, error) {
-	if approvesRules(m) {
-		return nil, nil
-	}
+// For the branch's tip, it also returns the files that store those rules and its own.
+func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) (held []string, stored []ledger.File, _ error) {
 	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Member)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	merged, err := rules.Planned(ctx, m.Commit)
-	if err == nil {
-		err = planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Member, rules.Rulebook, merged)
+	if err == nil && !approvesRules(m) {
+		held, err = r.unapprovedRules(ctx, snap, m, rules, merged)
 	}
-	if err != nil {
+	if err == nil && m.Commit == r.in.Tip {
+		stored, err = rules.Store(ctx, merged, held)
+	}
+	return held, stored, err
+}
+
+func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge, rules repository.Rules, merged project.RuleSet) ([]string, error) {
+	if err := planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Member, rules.Rulebook, merged); err != nil {
 		return nil, err
 	}
 	_, held := rules.Changes(merged)

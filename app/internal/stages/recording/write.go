@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -33,8 +34,9 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				continue
 			}
 			m, supplied, err := r.record(ctx, snap, d, earlier)
+			var rules []ledger.File
 			if err == nil {
-				m.HeldRules, err = r.heldRules(ctx, snap, m)
+				m.HeldRules, rules, err = r.heldRules(ctx, snap, m)
 			}
 			if err == nil {
 				m.Own, err = r.ownChanges(ctx, snap, d)
@@ -45,7 +47,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			if err != nil {
 				return nil, err
 			}
-			out, files = append(out, m), append(append(files, supplied...), r.files(m)...)
+			out, files = append(out, m), slices.Concat(files, supplied, rules, r.files(m))
 		}
 		return files, nil
 	})

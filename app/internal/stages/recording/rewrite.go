@@ -1,0 +1,226 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// restart finds out whether a branch has lost a commit that an environment has deployed.
+type restart struct {
+	site        *repository.Site
+	branch, env string
+
+	bound   repository.Bound
+	snap    *ledger.Snapshot
+	line    []git.Commit
+	missing string
+}
+
+// RestartIfRewritten starts an environment's history again if its branch was rewritten or reset. It does
+// nothing until the branch has a commit that is new to the environment.
+func RestartIfRewritten(ctx context.Context, st *stage.Stage, site *repository.Site, branch, env string) error {
+	r := &restart{site: site, branch: branch, env: env}
+	if err := r.read(ctx); err != nil || r.missing == "" {
+		return err
+	}
+	// The ledger may have been newer than the clone's branch.
+	if err := site.Refetch(ctx, branch); err != nil {
+		return err
+	}
+	if err := r.read(ctx); err != nil || r.missing == "" {
+		return err
+	}
+	if deployed, err := r.deploysBranch(ctx); err != nil || !deployed {
+		return err
+	}
+	rewrite, found, err := r.firstLanding(ctx)
+	if err != nil || !found {
+		return err
+	}
+	rewrite.Timestamp = gate.Timestamp(st.Now())
+	defer repository.SetSnapshot(site, nil)
+	return repository.Pushed(site.Ledger.Update(ctx, "Rewritten history", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+		return r.files(snap, rewrite)
+	}))
+}
+
+func (r *restart) read(ctx context.Context) (err error) {
+	r.missing = ""
+	tip, err := r.site.Clone.Resolve(ctx, r.site.BranchRef(r.branch))
+	if errors.Is(err, git.ErrUnknownRevision) || r.site.Clone.Shallow() {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if r.bound, err = r.site.Bound(ctx, tip); err != nil || r.bound.Green == nil {
+		return err
+	}
+	if r.snap, err = r.site.Snapshot(ctx); err != nil {
+		return err
+	}
+	if r.line, err = repository.MainlineOf(r.site, r.snap, r.env, repository.MembersOf(r.bound)...).Walk(ctx, tip, git.Walk{}); err != nil {
+		return err
+	}
+	r.missing = r.missingIn(r.snap)
+	return nil
+}
+
+// missingIn returns a deployed commit of any project that the line lacks, or "".
+func (r *restart) missingIn(snap *ledger.Snapshot) string {
+	line := repository.SHAs(r.line)
+	for _, member := range repository.MembersOf(r.bound) {
+		env, _ := repository.ReadEnv(snap, project.LedgerPrefix(member), r.env) // an apply reports an invalid record
+		if missing := env.Missing(line); missing != "" {
+			return missing
+		}
+	}
+	return ""
+}
+
+// deploysBranch rules out a branch that only claims the environment: the default branch must not assign it to another.
+func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
+	if !hasEnv(r.bound.Declaration, r.branch, r.env) {
+		return false, nil
+	}
+	if r.site.DefaultBranch == "" || r.site.DefaultBranch == r.branch {
+		return true, nil
+	}
+	b, _, err := r.site.BoundNow(ctx, r.site.DefaultBranch)
+	if errors.Is(err, repository.ErrGone) || failure.ForUser(err) != nil {
+		return true, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	elsewhere := func(e project.Env) bool { return e.Name == r.env && e.Branch != r.branch }
+	return b.Green == nil || !slices.ContainsFunc(b.Envs(r.env), elsewhere), nil
+}
+
+// firstLanding finds the tip of the force push, which is the newest new commit that no pull request merged.
+// After a reset there may be none, and the oldest new merge takes its place.
+func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found bool, _ error) {
+	rewrite := record.Rewrite{Env: r.env, Replaced: r.missing}
+	shared, _ := r.site.Clone.MergeBase(ctx, r.missing, r.line[0].SHA) // none if the clone lacks the commit
+	mainline := repository.MainlineOf(r.site, r.snap, r.env, repository.MembersOf(r.bound)...)
+	for i := 0; i < min(len(r.line), FirstContact); {
+		l := landing{commit: r.line[i]}
+		known, err := r.knows(l.commit.SHA)
+		if err != nil || known || l.commit.SHA == shared {
+			return rewrite, found, err
+		}
+		if l.commit.Parent == "" { // nothing can be measured from below it
+			rewrite.Pushed = l.commit.SHA
+			return rewrite, found, nil
+		}
+		if l.change, l.merged, err = mergedBy(ctx, r.site, l.commit.SHA, r.branch); err == nil && l.merged {
+			l.rebased, err = rebasedWith(ctx, r.site, mainline, l)
+		}
+		rewrite.Commit = l.commit.SHA
+		rewrite.Base = l.base()
+		found = true
+		if err != nil || !l.merged {
+			return rewrite, found, err
+		}
+		i += 1 + len(l.rebased)
+	}
+	return rewrite, found, nil
+}
+
+// knows reports whether the environment has recorded or applied a commit.
+func (r *restart) knows(commit string) (bool, error) {
+	for _, member := range repository.MembersOf(r.bound) {
+		applies, err := repository.ReadApplies(r.snap, project.LedgerPrefix(member), r.env, commit)
+		if err != nil || len(applies) > 0 {
+			return err == nil, err
+		}
+	}
+	return isRecorded(r.snap, r.bound, project.Env{Name: r.env}, commit)
+}
+
+// files restarts every project, because their merges are recorded together. It returns none if another host was first.
+func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []ledger.File, _ error) {
+	if r.missingIn(snap) != r.missing {
+		return nil, nil
+	}
+	for _, member := range repository.MembersOf(r.bound) {
+		prefix := project.LedgerPrefix(member)
+		own, err := repository.EnvUpdate(prefix, r.env, func(snap *ledger.Snapshot, env *rootstate.Env) (_ []ledger.File, err error) {
+			if rewrite.Rules, err = rulesBefore(snap, prefix, *env); err != nil {
+				return nil, err
+			}
+			env.Restart(rewrite, repository.SHAs(r.line))
+			return []ledger.File{{Path: record.RewritePath(prefix, r.env, rewrite.Commit), Content: rewrite.JSON()}}, nil
+		})(snap)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, own...)
+	}
+	return files, nil
+}
+
+// rulesBefore returns the commits whose rules held before a rewrite. Without stored rules, those are the deployed ones.
+func rulesBefore(snap *ledger.Snapshot, prefix string, env rootstate.Env) ([]string, error) {
+	commits, err := repository.RulesInForce(snap, prefix, env.Name)
+	if r := env.States.Rewrite; r != nil {
+		if m, err := repository.ReadMerge(snap, prefix, env.Name, r.Commit); err != nil || m == nil { // no record has replaced its rules
+			return r.Rules, err
+		}
+	}
+	if err != nil || len(commits) > 0 {
+		return commits, err
+	}
+	commits = []string{}
+	for _, commit := range lists.Without([]string{env.Commits().Commit, env.Attempted()}, []string{""}) {
+		m, err := repository.ReadMerge(snap, prefix, env.Name, commit)
+		if err != nil {
+			return nil, err
+		}
+		commits = lists.Union(commits, []string{commit})
+		if m != nil {
+			commits = lists.Union(commits, m.HeldRules)
+		}
+	}
+	return commits, nil
+}
+
+// rewriteOf returns the rewrite that an environment has not finished applying, or nil. Its projects share it.
+func rewriteOf(snap *ledger.Snapshot, b repository.Bound, env string) *record.Rewrite {
+	for _, member := range repository.MembersOf(b) {
+		records, _ := repository.ReadStates(snap, project.LedgerPrefix(member), env) // an apply reports an invalid record
+		if r := records.States.Rewrite; r != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+// draftRewrite drafts the records of a rewrite's first landing. They have no plan, so they may concern every root.
+func (r *recording) draftRewrite(ctx context.Context, b repository.Bound, reviewed bool) error {
+	for _, member := range repository.MembersOf(b) {
+		r.drafts = append(r.drafts, draftRecord{member: member, plan: StoredPlan{Status: string(report.Planned)}})
+	}
+	if r.rewrite.Pushed == "" || !reviewed {
+		return nil
+	}
+	authors, err := r.in.Site.CommitAuthors(ctx, r.rewrite.Pushed)
+	r.authors = lists.Union(r.authors, repository.AuthorsRule(authors).Authors)
+	if errors.Is(err, forges.ErrNotSupported) {
+		return nil
+	}
+	return err
+}
