@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"time"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/metrics"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
@@ -24,9 +26,10 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 		if pendingErr == nil {
 			now.Pending = pending
 		}
-		var driftErr error
+		var driftErr, unappliedErr error
 		now.Drift, driftErr = s.driftMetrics(ctx)
-		return now, errors.Join(err, pendingErr, driftErr)
+		now.Unapplied, unappliedErr = s.unappliedMetrics(ctx)
+		return now, errors.Join(err, pendingErr, driftErr, unappliedErr)
 	}
 	return s.metrics.Handler(look, func(ctx context.Context, err error) {
 		s.log.WarnContext(ctx, "cannot read the database metrics", "error", err)
@@ -52,4 +55,25 @@ func (s *Server) driftMetrics(ctx context.Context) (all []metrics.Drift, err err
 		}
 	}
 	return all, err
+}
+
+// unappliedMetrics returns the oldest waiting merges of the served repositories.
+func (s *Server) unappliedMetrics(ctx context.Context) (all []metrics.Unapplied, _ error) {
+	repos, reposErr := store.NewRepos(s.db).List(ctx)
+	merges, err := facts.Unapplied(ctx, s.db)
+	names := map[string]string{}
+	for _, repo := range repos {
+		if s.config.Allows(repo.Repo) {
+			names[repo.Key()] = repo.Instance.Host + "/" + repo.FullName()
+		}
+	}
+	for i, u := range merges { // a deleted repository keeps its rows, and another can take its name
+		merges[i].RepoKey = names[u.RepoKey]
+	}
+	for _, u := range facts.OldestByReason(merges) {
+		if u.RepoKey != "" {
+			all = append(all, metrics.Unapplied{Repository: u.RepoKey, Env: u.Env, Member: u.Member, Reason: string(u.Reason), Age: time.Since(u.MergedAt)})
+		}
+	}
+	return all, errors.Join(reposErr, err)
 }

@@ -135,6 +135,8 @@ func (w *world) busy() {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+	waits := regexp.MustCompile(`\nchant_oldest_unapplied_merge_seconds\{env="\w+",member="",reason="checks",repository="[^"]+/acme/infra"\} \d`)
+	w.await("the merge in the metrics", func() bool { return waits.MatchString(w.metrics()) })
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	forged, err := http.Post("http://"+w.addr+"/webhooks/github", "application/json", strings.NewReader("{}"))

@@ -70,6 +70,9 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if page.Pulls, _, err = s.openPulls(r, repos); err != nil {
 		return nil, err
 	}
+	if page.Unapplied, err = s.unapplied(r.Context(), repos); err != nil {
+		return nil, err
+	}
 	page.Gates, err = s.waiting(r, newest)
 	return page, err
 }

@@ -78,7 +78,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return river.JobSnooze(10 * time.Second)
 	case errors.As(err, &held):
 		w.Log.InfoContext(ctx, "another apply holds the lease", "holder", held.Holder)
-		return river.JobSnooze(10 * time.Second)
+		return fmt.Errorf("%w (%w)", held, river.JobSnooze(10*time.Second))
 	case errors.As(err, &refusal):
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
 		// Whoever found one due while this one ran has queued none.

@@ -132,7 +132,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &driftWorker{Jobs: j})
 	river.AddWorker(workers, &notifyWorker{Jobs: j})
 	config := queue.Config(j.Log)
-	config.Middleware = []rivertype.Middleware{&logged{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
+	config.Middleware = []rivertype.Middleware{&logged{jobs: j}, &troubles{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
 	config.Workers = workers
 	config.RetryPolicy = soon{}
 	config.Queues = map[string]river.QueueConfig{

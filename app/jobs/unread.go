@@ -8,6 +8,7 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
@@ -50,7 +51,7 @@ func (j *Jobs) unreadOnPull(ctx context.Context, site *repository.Client, number
 	if err != nil {
 		return err
 	}
-	return j.unread(ctx, site, comments, delivery)
+	return errors.Join(j.unread(ctx, site, comments, delivery), reconciling.RestoreNotes(ctx, j.Reconciler, site, number, comments))
 }
 
 // unreadOnCommits reads the comments on the commits of the newest runs, where gates are approved too.

@@ -68,6 +68,7 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	}
 	open, err := w.settle(ctx, site, state)
 	if err != nil {
+		w.showFailure(ctx, site, job.JobRow, state, err)
 		return w.later(err)
 	}
 	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {

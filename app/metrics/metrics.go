@@ -1,6 +1,6 @@
 // Package metrics counts what the server does, for a Prometheus server to read.
 // It decides nothing and knows neither a database nor a forge. No label grows
-// with pull requests, commits or people, and only those of drift grow with repositories.
+// with pull requests, commits or people, and only those of drift and unapplied merges grow with repositories.
 package metrics
 
 import (

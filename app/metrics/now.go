@@ -20,6 +20,7 @@ type Now struct {
 	// times that another writer was faster and it had to decide again.
 	Appended, Contended int64
 	Drift               []Drift
+	Unapplied           []Unapplied
 }
 
 // Jobs is how many jobs of a kind are in a state of the queue.
@@ -57,7 +58,7 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 // Describe implements prometheus.Collector.
 func (n Now) Describe(to chan<- *prometheus.Desc) {
 	roots, failed, checked := driftDescs()
-	for _, d := range []*prometheus.Desc{jobsDesc, pendingDesc, runningDesc, appendedDesc, contendedDesc, roots, failed, checked} {
+	for _, d := range []*prometheus.Desc{jobsDesc, pendingDesc, runningDesc, appendedDesc, contendedDesc, roots, failed, checked, unappliedDesc()} {
 		to <- d
 	}
 }
@@ -80,5 +81,8 @@ func (n Now) Collect(to chan<- prometheus.Metric) {
 	tell(contendedDesc, prometheus.CounterValue, n.Contended)
 	for _, d := range n.Drift {
 		d.collect(to)
+	}
+	for _, u := range n.Unapplied {
+		u.collect(to)
 	}
 }

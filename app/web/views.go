@@ -40,6 +40,18 @@ type Home struct {
 	Runs  []RunLine
 	// Reading reports that the server has not read all of its repositories yet.
 	Reading bool
+	// Unapplied is oldest first.
+	Unapplied []Unapplied
+}
+
+// Unapplied is a merged pull request that waits in an environment.
+type Unapplied struct {
+	Repo, Title, URL string
+	Number           int
+	Env, Member      string
+	MergedAt         time.Time
+	Reason, Status   string
+	NeedsOperator    bool
 }
 
 // Repo is one repository and how its environments stand.

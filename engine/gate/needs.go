@@ -45,6 +45,10 @@ func (n Need) String() string {
 	switch {
 	case n.Denied:
 		return fmt.Sprintf("policy %s denies %s: %s; %s can waive that with `chant waive %s` and the arguments of the approve line", n.Rule, n.Member, n.Message, who, n.Finding)
+	case n.Rule == project.LostRulesName && n.Finding != "":
+		return fmt.Sprintf("the rules from before a force push cannot be read; an administrator can end them with `chant waive %s` and the arguments of the approve line", n.Finding)
+	case n.Rule == project.LostRulesName:
+		return n.Member + " is held by the rules from before a force push, which cannot be read; merge a pull request with any edit to the declaration, in which an administrator waives them"
 	case n.Finding != "":
 		return fmt.Sprintf("the change to rule %s needs the approval of %s; if they cannot approve, an administrator can use `chant waive %s` with the arguments of the approve line", n.Rule, who, n.Finding)
 	}

@@ -80,7 +80,7 @@ func jobs(w *world) func(event, *forgetest.Pull) {
 			case pushed:
 				run(c, cli.JobPlan, fmt.Sprintf("--base origin/main --pr %d --head %s", p.Number, p.Head())+flags+c.planner)
 			case merged:
-				run(c, cli.JobRecord, "--base "+c.recorded+flags+c.planner)
+				run(c, cli.JobRecord, "--base="+c.recorded+flags+c.planner)
 				run(c, cli.Tick, "")
 				run(c, cli.JobApply, "--if-due"+flags+c.planner)
 			case commented:
@@ -121,7 +121,8 @@ func newCheckout(w *world) *checkout {
 // follow checks out main after a merge, because a command accepts only the environments of its checkout.
 func (c *checkout) follow(e event) {
 	if e == merged {
-		gittest.Run(c.t, c.dir, "pull", "-q", "--ff-only")
+		gittest.Run(c.t, c.dir, "fetch", "-q")
+		gittest.Run(c.t, c.dir, "reset", "-q", "--hard", "origin/main")
 	}
 }
 

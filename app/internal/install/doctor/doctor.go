@@ -100,6 +100,7 @@ func (r *repository) run(ctx context.Context) {
 		return
 	}
 	r.pushChecks(ctx)
+	r.add("merges", r.merges(ctx)...)
 	r.add("declaration", r.declaration())
 	r.add("push-jobs", r.jobPushes(ctx)...)
 	for _, c := range []struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -135,4 +136,19 @@ func retire(ctx context.Context, client *repository.Client, number int, id int64
 	_, rest, _ := strings.Cut(body, "\n")
 	_, err := client.Forge.EditNote(ctx, client.Repo, number, id, repository.CommentMarker+"retired -->\n**Outdated.** "+why+" Approvals remain valid.\n\n"+rest)
 	return err
+}
+
+// ForgetDeleted makes the poster write a note again if the forge no longer has it, and reports that. listed are
+// the pull request's comments, which may leave out old ones.
+func ForgetDeleted(ctx context.Context, p *Poster, client *repository.Client, number int, marker string, listed []forges.Comment) (bool, error) {
+	target := noteTarget(number, marker)
+	post, _, err := p.Posts.Post(ctx, client.Repo, target)
+	if err != nil || post.RemoteID == 0 || post.rejected() || slices.ContainsFunc(listed, func(c forges.Comment) bool { return c.Ref.ID == post.RemoteID }) {
+		return false, err
+	}
+	if _, err := client.Forge.FindNote(ctx, client.Repo, number, marker); !errors.Is(err, forges.ErrNotFound) {
+		return false, err
+	}
+	// With its ID, the next write edits the note if a read only lagged.
+	return true, p.Posts.SavePost(ctx, client.Repo, target, Post{RemoteID: post.RemoteID})
 }

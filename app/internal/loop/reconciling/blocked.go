@@ -3,12 +3,14 @@ package reconciling
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -16,35 +18,28 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// blocked says why a merge cannot be applied yet. The zero value means that nothing blocks it.
-type blocked struct {
-	State       string // note.Pending while checks run, otherwise note.Failure
-	Description string // for a status
-	Details     string // Markdown for the note and for chant explain
-}
-
-// whyBlocked says why a merge is in no green commit, or which rejected push holds it up.
-// It reads git and what the last tick stored, not the forge's API.
-func (r *Reconciler) whyBlocked(ctx context.Context, client *repository.Client, change engine.Change) (blocked, error) {
+// whyBlocked says why a merge is in no green commit, or which rejected push holds it up. It reads git and
+// what the last tick stored. It asks the forge only if late reports that a tip's checks should have started.
+func (r *Reconciler) whyBlocked(ctx context.Context, client *repository.Client, change engine.Change, late func(tip string) bool) (waiting.Wait, error) {
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err != nil {
-		return blocked{}, unlessGone(err)
+		return waiting.Wait{}, unlessGone(err)
 	}
 	if rejected, err := r.rejectedWrite(ctx, client, change.BaseBranch); err != nil || rejected != nil {
 		return blockedByPush(rejected), err
 	}
 	d, err := client.Declaration(ctx, tip)
 	if err != nil || d.Green == nil || d.Green.Branch != change.BaseBranch {
-		return blocked{}, err
+		return waiting.Wait{}, err
 	}
 	line, tags, err := client.Carriers(ctx, change.BaseBranch, change.MergeCommit)
 	if err != nil {
-		return blocked{}, err
+		return waiting.Wait{}, err
 	}
 	var last obstacle
 	if i := slices.IndexFunc(line, func(c git.Commit) bool { return tags.Green[c.SHA] }); i >= 0 {
 		if last, err = r.obstacleAt(ctx, client, tickTarget(line[i].SHA)); err != nil || len(last.Failed) == 0 {
-			return blocked{}, err
+			return waiting.Wait{}, err
 		}
 		return blockedByPush(last.Rejected), nil // of the tag that would revoke it
 	}
@@ -53,27 +48,60 @@ func (r *Reconciler) whyBlocked(ctx context.Context, client *repository.Client, 
 			return blockedByPush(last.Rejected), err
 		}
 	}
-	return blockedByChecks(*d.Green, change.MergeCommit, tags.Revoked[change.MergeCommit], last.Failed), nil
+	facts := waiting.NotGreen{
+		Green: *d.Green, Commit: change.MergeCommit, Revoked: tags.Revoked[change.MergeCommit], Failed: last.Failed,
+		Tip: tip, Tagged: d.Bot == nil || d.Bot.Tick,
+	}
+	if !facts.Wait().Failure && late(tip) {
+		runs, err := client.CheckRuns(ctx, *d.Green, tip)
+		if err != nil {
+			return waiting.Wait{}, err
+		}
+		facts.Late = new(green.WaitsFor(*d.Green, runs))
+	}
+	return facts.Wait(), nil
 }
 
-func blockedByChecks(g project.Green, commit string, revoked bool, failed []string) blocked {
-	short, names := project.Short(commit), strings.Join(failed[:min(len(failed), 10)], ", ")
-	merge := "The merge, " + note.Inline(short) + ", "
-	switch {
-	case revoked:
-		return blocked{note.Failure, short + " was revoked and is not green; the next green commit includes this change",
-			merge + "was revoked: it is not green, and re-running its checks does not change that. The next green commit includes this change.\n"}
-	case len(failed) > 0:
-		return blocked{note.Failure, note.Description(short + " is not green: " + names + " failed"),
-			merge + "is not green: " + note.Inline(names) + " failed. Re-run the check, or merge a fix.\n"}
-	case g.OnMerge:
-		return blocked{note.Pending, waitsForGreen(commit), merge + "waits for its green tag.\n"}
+// checksAreLate reports whether a commit was recorded long enough ago for its checks to have started.
+func (m *merge) checksAreLate(commit string) bool {
+	recorded, err := repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, commit)
+	if err != nil || recorded == nil {
+		return false
 	}
-	var required []string
-	for _, phase := range g.Require {
-		required = append(required, g.Phases[phase].Runs...)
+	at, _ := time.Parse(time.RFC3339Nano, recorded.Timestamp) // checked when it was parsed
+	return m.Now().Sub(at) > waiting.ChecksPatience
+}
+
+// awaiting says why no apply includes a merge, as the code that starts applies sees it.
+func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
+	if w, err := m.blocked(ctx); err != nil || w.Reason != "" {
+		return w, err
 	}
-	return blocked{note.Pending, waitsForGreen(commit), merge + "waits for its required checks: " + note.Inline(strings.Join(required, ", ")) + ".\n"}
+	facts := waiting.Target{Merge: m.change.MergeCommit, ByJob: m.facts.ByJob}
+	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
+	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+		facts.Refused = refusal.Message
+		return facts.Wait(), nil
+	} else if err != nil {
+		return waiting.Wait{}, err
+	}
+	facts.Commit = t.Commit
+	facts.NotGreen = t.Refusal
+	facts.Includes = applying.Reaches(t, m.change.MergeCommit)
+	facts.NotOnMerge, err = m.whyNotOnMerge(ctx, m.client, m.at, t)
+	return facts.Wait(), err
+}
+
+// blocked is whyBlocked, read once.
+func (m *merge) blocked(ctx context.Context) (waiting.Wait, error) {
+	if m.block == nil {
+		w, err := m.whyBlocked(ctx, m.client, m.change, m.checksAreLate)
+		if err != nil {
+			return w, err
+		}
+		m.block = &w
+	}
+	return *m.block, nil
 }
 
 // whyNotOnMerge says why the server does not apply a green commit although applyOnMerge is set, or returns "".
@@ -99,14 +127,10 @@ func (r *Reconciler) whyNotOnMerge(ctx context.Context, client *repository.Clien
 	return "applyOnMerge takes effect when " + project.Short(tip) + " is recorded", nil
 }
 
-func waitsForGreen(commit string) string {
-	return fmt.Sprintf("waits for %s to go green", project.Short(commit))
-}
-
 // explainMerge is whyBlocked for chant explain, with the current state of each check.
 func (r *Reconciler) explainMerge(ctx context.Context, client *repository.Client, change engine.Change) (string, error) {
-	why, err := r.whyBlocked(ctx, client, change)
-	if err != nil || why.State == "" {
+	why, err := r.whyBlocked(ctx, client, change, func(string) bool { return false })
+	if err != nil || why.Reason == "" {
 		return "", err
 	}
 	b, _, err := client.BoundNow(ctx, change.BaseBranch)
@@ -118,7 +142,7 @@ func (r *Reconciler) explainMerge(ctx context.Context, client *repository.Client
 		return "", err
 	}
 	checks := note.NotGreen(change.MergeCommit, green.WaitsFor(*b.Green, runs))
-	if why.State == note.Pending && checks != "" {
+	if !why.Failure && checks != "" {
 		return checks, nil
 	}
 	_, list, _ := strings.Cut(checks, "\n") // Details replaces the first line

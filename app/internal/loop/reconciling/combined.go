@@ -17,7 +17,7 @@ import (
 func combinedPlace(at place) place { return place{Member: at.Member} }
 
 // showCombined sets the combined plan status of each project. Views that are not complete cannot make it succeed.
-func (r *Reconciler) showCombined(ctx context.Context, client *repository.Client, sha string, views []view, complete bool) (err error) {
+func (r *Reconciler) showCombined(ctx context.Context, client *repository.Client, change engine.Change, views []view, complete bool) (err error) {
 	byMember, known := map[string][]place{}, map[string]status{}
 	current := slices.ContainsFunc(views, func(v view) bool { return !v.former })
 	for _, v := range views {
@@ -30,7 +30,7 @@ func (r *Reconciler) showCombined(ctx context.Context, client *repository.Client
 	}
 	for _, places := range byMember {
 		if slices.ContainsFunc(places, func(at place) bool { return known[at.Context(project.StagePlan)].state != "" }) {
-			err = errors.Join(err, r.combine(ctx, client, sha, places, known))
+			err = errors.Join(err, r.combine(ctx, client, change, places, known, slices.ContainsFunc(views, func(v view) bool { return v.declined })))
 		}
 	}
 	return err
@@ -56,13 +56,13 @@ func (r *Reconciler) combineAfter(ctx context.Context, client *repository.Client
 	if len(places) < 2 {
 		return nil
 	}
-	return r.combine(ctx, client, change.Head, places, nil)
+	return r.combine(ctx, client, change, places, nil, false)
 }
 
 // combine posts the worst plan status of one project's places, and reads the unknown ones from the forge.
 // Other jobs write at the same time, so it then checks its own write.
-func (r *Reconciler) combine(ctx context.Context, client *repository.Client, sha string, places []place, known map[string]status) (err error) {
-	shared, combined := false, combinedPlace(places[0])
+func (r *Reconciler) combine(ctx context.Context, client *repository.Client, change engine.Change, places []place, known map[string]status, declined bool) (err error) {
+	sha, shared, combined := change.Head, false, combinedPlace(places[0])
 	read := func(at place) status {
 		if s, found := known[at.Context(project.StagePlan)]; found {
 			return s
@@ -77,7 +77,7 @@ func (r *Reconciler) combine(ctx context.Context, client *repository.Client, sha
 	for range maxWrites {
 		want := worstStatus(places, read)
 		if !shared {
-			return r.setStatus(ctx, client, sha, combined, want, "")
+			return r.showStatuses(ctx, client, change, view{at: combined, statuses: []status{want}, declined: declined})
 		}
 		if posted := read(combined); err != nil || posted == want {
 			return err
@@ -116,7 +116,7 @@ func (r *Reconciler) showFormerNames(ctx context.Context, client *repository.Cli
 		if places := present[at.Member]; len(places) > 0 {
 			worst := worstStatus(places, func(at place) status { return known[at.Context(project.StageApply)] })
 			worst.stage = project.StageApply
-			err = errors.Join(err, r.setStatus(ctx, client, change.Head, at, worst, ""))
+			err = errors.Join(err, r.setPullStatus(ctx, client, change, at, worst))
 		}
 	}
 	return err

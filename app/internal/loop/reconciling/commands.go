@@ -98,6 +98,11 @@ func (q *request) locate(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if q.change.State == engine.Merged {
+		if _, err := followRename(ctx, q.client, &q.change); unlessGone(err) != nil {
+			return err
+		}
+	}
 	q.branch = cmp.Or(q.change.BaseBranch, q.branch, q.client.DefaultBranch)
 	q.base, q.places, err = q.placesOf(ctx, q.client, q.branch)
 	return err

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -30,6 +31,13 @@ func addOutlook(ctx context.Context, client *repository.Client, number int, env 
 	}
 	if in.Held, err = heldAt(snap, place{Env: env, Member: plan.Member}); err != nil {
 		return err
+	}
+	if env.ApplyOnMerge && in.BaseBranch != "" {
+		notice, err := rewriteNotice(ctx, client, snap, place{Env: env, Member: plan.Member}, in.BaseBranch)
+		if err != nil {
+			return err
+		}
+		in.Warnings = append(in.Warnings, lists.Without([]string{notice}, []string{""})...)
 	}
 	for _, m := range in.Story.Own(plan.Report).Members {
 		in.Held.Roots = append(in.Held.Roots, m.Member)

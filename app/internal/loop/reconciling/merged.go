@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -27,18 +28,25 @@ import (
 
 // mergedPull shows what became of a merged pull request.
 func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, change engine.Change) (open bool, err error) {
-	tip, err := client.TipOf(ctx, change.BaseBranch)
-	if err != nil {
-		return !errors.Is(err, repository.ErrGone), unlessGone(err)
+	tip, err := followRename(ctx, client, &change)
+	if errors.Is(err, repository.ErrGone) {
+		return false, r.saveWaits(ctx, client, change, nil, true)
 	}
-	views, err := r.mergedViews(ctx, client, change, tip)
+	var views []view
+	if err == nil {
+		views, err = r.mergedViews(ctx, client, change, tip)
+	}
 	before, statesErr := PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	if err != nil {
+		err = errors.Join(err, r.showMerged(ctx, client, change, views, before))
+	}
 	for i, v := range views {
 		if hasEnded(v, before) {
 			views[i].frozen, views[i].done = true, true
 		}
 	}
-	err = r.show(ctx, client, change, views, errors.Join(err, statesErr))
+	incomplete := errors.Join(err, statesErr)
+	err = errors.Join(r.show(ctx, client, change, views, incomplete), r.saveWaits(ctx, client, change, views, incomplete == nil))
 	if err == nil {
 		err = r.showFormerNames(ctx, client, change, views, before)
 	}
@@ -59,6 +67,9 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 	} else if err != nil {
 		return nil, err
 	}
+	if views, err := r.branchGoneViews(ctx, client, change, b); err != nil || len(views) > 0 {
+		return views, err
+	}
 	places := b.Places(change.BaseBranch, r.DefaultEnv)
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
@@ -72,6 +83,10 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 	for _, at := range places {
 		m := &merge{Reconciler: r, client: client, change: change, policy: gating.PolicyOf(b.Declaration, at.Env), at: at, snap: snap}
 		v, err := m.view(ctx)
+		if err == nil && v.wait.Reason == waiting.Unknown { // an apply may have started between two reads
+			m = &merge{Reconciler: r, client: client, change: change, policy: m.policy, at: at, snap: snap}
+			v, err = m.view(ctx)
+		}
 		v.predates = merged != nil && !gating.Declares(merged, m.policy)
 		v.keepNote = at.Env.MergeApproves && m.facts.RecordDue
 		v.unlinked = !r.byJob(at) && recording.RecordedAsDirect(snap, at, change.MergeCommit)
@@ -97,7 +112,7 @@ func (r *Reconciler) invalidViews(ctx context.Context, repo engine.Repo, number 
 	if len(places) == 0 {
 		places = repository.Undeclared().Places("", r.DefaultEnv)
 	}
-	return progressViews(places, project.StageApply, note.Failure, invalidDescription(problem)), err
+	return waitViews(places, waiting.Wait{Reason: waiting.Declaration, Failure: true, Description: invalidDescription(problem)}), err
 }
 
 func invalidDescription(problem error) string {
@@ -120,7 +135,8 @@ type merge struct {
 	applied  *record.Apply
 	run      Run
 	job      dispatched
-	starting string // commit
+	starting string        // commit
+	block    *waiting.Wait // nil until it is read
 }
 
 // view is the merge's state with its plan, and with what blocks it. A failed check or a
@@ -136,19 +152,37 @@ func (m *merge) view(ctx context.Context) (view, error) {
 	if err := read(ctx); err != nil {
 		return view{}, err
 	}
-	v, err := m.render(ctx)
+	v, displaced, err := m.displacedView(ctx)
+	if err == nil && !displaced {
+		v, err = m.render(ctx)
+	}
 	if err == nil && v.runID == 0 && !m.facts.ByJob && v.note.Progress != "" {
 		v, err = m.addPlan(ctx, v)
 	}
-	if err != nil || v.done {
+	if err != nil || v.done || displaced {
 		return v, err
 	}
-	b, err := m.whyBlocked(ctx, m.client, m.change)
-	if b.State == note.Failure && v.statuses[0].state == note.Pending {
-		v.statuses[0], v.note.Progress = status{project.StageApply, b.State, b.Description}, b.Description
+	return m.withObstacles(ctx, v)
+}
+
+// withObstacles replaces a pending state by a failed check, a rejected push, or the trouble of the job that it waits for.
+func (m *merge) withObstacles(ctx context.Context, v view) (view, error) {
+	b, err := m.blocked(ctx)
+	if err != nil {
+		return v, err
 	}
-	if m.facts.ApplyOnMerge || b.State == note.Failure {
+	if b.Reason != "" && (m.facts.ApplyOnMerge || b.Failure) {
 		v.note.Blocked = b.Details
+	}
+	if v.statuses[0].state != note.Pending {
+		return v, nil
+	}
+	if b.Failure {
+		return v.withWait(b), nil
+	}
+	trouble, err := m.jobTrouble(ctx, v.reason())
+	if trouble.Reason != "" {
+		v = v.withWait(trouble)
 	}
 	return v, err
 }
@@ -245,10 +279,10 @@ func (m *merge) readJob(ctx context.Context) error {
 }
 
 func (m *merge) render(ctx context.Context) (v view, err error) {
-	state, description, done := note.Success, "", true
+	var description string
 	switch m.facts.State() {
 	case reconcile.Recording:
-		state, description, done = note.Pending, "merged; its plan is being recorded", false
+		return waitView(m.at, waiting.Wait{Reason: waiting.Recording, Description: "merged; its plan is being recorded"}), nil
 	case reconcile.OutsideHistory:
 		description = "not recorded: the merge is outside the recorded history"
 	case reconcile.NothingToApply:
@@ -260,7 +294,9 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 	case reconcile.Applied:
 		return m.appliedView(ctx)
 	case reconcile.PlanFailed:
-		state, description, done = note.Failure, planFailedDescription(*m.record), !m.facts.ApplyOnMerge
+		v = waitView(m.at, waiting.Wait{Reason: waiting.Failed, Failure: true, Description: planFailedDescription(*m.record)})
+		v.done = !m.facts.ApplyOnMerge
+		return v, nil
 	case reconcile.Starting:
 		if m.facts.Run { // the next run may be only for other merges
 			if v, err = m.runStory(ctx, m.client, m.at, m.policy, m.run, m.record); err != nil || v.done {
@@ -275,12 +311,10 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 		}
 		return m.jobView(ctx)
 	case reconcile.Waiting:
-		state, description, err = m.awaiting(ctx)
-		done = false
+		w, err := m.awaiting(ctx)
+		return waitView(m.at, w), err
 	}
-	v = progressView(m.at, project.StageApply, state, description)
-	v.done = done
-	return v, err
+	return finalView(m.at, description), nil
 }
 
 func (m *merge) planningView(commit, description string) view {
@@ -314,6 +348,7 @@ func (m *merge) appliedView(ctx context.Context) (view, error) {
 func (m *merge) jobView(ctx context.Context) (view, error) {
 	v := progressView(m.at, project.StageApply, m.job.State, m.job.Description)
 	v.note.RunURL = m.job.URL
+	v.wait.Reason = waiting.InJob
 	env, err := repository.ReadEnv(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name)
 	if err := errors.Join(err, m.readRecord()); err != nil || m.record == nil || !m.job.Ended || !env.StoppedAt(m.job.Cause.Commit) {
 		return v, err
@@ -324,6 +359,7 @@ func (m *merge) jobView(ctx context.Context) (view, error) {
 		v = progressView(m.at, project.StageApply, "", "")
 		v.statuses[0].state, v.statuses[0].description = note.StoppedStatus(m.client.Repo.Instance, own)
 		v.note.RunURL, v.note.Progress = m.job.URL, v.statuses[0].description
+		v.wait.Reason = waiting.InJob
 	case len(m.record.Changed) > 0:
 		if applied, err := m.appliedStory(ctx, m.client, m.at, m.job.Cause.Commit, m.record); err != nil || applied.note.Progress == "" {
 			return applied, err
@@ -361,23 +397,6 @@ func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
 		v.note.Report.Approval.Rejected = now.Rejected
 	}
 	return v, err
-}
-
-// awaiting says which checks a merge waits for, or why its green commit is not applied.
-func (m *merge) awaiting(ctx context.Context) (state, description string, err error) {
-	if b, err := m.whyBlocked(ctx, m.client, m.change); err != nil || b.State != "" {
-		return b.State, b.Description, err
-	}
-	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
-		return note.Failure, note.Description(refusal.Message), nil
-	} else if err != nil {
-		return "", "", err
-	}
-	if why, err := m.whyNotOnMerge(ctx, m.client, m.at, t); err != nil || why != "" {
-		return note.Pending, note.Description(why), err
-	}
-	return note.Pending, waitsForGreen(m.change.MergeCommit), nil
 }
 
 // addPlan keeps the pull request's plan in the note until a run replaces it.

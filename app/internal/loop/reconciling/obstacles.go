@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/greentag"
 	"github.com/chant-bot/chant/comments/note"
@@ -148,9 +149,9 @@ func (r *Reconciler) rejectedWrite(ctx context.Context, client *repository.Clien
 }
 
 // blockedByPush describes a rejected push. It returns the zero value for nil.
-func blockedByPush(r *rejection) blocked {
+func blockedByPush(r *rejection) waiting.Wait {
 	if r == nil {
-		return blocked{}
+		return waiting.Wait{}
 	}
 	if r.Aside != nil {
 		return r.Aside.blocked()
@@ -171,8 +172,8 @@ func blockedByPush(r *rejection) blocked {
 	case strings.Contains(text, "workflow"):
 		fix = "Grant chant write permission for workflows, or wait for a newer green commit."
 	}
-	return blocked{
-		State:       note.Failure,
+	return waiting.Wait{
+		Reason: waiting.PushRejected, Failure: true,
 		Description: note.Description(kind + " push rejected: " + strings.ReplaceAll(cmp.Or(r.Remote, r.Reason), "\n", " ")),
 		Details:     "The forge rejected the push of " + note.Inline(r.Ref) + ":\n\n" + note.Fence("", text) + "\n" + fix + " The push is retried automatically.\n",
 	}

@@ -143,6 +143,7 @@ func (r *Reconciler) unplannedViews(ctx context.Context, client *repository.Clie
 		s.description = "plan is running"
 	}
 	for _, v := range progressViews(r.stored(places), s.stage, s.state, s.description) {
+		v.declined = why != ""
 		if s.state == note.Success {
 			v = v.withApply(nothingToApply)
 		} else if why == "" {
@@ -154,10 +155,13 @@ func (r *Reconciler) unplannedViews(ctx context.Context, client *repository.Clie
 	return append(views, ofJobs...), errors.Join(err, jobsErr)
 }
 
-// plansOf returns the stored plans of a head, or none if the base branch has since given the
-// server an environment that they lack.
+// plansOf returns the stored plans of a head, or none if the pull request was closed since, or the base
+// branch has given the server an environment that they lack.
 func (r *Reconciler) plansOf(ctx context.Context, client *repository.Client, change engine.Change, tip string) ([]Plan, error) {
 	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
+	if err == nil && len(plans) > 0 {
+		plans, err = r.withoutRetired(ctx, client.Repo, change.Number, plans)
+	}
 	if err != nil || len(plans) == 0 {
 		return nil, err
 	}

@@ -57,7 +57,7 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 		return r.openPull(ctx, client, read)
 	}
 	views, err := r.closedViews(ctx, client, change)
-	return false, r.show(ctx, client, change, views, err)
+	return false, errors.Join(r.show(ctx, client, change, views, err), r.retirePlans(ctx, client.Repo, number, views))
 }
 
 // openPull has the head planned, or shows its plans and their gates.
@@ -67,6 +67,13 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err != nil {
 		return !errors.Is(err, repository.ErrGone), unlessGone(err)
+	}
+	base, err := client.Bound(ctx, tip)
+	if err != nil {
+		return true, err
+	}
+	if views, err := r.branchGoneViews(ctx, client, change, base); err != nil || len(views) > 0 {
+		return true, r.show(ctx, client, change, views, err)
 	}
 	plans, err := r.plansOf(ctx, client, change, tip)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -32,9 +33,9 @@ func (a Aside) why() string {
 	return fmt.Sprintf("%s job set aside: the server crashed %d times while it ran", a.Kind, a.Crashes)
 }
 
-func (a Aside) blocked() blocked {
-	return blocked{
-		State:       note.Failure,
+func (a Aside) blocked() waiting.Wait {
+	return waiting.Wait{
+		Reason: waiting.JobFailing, Failure: true,
 		Description: note.Description(a.why() + "; comment chant apply to try again"),
 		Details: fmt.Sprintf("The server crashed %d times while this branch's %s job ran, so the job is set aside until %s UTC. "+
 			"The operator finds it in the log as %s. Comment `chant apply` to try it now.\n", a.Crashes, a.Kind, a.Until.UTC().Format("2006-01-02 15:04"), a.Ref),

@@ -2,13 +2,16 @@ package reconciling
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
 )
 
 // PullState is the last published state of a pull request in one environment and project.
@@ -153,4 +156,19 @@ func withFormer(views []view, before []PullState, change engine.Change) []view {
 		all = append(all, v)
 	}
 	return all
+}
+
+// RestoreNotes reconciles a pull request whose note was deleted. listed are its comments.
+func RestoreNotes(ctx context.Context, r *Reconciler, client *repository.Client, number int, listed []forges.Comment) error {
+	states, err := PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	for _, state := range states {
+		if err != nil || state.Done {
+			continue
+		}
+		var deleted bool
+		if deleted, err = posting.ForgetDeleted(ctx, r.Poster, client, number, project.NoteMarker(state.Env, state.Member), listed); deleted {
+			err = errors.Join(err, r.raise(ctx, client.Repo, PullOf(number)))
+		}
+	}
+	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
@@ -37,6 +38,9 @@ type view struct {
 	unlinked bool            // its merge is recorded as a direct push
 	predates bool            // its merge is older than the environment
 	keepNote bool            // the merge record has yet to read which plan the note showed
+	mustNote bool            // it gets a note although it has no plan or run
+	declined bool            // its head is not planned
+	wait     waiting.Wait    // why its merge waits, unless a run says so
 
 	final      bool // each of its changes is applied or superseded
 	frozen     bool // it was shown as final before, and is not shown again
@@ -64,6 +68,7 @@ func progressViews(places []place, stage, state, description string) []view {
 // withPlan shows a plan below the view's one line.
 func (v view) withPlan(plan Plan, in note.Input) view {
 	in.Progress, in.LogURL = v.note.Progress, cmp.Or(v.note.LogURL, in.LogURL)
+	in.Blocked = v.note.Blocked
 	v.plan, v.note = plan, in
 	return v
 }
@@ -99,7 +104,7 @@ func ledgerViews(places []place, cause error) []view {
 	if ledgerTrouble(cause) == "" {
 		return nil
 	}
-	return progressViews(places, project.StageApply, note.Failure, ledgerTrouble(cause))
+	return waitViews(places, waiting.Wait{Reason: waiting.Ledger, Failure: true, Description: ledgerTrouble(cause)})
 }
 
 // show publishes the views; a failure in one does not stop the others. incomplete is the
@@ -112,7 +117,14 @@ func (r *Reconciler) show(ctx context.Context, client *repository.Client, change
 	if incomplete == nil {
 		views = withFormer(views, before, change)
 	}
-	errs := []error{incomplete}
+	return errors.Join(incomplete, r.publish(ctx, client, change, views, before, incomplete == nil))
+}
+
+func (r *Reconciler) publish(ctx context.Context, client *repository.Client, change engine.Change, views []view, before []PullState, complete bool) error {
+	var errs []error
+	for _, head := range formerHeads(before, change) {
+		errs = append(errs, r.releaseClaims(ctx, client, head, change.Number))
+	}
 	var published []view
 	for i, v := range views {
 		if v.frozen {
@@ -128,7 +140,7 @@ func (r *Reconciler) show(ctx context.Context, client *repository.Client, change
 		}
 	}
 	if change.State == engine.Open {
-		errs = append(errs, r.showCombined(ctx, client, change.Head, views, incomplete == nil))
+		errs = append(errs, r.showCombined(ctx, client, change, views, complete))
 	}
 	return errors.Join(append(errs, r.saveStates(ctx, client.Repo, change, published, before))...)
 }
@@ -147,7 +159,7 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 		}
 	}
 	// A view without a plan or run only corrects a note, and leaves a final one whose run has been deleted.
-	if v.plan.ID == 0 && v.runID == 0 {
+	if v.plan.ID == 0 && v.runID == 0 && !v.mustNote {
 		written, err := posting.NoteWritten(ctx, r.Poster, client.Repo, change.Number, v.note.Marker)
 		if err != nil || !written || v.done && (!found || last.Done) {
 			return errors.Join(err, r.showStatuses(ctx, client, change, v))
@@ -199,11 +211,15 @@ func (r *Reconciler) showNote(ctx context.Context, client *repository.Client, ch
 	return rejected, r.Poster.Note(ctx, client, change.Number, v.note.Marker, v.note)
 }
 
-func (r *Reconciler) showStatuses(ctx context.Context, client *repository.Client, change engine.Change, v view) (err error) {
+func (r *Reconciler) showStatuses(ctx context.Context, client *repository.Client, change engine.Change, v view) error {
+	var names []string
+	own := map[string]claim{}
 	for _, s := range v.statuses {
-		err = errors.Join(err, r.setStatus(ctx, client, change.Head, v.at, s, cmp.Or(v.note.RunURL, v.note.LogURL)))
+		name := v.at.Context(s.stage)
+		names = append(names, name)
+		own[name] = claim{State: s.state, Description: s.description, URL: cmp.Or(v.note.RunURL, v.note.LogURL), Declined: v.declined || v.former}
 	}
-	return err
+	return r.claimStatuses(ctx, client, change, names, own)
 }
 
 func (r *Reconciler) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s status) (err error) {
@@ -216,7 +232,11 @@ func (r *Reconciler) setStatuses(ctx context.Context, client *repository.Client,
 	return err
 }
 
+// setStatus sets a status that is about a commit, not a pull request.
 func (r *Reconciler) setStatus(ctx context.Context, client *repository.Client, sha string, at place, s status, url string) error {
+	if claimed, err := r.claimedByMerge(ctx, client.Repo, sha, at.Context(s.stage)); err != nil || claimed {
+		return err
+	}
 	return r.Poster.Status(ctx, client, sha, forges.Status{Context: at.Context(s.stage), State: forges.StatusState(s.state), Description: s.description, TargetURL: url})
 }
 

@@ -46,6 +46,11 @@ type Target struct {
 	correction *Correction
 }
 
+// Reaches reports whether a target's commit is a merge, or a later one.
+func Reaches(t Target, merge string) bool {
+	return t.Commit == merge || repository.Older(t.line, merge, t.Commit)
+}
+
 // follows returns the token of the previous attempt, or "".
 func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Attempt{}).Token }
 

@@ -1,0 +1,26 @@
+package httpd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// unapplied lists the merged pull requests that wait in some repositories, oldest first.
+func (s *Server) unapplied(ctx context.Context, repos []store.Repo) (rows []web.Unapplied, _ error) {
+	all, err := facts.Unapplied(ctx, s.Facts.DB)
+	for _, u := range all {
+		i := slices.IndexFunc(repos, func(repo store.Repo) bool { return repo.Key() == u.RepoKey })
+		if i < 0 {
+			continue
+		}
+		rows = append(rows, web.Unapplied{
+			Repo: repos[i].FullName(), Number: u.Number, Title: u.Title, URL: pullURL(repos[i], u.Number), Env: u.Env, Member: u.Member,
+			MergedAt: u.MergedAt, Reason: string(u.Reason), Status: wording(repos[i].Instance).text(u.Status), NeedsOperator: u.Reason.NeedsOperator(),
+		})
+	}
+	return rows, err
+}

@@ -1,0 +1,37 @@
+package doctor
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+)
+
+func TestJudgeMerges(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	merge := func(number int, reason waiting.Reason, age time.Duration) facts.UnappliedMerge {
+		return facts.UnappliedMerge{PullKey: facts.PullKey{Number: number}, Unapplied: reconciling.Unapplied{Env: "prod", Reason: reason, Status: "waits", MergedAt: now.Add(-age)}}
+	}
+	for _, c := range []struct {
+		merges []facts.UnappliedMerge
+		want   []finding
+	}{
+		{nil, []finding{{OK, "no merge is waiting to apply", ""}}},
+		{[]facts.UnappliedMerge{merge(1, waiting.Approval, time.Minute)}, []finding{{OK, "no merge has waited for an hour", ""}}},
+		{
+			[]facts.UnappliedMerge{merge(1, waiting.Approval, 3*time.Hour), merge(2, waiting.Approval, 2*time.Hour), merge(3, waiting.JobFailing, time.Minute)},
+			[]finding{
+				{Warning, "#1 has waited 3h0m in prod (approval): waits", "the note on #1 has the next step"},
+				{Failed, "#3 has waited 1m in prod (job-failing): waits", "the note on #3 has the next step"},
+			},
+		},
+	} {
+		if got := judgeMerges(c.merges, now); !slices.Equal(got, c.want) {
+			t.Errorf("got %v, want %v", got, c.want)
+		}
+	}
+}

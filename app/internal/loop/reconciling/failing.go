@@ -1,0 +1,105 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// The kinds of job that a merge can wait for, besides those of the stages.
+const (
+	JobSettle = "settle"
+	JobTick   = "tick"
+)
+
+// TroubleTarget is the key that a branch's job stores its trouble under. Only an apply has an env and a member.
+func TroubleTarget(kind, branch, env, member string) string {
+	return "job:" + kind + ":" + branch + ":" + env + ":" + member
+}
+
+// jobTrouble returns the trouble of a job that would end a wait, or the zero Wait.
+func (m *merge) jobTrouble(ctx context.Context, reason waiting.Reason) (waiting.Wait, error) {
+	branch := m.change.BaseBranch
+	own := map[waiting.Reason]string{
+		waiting.Recording: TroubleTarget(StageRecord, branch, "", ""),
+		waiting.Checks:    TroubleTarget(JobTick, branch, "", ""),
+		waiting.Applying:  TroubleTarget(project.StageApply, branch, m.at.Env.Name, m.at.Member),
+	}[reason]
+	if own == "" {
+		return waiting.Wait{}, nil
+	}
+	for _, target := range []string{own, TroubleTarget(JobSettle, branch, "", "")} {
+		t, err := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, target)
+		if err != nil {
+			return waiting.Wait{}, err
+		}
+		if t.Kind != "" {
+			return t.Wait(), nil
+		}
+	}
+	return waiting.Wait{}, nil
+}
+
+// PullFailed shows that a pull request cannot be reconciled. It reads neither git nor the ledger, which may be the cause.
+func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, number int, t waiting.Trouble) error {
+	change, err := client.Forge.Change(ctx, client.Repo, number)
+	if err != nil || change.State == engine.Closed {
+		return err
+	}
+	states, err := PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	if err != nil {
+		return err
+	}
+	if len(states) == 0 {
+		states = []PullState{{Env: r.DefaultEnv}}
+	}
+	if change.State == engine.Merged {
+		return r.showUnread(ctx, client, change, states, t.Wait())
+	}
+	s := waitStatus(t.Wait())
+	s.stage = project.StagePlan
+	for _, state := range states {
+		if at := state.place(); !state.Former && !at.Env.InCI() {
+			err = errors.Join(err, r.setPullStatus(ctx, client, change, at, s))
+		}
+	}
+	return err
+}
+
+// showUnread shows a wait in the unfinished places of a merged pull request whose state cannot be derived.
+func (r *Reconciler) showUnread(ctx context.Context, client *repository.Client, change engine.Change, states []PullState, w waiting.Wait) error {
+	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
+	if err != nil {
+		return err
+	}
+	var views []view
+	for _, state := range slices.DeleteFunc(slices.Clone(states), func(s PullState) bool { return s.finished() || s.Former }) {
+		v := waitView(state.place(), w)
+		plan, found := planAt(plans, v.at)
+		if found && plan.Report.Status != report.Nothing {
+			v = v.withPlan(plan, r.planNote(client.Repo, change, gating.Policy{}, plan))
+		}
+		views = append(views, v)
+	}
+	return errors.Join(r.publish(ctx, client, change, views, states, false), r.saveWaits(ctx, client, change, views, false))
+}
+
+// showMerged replaces the successful apply status from before the merge, in the places that have no view.
+func (r *Reconciler) showMerged(ctx context.Context, client *repository.Client, change engine.Change, views []view, before []PullState) (err error) {
+	s := status{project.StageApply, note.Pending, "merged; its state could not be read yet, retrying"}
+	for _, state := range before {
+		if !state.Closed && !state.Former && !slices.ContainsFunc(views, func(v view) bool { return v.isAt(state.Env, state.Member) }) {
+			err = errors.Join(err, r.setPullStatus(ctx, client, change, state.place(), s))
+		}
+	}
+	return err
+}

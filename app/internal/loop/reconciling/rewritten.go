@@ -1,0 +1,120 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+)
+
+// rewriteNotice says that a place's branch was rewritten and what follows from that, or returns "".
+func rewriteNotice(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, branch string) (string, error) {
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	if err != nil {
+		return "", nil //nolint:nilerr // an apply reports an invalid record
+	}
+	missing, err := missingOn(ctx, client, snap, at, branch, env)
+	if r := rootstate.Unapproved(&env.States); r != nil && missing == "" {
+		missing = r.Replaced
+	}
+	if err != nil || missing == "" {
+		return "", err
+	}
+	return waiting.RewriteNotice(branch, at.Env.Name, missing), nil
+}
+
+// missingOn returns a deployed commit that a branch lacks, or "".
+func missingOn(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, branch string, env rootstate.Env) (string, error) {
+	const recent = 20 // usually enough, and cheap
+	line, err := mainlineAt(client, snap, at).Walk(ctx, client.BranchRef(branch), git.Walk{Max: recent})
+	if err == nil && len(line) == recent && env.Missing(repository.SHAs(line)) != "" {
+		line, err = mainlineAt(client, snap, at).Of(ctx, branch)
+	}
+	if err != nil || env.Missing(repository.SHAs(line)) == "" || client.Clone.Shallow() {
+		return "", err
+	}
+	line, err = currentLine(ctx, client, snap, at, branch)
+	return env.Missing(repository.SHAs(line)), err
+}
+
+// currentLine fetches a branch again, because the ledger may be newer than the clone's copy of it.
+func currentLine(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, branch string) ([]git.Commit, error) {
+	if err := client.Refetch(ctx, branch); err != nil {
+		return nil, err
+	}
+	return mainlineAt(client, snap, at).Of(ctx, branch)
+}
+
+// displacedView is the view of a merge that no apply will include: a force push has removed it, or the
+// environment's history starts after it.
+func (m *merge) displacedView(ctx context.Context) (v view, displaced bool, _ error) {
+	if !m.mayBeDisplaced(ctx) {
+		return v, false, nil
+	}
+	branch, commit := m.change.BaseBranch, m.change.MergeCommit
+	env, envErr := repository.ReadEnv(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name)
+	line, err := mainlineAt(m.client, m.snap, m.at).Of(ctx, branch)
+	if err == nil && (repository.IndexOf(line, commit) < 0 || env.Missing(repository.SHAs(line)) != "") {
+		line, err = currentLine(ctx, m.client, m.snap, m.at, branch)
+	}
+	if err := errors.Join(envErr, err, m.readRecord()); err != nil || m.client.Clone.Shallow() {
+		return v, false, err
+	}
+	facts := waiting.Place{Branch: branch, Merge: commit, MergedAt: m.change.MergedAt, Line: repository.SHAs(line), Env: env}
+	facts.Recorded = m.record != nil
+	facts.Contained = m.isContained(ctx)
+	switch w, ended := facts.Displaced(); {
+	case w.Description == "":
+		return v, false, nil
+	case ended && !w.Failure:
+		return finalView(m.at, note.Description(w.Description)), true, nil
+	case ended || w.Failure:
+		v = waitView(m.at, w)
+		v.done = ended
+		return v, true, nil
+	default:
+		v, err = m.withNewestRun(ctx, waitView(m.at, w), line)
+		return v, true, err
+	}
+}
+
+// isContained reports whether the branch has the merge, through any parent.
+func (m *merge) isContained(ctx context.Context) bool {
+	contained, _ := m.client.Clone.IsAncestor(ctx, m.change.MergeCommit, m.client.BranchRef(m.change.BaseBranch)) // the clone may lack it
+	return contained
+}
+
+// mayBeDisplaced rules out the merges that are finished, applying, or about to be recorded.
+func (m *merge) mayBeDisplaced(ctx context.Context) bool {
+	switch m.facts.State() {
+	case reconcile.NothingToApply, reconcile.RecordedOnly, reconcile.Applied:
+		return false
+	case reconcile.Recording:
+		return !m.isContained(ctx)
+	case reconcile.InRun:
+		return m.facts.ByJob || m.run.CanRetry()
+	default:
+		return m.facts.ApplyOnMerge
+	}
+}
+
+// withNewestRun shows the apply that has whatever a rewrite has left of the merge, if that has stopped.
+func (m *merge) withNewestRun(ctx context.Context, v view, line []git.Commit) (view, error) {
+	if m.facts.ByJob {
+		return v, nil
+	}
+	run, found, err := m.Store.NewestRun(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	if err != nil || !found || !run.stopped() || repository.IndexOf(line, run.Apply.Report.Head) < 0 {
+		return v, err
+	}
+	v = m.runView(m.client.Repo, m.at, m.policy, run)
+	v.note.Warnings = append(v.note.Warnings, note.Inline(m.change.BaseBranch)+" was rewritten since this merge. This is the apply of what the branch has now.")
+	return v, nil
+}

@@ -1,0 +1,57 @@
+package waiting
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// RewriteNotice says that a branch has lost a deployed commit, in Markdown.
+func RewriteNotice(branch, env, missing string) string {
+	return fmt.Sprintf("%s was rewritten or reset, and no longer has %s, which %s had deployed. Nothing applies until the plan of every root is approved, at the next green commit.",
+		note.Inline(branch), note.Inline(project.Short(missing)), note.Inline(env))
+}
+
+// Place is where an unapplied merge is in an environment's history.
+type Place struct {
+	Branch, Merge string
+	MergedAt      time.Time
+	// Line is the mainline, newest first.
+	Line []string
+	Env  rootstate.Env
+	// Recorded reports that the merge has a record, and Contained that the branch has it through any parent.
+	Recorded, Contained bool
+}
+
+// Displaced returns the state of a merge that no apply will include, or the zero Wait. ended reports that nothing more will happen to it.
+func (p Place) Displaced() (w Wait, ended bool) {
+	tip, base, position := p.Line[0], p.Env.Base(), slices.Index(p.Line, p.Merge)
+	removed := position < 0 && (p.Recorded || !p.Contained)
+	passed := position >= 0 && slices.Contains(p.Line[:position+1], base)
+	idle := tip == base && p.Env.States.Rewrite == nil || len(p.Line) == 1
+	lacks := p.Branch + " was rewritten or reset, and no longer has this merge"
+	switch missing := p.Env.Missing(p.Line); {
+	case missing != "" && (p.Recorded || removed):
+		return Wait{Rewritten, true, p.Branch + " was rewritten or reset; the next merge plans every root, and asks for an approval",
+			RewriteNotice(p.Branch, p.Env.Name, missing) + " Merge or push any change.\n"}, false
+	case removed && idle && p.appliedSince():
+		return Wait{Description: "superseded: " + lacks + "; see the apply of " + project.Short(tip)}, true
+	case removed && idle:
+		return Wait{Rewritten, true, "not applied: " + lacks, "To apply this change, open a new pull request with it.\n"}, true
+	case removed, passed && p.Env.States.Rewrite != nil:
+		return Wait{Rewritten, false, p.Branch + " was rewritten or reset; what remains of this change applies with " + project.Short(tip),
+			"What remains of this change applies with the next green commit. See the status of " + note.Inline(project.Short(tip)) + ".\n"}, false
+	case passed && p.Recorded && p.Env.Applied != nil:
+		return Wait{Description: "superseded: a later commit was applied in full; see the apply of " + project.Short(base)}, true
+	}
+	return Wait{}, false
+}
+
+func (p Place) appliedSince() bool {
+	return p.Env.Applied != nil && p.Env.Applied.Timestamp >= gate.Timestamp(p.MergedAt)
+}

@@ -1,0 +1,26 @@
+package waiting
+
+import (
+	"github.com/chant-bot/chant/comments/note"
+)
+
+// Trouble is why a job of the server does not get done.
+type Trouble struct {
+	// Kind is the job's, and Ref finds it in the log.
+	Kind string `json:"kind"`
+	Ref  string `json:"ref"`
+	// Holder has the environment's lease, if that is what the job waits for.
+	Holder string `json:"holder,omitempty"`
+	// Cause is a few words that have nothing of the error's text, which may hold a secret.
+	Cause string `json:"cause,omitempty"`
+}
+
+// Wait describes the trouble.
+func (t Trouble) Wait() Wait {
+	if t.Holder != "" {
+		return Wait{Lease, false, "waits for another apply, on " + t.Holder,
+			"Another command holds this environment's lease, on " + note.Inline(t.Holder) + ". The apply starts when that ends, or stops renewing the lease.\n"}
+	}
+	return Wait{JobFailing, true, "the server's " + t.Kind + " job keeps failing: " + t.Cause + ", ref " + t.Ref + "; retrying",
+		"The server's " + t.Kind + " job keeps failing: " + t.Cause + ". It is retried automatically. The operator finds the error in the log, as " + note.Inline(t.Ref) + ".\n"}
+}

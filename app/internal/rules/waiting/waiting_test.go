@@ -1,0 +1,124 @@
+package waiting
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+func expect(t *testing.T, name string, got Wait, reason Reason, failure bool, text string) {
+	t.Helper()
+	if got.Reason != reason || got.Failure != failure || !strings.Contains(got.Description, text) {
+		t.Errorf("%s: got %+v, want %s, failure %t and %q", name, got, reason, failure, text)
+	}
+	if got.Failure && got.Details == "" {
+		t.Errorf("%s: there is no next step", name)
+	}
+}
+
+func TestChecks(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name    string
+		facts   NotGreen
+		reason  Reason
+		failure bool
+		text    string
+	}{
+		{"early", NotGreen{Tagged: true}, Checks, false, "waits for merge to go green"},
+		{"revoked", NotGreen{Revoked: true, Failed: []string{"unit"}}, ChecksFailed, true, "merge was revoked"},
+		{"failed", NotGreen{Failed: []string{"lint", "unit"}}, ChecksFailed, true, "lint, unit failed"},
+		{"never started", NotGreen{Tagged: true, Late: &green.Waits{Missing: []string{"unit"}}}, ChecksMissing, true, "tip is not green: unit did not start"},
+		{"needs a running job", NotGreen{Tagged: true, Late: &green.Waits{Missing: []string{"unit"}, Running: []string{"build"}}}, Checks, false, "to go green"},
+		{"the tip failed", NotGreen{Tagged: true, Late: &green.Waits{Failed: []string{"unit"}}}, ChecksFailed, true, "tip is not green: unit failed"},
+		{"passed just now", NotGreen{Tagged: true, Late: &green.Waits{}}, Checks, false, "to go green"},
+		{"nobody tags", NotGreen{Late: &green.Waits{}}, ChecksMissing, true, "run chant ci tick"},
+	} {
+		c.facts.Commit, c.facts.Tip = "merge", "tip"
+		expect(t, c.name, c.facts.Wait(), c.reason, c.failure, c.text)
+	}
+}
+
+func TestRequiredChecksAreNamed(t *testing.T) {
+	t.Parallel()
+	g := project.Green{Require: []string{"test"}, Phases: map[string]project.Phase{"test": {Runs: []string{"unit"}}, "docs": {Runs: []string{"spelling"}}}}
+	if got := (NotGreen{Green: g}).Wait().Details; !strings.Contains(got, "`unit`.") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAGreenMergeNeverWaitsToGoGreen(t *testing.T) {
+	t.Parallel()
+	expect(t, "no target", Target{Refused: "env is not declared"}.Wait(), Declaration, true, "env is not declared")
+	expect(t, "older target", Target{Commit: "old", Merge: "merge"}.Wait(), Checks, false, "waits for merge to go green")
+	expect(t, "red again", Target{Includes: true, NotGreen: "its checks do not pass now"}.Wait(), ChecksFailed, true, "do not pass now")
+	expect(t, "held rule", Target{Includes: true, NotOnMerge: "applyOnMerge takes effect later"}.Wait(), Declaration, false, "takes effect")
+	expect(t, "in CI", Target{Includes: true, ByJob: true}.Wait(), InJob, false, "a CI job applies it")
+	expect(t, "no reason", Target{Includes: true}.Wait(), Unknown, true, "does not know")
+}
+
+func TestTrouble(t *testing.T) {
+	t.Parallel()
+	expect(t, "lease", Trouble{Kind: "apply", Holder: "laptop"}.Wait(), Lease, false, "on laptop")
+	expect(t, "error", Trouble{Kind: "record", Ref: "job-7", Cause: "internal error"}.Wait(), JobFailing, true, "record job keeps failing: internal error, ref job-7")
+}
+
+func TestReasonOfARun(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		run  Run
+		want Reason
+	}{
+		{Run{Running: true, Failed: true}, Applying},
+		{Run{Asks: true, Failed: true}, Approval},
+		{Run{Failed: true, Stops: []record.Cause{record.Frozen}}, Failed},
+		{Run{Stops: []record.Cause{record.Dependency, record.After, record.Frozen}}, Frozen},
+		{Run{Stops: []record.Cause{record.Dependency, record.After}}, Earlier},
+		{Run{Stops: []record.Cause{record.Queued}}, Applying},
+		{Run{Stops: []record.Cause{record.NotApproved}}, Approval},
+		{Run{Stops: []record.Cause{record.Interrupted}}, Failed},
+	} {
+		if got := c.run.Reason(); got != c.want {
+			t.Errorf("%+v: got %s, want %s", c.run, got, c.want)
+		}
+	}
+}
+
+func TestDisplaced(t *testing.T) {
+	t.Parallel()
+	merged := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
+	applied := func(commit string, after time.Duration) rootstate.Env {
+		return rootstate.Env{Applied: &record.Apply{Commit: commit, Timestamp: gate.Timestamp(merged.Add(after))}}
+	}
+	restarted := rootstate.Env{}
+	restarted.Restart(record.Rewrite{Commit: "tip", Base: "merge"}, nil)
+	for _, c := range []struct {
+		name, line     string
+		env            rootstate.Env
+		recorded       bool
+		text           string
+		failure, ended bool
+	}{
+		{"in the range", "tip merge old", applied("old", -time.Hour), true, "", false, false},
+		{"before chant", "tip merge old", applied("tip", time.Hour), false, "", false, false},
+		{"a deployed commit is gone", "old older", applied("gone", 0), true, "the next merge plans every root", true, false},
+		{"reset before it applied", "old older", applied("old", -time.Hour), false, "not applied: main was rewritten or reset", true, true},
+		{"replaced, and not applied", "tip old", applied("old", -time.Hour), true, "what remains of this change applies with tip", false, false},
+		{"replaced, and applied", "tip old", applied("tip", time.Hour), true, "superseded: main was rewritten", false, true},
+		{"below a rewrite", "tip merge old", restarted, true, "what remains of this change applies with tip", false, false},
+		{"below an applied rewrite", "tip merge old", applied("tip", time.Hour), true, "superseded: a later commit", false, true},
+	} {
+		line := strings.Fields(c.line)
+		got, ended := Place{Branch: "main", Merge: "merge", MergedAt: merged, Line: line, Env: c.env, Recorded: c.recorded, Contained: slices.Contains(line, "merge")}.Displaced()
+		if !strings.Contains(got.Description, c.text) || (got.Description == "") != (c.text == "") || got.Failure != c.failure || ended != c.ended {
+			t.Errorf("%s: got %+v, ended %t", c.name, got, ended)
+		}
+	}
+}

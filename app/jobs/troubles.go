@@ -1,0 +1,124 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/server/notify"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// outagePatience is how long a job waits for the forge or the remote before people are told.
+const outagePatience = time.Minute
+
+// troubleOf says why a job does not get done, or returns the zero Trouble while it is too early to tell.
+func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble {
+	t := waiting.Trouble{Kind: job.Kind, Ref: fmt.Sprintf("job-%d", job.ID)}
+	held, isHeld := errors.AsType[*lease.Held](err)
+	_, limited := errors.AsType[*forges.RateLimited](err)
+	_, snoozed := errors.AsType[*river.JobSnoozeError](err)
+	lasts := now.Sub(job.CreatedAt) >= outagePatience
+	switch {
+	case isHeld:
+		t.Holder = held.Holder
+	case limited && lasts:
+		t.Cause = "the forge's rate limit is used up"
+	case errors.Is(err, git.ErrUnreachable) && lasts:
+		t.Cause = "git cannot reach the repository"
+	case err != nil && !snoozed && !limited && !errors.Is(err, git.ErrUnreachable) && job.Attempt >= patience:
+		t.Cause = "internal error"
+	default:
+		return waiting.Trouble{}
+	}
+	return t
+}
+
+// troubles stores why a branch's job does not get done, for the merges that wait for it.
+type troubles struct {
+	river.MiddlewareDefaults
+
+	jobs *Jobs
+}
+
+// Work implements rivertype.WorkerMiddleware.
+func (m *troubles) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+	a, target := argsOf(job), ""
+	switch job.Kind {
+	case reconciling.StageRecord, reconciling.JobTick, project.StageApply:
+		target = reconciling.TroubleTarget(job.Kind, a.Branch, a.Env, a.Member)
+	case reconciling.JobSettle:
+		if a.Subject == store.SubjectBranch {
+			target = reconciling.TroubleTarget(job.Kind, a.Name, "", "")
+		}
+	}
+	err := do(ctx)
+	t := troubleOf(job, err, m.jobs.Stage.Now())
+	if target == "" || err != nil && t.Kind == "" || ctx.Err() != nil {
+		return err
+	}
+	if saveErr := m.jobs.saveTrouble(ctx, a.repoKey(), target, t); saveErr != nil {
+		m.jobs.Log.WarnContext(ctx, "cannot store the state of a job", "error", saveErr)
+	}
+	return err
+}
+
+// saveTrouble stores a job's trouble, or its end, and reconciles the merges that wait.
+func (j *Jobs) saveTrouble(ctx context.Context, repoKey, target string, t waiting.Trouble) error {
+	repo, err := j.Repos.Get(ctx, repoKey)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	before, err := posting.Load[waiting.Trouble](ctx, j.Facts, repo.Repo, target)
+	if err != nil || before.Kind == t.Kind && before.Holder == t.Holder && before.Cause == t.Cause {
+		return err
+	}
+	if err := posting.Save(ctx, j.Facts, repo.Repo, target, t); err != nil {
+		return err
+	}
+	unapplied, err := facts.Unapplied(ctx, j.DB)
+	for _, u := range unapplied {
+		if u.RepoKey == repoKey {
+			err = errors.Join(err, j.Raise(ctx, repo.Repo, reconciling.PullOf(u.Number)))
+		}
+	}
+	return err
+}
+
+// showFailure shows on a pull request that its reconciliation keeps failing.
+func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *rivertype.JobRow, s store.SubjectState, cause error) {
+	t := troubleOf(job, cause, j.Stage.Now())
+	number, err := numberOf(s.Name)
+	if _, limited := errors.AsType[*forges.RateLimited](cause); limited || t.Kind == "" || s.Kind != store.SubjectPull || err != nil {
+		return
+	}
+	if err := reconciling.PullFailed(ctx, j.Reconciler, site, number, t); err != nil {
+		j.Log.WarnContext(ctx, "cannot show the failure on the pull request", "error", err)
+	}
+}
+
+// AnnounceStall implements reconciling.StallAnnouncer.
+func (j *Jobs) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u reconciling.Unapplied) error {
+	events := []notify.Event{{Type: notify.Failed, Env: u.Env, Member: u.Member, Commit: commit, PullRequests: []int{number}, URL: j.Reconciler.Pages + "/"}}
+	if err := j.addPulls(ctx, repo, events); err != nil {
+		return err
+	}
+	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.notifyTx(ctx, tx, repo, events[0]) })
+}

@@ -1,0 +1,41 @@
+package jobs
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/forges"
+)
+
+func TestTroubleOf(t *testing.T) {
+	t.Parallel()
+	now, broken := time.Now(), errors.New("token ghs_secret is wrong")
+	snoozed := func(err error) error { return fmt.Errorf("%w (%w)", err, river.JobSnooze(time.Second)) }
+	for _, c := range []struct {
+		err     error
+		attempt int
+		age     time.Duration
+		want    string
+	}{
+		{nil, patience, time.Hour, ""},
+		{broken, patience - 1, time.Hour, ""},
+		{broken, patience, 0, "internal error"},
+		{river.JobSnooze(time.Second), patience, time.Hour, ""},
+		{snoozed(git.ErrUnreachable), patience, time.Second, ""},
+		{snoozed(git.ErrUnreachable), 1, outagePatience, "git cannot reach the repository"},
+		{snoozed(&forges.RateLimited{}), 1, outagePatience, "the forge's rate limit is used up"},
+		{snoozed(&lease.Held{Holder: "laptop"}), 1, 0, "laptop"},
+	} {
+		got := troubleOf(&rivertype.JobRow{Kind: "apply", Attempt: c.attempt, CreatedAt: now.Add(-c.age)}, c.err, now)
+		if got.Cause+got.Holder != c.want || (got.Kind == "") != (c.want == "") {
+			t.Errorf("%v, attempt %d after %s: got %+v, want %q", c.err, c.attempt, c.age, got, c.want)
+		}
+	}
+}
