@@ -25,6 +25,7 @@ type revision struct {
 	declaration string
 	envs        map[string]declaredEnv // by root
 	request     *request               // nil unless a merge made it
+	removed     bool                   // by a rewrite or a reset
 }
 
 // A request is what the judge knows of a pull request.
@@ -120,6 +121,7 @@ func (j *serverJudge) doubt() {
 // land notes a new tip.
 func (j *serverJudge) land(next revision) {
 	old, merged := j.tip(), next.request
+	j.revisions[len(j.revisions)-1].removed = merged == nil
 	j.revisions = append(j.revisions, next)
 	j.ended = append(j.ended, without(old.inputs, next.inputs)...)
 	if merged == nil {
@@ -232,15 +234,12 @@ func (j *serverJudge) waiting(r *request) []input {
 	})
 }
 
-// isGreen reports whether a merge, or a later tip, has passed its checks.
-func (j *serverJudge) isGreen(r *request) bool {
-	since := slices.IndexFunc(j.revisions, func(v revision) bool { return v.request == r })
-	return slices.ContainsFunc(j.revisions[since:], func(v revision) bool {
-		return j.green[v.commit] && (v.request == nil || !v.request.dropped) && (v.request != nil || j.isNew(v))
-	})
+// since returns the revision that a merge made, and all later ones.
+func (j *serverJudge) since(r *request) []revision {
+	return j.revisions[slices.IndexFunc(j.revisions, func(v revision) bool { return v.request == r }):]
 }
 
-// isNew is false for the commit that a reset returns to.
-func (j *serverJudge) isNew(v revision) bool {
-	return !slices.ContainsFunc(j.revisions, func(o revision) bool { return o.commit == v.commit && o.request != nil }) && v.commit != j.revisions[0].commit
+// isGreen reports whether a merge or a later tip has passed its checks, and is still on the branch.
+func (j *serverJudge) isGreen(r *request) bool {
+	return slices.ContainsFunc(j.since(r), func(v revision) bool { return j.green[v.commit] && !v.removed })
 }

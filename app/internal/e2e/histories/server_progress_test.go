@@ -71,6 +71,9 @@ func faultIf(broken bool, r rule, detail string) *fault {
 
 func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 	waiting := w.judge.waiting(p.request)
+	if w.isSwitchUnapproved() { // the old rule still holds for the merges before it
+		waiting = slices.DeleteFunc(waiting, func(i input) bool { return !w.judge.since(p.request)[0].envs[i.root()].ApplyOnMerge })
+	}
 	for _, i := range waiting {
 		for _, s := range slices.Concat(w.statuses(p.Head(), applyStatus), w.statuses(p.MergeCommit(), applyStatus)) {
 			if s.State == "success" && (s.Context == applyStatus || s.Context == applyStatus+"@"+w.judge.tip().envs[i.root()].Name) {
@@ -100,6 +103,13 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return &fault{untrue, fmt.Sprintf("it waits for #%d, which is finished", number)}
 	}
 	return nil
+}
+
+func (w *serverWorld) isSwitchUnapproved() bool {
+	return slices.ContainsFunc(w.pulls, func(p *serverPull) bool {
+		_, next := w.nextStep(p)
+		return p.merged && next.propose == touchesRules
+	})
 }
 
 // isFinished reports whether the statuses of a merged pull request say so. One that a reset dropped may end as failed.
