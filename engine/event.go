@@ -45,6 +45,20 @@ type CommandPosted struct {
 	Repo    Repo
 	Comment CommentRef
 	Author  Actor
+	// Text and Verdict are as the webhook has them. They only say what to wait for.
+	Text    string  `json:"-"`
+	Verdict Verdict `json:"-"`
+}
+
+// Verdict is what a webhook says about a review.
+type Verdict struct {
+	// ID is that of the approving review, or 0 if the webhook does not name it.
+	ID       int64
+	Reviewer Actor
+	// Withdraws is set for a dismissal, a withdrawn approval and a request for changes.
+	Approves, Withdraws bool
+	// WhileOpen reports that the pull request was open.
+	WhileOpen bool
 }
 
 // ReviewChanged: a review was submitted without text, dismissed or edited. With
@@ -54,6 +68,9 @@ type ReviewChanged struct {
 	Repo    Repo
 	Number  int
 	Unnamed bool
+	// Text and Verdict are as in CommandPosted.
+	Text    string  `json:"-"`
+	Verdict Verdict `json:"-"`
 }
 
 // ChecksChanged: a check run, check suite, workflow run or commit status moved.

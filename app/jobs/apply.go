@@ -60,11 +60,15 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	if err != nil {
 		return w.later(err)
 	}
+	if free, err := w.unlessHeld(ctx, site, job); !free {
+		return err
+	}
 	steps, control, err := w.control(untilStop, job.JobRow)
 	if err != nil {
 		return err
 	}
 	defer control.stop()
+	steps = w.holdSteps(steps, site, job, control)
 	start := time.Now()
 	done, journal, err := w.apply(steps, site, a, seat, control)
 	var held *lease.Held

@@ -223,6 +223,10 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	case d.Sender.ID == from.self && ownAct(from.site, d):
 		return "caused by chant", store.DeliveryIgnored, nil
 	}
+	from.err = g.announced(ctx, from.site, d, event)
+	if from.err != nil {
+		return "", "", from.err
+	}
 	receiver := reconciling.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Reconciler}
 	outcome, err := receiver.Receive(ctx, from.site.Forge, event)
 	from.err = err // the next one of this repository would find the same

@@ -78,6 +78,8 @@ type Jobs struct {
 	Metrics    *metrics.Metrics
 	Retention  time.Duration
 	Notifier   notify.Sender
+	// ReadLag is how long the forge may take to show what a webhook has announced. Zero means 20 seconds.
+	ReadLag time.Duration
 	// Set either Reconciler, or Stage, Settler and Commander. Open derives Reconciler or Stage.
 	Reconciler *reconciling.Reconciler
 	Stage      *usecase.Stage
@@ -128,6 +130,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &sweepWorker{Jobs: j})
 	river.AddWorker(workers, &sweepRepoWorker{Jobs: j})
 	river.AddWorker(workers, &unreadWorker{Jobs: j})
+	river.AddWorker(workers, &reviewsWorker{Jobs: j})
 	river.AddWorker(workers, &waitingWorker{Jobs: j})
 	river.AddWorker(workers, &driftWorker{Jobs: j})
 	river.AddWorker(workers, &notifyWorker{Jobs: j})

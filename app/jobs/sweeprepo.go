@@ -82,7 +82,7 @@ func (s *repoSweep) run(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{s.list, s.checkName, s.visitQueue, s.visitBranches, s.visitPulls, s.visitDrift} {
+	for _, step := range []func(context.Context) error{s.list, s.checkName, s.visitUnread, s.visitQueue, s.visitBranches, s.visitPulls, s.visitDrift} {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/greentag"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -66,7 +67,7 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	if age := time.Since(job.CreatedAt); age < lockWait && otherBranch(site, state) {
 		return river.JobSnooze(lockWait - age)
 	}
-	open, err := w.settle(ctx, site, state)
+	open, err := w.settle(ctx, site, state, job.CreatedAt)
 	if err != nil {
 		w.showFailure(ctx, site, job.JobRow, state, err)
 		return w.later(err)
@@ -90,7 +91,7 @@ func otherBranch(site *repository.Client, state store.SubjectState) bool {
 	return state.Kind == store.SubjectBranch && state.Name != site.DefaultBranch && (state.Settled == 0 || !state.Open)
 }
 
-func (w *settleWorker) settle(ctx context.Context, site *repository.Client, s store.SubjectState) (open bool, err error) {
+func (w *settleWorker) settle(ctx context.Context, site *repository.Client, s store.SubjectState, since time.Time) (open bool, err error) {
 	switch s.Kind {
 	case store.SubjectBranch:
 		return w.Reconciler.Branch(ctx, site, s.Name)
@@ -102,7 +103,11 @@ func (w *settleWorker) settle(ctx context.Context, site *repository.Client, s st
 	if err != nil {
 		return false, err
 	}
-	return w.Reconciler.Pull(ctx, site, number, s.Generation)
+	open, err = w.Reconciler.Pull(ctx, site, number, s.Generation)
+	if err == nil && !open && s.Settled == 0 {
+		err = w.awaitPull(ctx, site, number, since)
+	}
+	return open, err
 }
 
 // planWorker plans pull requests.
@@ -236,8 +241,12 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	if err != nil {
 		return w.later(err)
 	}
+	if err := w.awaitApprovals(ctx, site.Repo); err != nil {
+		return err
+	}
 	in := recording.RecordInput{
-		Site: site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
+		Comments: reconciling.MergedReviews{Reconciler: w.Reconciler},
+		Site:     site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
 		return recording.Record(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, in)
@@ -345,12 +354,15 @@ func (*commandWorker) Timeout(*river.Job[CommandArgs]) time.Duration { return se
 func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) error {
 	a := job.Args
 	outcome, _, err := w.Comments.Outcome(ctx, a.RepoKey, a.Ref)
-	if err != nil || outcome != store.CommentReceived {
+	if err != nil {
 		return err
 	}
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return w.later(err)
+	}
+	if outcome != store.CommentReceived { // its webhook was late or repeated
+		return w.decided(ctx, site, job, reconciling.Done)
 	}
 	horizon, err := w.Comments.Horizon(ctx)
 	if err != nil {
@@ -365,8 +377,21 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	if err != nil {
 		return w.broken(job.JobRow, err, func(reference string) error { return w.Reconciler.CommentFailed(ctx, site, a.Ref, reference) })
 	}
-	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
-		_, err := w.Comments.Decide(ctx, tx, a.RepoKey, a.Ref, outcomeOf(result), string(result), w.Stage.Now())
+	if result == reconciling.Gone {
+		return w.later(w.missing(ctx, site, a.Ref, a.Delivery))
+	}
+	return w.decided(ctx, site, job, result)
+}
+
+// decided stores a comment's outcome unless it has one, ends its hold, and completes the job.
+func (w *commandWorker) decided(ctx context.Context, site *repository.Client, job *river.Job[CommandArgs], result reconciling.Outcome) error {
+	a := job.Args
+	read := func(l unread.List) unread.List { return l.Without(unread.Item{Kind: unread.Comment, Ref: a.Ref}) }
+	return w.editUnread(ctx, site.Repo, read, func(tx *sql.Tx) error {
+		if _, err := w.Comments.Decide(ctx, tx, a.RepoKey, a.Ref, outcomeOf(result), string(result), w.Stage.Now()); err != nil {
+			return err
+		}
+		_, err := river.JobCompleteTx[driver](ctx, tx, job)
 		return err
 	})
 }

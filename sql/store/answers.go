@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"time"
@@ -53,6 +54,23 @@ func (s Posts) Claim(ctx context.Context, on Conn, repoKey, target string, p Pos
 		return false, fmt.Errorf("claiming the post %s: %w", target, err)
 	}
 	return made == 1, nil
+}
+
+// Edit replaces the Hash of a post, which is "" at first. Edits of one target wait for each other.
+func (s Posts) Edit(ctx context.Context, tx *sql.Tx, repoKey, target string, at time.Time, edit func(old string) (string, error)) error {
+	// Writing a row locks it in both databases, until the transaction ends.
+	if err := s.Put(ctx, tx, repoKey, "lock:"+target, Post{PostedAt: at}); err != nil {
+		return err
+	}
+	row, err := new(db.Queries).GetPost(ctx, tx, db.GetPostParams{RepoKey: repoKey, Target: target})
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return fmt.Errorf("reading the post %s: %w", target, err)
+	}
+	hash, err := edit(row.Hash)
+	if err != nil || hash == row.Hash {
+		return err
+	}
+	return s.Put(ctx, tx, repoKey, target, Post{Hash: hash, PostedAt: at})
 }
 
 // CommentOutcome is what became of a comment with commands.

@@ -94,7 +94,11 @@ func reviewed(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.PullRequest <= 0 {
 		return nil, decode.Missing(d, "pull_request.number")
 	}
-	return engine.ReviewChanged{Repo: d.Repo, Number: p.PullRequest, Unnamed: true}, nil
+	verdict := engine.Verdict{
+		Reviewer: d.Sender, WhileOpen: p.State == "open",
+		Approves: p.ReviewType == "pull_request_review_approved", Withdraws: p.ReviewType == "pull_request_review_rejected",
+	}
+	return engine.ReviewChanged{Repo: d.Repo, Number: p.PullRequest, Unnamed: true, Text: p.Text, Verdict: verdict}, nil
 }
 
 // commented: only a comment that was just created can hold commands, never an
@@ -113,7 +117,7 @@ func commented(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		return decode.Unused(d, "commands are read from a comment when it is created, never later")
 	}
 	ref := engine.CommentRef{Kind: engine.IssueComment, ID: p.Comment, Number: p.Issue}
-	return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: p.CommentAuthor.actor()}, nil
+	return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: p.CommentAuthor.actor(), Text: p.Text}, nil
 }
 
 func push(d webhooks.Delivery, p *payload) (engine.Event, error) {

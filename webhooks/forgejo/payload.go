@@ -20,6 +20,9 @@ type payload struct {
 	IssueIsChange bool
 	Comment       int64
 	CommentAuthor account
+	Text          string // of the comment or review
+	State         string // of the pull request
+	ReviewType    string
 	WorkflowRun   string // head shas
 	WorkflowJob   string
 	ActionRun     string
@@ -72,13 +75,15 @@ func (p *payload) member(name string) any {
 	case "sender":
 		return p.Sender.wanted()
 	case "pull_request":
-		return decode.Wanted{"number": &p.PullRequest, "head": decode.Wanted{"sha": &p.Head, "repo_id": &p.HeadRepo}}
+		return decode.Wanted{"number": &p.PullRequest, "state": &p.State, "head": decode.Wanted{"sha": &p.Head, "repo_id": &p.HeadRepo}}
 	case "issue":
 		return decode.Wanted{"number": &p.Issue}
 	case "is_pull":
 		return &p.IssueIsChange
 	case "comment":
-		return decode.Wanted{"id": &p.Comment, "user": p.CommentAuthor.wanted()}
+		return decode.Wanted{"id": &p.Comment, "user": p.CommentAuthor.wanted(), "body": &p.Text}
+	case "review":
+		return decode.Wanted{"type": &p.ReviewType, "content": &p.Text}
 	case "workflow_run":
 		return decode.Wanted{"head_sha": &p.WorkflowRun}
 	case "workflow_job":

@@ -37,14 +37,24 @@ func pullRequestReview(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		return nil, decode.Missing(d, "review.id")
 	}
 	number := p.PullRequest
+	verdict := engine.Verdict{Reviewer: p.Review.User.actor(), WhileOpen: p.State == "open"}
 	switch d.Action {
 	case "submitted":
+		verdict.Approves = strings.EqualFold(p.Review.State, "approved")
+		verdict.Withdraws = strings.EqualFold(p.Review.State, "changes_requested")
+		if verdict.Approves {
+			verdict.ID = p.Review.ID
+		}
 		if strings.TrimSpace(p.Review.Body) == "" {
-			return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
+			return engine.ReviewChanged{Repo: d.Repo, Number: number, Verdict: verdict}, nil
 		}
 		ref := engine.CommentRef{Kind: engine.Review, ID: p.Review.ID, Number: number}
-		return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: p.Review.User.actor()}, nil
-	case "edited", "dismissed":
+		return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: p.Review.User.actor(), Text: p.Review.Body, Verdict: verdict}, nil
+	case "dismissed":
+		verdict.ID = p.Review.ID
+		verdict.Withdraws = true
+		return engine.ReviewChanged{Repo: d.Repo, Number: number, Verdict: verdict}, nil
+	case "edited":
 		return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
 	}
 	return decode.Unused(d, "changes no verdict")
@@ -80,7 +90,7 @@ func commented(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if d.Action != "created" {
 		return decode.Unused(d, "commands are read from a comment when it is created, never later")
 	}
-	return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: p.Comment.User.actor()}, nil
+	return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: p.Comment.User.actor(), Text: p.Comment.Body}, nil
 }
 
 func push(d webhooks.Delivery, p *payload) (engine.Event, error) {

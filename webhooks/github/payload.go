@@ -15,6 +15,7 @@ type payload struct {
 	Repository    repository
 	Sender        account
 	PullRequest   int // number
+	State         string
 	Head          string
 	HeadRepo      int64
 	Issue         int // number
@@ -46,6 +47,7 @@ type repository struct {
 type post struct {
 	ID       int64
 	Body     string
+	State    string // of a review
 	CommitID string
 	User     account
 	ViaApp   int64
@@ -57,7 +59,7 @@ func (a *account) wanted() decode.Wanted {
 
 func (p *post) wanted() decode.Wanted {
 	return decode.Wanted{
-		"id": &p.ID, "body": &p.Body, "commit_id": &p.CommitID, "user": p.User.wanted(),
+		"id": &p.ID, "body": &p.Body, "state": &p.State, "commit_id": &p.CommitID, "user": p.User.wanted(),
 		"performed_via_github_app": decode.Wanted{"id": &p.ViaApp},
 	}
 }
@@ -88,7 +90,7 @@ func (p *payload) member(name string) any {
 		return p.Sender.wanted()
 	case "pull_request":
 		head := decode.Wanted{"sha": &p.Head, "repo": decode.Wanted{"id": &p.HeadRepo}}
-		return decode.Wanted{"number": &p.PullRequest, "head": head}
+		return decode.Wanted{"number": &p.PullRequest, "state": &p.State, "head": head}
 	case "issue":
 		return decode.Wanted{"number": &p.Issue, "pull_request": &p.IssueIsChange}
 	case "review":

@@ -29,7 +29,9 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	case "approval", "approved", "unapproval", "unapproved":
 		// Which of them comes depends on rules and tier; approvals are read from
 		// the forge.
-		return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
+		withdraws := strings.HasPrefix(d.Action, "un")
+		verdict := engine.Verdict{Reviewer: d.Sender, Approves: !withdraws, Withdraws: withdraws, WhileOpen: p.Attributes.State == "opened"}
+		return engine.ReviewChanged{Repo: d.Repo, Number: number, Verdict: verdict}, nil
 	}
 	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
@@ -69,7 +71,7 @@ func note(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if d.Sender.ID == a.AuthorID {
 		author = d.Sender
 	}
-	return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: author}, nil
+	return engine.CommandPosted{Repo: d.Repo, Comment: ref, Author: author, Text: a.Note}, nil
 }
 
 func push(d webhooks.Delivery, p *payload) (engine.Event, error) {

@@ -58,6 +58,7 @@ type attributes struct {
 	Action, OldRev, CommitID, Target string
 	Ref, SHA, Status, LastCommit     string
 	Source                           string // of a pipeline
+	State, Note                      string
 	Internal, System, Tag            bool
 }
 
@@ -81,7 +82,7 @@ func (p *payload) member(name string) any {
 			"oldrev": &a.OldRev, "source_project_id": &a.SourceProject, "target_project_id": &a.TargetProject,
 			"last_commit":   decode.Wanted{"id": &a.LastCommit},
 			"noteable_type": &a.Target, "commit_id": &a.CommitID, "internal": &a.Internal, "system": &a.System, //nolint:misspell // GitLab's word
-			"ref": &a.Ref, "sha": &a.SHA, "status": &a.Status,
+			"ref": &a.Ref, "sha": &a.SHA, "status": &a.Status, "state": &a.State, "note": &a.Note,
 		}
 		if p.Pipeline { // the source of a merge request is an object
 			wanted["source"], wanted["tag"] = &a.Source, &a.Tag

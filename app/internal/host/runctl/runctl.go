@@ -41,6 +41,9 @@ type Options struct {
 	PlanTimeout  Timeout
 	ApplyTimeout Timeout
 	Cancel       *Signal
+	// Held is asked before each step of an apply that includes some pull requests. It may wait, and
+	// returns why no step may start, or "".
+	Held func(ctx context.Context, pulls []int) (string, error)
 }
 
 type optionsKey struct{}

@@ -73,6 +73,11 @@ func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, 
 	if err = errors.Join(dueErr, runningErr, err); err == nil && found && run.Apply.Report.Head == commit && !due {
 		queue, err = r.CorrectionDue(ctx, client, run)
 	}
+	if err == nil && due && len(running) == 0 {
+		if held, err := r.showUnreadHold(ctx, client, at, commit); err != nil || held {
+			return err
+		}
+	}
 	switch {
 	case err != nil || includes(unrecorded, commit):
 	case len(running) > 0:

@@ -37,7 +37,7 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 	case command.Plan:
 		return q.as(ctx, reconcile.Writer, q.plan)
 	case command.Apply:
-		return q.as(ctx, reconcile.Writer, q.retryOrApply)
+		return q.as(ctx, reconcile.Writer, q.releaseAndApply)
 	case command.Cancel:
 		return q.as(ctx, reconcile.Writer, q.cancel)
 	case command.Freeze, command.Unfreeze:

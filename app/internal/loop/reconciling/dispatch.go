@@ -110,6 +110,9 @@ func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
 			return err
 		}
 	}
+	if held, _, err := a.UnreadHold(ctx, a.client, a.job.Branch, a.at.Env.Name, a.at.Member); err != nil || len(held) > 0 {
+		return err
+	}
 	started := a.run.Number
 	if err := a.startIfDue(ctx); err != nil || a.run.Number > started {
 		return err

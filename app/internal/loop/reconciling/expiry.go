@@ -4,7 +4,7 @@ import "regexp"
 
 var (
 	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|closed):` +
-		`|(?:once:)?<!-- chant-(?:(?:job-note|review|stopped|checks):|(?:owners|call):pr-))(\d+)\b`)
+		`|(?:once:)?<!-- chant-(?:(?:job-note|review|stopped|checks|unread):|(?:owners|call):pr-))(\d+)\b`)
 	commitTarget = regexp.MustCompile(`^(?:status|tick|claims):`)
 )
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/note"
@@ -17,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// history is what one note has shown, stored under approveOnReview. It uses no clock: a review
-// came after the plan if the forge did not list it yet once the plan was in the note.
+// history is what one note has shown, stored under approveOnReview. A review came after the plan
+// if neither the forge's list nor a webhook had it yet once the plan was in the note.
 type history struct {
 	// Digests has, by head, the only digest shown, severalDigests or unknownDigests.
 	Digests map[string]string `json:"digests"`
@@ -29,6 +30,8 @@ type history struct {
 	// Early are the reviews that existed by then, Handled those with an outcome.
 	Early   []string `json:"early"`
 	Handled []string `json:"handled"`
+	// Unlisted are the early reviews that only a webhook had announced.
+	Unlisted unread.List `json:"unlisted,omitempty"`
 }
 
 const (
@@ -120,17 +123,18 @@ func (h *history) refuses(v view, review forges.Review) note.Kind {
 		return doubt
 	case h.Showing != v.showing():
 		return note.ReviewNoHistory
-	case slices.Contains(h.Early, review.ID):
+	case slices.Contains(h.Early, review.ID), slices.ContainsFunc(h.Unlisted, func(i unread.Item) bool { return i.Follows(listedReview(review)) }):
 		return note.ReviewTooEarly
 	}
 	return ""
 }
 
-// beforeNote updates the history before the note is written, so that a crash hides no plan.
-func (r *Reconciler) beforeNote(ctx context.Context, client *repository.Client, number int, v view) (history, error) {
+// beforeNote updates the history before the note is written, so that a crash hides no plan. It ends with the merge.
+func (r *Reconciler) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v view) (history, error) {
+	number := change.Number
 	h, err := posting.Load[history](ctx, r.Poster.Posts, client.Repo, historyTarget(number, v))
 	first := h.Digests == nil
-	if err != nil || first && !v.policy.Env.ApproveOnReview {
+	if err != nil || change.State == engine.Merged || first && !v.policy.Env.ApproveOnReview {
 		return h, err
 	}
 	if first {
@@ -151,15 +155,19 @@ func (r *Reconciler) beforeNote(ctx context.Context, client *repository.Client, 
 
 // afterNote records which reviews exist once the note shows a new plan.
 func (r *Reconciler) afterNote(ctx context.Context, client *repository.Client, change engine.Change, v view, h history) error {
-	if h.Showing == v.showing() {
+	if h.Showing == v.showing() || change.State == engine.Merged {
 		return nil
 	}
 	if shown, err := noteShows(ctx, client, change.Number, v); err != nil || !shown {
 		return err
 	}
+	announced, announcedErr := r.Unread(ctx, client.Repo)
 	reviews, err := repository.ApprovingReviews(ctx, client.Forge, client.Repo, change.Number)
-	if err != nil {
+	if err := errors.Join(announcedErr, err); err != nil {
 		return err
+	}
+	for _, item := range announced.Where(func(i unread.Item) bool { return i.Kind == unread.Approval && i.Ref.Number == change.Number }) {
+		h.Unlisted = h.Unlisted.With(item)
 	}
 	h.Showing = v.showing()
 	for _, review := range reviews {

@@ -123,14 +123,18 @@ func (t thread) runNew(ctx context.Context, q *request) error {
 		return err
 	}
 	current, err := t.client.Forge.Comment(ctx, t.client.Repo, q.comment.Ref) // a list may not show edits
-	if errors.Is(err, forges.ErrNotFound) || repository.ByMachine(current) {
-		return nil
-	} else if err != nil {
+	missing := errors.Is(err, forges.ErrNotFound)
+	switch {
+	case missing:
+		current = q.comment
+	case err != nil || repository.ByMachine(current):
 		return err
 	}
 	q.comment = current
 	parsed := parse(t.client, current, q.self)
 	commands, err := t.unhandled(ctx, q, commandsOf(parsed))
+	// A read can lag behind the list. What stops an apply must not wait for the next job.
+	commands = slices.DeleteFunc(commands, func(cmd command.Command) bool { return missing && !isStop(cmd) })
 	for i := 0; i < len(commands) && err == nil; i++ {
 		var a answer
 		q.cmd = commands[i]

@@ -53,6 +53,7 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
 		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
 	}
+	err = errors.Join(err, r.takeLateReviews(ctx, client, change, tip, views))
 	if err != nil || !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
 		return err != nil, err
 	}
@@ -174,11 +175,15 @@ func (m *merge) withObstacles(ctx context.Context, v view) (view, error) {
 	if b.Reason != "" && (m.facts.ApplyOnMerge || b.Failure) {
 		v.note.Blocked = b.Details
 	}
-	if v.statuses[0].state != note.Pending {
-		return v, nil
-	}
-	if b.Failure {
+	held, err := m.heldUnread(ctx, m.client, m.at)
+	v.note.Blocked += held.Details
+	switch {
+	case err != nil || v.statuses[0].state != note.Pending:
+		return v, err
+	case b.Failure:
 		return v.withWait(b), nil
+	case held.Reason != "" && v.note.Progress != "": // a gate keeps its approve line
+		return v.withWait(held), nil
 	}
 	trouble, err := m.jobTrouble(ctx, v.reason())
 	if trouble.Reason != "" {

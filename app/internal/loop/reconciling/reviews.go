@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
@@ -66,7 +67,9 @@ func (r *Reconciler) takeReview(ctx context.Context, client *repository.Client, 
 			continue
 		}
 		reply, err := r.reviewAt(ctx, client, change, v, review, h.refuses(v, review))
-		if err != nil {
+		if rejected, ok := git.Forbidden(err); ok {
+			return errors.Join(err, r.reviewRejected(ctx, client, change.Number, review, rejected))
+		} else if err != nil {
 			return err
 		}
 		if reply != "" {
@@ -87,6 +90,13 @@ func (r *Reconciler) takeReview(ctx context.Context, client *repository.Client, 
 		}
 	}
 	return nil
+}
+
+// reviewRejected says once that a review's approval could not be pushed. The review stays unhandled, so it is tried again.
+func (r *Reconciler) reviewRejected(ctx context.Context, client *repository.Client, number int, review forges.Review, rejected *git.Rejected) error {
+	marker := fmt.Sprintf(repository.CommentMarker+"review:%d:%s:rejected -->", number, review.ID)
+	text := "**The review by " + note.Inline(review.Author.Login) + " is not recorded yet.** " + blockedByPush(rejectionOf(rejected)).Details
+	return r.Poster.Once(ctx, client, number, marker, text)
 }
 
 // reviewAt decides and audits a review at one gate, like a comment with the note's approve line.
@@ -115,7 +125,9 @@ func (r *Reconciler) reviewAt(ctx context.Context, client *repository.Client, ch
 }
 
 func (q *request) approveByReview(ctx context.Context, v view, review forges.Review) (answer, error) {
-	if shown, err := noteShows(ctx, q.client, q.change.Number, v); err != nil || !shown {
+	if q.change.State == engine.Merged { // the review is older, and the note has moved on
+		q.change.State = engine.Open
+	} else if shown, err := noteShows(ctx, q.client, q.change.Number, v); err != nil || !shown {
 		return v.refusal(note.ReviewNoHistory), err
 	}
 	a, err := q.approveAmong(ctx, []openGate{q.pullGate(v.policy, v.plan)}, repository.ReviewNote(review))

@@ -175,7 +175,7 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 			return errors.Join(err, r.showStatuses(ctx, client, change, v))
 		}
 	}
-	h, err := r.beforeNote(ctx, client, change.Number, v)
+	h, err := r.beforeNote(ctx, client, change, v)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ const (
 	Approval      Reason = "approval"
 	Failed        Reason = "failed"
 	Frozen        Reason = "frozen"
+	Unread        Reason = "unread"
 	Earlier       Reason = "earlier-environment"
 	Rewritten     Reason = "rewritten"
 	Declaration   Reason = "declaration"

@@ -130,6 +130,12 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 // mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.
 func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
 	a, site := ex.apply, ex.in.Site
+	// First, because what the host waits for ends up on the ledger.
+	if held := runctl.From(ctx).Held; held != nil {
+		if why, err := held(ctx, a.pulls()); err != nil || why != "" {
+			return rootstate.Refusal{Effect: rootstate.Halt, Message: why}, err
+		}
+	}
 	if err := ex.fetch(ctx, len(tasks) == 0); err != nil {
 		return refusal, err
 	}
@@ -152,6 +158,19 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.StepRef) })
 	}
 	return env.MayStart(step), err
+}
+
+// pulls returns the pull requests whose merges or repair the apply includes.
+func (a *Apply) pulls() (numbers []int) {
+	if repair := a.Correction.repair(); repair != nil {
+		numbers = append(numbers, repair.PR)
+	}
+	for _, m := range a.Merges {
+		if m.PR != nil {
+			numbers = append(numbers, *m.PR)
+		}
+	}
+	return numbers
 }
 
 // fetch reads the branch, its tags and the ledger again. Before a batch it also verifies the lease.

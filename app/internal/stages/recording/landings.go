@@ -106,7 +106,7 @@ func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env pr
 	return all, nil
 }
 
-// incomplete lists the unapplied commits whose records are provisional or direct pushes, oldest first.
+// incomplete lists the unapplied commits whose records are provisional, reviewed late or direct pushes, oldest first.
 func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) (_ []git.Commit, provisional map[string]bool, _ error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -134,7 +134,7 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 				return nil, nil, err
 			}
 			direct[c.SHA] = direct[c.SHA] || m != nil && m.Direct() && in.Site.Forge != nil
-			provisional[c.SHA] = provisional[c.SHA] || m != nil && m.Provisional
+			provisional[c.SHA] = provisional[c.SHA] || m != nil && m.Provisional || ReviewedLate(snap, m)
 		}
 	}
 	slices.Reverse(line)

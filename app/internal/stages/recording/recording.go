@@ -68,7 +68,7 @@ type RecordInput struct {
 	// OnlyMember limits recording to the project Member, for a job with only its credentials.
 	OnlyMember bool
 	Member     string
-	// Comments is nil where a server reads them. Package usecase sets it for ReadComments.
+	// Comments reads only reviews where a server reads the comments. Package usecase sets it for ReadComments.
 	Comments     CommentReader
 	ReadComments bool
 	// Since is the commit after which the first recording starts, unless the previous green commit is older.

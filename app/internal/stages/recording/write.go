@@ -30,6 +30,9 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			if err != nil {
 				return nil, err
 			}
+			if ReviewedLate(snap, earlier) && d.plan.Document != nil {
+				earlier = nil // the new record is later than the review's approval
+			}
 			if earlier != nil && !r.replaces(*earlier, d) {
 				continue
 			}
@@ -54,7 +57,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 	return out, repository.Pushed(written, err)
 }
 
-// replaces reports whether a record is provisional, lacks its pull request, or has the wrong base. No other is replaced.
+// replaces reports whether a record is provisional, lacks its pull request, or has the wrong base.
 func (r *recording) replaces(earlier record.Merge, d draftRecord) bool {
 	wrongBase := earlier.Base != r.base() && (r.merged || earlier.PR == nil)
 	return earlier.Provisional && !r.provisional(d) || earlier.Direct() && r.merged || wrongBase

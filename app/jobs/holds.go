@@ -1,0 +1,110 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+)
+
+// inboxPage is how many unprocessed deliveries an apply examines. With more, it waits for them.
+const inboxPage = 100
+
+// stopInInbox reports whether a delivery that is not processed yet may stop an apply. Read the
+// unread items after it, because one transaction turns such a delivery into an item.
+func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, error) {
+	pending, pendingErr := j.Deliveries.Pending(ctx, inboxPage)
+	waiting, err := j.Deliveries.Waiting(ctx, site.Repo, inboxPage)
+	if err := errors.Join(pendingErr, err); err != nil || len(pending) == inboxPage || len(waiting) == inboxPage {
+		return true, err
+	}
+	for _, d := range slices.Concat(pending, waiting) {
+		if d.Repo.Key() != site.Repo.Key() {
+			continue
+		}
+		event, err := j.Decode(d)
+		if err != nil { // the inbox marks it as failed
+			continue
+		}
+		if stops, err := reconciling.MayStop(ctx, site, event); err != nil || stops {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// unlessHeld snoozes an apply job while something unread could stop it, and completes it if that stays
+// unreadable. A job with an interrupted run goes on, to take its results: the hold stops its next step.
+func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
+	a := job.Args
+	inInbox, inboxErr := w.stopInInbox(ctx, site)
+	held, wait, err := w.heldNow(ctx, a)
+	switch err = errors.Join(inboxErr, err); {
+	case err != nil:
+		return false, w.later(err)
+	case inInbox || wait:
+		return false, river.JobSnooze(lockWait)
+	case !held:
+		return true, nil
+	}
+	if running, err := w.runningIDs(ctx, a); err != nil || len(running) > 0 {
+		return err == nil, err
+	}
+	if err := finish(ctx, w.Jobs, job, func(*sql.Tx) error { return nil }); err != nil {
+		return false, err
+	}
+	// If the hold has ended meanwhile, this job kept the next one from being queued.
+	if held, _, err := w.heldNow(ctx, a); err != nil || held {
+		return false, err
+	}
+	return false, w.Raise(ctx, site.Repo, reconciling.BranchOf(a.Branch))
+}
+
+// heldNow opens the repository for itself, so that the apply does not inherit what it has read.
+func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool, _ error) {
+	site, err := w.Sites.Open(ctx, a.RepoKey)
+	if err != nil {
+		return false, false, err
+	}
+	items, wait, err := w.Reconciler.UnreadHold(ctx, site, a.Branch, a.Env, a.Member)
+	return len(items) > 0, wait, err
+}
+
+// holdSteps returns a context in which each step of a job first waits for what is unread and could stop it.
+func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, job *river.Job[ApplyArgs], c *control) context.Context {
+	o := runctl.From(steps)
+	o.Held = func(ctx context.Context, pulls []int) (string, error) {
+		for {
+			inInbox, inboxErr := w.stopInInbox(ctx, site)
+			items, err := w.Reconciler.Unread(ctx, site.Repo)
+			// A cancel is stored before its hold ends, so it is read after the hold.
+			if err := errors.Join(inboxErr, err, c.poll(ctx, w.DB, job.JobRow)); err != nil {
+				return "", err
+			}
+			held, wait := items.Hold(unread.Apply{Branch: job.Args.Branch, Env: job.Args.Env, Pulls: pulls}, w.Stage.Now())
+			switch cancelled := runctl.Cancelled(ctx); {
+			case cancelled != nil:
+				return "", cancelled
+			case inInbox || wait:
+			case len(held) > 0:
+				return reconciling.HeldBy(held[0]), nil
+			default:
+				return "", nil
+			}
+			select {
+			case <-ctx.Done():
+				return "", ctx.Err()
+			case <-time.After(cancelPoll):
+			}
+		}
+	}
+	return runctl.With(steps, o)
+}

@@ -1,0 +1,252 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// defaultReadLag is how long the forge is asked again for something that a webhook has announced.
+const defaultReadLag = 20 * time.Second
+
+func (j *Jobs) readLag() time.Duration { return cmp.Or(j.ReadLag, defaultReadLag) }
+
+// askAgain snoozes a job that waits for the forge, and not past the end of the retries.
+func (j *Jobs) askAgain(due time.Time) error {
+	return river.JobSnooze(max(0, min(2*time.Second, due.Sub(j.Stage.Now()))))
+}
+
+// announced stores what a delivery says that the forge has, with the jobs that read it.
+func (g *gathering) announced(ctx context.Context, site *repository.Client, d store.Delivery, event engine.Event) error {
+	items, err := g.jobs.Reconciler.Announced(ctx, site, event)
+	for _, item := range items {
+		item.Received = d.ReceivedAt
+		item.Due = g.jobs.Stage.Now().Add(g.jobs.readLag())
+		g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error {
+			_, err := g.jobs.editUnreadTx(ctx, tx, site.Repo, func(l unread.List) unread.List { return l.With(item) })
+			return err
+		})
+		if !item.Named() {
+			g.insert(reviewsArgs{RepoKey: site.Repo.Key(), Number: item.Ref.Number, Delivery: d.GUID})
+		}
+	}
+	return err
+}
+
+// editUnreadTx returns the items with a hold that the edit has removed or changed.
+func (j *Jobs) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
+	err := j.Facts.Said.Edit(ctx, tx, repo.Key(), reconciling.UnreadTarget, j.Stage.Now(), func(stored string) (string, error) {
+		var before unread.List
+		if err := json.Unmarshal([]byte(cmp.Or(stored, "null")), &before); err != nil {
+			return "", err
+		}
+		after := edit(before)
+		released = before.Where(func(i unread.Item) bool {
+			now, found := after.Find(i)
+			return len(i.Stops) > 0 && (!found || !slices.Equal(now.Stops, i.Stops))
+		})
+		data, err := json.Marshal(after)
+		return string(data), err
+	})
+	return released, err
+}
+
+// EditUnread implements reconciling.UnreadEditor.
+func (j *Jobs) EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error {
+	return j.editUnread(ctx, repo, edit, func(*sql.Tx) error { return nil })
+}
+
+// editUnread runs also in the transaction of the edit.
+func (j *Jobs) editUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List, also func(*sql.Tx) error) error {
+	var released unread.List
+	err := j.DB.InTx(ctx, func(tx *sql.Tx) (err error) {
+		if released, err = j.editUnreadTx(ctx, tx, repo, edit); err != nil {
+			return err
+		}
+		return also(tx)
+	})
+	if err != nil || len(released) == 0 {
+		return err
+	}
+	return j.raiseHeld(ctx, repo, slices.ContainsFunc(released, func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) }))
+}
+
+// raiseHeld reconciles the branches after a hold has changed, and the pull requests if it is one that they show.
+func (j *Jobs) raiseHeld(ctx context.Context, repo engine.Repo, shown bool) error {
+	states, err := j.Subjects.ToSettle(ctx)
+	if err != nil {
+		return err
+	}
+	var subjects []store.Subject
+	for _, s := range states {
+		if s.RepoKey == repo.Key() && (s.Kind == store.SubjectBranch || shown && s.Kind == store.SubjectPull) {
+			subjects = append(subjects, s.Subject)
+		}
+	}
+	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.raiseTx(ctx, tx, subjects...) })
+}
+
+// missing handles a comment that the forge does not return. It gets no outcome, because it may only be late.
+func (j *Jobs) missing(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) error {
+	items, err := j.Reconciler.Unread(ctx, site.Repo)
+	if err != nil {
+		return err
+	}
+	now := j.Stage.Now()
+	item, known := items.Find(unread.Item{Kind: unread.Comment, Ref: ref, Received: now, Due: now.Add(j.readLag())})
+	if !known {
+		err = j.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
+			stored, _ := l.Find(item) // its webhook may have come meanwhile
+			return l.With(stored)
+		})
+	}
+	if err != nil || item.Overdue(now) {
+		return errors.Join(err, j.unreadable(ctx, site, item, delivery))
+	}
+	return j.askAgain(item.Due)
+}
+
+// unreadable reports an overdue item that holds applies. Doing so again changes nothing.
+func (j *Jobs) unreadable(ctx context.Context, site *repository.Client, item unread.Item, delivery string) error {
+	if len(item.Stops) == 0 {
+		return nil
+	}
+	if err := j.Reconciler.ReportUnread(ctx, site, item); err != nil {
+		return err
+	}
+	err := j.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
+		return l.Released(item, func(s unread.Stop) bool { return s.Verb == unread.Cancel })
+	})
+	if err != nil || delivery == "" { // a sweep reconciles what waits anyway
+		return err
+	}
+	return j.raiseHeld(ctx, site.Repo, true)
+}
+
+// reviewsArgs waits until the forge lists what webhooks have said about a pull request's reviews.
+// It is not unique: one that runs may have looked before the last webhook came.
+type reviewsArgs struct {
+	RepoKey  string `json:"repo"`
+	Number   int    `json:"number"`
+	Delivery string `json:"delivery,omitempty"`
+}
+
+// Kind implements river.JobArgs.
+func (reviewsArgs) Kind() string { return "reviews" }
+
+type reviewsWorker struct {
+	river.WorkerDefaults[reviewsArgs]
+	*Jobs
+}
+
+// Timeout implements river.Worker.
+func (*reviewsWorker) Timeout(*river.Job[reviewsArgs]) time.Duration { return settleTimeout }
+
+// Work looks for each item of the pull request that has no job of its own.
+func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) error {
+	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	if err != nil {
+		return w.later(err)
+	}
+	items, err := w.Reconciler.Unread(ctx, site.Repo)
+	if err != nil {
+		return err
+	}
+	var again error
+	for _, item := range items.Where(func(i unread.Item) bool { return !i.Named() && i.Ref.Number == job.Args.Number }) {
+		switch ref, found, findErr := reconciling.FindAnnounced(ctx, site, item); {
+		case findErr != nil && !errors.Is(findErr, forges.ErrNotFound):
+			err = findErr
+		case found:
+			err = w.listed(ctx, site.Repo, item, ref, job.Args.Delivery)
+		case item.Overdue(w.Stage.Now()):
+			err = w.unreadable(ctx, site, item, job.Args.Delivery)
+		default:
+			again = w.askAgain(item.Due)
+		}
+		if err != nil {
+			return w.later(err)
+		}
+	}
+	return again
+}
+
+// listed ends the wait for an item. A comment, which is at ref, keeps its hold until it has run.
+func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unread.Item, ref engine.CommentRef, delivery string) error {
+	edit := func(l unread.List) unread.List {
+		stored, found := l.Find(item)
+		if !found || !stored.Received.Equal(item.Received) { // a newer webhook has its own job
+			return l
+		}
+		if l = l.Without(item); item.Kind != unread.Comment {
+			return l
+		}
+		stored.Ref = ref
+		return l.With(stored)
+	}
+	if item.Kind == unread.Comment {
+		return w.editUnread(ctx, repo, edit, func(tx *sql.Tx) error { return w.commandTx(ctx, tx, repo, ref, delivery) })
+	}
+	if err := errors.Join(w.Reconciler.Reviewed(ctx, repo, item.Ref.Number), w.Raise(ctx, repo, reconciling.PullOf(item.Ref.Number))); err != nil {
+		return err
+	}
+	return w.EditUnread(ctx, repo, edit)
+}
+
+// visitUnread asks once more for each overdue item, and forgets the abandoned ones that hold nothing.
+func (s *repoSweep) visitUnread(ctx context.Context) error {
+	repo, now := s.site.Repo, s.Stage.Now()
+	items, err := s.Reconciler.Unread(ctx, repo)
+	for _, item := range items {
+		switch {
+		case err != nil || !item.Overdue(now):
+		case !item.Abandoned(now) && item.Named():
+			err = s.QueueCommand(ctx, repo, item.Ref, "")
+		case !item.Abandoned(now):
+			err = s.insert(ctx, reviewsArgs{RepoKey: repo.Key(), Number: item.Ref.Number})
+		case len(item.Stops) == 0:
+			err = s.editUnread(ctx, repo, func(l unread.List) unread.List { return l.Without(item) }, func(tx *sql.Tx) (err error) {
+				if item.Named() {
+					_, err = s.Comments.Decide(ctx, tx, repo.Key(), item.Ref, store.CommentDone, string(reconciling.Gone), now)
+				}
+				return err
+			})
+		}
+	}
+	return err
+}
+
+// awaitApprovals snoozes a record while an approving review may be about to be listed.
+func (j *Jobs) awaitApprovals(ctx context.Context, repo engine.Repo) error {
+	items, err := j.Reconciler.Unread(ctx, repo)
+	if slices.ContainsFunc(items, func(i unread.Item) bool { return i.Kind == unread.Approval && !i.Overdue(j.Stage.Now()) }) {
+		return river.JobSnooze(lockWait)
+	}
+	return err
+}
+
+// awaitPull snoozes the first reconciliation of a pull request that the forge does not return yet.
+func (j *Jobs) awaitPull(ctx context.Context, site *repository.Client, number int, since time.Time) error {
+	due := since.Add(j.readLag())
+	if !j.Stage.Now().Before(due) {
+		return nil
+	}
+	change, err := site.Forge.Change(ctx, site.Repo, number)
+	if errors.Is(err, forges.ErrNotFound) || err == nil && change.State == engine.Open && change.BaseBranch == site.DefaultBranch { // or it has just appeared
+		return j.askAgain(due)
+	}
+	return err
+}
