@@ -4,8 +4,6 @@
 package green
 
 import (
-	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/project"
@@ -70,37 +68,6 @@ func Judge(g project.Green, runs []CheckRun) Verdict {
 	return v
 }
 
-// checkKey is what attempts of one check have in common.
-type checkKey struct {
-	name, source, workflow string
-	scheduled              bool
-}
-
-func keyOf(r CheckRun) checkKey { return checkKey{r.Name, r.Source, r.Workflow, r.Scheduled} }
-
-// latestByName keeps the run with the largest id of each name and source, sorted
-// by name. Of two with one id, which cannot be told apart, it keeps one that does not
-// pass.
-func latestByName(runs []CheckRun) []CheckRun {
-	byName := make(map[checkKey]CheckRun, len(runs))
-	for _, r := range runs {
-		if IsTag(r.Ref) {
-			continue // chant's own tag started it
-		}
-		if kept, seen := byName[keyOf(r)]; !seen || r.ID > kept.ID || r.ID == kept.ID && kept.Conclusion == "success" {
-			byName[keyOf(r)] = r
-		}
-	}
-	out := make([]CheckRun, 0, len(byName))
-	for _, r := range byName {
-		out = append(out, r)
-	}
-	slices.SortFunc(out, func(a, b CheckRun) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Workflow, b.Workflow), cmp.Compare(a.ID, b.ID))
-	})
-	return out
-}
-
 // judgePhase is fail if any run fails, else pending if any is pending or a
 // pattern has no run yet, else pass. A phase without patterns is pending.
 func judgePhase(p project.Phase, latest []CheckRun) (State, []CheckRun, *CheckRun) {
@@ -145,7 +112,7 @@ func judgeRun(r CheckRun, skippedPass bool) State {
 		return Pending
 	case r.Conclusion == "success":
 		return Pass
-	case r.Conclusion == "skipped" && skippedPass:
+	case skipped(r) && skippedPass:
 		return Pass
 	}
 	return Fail

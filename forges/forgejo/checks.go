@@ -44,6 +44,9 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 		if actor(s.Creator).ID != self.ID {
 			run := checkRun(s, c.absolute(s.TargetURL))
 			run.PushID = first[pushRun(s)]
+			if run.PushID != 0 && s.Description == "Has been cancelled" { // Actions reports that as a failure
+				run.Conclusion = "cancelled"
+			}
 			runs = append(runs, run)
 		}
 	}

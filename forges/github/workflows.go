@@ -20,6 +20,7 @@ type suite struct {
 	ref       string
 	workflow  int64 // 0 if unknown
 	scheduled bool
+	repeated  int64 // the ID of the workflow run, if it was run again and has ended
 }
 
 func ofActions(r *gogithub.CheckRun) bool { return r.GetApp().GetSlug() == "github-actions" }
@@ -46,6 +47,10 @@ func (c *Conn) withWorkflows(ctx context.Context, repo engine.Repo, sha string, 
 			return nil, err
 		}
 	}
+	listed, err := c.withoutPlaceholders(ctx, repo, listed, suites)
+	if err != nil {
+		return nil, err
+	}
 	var runs []green.CheckRun
 	for _, r := range listed {
 		run, id := checkRun(r), r.GetCheckSuite().GetID()
@@ -53,7 +58,7 @@ func (c *Conn) withWorkflows(ctx context.Context, repo engine.Repo, sha string, 
 		case !ofActions(r):
 		case s.workflow != 0:
 			run.Workflow, run.Ref, run.Scheduled = fmt.Sprintf("workflow %d", s.workflow), s.ref, s.scheduled
-		case ranLater(r, listed, suites):
+		case ranElsewhere(r, listed, suites):
 			continue
 		default: // assume another workflow, so that no failure is hidden
 			run.Workflow, run.Ref = fmt.Sprintf("suite %d", id), s.ref
@@ -63,12 +68,13 @@ func (c *Conn) withWorkflows(ctx context.Context, repo engine.Repo, sha string, 
 	return runs, nil
 }
 
-// ranLater reports whether a skipped or cancelled job has a later run for another
-// branch, as when it is skipped in the merge queue and runs after the merge.
-func ranLater(r *gogithub.CheckRun, listed []*gogithub.CheckRun, suites map[int64]suite) bool {
+// ranElsewhere reports whether a job without a verdict has a later run or a pass for another branch,
+// as when it is skipped in the merge queue or on a new branch, and runs on the default one.
+func ranElsewhere(r *gogithub.CheckRun, listed []*gogithub.CheckRun, suites map[int64]suite) bool {
 	ref := func(r *gogithub.CheckRun) string { return suites[r.GetCheckSuite().GetID()].ref }
-	return (r.GetConclusion() == "skipped" || r.GetConclusion() == "cancelled") && slices.ContainsFunc(listed, func(later *gogithub.CheckRun) bool {
-		return ofActions(later) && later.GetName() == r.GetName() && later.GetID() > r.GetID() && ref(later) != ref(r) && !green.IsTag(ref(later))
+	return noVerdict(r) && slices.ContainsFunc(listed, func(other *gogithub.CheckRun) bool {
+		counts := other.GetID() > r.GetID() || other.GetConclusion() == "success"
+		return ofActions(other) && other.GetName() == r.GetName() && counts && ref(other) != ref(r) && !green.IsTag(ref(other))
 	})
 }
 
@@ -84,7 +90,11 @@ func (c *Conn) readWorkflowRuns(ctx context.Context, repo engine.Repo, sha strin
 			return err
 		}
 		for _, r := range page.WorkflowRuns {
-			suites[r.GetCheckSuiteID()] = suite{ref: r.GetHeadBranch(), workflow: r.GetWorkflowID(), scheduled: r.GetEvent() == "schedule"}
+			s := suite{ref: r.GetHeadBranch(), workflow: r.GetWorkflowID(), scheduled: r.GetEvent() == "schedule"}
+			if r.GetRunAttempt() > 1 && r.GetStatus() == "completed" {
+				s.repeated = r.GetID()
+			}
+			suites[r.GetCheckSuiteID()] = s
 		}
 		return nil
 	})

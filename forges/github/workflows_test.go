@@ -55,6 +55,7 @@ func TestChecksAreJudgedWithTheChecksPermissionAlone(t *testing.T) {
 	}{
 		{forgetest.Origin{Ref: "gh-readonly-queue/main/pr-1"}, "skipped", green.Fail},
 		{forgetest.Origin{}, "success", green.Pass},
+		{forgetest.Origin{Ref: "new-branch"}, "skipped", green.Pass},
 		{forgetest.Origin{Ref: green.GreenPrefix + sha}, "failure", green.Pass},
 		{forgetest.Origin{Workflow: "other"}, "failure", green.Fail},
 		{forgetest.Origin{}, "success", green.Fail},
