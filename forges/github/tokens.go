@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/bradleyfalzon/ghinstallation/v2"
 	gogithub "github.com/google/go-github/v62/github"
@@ -31,11 +32,15 @@ func (t staticToken) drop()                                 {}
 
 // appToken makes installation tokens and renews them a minute before they end.
 type appToken struct {
-	fresh func() *ghinstallation.Transport
-	gone  func() // called when the installation is no more
+	fresh   func() *ghinstallation.Transport
+	gone    func() // called when the installation is no more
+	unknown func(ctx context.Context, token string) bool
 
 	mu      sync.Mutex
 	current *ghinstallation.Transport
+	// newest is the last token that was made. Until doubtUntil, it is tried before it is used.
+	newest     string
+	doubtUntil time.Time
 }
 
 // installationToken is a source for one installation, narrowed when narrow is
@@ -50,7 +55,7 @@ func (all *Connections) installationToken(id int64, narrow *gogithub.Installatio
 		tr.BaseURL, tr.InstallationTokenOptions = base, narrow
 		return tr
 	}
-	return &appToken{fresh: fresh, current: fresh(), gone: func() { all.Forget(id) }}
+	return &appToken{fresh: fresh, current: fresh(), unknown: all.unknownToken, gone: func() { all.Forget(id) }}
 }
 
 func (t *appToken) token(ctx context.Context) (string, error) {
@@ -63,6 +68,9 @@ func (t *appToken) token(ctx context.Context) (string, error) {
 		if errors.Is(err, forges.ErrNotFound) {
 			t.gone()
 		}
+		return "", err
+	}
+	if err := t.awaitToken(ctx, token); err != nil {
 		return "", err
 	}
 	return token, nil
