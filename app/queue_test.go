@@ -16,7 +16,10 @@ func TestAMergeQueueIsAnsweredAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.awaitStatus(head, "chant/plan", "success", "in the merge queue")
-	if s := w.Repo.Status(head, "chant/apply"); s.State != "" {
-		t.Errorf("chant/apply is %q on a commit that was not merged", s.State)
-	}
+	w.awaitStatus(head, "chant/apply", "success", "in the merge queue")
+
+	must(t)(nil, w.Repo.ForcePush("main", head, w.Alice))
+	w.awaitStatus(head, "chant/apply", "pending", "")
+	w.sweep() // the queue's branch is still there
+	w.awaitStatus(head, "chant/apply", "pending", "")
 }

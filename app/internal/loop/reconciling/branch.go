@@ -49,7 +49,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	}
 	due, begun, err := r.queueRecord(ctx, client, snap, b, branch, tip)
 	if err == nil {
-		err = r.showFailedRecords(ctx, client, snap, tip, r.stored(places))
+		err = errors.Join(r.resetLanded(ctx, client, due), r.showFailedRecords(ctx, client, snap, tip, r.stored(places)))
 	}
 	if err != nil || b.Green == nil || b.Green.Branch != branch {
 		return true, err

@@ -48,7 +48,7 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	incomplete := errors.Join(err, statesErr)
 	err = errors.Join(r.show(ctx, client, change, views, incomplete), r.saveWaits(ctx, client, change, views, incomplete == nil))
 	if err == nil {
-		err = r.showFormerNames(ctx, client, change, views, before)
+		err = errors.Join(r.showFormerNames(ctx, client, change, views, before), r.showLanded(ctx, client, change, views))
 	}
 	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
 		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))

@@ -3,9 +3,11 @@ package reconciling
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -49,5 +51,32 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 			}
 		}
 	}
-	return r.setStatuses(ctx, client, sha, places, queued)
+	landed := slices.ContainsFunc(changes, func(c engine.Change) bool { return c.State == engine.Merged })
+	return errors.Join(r.setStatuses(ctx, client, sha, places, queued), r.passQueuedApplies(ctx, client, sha, places, landed))
+}
+
+// passQueuedApplies sets the apply statuses, which succeed on an open pull request too, so a team may require
+// them. A job sets none there. A commit that has landed must not get them.
+func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.Client, sha string, places []place, landed bool) error {
+	known, err := posting.Load[standIns](ctx, r.Poster.Posts, client.Repo, standInsTarget(sha))
+	if err != nil || landed || len(known) > 0 && known.landed() {
+		return err
+	}
+	first := len(known) == 0
+	wanted := standIns{}
+	for _, at := range places {
+		tip, err := client.TipOf(ctx, cmp.Or(at.Env.Branch, client.DefaultBranch))
+		if unlessGone(err) != nil {
+			return err
+		}
+		if onBranch, _ := client.Clone.IsAncestor(ctx, sha, tip); onBranch { // it fails for a commit that is not fetched
+			return nil
+		}
+		name := at.Context(project.StageApply)
+		wanted[name] = known[name]
+	}
+	if err := r.setStandIns(ctx, client, sha, wanted, func(string) status { return status{project.StageApply, note.Success, inQueue} }); err != nil || !first {
+		return err
+	}
+	return r.raise(ctx, client.Repo, BranchOf(client.DefaultBranch)) // it may have landed meanwhile
 }

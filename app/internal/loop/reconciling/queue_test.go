@@ -2,6 +2,7 @@ package reconciling
 
 import (
 	"context"
+	"maps"
 	"testing"
 	"time"
 
@@ -50,12 +51,14 @@ func TestOnlyAQueuesOwnCommitSucceeds(t *testing.T) {
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": declaration}})
 	const sha = "5d41402abc4b2a76b9719d911017c592aaaaaaaa"
 	everywhere := map[string]forges.StatusState{"chant/plan@dev": forges.StatusSuccess, "chant/plan@test": forges.StatusSuccess, "chant/plan": forges.StatusSuccess}
+	withApplies := map[string]forges.StatusState{"chant/apply@dev": forges.StatusSuccess, "chant/apply@test": forges.StatusSuccess, "chant/apply": forges.StatusSuccess}
+	maps.Copy(withApplies, everywhere)
 	for name, c := range map[string]struct {
 		change engine.Change
 		posted map[string]forges.StatusState
 		raised []Subject
 	}{
-		"the queue's own commit":             {engine.Change{Number: 3, State: engine.Open, Head: "another"}, everywhere, nil},
+		"the queue's own commit":             {engine.Change{Number: 3, State: engine.Open, Head: "another"}, withApplies, []Subject{BranchOf("main")}},
 		"a commit that was merged meanwhile": {engine.Change{Number: 3, State: engine.Merged, Head: sha}, everywhere, nil},
 		"the head of an open pull request":   {engine.Change{Number: 3, State: engine.Open, Head: sha}, map[string]forges.StatusState{}, []Subject{PullOf(3)}},
 	} {

@@ -1,0 +1,20 @@
+package posting
+
+import (
+	"context"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// LastStatusIn reports whether the poster has written no status of a name, or last wrote or tried one of some.
+func LastStatusIn(ctx context.Context, p *Poster, repo engine.Repo, sha, name string, some []forges.Status) (bool, error) {
+	last, found, err := p.Posts.Post(ctx, repo, statusTarget(sha, name))
+	for _, s := range some {
+		if strings.Contains(last.Hash, Hash(string(s.State), s.Description, s.TargetURL)) {
+			return true, err
+		}
+	}
+	return !found, err
+}
