@@ -30,6 +30,12 @@ func Withheld(op, gate, what string) string {
 		"Mark the value sensitive and approve the new plan, or approve again at the gate of the green commit.\n", Inline(op+" "+gate), Inline(what))
 }
 
+// PushRefused answers an approval of a pull request's plan that the forge would not let chant store.
+func PushRefused(op, gate string) string {
+	return fmt.Sprintf("Counted at %s, and there only: the forge refused a push with this plan, as it does if it finds a secret. The plan is not written to the ledger, and no merge can count as approved by it.\n\n"+
+		"Mark the value sensitive and approve the new plan, or approve again at the gate of the green commit.\n", Inline(op+" "+gate))
+}
+
 // ActNow is the short comment that asks one person or team to act: edits of the
 // note notify nobody. who is a login or org/team; it is the only mention chant
 // writes. noteURL may be empty.

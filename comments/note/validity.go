@@ -67,7 +67,7 @@ func uncoveredReason(c report.Cover) string {
 func approvalLimits(r report.Report) string {
 	switch a := r.Approval; {
 	case a.NotStored:
-		return "The plan seems to show a secret and is not stored, so the apply will ask for another approval. To avoid that, mark the value sensitive.\n"
+		return "The plan seems to show a secret, to chant or to the forge, and is not stored. So the apply will ask for another approval. To avoid that, mark the value sensitive.\n"
 	case len(a.Behind) > 0:
 		return "The plan of " + nameList(a.Behind, 10) + " includes approved merges that are not applied yet. If they do not apply first, the apply will ask for another approval.\n"
 	case a.Approved != nil && r.Stage == report.Plan:

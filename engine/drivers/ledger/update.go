@@ -16,6 +16,9 @@ type File struct {
 	// Append says that Content is one line, without its line end, to add to
 	// what the file holds. Otherwise Content is the whole file.
 	Append bool
+	// Instead is written if the remote refuses a push with this file, and accepts one without. If it
+	// has another path, both may end up on the ledger. It may be nil.
+	Instead *File
 }
 
 // Written says what became of an Update.
@@ -68,6 +71,14 @@ func (l *Ledger) UpdateAndDelete(ctx context.Context, message string, decide Dec
 }
 
 func (l *Ledger) update(ctx context.Context, message string, decide Decide, fetched bool, deletion git.Move) (Written, error) {
+	end := l.submit(ctx, message, decide, fetched, deletion)
+	if len(end.replaced) > 0 {
+		return l.restore(ctx, message, end.replaced, end.written), nil
+	}
+	return end.written, end.err
+}
+
+func (l *Ledger) submit(ctx context.Context, message string, decide Decide, fetched bool, deletion git.Move) outcome {
 	r := &request{
 		ctx: ctx, message: message, fetched: fetched, deletion: deletion,
 		turn: make(chan *Snapshot), answer: make(chan answer, 1),
@@ -81,9 +92,9 @@ func (l *Ledger) update(ctx context.Context, message string, decide Decide, fetc
 			files, err := decide(s)
 			r.answer <- answer{files: files, err: err}
 		case end := <-r.done:
-			return end.written, end.err
+			return end
 		case <-ctx.Done():
-			return Written{}, l.withdraw(r)
+			return outcome{err: l.withdraw(r)}
 		}
 	}
 }
@@ -106,8 +117,9 @@ type answer struct {
 }
 
 type outcome struct {
-	written Written
-	err     error
+	written  Written
+	err      error
+	replaced []File // that the remote may have refused
 }
 
 // ask has the caller decide; present is false when it has left.

@@ -79,7 +79,7 @@ func pause(ctx context.Context, attempt int) bool {
 // decision is what one member of a group wants.
 type decision struct {
 	request *request
-	wrote   bool
+	files   []File // to write
 	err     error
 }
 
@@ -103,8 +103,9 @@ func (l *Ledger) round(ctx context.Context, group []*request, look func(context.
 	if len(group) == 1 {
 		at.deletion = group[0].deletion
 	}
+	replaced := false
 	if len(files) > 0 {
-		if written, err = l.write(ctx, at, base, files, message); err != nil {
+		if written, replaced, err = l.writeOrReplace(ctx, at, base, decisions, files, message); err != nil {
 			return err
 		}
 	}
@@ -117,7 +118,9 @@ func (l *Ledger) round(ctx context.Context, group []*request, look func(context.
 		switch {
 		case d.err != nil:
 			d.request.finish(Written{}, d.err)
-		case d.wrote:
+		case replaced && len(d.files) > 0:
+			d.request.done <- outcome{written: written, replaced: replaceable(d.files)}
+		case len(d.files) > 0:
 			d.request.finish(written, nil)
 		default:
 			d.request.finish(Written{Tip: written.Tip, Pushed: written.Pushed}, nil)
@@ -142,7 +145,8 @@ func decideAll(base *Snapshot, group []*request) ([]decision, map[string][]byte,
 		if a.err == nil && len(a.files) > 0 {
 			var next map[string][]byte
 			if next, d.err = seen.after(a.files); d.err == nil {
-				added, d.wrote = next, true
+				added = next
+				d.files = a.files
 				messages = append(messages, r.message)
 			}
 		}

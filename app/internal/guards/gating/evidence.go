@@ -78,7 +78,7 @@ func readEvidence(snap *ledger.Snapshot, prefix, hash string) (Shown, error) {
 }
 
 // ApprovalFiles returns the files to store with an approval of doc, and the sources' hash. A document
-// that seems to contain a secret is omitted, so its approval covers no merge.
+// that seems to contain a secret is omitted, and so is a file that the forge refuses. Its approval then covers no merge.
 func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.File, string, error) {
 	hash := s.Hash()
 	path, err := evidencePath(prefix, hash)
@@ -90,9 +90,9 @@ func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.Fi
 	if err != nil {
 		return nil, "", fmt.Errorf("encoding the approved sources: %w", err)
 	}
-	files := []ledger.File{{Path: path, Content: append(body, '\n')}}
+	files := []ledger.File{refusable(prefix, path, append(body, '\n'))}
 	if Withheld(doc) == "" {
-		files = append(files, ledger.File{Path: record.DocumentPath(prefix, doc.Digest), Content: doc.JSON()})
+		files = append(files, refusable(prefix, record.DocumentPath(prefix, doc.Digest), doc.JSON()))
 	}
 	return files, hash, nil
 }

@@ -1,11 +1,16 @@
 package gating
 
 import (
+	"strings"
+	"slices"
+	"path"
 	"bytes"
 	"encoding/json"
 
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Withheld names the part of a document that seems to contain a secret, or returns "". ApprovalFiles
@@ -38,6 +43,36 @@ func Withheld(doc *changeset.Document) string {
 		}
 	}
 	return "the plan"
+}
+
+// refusable returns a file of a plan. If the forge refuses it, the ledger gets a mark instead.
+func refusable(prefix, file string, content []byte) ledger.File {
+	return ledger.File{Path: file, Content: content, Instead: &ledger.File{Path: refusedPath(prefix, file), Content: []byte("The forge refused " + file + ".\n")}}
+}
+
+func refusedPath(prefix, file string) string {
+	return prefix + "_refused/" + strings.TrimSuffix(path.Base(file), ".json")
+}
+
+// Refused reports whether a plan's document or sources are not on the ledger because the forge refused
+// them, as push protection does. The plan then counts as one that seems to show a secret. doc may be nil.
+func Refused(snap *ledger.Snapshot, prefix string, doc *changeset.Document, sourcesHash string) bool {
+	if doc == nil || doc.Digest.IsZero() {
+		return false
+	}
+	has := func(file string) bool {
+		_, found, _ := snap.Read(file) // what cannot be read is not known to be refused
+		return found
+	}
+	sources, _ := evidencePath(prefix, sourcesHash) // "" for an invalid hash
+	return slices.ContainsFunc([]string{record.DocumentPath(prefix, doc.Digest), sources}, func(file string) bool {
+		return file != "" && has(refusedPath(prefix, file)) && !has(file)
+	})
+}
+
+// NotStored reports whether a plan seems to show a secret, to chant or to the forge.
+func NotStored(snap *ledger.Snapshot, prefix string, doc *changeset.Document, shown Shown) bool {
+	return Refused(snap, prefix, doc, shown.Hash()) || Withheld(doc) != ""
 }
 
 // isRedacted reports whether redaction changes the JSON of a part of a document.

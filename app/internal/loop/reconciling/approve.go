@@ -72,6 +72,15 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		return refusal(kind, offer), err
 	}
 	a := answer{reply: acceptedReply(q.comment.Ref.Kind, g), rule: "approval of the digest shown", digest: q.cmd.Digest}
+	if _, _, ofPull := project.PullOf(g.line.Op); ofPull && g.document != nil {
+		snap, err := q.client.Ledger.Offline(ctx)
+		if err != nil {
+			return answer{}, err
+		}
+		if gating.Refused(snap, project.LedgerPrefix(g.line.Member), g.document, g.line.Sources) {
+			a.reply = note.PushRefused(g.line.Op, g.line.Gate)
+		}
+	}
 	if q.cmd.Finding != "" {
 		a.reply, a.rule = "Waived "+note.Inline(q.cmd.Finding)+" for this plan. A waiver is not an approval.\n", "waiver of "+q.cmd.Finding
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -129,7 +130,7 @@ func (a *Apply) hasUnknown() bool {
 }
 
 // applyRecord describes the apply for the ledger.
-func (a *Apply) applyRecord(via, timestamp string) record.Apply {
+func (a *Apply) applyRecord(snap *ledger.Snapshot, via, timestamp string) record.Apply {
 	done := record.Apply{
 		Env: a.Policy.Env.Name, Commit: a.Report.Head, Base: a.Report.Base, Digest: a.Report.Digest,
 		ApprovedBy: a.approvers(), Via: via, Timestamp: timestamp,
@@ -141,7 +142,7 @@ func (a *Apply) applyRecord(via, timestamp string) record.Apply {
 		done.Digest = *approved
 	}
 	if via != record.ViaNothing {
-		stored := a.storable()
+		stored := a.storable(snap)
 		if done.Sources, done.Gates = stored.Side().Hash(), a.passedGates(); stored != a.Set {
 			done.Digest = stored.Document.Digest
 		}
@@ -151,13 +152,19 @@ func (a *Apply) applyRecord(via, timestamp string) record.Apply {
 
 // storable returns the plan to record. By root it leaves out the members that seem to show a secret,
 // so that the others can be audited. Only a gate covers such a member, and the record names that.
-func (a *Apply) storable() *planning.PlanSet {
-	if !a.byRoot() || gating.Withheld(a.Set.Document) == "" {
+func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
+	var refused []string
+	for _, p := range a.RootGates {
+		if gating.Refused(snap, a.Prefix, p.Set.Document, p.Set.Shown().Hash()) {
+			refused = append(refused, gating.MembersOf(p.Set.Document)...)
+		}
+	}
+	if !a.byRoot() || len(refused) == 0 && gating.Withheld(a.Set.Document) == "" {
 		return a.Set
 	}
 	rest, err := a.Set.Only(slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool {
 		own, err := a.Set.Only(a.Set.WithGroups([]string{name}))
-		return err != nil || gating.Withheld(own.Document) != ""
+		return err != nil || slices.Contains(refused, name) || gating.Withheld(own.Document) != ""
 	}))
 	if err != nil || len(rest.Members) == 0 {
 		return a.Set // which is not stored

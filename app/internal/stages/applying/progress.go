@@ -144,9 +144,9 @@ func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootst
 
 // partFiles records an apply by root that finished only some members, unless it repeats the last such record.
 func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
-	part := a.applyRecord(record.ViaNothing, timestamp)
+	part := a.applyRecord(snap, record.ViaNothing, timestamp)
 	if len(a.usedApprovers()) > 0 {
-		part = a.applyRecord(a.State.Via, timestamp)
+		part = a.applyRecord(snap, a.State.Via, timestamp)
 	}
 	a.Pending = RangeOf(a).Carried(behind...)
 	part.Members, part.Behind, part.Pending = finished, behind, a.Pending
@@ -154,16 +154,16 @@ func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, time
 	if n := len(parts); err != nil || n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
 		return nil, err
 	}
-	plan, err := a.planFiles(part.Via)
+	plan, err := a.planFiles(snap, part.Via)
 	return append(plan, ledger.File{Path: record.PartPath(a.Prefix, part.Env, part.Commit, len(parts)+1), Content: part.JSON()}), err
 }
 
 // planFiles returns the files of the plan that an apply record names.
-func (a *Apply) planFiles(via string) ([]ledger.File, error) {
+func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, error) {
 	if via == record.ViaNothing || len(a.Report.Members) == 0 {
 		return nil, nil
 	}
-	stored := a.storable()
+	stored := a.storable(snap)
 	files, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
 	return files, err
 }
@@ -172,7 +172,11 @@ func (a *Apply) planFiles(via string) ([]ledger.File, error) {
 // release held, which can be nil.
 func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
-	done := a.applyRecord(via, end.EndedAt)
+	known, err := site.Ledger.Offline(ctx) // it has what became of the plans at this apply's gates
+	if err != nil {
+		return err
+	}
+	done := a.applyRecord(known, via, end.EndedAt)
 	if end.Record = &done; via == record.ViaNothing { // it has claimed no attempt
 		token = ""
 	}
@@ -190,7 +194,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			return nil, &failure.Refusal{Message: err.Error()}
 		}
 		env.After(a.facts(), end)
-		plan, err := a.planFiles(via)
+		plan, err := a.planFiles(known, via)
 		return slices.Concat(files, changes, plan), err
 	})))
 }

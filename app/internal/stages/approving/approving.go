@@ -66,6 +66,7 @@ type HandApproved struct {
 // Approve appends one approval. A *failure.Refusal explains why nothing was written.
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
+	var doc *changeset.Document
 	prefix, seen := project.LedgerPrefix(in.Member), -1
 	fetched := in.Site.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
 	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*entry, error) {
@@ -97,6 +98,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if err != nil {
 			return nil, err
 		}
+		doc = plan.document
 		in := in
 		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
 		out.Withheld = !out.WithDocument && (plan.document != nil || plan.waited)
@@ -126,6 +128,13 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		}}, nil
 	})
 	out.Written = written
+	if err == nil && out.WithDocument {
+		var snap *ledger.Snapshot
+		if snap, err = in.Site.Ledger.Offline(ctx); err == nil && gating.Refused(snap, prefix, doc, out.Line.Sources) {
+			out.WithDocument = false
+			out.Withheld = true
+		}
+	}
 	return out, err
 }
 

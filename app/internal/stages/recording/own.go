@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -31,7 +32,7 @@ func (r *recording) ownChanges(ctx context.Context, snap *ledger.Snapshot, d dra
 	for _, changes := range own {
 		n += len(changes)
 	}
-	if n > maxOwnChanges || n > 0 && gating.Withheld(d.plan.Document) != "" {
+	if n > maxOwnChanges || n > 0 && gating.NotStored(snap, project.LedgerPrefix(d.member), d.plan.Document, d.plan.Shown) {
 		return nil, err
 	}
 	return own, err

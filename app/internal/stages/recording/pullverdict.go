@@ -158,7 +158,7 @@ func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool
 		return side, true, err
 	}
 	for _, plan := range []StoredPlan{t.reproduced, t.Plan} {
-		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || gating.Withheld(plan.Document) != "" {
+		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || gating.NotStored(t.snap, t.prefix(), plan.Document, plan.Shown) {
 			continue
 		}
 		found := plan.side()
@@ -246,7 +246,7 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 			a.Approved = &v.Basis.PlanDigest
 		}
 		return a
-	case v.ByDigest.Satisfied && (gating.Withheld(q.Plan.Document) != "" || gating.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
+	case v.ByDigest.Satisfied && (gating.NotStored(snap, q.prefix(), q.Plan.Document, q.Plan.Shown) || gating.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
 		// Approving again cannot help, and blockMerge must be able to open.
 		v.facts.Pull, v.facts.Owners.ByMember = nil, false
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))

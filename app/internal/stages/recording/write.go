@@ -50,11 +50,49 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			if err != nil {
 				return nil, err
 			}
-			out, files = append(out, m), slices.Concat(files, supplied, rules, r.files(m))
+			own := r.files(m)
+			if len(m.Own)+len(supplied) > 0 {
+				own[0].Instead = &ledger.File{Path: own[0].Path, Content: withoutPlan(m, len(supplied) > 0).JSON()}
+			}
+			out = append(out, m)
+			files = slices.Concat(files, supplied, rules, own)
 		}
 		return files, nil
 	})
-	return out, repository.Pushed(written, err)
+	if err := repository.Pushed(written, err); err != nil || len(out) == 0 {
+		return out, err
+	}
+	return r.asStored(ctx, out)
+}
+
+// withoutPlan is the record to write if the forge refuses the plan: it has no list of changes, and no
+// approval if the approved plan was to be stored with it.
+func withoutPlan(m record.Merge, supplied bool) record.Merge {
+	m.Own = nil
+	if supplied {
+		m.Approval = record.Approval{Status: "pending"}
+		m.Approved = nil
+		m.Sources = nil
+		m.Code = nil
+		m.ApprovedSources = nil
+		m.ReliesOn = nil
+		m.Evidence = ""
+		m.Downloads = nil
+	}
+	return m
+}
+
+// asStored replaces each record whose approval the ledger did not get.
+func (r *recording) asStored(ctx context.Context, records []record.Merge) ([]record.Merge, error) {
+	snap, err := r.in.Site.Ledger.Offline(ctx)
+	for i := 0; i < len(records) && err == nil; i++ {
+		var stored *record.Merge
+		stored, err = repository.ReadMerge(snap, project.LedgerPrefix(records[i].Member), records[i].Env, records[i].Commit)
+		if stored != nil && stored.Approved == nil && records[i].Approved != nil {
+			records[i] = *stored
+		}
+	}
+	return records, err
 }
 
 // replaces reports whether a record is provisional, lacks its pull request, or has the wrong base.
