@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -37,3 +38,6 @@ func (s *Server) onlySite(ctx context.Context) (*repository.Client, error) {
 func (s *Server) StoredRun(ctx context.Context, id int64) (reconciling.Run, error) {
 	return s.jobs.Facts.Run(ctx, id)
 }
+
+// SetReadLag must be called before Run.
+func (s *Server) SetReadLag(d time.Duration) { s.jobs.ReadLag = d }

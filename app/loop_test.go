@@ -64,9 +64,10 @@ func (w *world) serve() (stop func()) {
 
 // tuning changes the server's configuration.
 type tuning struct {
-	text   func(string) string  // the file
-	sweep  time.Duration        // shorter than a file may say
-	config func(*config.Config) // after it is validated
+	text    func(string) string  // the file
+	sweep   time.Duration        // shorter than a file may say
+	config  func(*config.Config) // after it is validated
+	readLag time.Duration        // how long a missing comment or review is asked for
 }
 
 func (w *world) serveTuned(tune tuning) (stop func()) {
@@ -97,6 +98,7 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 		w.t.Fatal(err)
 	}
 	w.server = server
+	server.SetReadLag(tune.readLag)
 	ctx, cancel := context.WithCancel(w.ctx)
 	ready, done := make(chan string, 1), make(chan error, 1)
 	go func() { done <- server.Run(ctx, func(addr string) { ready <- addr }) }()

@@ -1,11 +1,11 @@
 package gating
 
 import (
-	"strings"
-	"slices"
-	"path"
 	"bytes"
 	"encoding/json"
+	"path"
+	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"

@@ -94,7 +94,7 @@ func (f *reviewedForge) show(t *testing.T, s *Reconciler, views []view) {
 	t.Helper()
 	client := &repository.Client{Forge: f}
 	for _, v := range views {
-		h, err := s.beforeNote(t.Context(), client, 0, v)
+		h, err := s.beforeNote(t.Context(), client, engine.Change{}, v)
 		f.shown = &v
 		if err := errors.Join(err, s.afterNote(t.Context(), client, engine.Change{}, v, h)); err != nil {
 			t.Fatal(err)

@@ -92,11 +92,10 @@ func (l List) Where(match func(Item) bool) List {
 
 // With adds an item, or renews it. A withdrawal ends the wait for the approval, which may never be listed.
 func (l List) With(item Item) List {
-	approval := item
-	if item.Kind == Withdrawal {
-		approval.Kind = Approval
-	}
-	return append(l.Without(item).Without(approval), item)
+	return append(l.Where(func(i Item) bool {
+		withdrawn := item.Kind == Withdrawal && i.Kind == Approval && i.Ref.Number == item.Ref.Number && i.Author.ID == item.Author.ID
+		return !withdrawn && !i.Is(item)
+	}), item)
 }
 
 // Without removes an item.
