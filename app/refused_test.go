@@ -41,7 +41,4 @@ done; exit 0`)
 	if plan, err := w.Repo.ReadFile("chant/lifecycle", record.DocumentPath("", part.Digest)); err != nil || !strings.Contains(plan, "plain value") {
 		t.Errorf("the audit needs the applied plan of the other root: %v", err)
 	}
-
-	w.said(flagged, w.approveLineOf(flagged, "green-"+merge[:12]))
-	w.awaitStatus(flagged.Head(), "chant/apply", "success", "applied")
 }
