@@ -123,7 +123,9 @@ func (h *history) refuses(v view, review forges.Review) note.Kind {
 		return doubt
 	case h.Showing != v.showing():
 		return note.ReviewNoHistory
-	case slices.Contains(h.Early, review.ID), slices.ContainsFunc(h.Unlisted, func(i unread.Item) bool { return i.Follows(listedReview(review)) }):
+	case slices.Contains(h.Early, review.ID):
+		return note.ReviewTooEarly
+	case slices.ContainsFunc(h.Unlisted, func(i unread.Item) bool { return i.Follows(listedReview(review)) }):
 		return note.ReviewTooEarly
 	}
 	return ""
