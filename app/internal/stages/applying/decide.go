@@ -50,7 +50,7 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 	if err != nil {
 		return err
 	}
-	a.warnOfUnended(in.Earlier)
+	a.warnOfUnended(in)
 	a.relyOnHotfixes()
 	return a.offerHotfixes(ctx, st, in.Site)
 }

@@ -84,17 +84,18 @@ func (a *Apply) plannedCreates(snap *ledger.Snapshot, step record.Running) (addr
 }
 
 // warnOfUnended tells of the unended steps that do not stop their members. Those that do keep their MayExist,
-// and get the advice of the run that lost them. earlier may be nil.
-func (a *Apply) warnOfUnended(earlier *Apply) {
+// and get the advice of the run that lost them.
+func (a *Apply) warnOfUnended(in ApplyInput) {
 	facts := a.facts()
 	for i, m := range a.Report.Members {
 		if a.Stops[m.Member].Cause.Lost() {
-			a.inheritAdvice(earlier, m.Member)
+			a.inheritAdvice(in.Earlier, m.Member)
 			continue
 		}
 		a.Report.Members[i].MayExist = nil
 		p := facts.Plans[m.Member]
-		if len(facts.Unended(m.Member)) == 0 || p.Empty {
+		notStarted := in.Resume != nil && !slices.Contains(in.Resume.Failed, m.Component) // a resume record lists running steps as failed
+		if len(facts.Unended(m.Member)) == 0 || p.Empty || notStarted {
 			continue
 		}
 		warning := m.Member + ": an earlier apply was interrupted, and its outcome is unknown."
