@@ -219,6 +219,9 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 	}
 	in.Found = func(commit string) error {
 		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		if err := w.endLeaseWait(ctx, site.Repo, a); err != nil {
+			return err
+		}
 		if err := w.Reconciler.Recorded(ctx, in, commit); err != nil || !a.asked() {
 			return err
 		}

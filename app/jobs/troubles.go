@@ -102,6 +102,16 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, target string, t waitin
 	return err
 }
 
+// endLeaseWait ends the trouble of an apply job that waited for its lease, and now has it.
+func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) error {
+	target := reconciling.TroubleTarget(project.StageApply, a.Branch, a.Env, a.Member)
+	t, err := posting.Load[waiting.Trouble](ctx, j.Facts, repo, target)
+	if err != nil || t.Holder == "" {
+		return err
+	}
+	return j.saveTrouble(ctx, a.RepoKey, target, waiting.Trouble{})
+}
+
 // showFailure shows on a pull request that its reconciliation keeps failing.
 func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *rivertype.JobRow, s store.SubjectState, cause error) {
 	t := troubleOf(job, cause, j.Stage.Now())

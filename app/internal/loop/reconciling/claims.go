@@ -55,6 +55,11 @@ func worstClaim(all map[int]claim) claim {
 
 // editClaims stores an edit that reports a change, and returns the result.
 func (r *Reconciler) editClaims(ctx context.Context, repo engine.Repo, sha string, edit func(claims) bool) (claims, error) {
+	if r.Job != nil { // it does not see pull requests close
+		all := claims{}
+		edit(all)
+		return all, nil
+	}
 	claiming.Lock()
 	defer claiming.Unlock()
 	stored, err := posting.Load[claims](ctx, r.Poster.Posts, repo, claimsTarget(sha))
@@ -131,6 +136,15 @@ func (r *Reconciler) postClaims(ctx context.Context, client *repository.Client, 
 func (r *Reconciler) claimedByMerge(ctx context.Context, repo engine.Repo, sha, name string) (bool, error) {
 	all, err := posting.Load[claims](ctx, r.Poster.Posts, repo, claimsTarget(sha))
 	return slices.ContainsFunc(slices.Collect(maps.Values(all[name])), func(c claim) bool { return c.Merged }), err
+}
+
+// releaseDeleted ends the say of a pull request that the forge no longer has.
+func (r *Reconciler) releaseDeleted(ctx context.Context, client *repository.Client, number int) error {
+	states, err := PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	for _, head := range formerHeads(states, engine.Change{}) {
+		err = errors.Join(err, r.releaseClaims(ctx, client, head, number))
+	}
+	return err
 }
 
 // formerHeads returns the commits whose statuses a pull request has set, and no longer has a say in.

@@ -9,9 +9,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -29,15 +31,16 @@ func TroubleTarget(kind, branch, env, member string) string {
 // jobTrouble returns the trouble of a job that would end a wait, or the zero Wait.
 func (m *merge) jobTrouble(ctx context.Context, reason waiting.Reason) (waiting.Wait, error) {
 	branch := m.change.BaseBranch
-	own := map[waiting.Reason]string{
-		waiting.Recording: TroubleTarget(StageRecord, branch, "", ""),
-		waiting.Checks:    TroubleTarget(JobTick, branch, "", ""),
-		waiting.Applying:  TroubleTarget(project.StageApply, branch, m.at.Env.Name, m.at.Member),
+	record, settle := TroubleTarget(StageRecord, branch, "", ""), TroubleTarget(JobSettle, branch, "", "")
+	jobs := map[waiting.Reason][]string{
+		waiting.Recording: {record, settle},
+		waiting.Checks:    {TroubleTarget(JobTick, branch, "", ""), settle},
+		waiting.Applying:  {TroubleTarget(project.StageApply, branch, m.at.Env.Name, m.at.Member)},
 	}[reason]
-	if own == "" {
-		return waiting.Wait{}, nil
+	if reason == waiting.Applying && m.facts.State() == reconcile.Starting { // a newer green commit must be recorded first
+		jobs = append(jobs, record, settle)
 	}
-	for _, target := range []string{own, TroubleTarget(JobSettle, branch, "", "")} {
+	for _, target := range jobs {
 		t, err := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, target)
 		if err != nil {
 			return waiting.Wait{}, err
@@ -47,6 +50,16 @@ func (m *merge) jobTrouble(ctx context.Context, reason waiting.Reason) (waiting.
 		}
 	}
 	return waiting.Wait{}, nil
+}
+
+// endApplyTrouble ends the trouble of the job whose apply has started.
+func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *applying.Apply) error {
+	target := TroubleTarget(project.StageApply, a.Branch, a.Report.Env, a.Member)
+	t, err := posting.Load[waiting.Trouble](ctx, r.Poster.Posts, repo, target)
+	if err != nil || t.Kind == "" {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, repo, target, waiting.Trouble{})
 }
 
 // PullFailed shows that a pull request cannot be reconciled. It reads neither git nor the ledger, which may be the cause.
@@ -59,7 +72,7 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 	if err != nil {
 		return err
 	}
-	if len(states) == 0 {
+	if len(states) == 0 && change.BaseBranch == client.DefaultBranch { // it has never been read
 		states = []PullState{{Env: r.DefaultEnv}}
 	}
 	if change.State == engine.Merged {

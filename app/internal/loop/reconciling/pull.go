@@ -41,7 +41,7 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 	)
 	change := read.change
 	if errors.Is(err, forges.ErrNotFound) {
-		return false, nil
+		return false, r.releaseDeleted(ctx, client, number)
 	} else if err != nil {
 		return false, fmt.Errorf("reading #%d: %w", number, err)
 	}

@@ -32,15 +32,12 @@ func rewriteNotice(ctx context.Context, client *repository.Client, snap *ledger.
 
 // missingOn returns a deployed commit that a branch lacks, or "".
 func missingOn(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, branch string, env rootstate.Env) (string, error) {
-	const recent = 20 // usually enough, and cheap
-	line, err := mainlineAt(client, snap, at).Walk(ctx, client.BranchRef(branch), git.Walk{Max: recent})
-	if err == nil && len(line) == recent && env.Missing(repository.SHAs(line)) != "" {
-		line, err = mainlineAt(client, snap, at).Of(ctx, branch)
-	}
-	if err != nil || env.Missing(repository.SHAs(line)) == "" || client.Clone.Shallow() {
+	mainline := mainlineAt(client, snap, at)
+	missing, err := mainline.Missing(ctx, client.BranchRef(branch), env)
+	if err != nil || missing == "" {
 		return "", err
 	}
-	line, err = currentLine(ctx, client, snap, at, branch)
+	line, err := currentLine(ctx, client, snap, at, branch)
 	return env.Missing(repository.SHAs(line)), err
 }
 

@@ -149,7 +149,7 @@ func withoutUntouched(g *report.Green, a *applying.Apply) *report.Green {
 // ApplyStarted shows a running apply on its commit and pull requests. A failure is only
 // logged, because it must not stop the apply.
 func (r *Reconciler) ApplyStarted(ctx context.Context, repo engine.Repo, a *applying.Apply) {
-	err := r.raise(ctx, repo, BranchOf(a.Branch))
+	err := errors.Join(r.endApplyTrouble(ctx, repo, a), r.raise(ctx, repo, BranchOf(a.Branch)))
 	for _, m := range a.Merges {
 		if m.PR != nil {
 			err = errors.Join(err, r.raise(ctx, repo, PullOf(*m.PR)))

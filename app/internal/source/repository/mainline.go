@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/chant-bot/chant/app/internal/rules/mainline"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -92,6 +94,26 @@ func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commi
 		}
 	}
 	return line, nil
+}
+
+// Missing returns a commit that one of some environments has deployed, and that the mainline of a tip lacks. It
+// returns "" if there is none, or if the clone is too shallow to tell.
+func (m Mainline) Missing(ctx context.Context, tip string, envs ...rootstate.Env) (missing string, _ error) {
+	const recent = 20 // usually enough, and cheap
+	for _, most := range []int{recent, 0} {
+		line, err := m.Walk(ctx, tip, git.Walk{Max: most})
+		if err != nil || m.client.Clone.Shallow() {
+			return "", err
+		}
+		missing = ""
+		for _, env := range envs {
+			missing = cmp.Or(missing, env.Missing(SHAs(line)))
+		}
+		if missing == "" {
+			break
+		}
+	}
+	return missing, nil
 }
 
 // route is a result of [mainline.Find]. The zero value follows the first parents.

@@ -108,7 +108,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return err
 	}
 	env, line := t.records, repository.SHAs(t.line)
-	if missing := env.Missing(line); missing != "" {
+	if missing := env.Missing(line); missing != "" && !in.Site.Clone.Shallow() {
 		t.absent = true
 		return &failure.Refusal{Message: whyOffBranch(in.Branch, in.Env, missing)}
 	}

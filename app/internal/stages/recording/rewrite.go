@@ -61,7 +61,7 @@ func RestartIfRewritten(ctx context.Context, st *stage.Stage, site *repository.S
 func (r *restart) read(ctx context.Context) (err error) {
 	r.missing = ""
 	tip, err := r.site.Clone.Resolve(ctx, r.site.BranchRef(r.branch))
-	if errors.Is(err, git.ErrUnknownRevision) || r.site.Clone.Shallow() {
+	if errors.Is(err, git.ErrUnknownRevision) {
 		return nil
 	} else if err != nil {
 		return err
@@ -72,23 +72,24 @@ func (r *restart) read(ctx context.Context) (err error) {
 	if r.snap, err = r.site.Snapshot(ctx); err != nil {
 		return err
 	}
-	if r.line, err = repository.MainlineOf(r.site, r.snap, r.env, repository.MembersOf(r.bound)...).Walk(ctx, tip, git.Walk{}); err != nil {
+	if r.missing, err = r.mainline().Missing(ctx, tip, r.records(r.snap)...); err != nil || r.missing == "" {
 		return err
 	}
-	r.missing = r.missingIn(r.snap)
-	return nil
+	r.line, err = r.mainline().Walk(ctx, tip, git.Walk{})
+	return err
 }
 
-// missingIn returns a deployed commit of any project that the line lacks, or "".
-func (r *restart) missingIn(snap *ledger.Snapshot) string {
-	line := repository.SHAs(r.line)
+func (r *restart) mainline() repository.Mainline {
+	return repository.MainlineOf(r.site, r.snap, r.env, repository.MembersOf(r.bound)...)
+}
+
+// records returns the environment's records in each project.
+func (r *restart) records(snap *ledger.Snapshot) (all []rootstate.Env) {
 	for _, member := range repository.MembersOf(r.bound) {
 		env, _ := repository.ReadEnv(snap, project.LedgerPrefix(member), r.env) // an apply reports an invalid record
-		if missing := env.Missing(line); missing != "" {
-			return missing
-		}
+		all = append(all, env)
 	}
-	return ""
+	return all
 }
 
 // deploysBranch rules out a branch that only claims the environment: the default branch must not assign it to another.
@@ -115,7 +116,6 @@ func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found bool, _ error) {
 	rewrite := record.Rewrite{Env: r.env, Replaced: r.missing}
 	shared, _ := r.site.Clone.MergeBase(ctx, r.missing, r.line[0].SHA) // none if the clone lacks the commit
-	mainline := repository.MainlineOf(r.site, r.snap, r.env, repository.MembersOf(r.bound)...)
 	for i := 0; i < min(len(r.line), FirstContact); {
 		l := landing{commit: r.line[i]}
 		known, err := r.knows(l.commit.SHA)
@@ -127,7 +127,7 @@ func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found boo
 			return rewrite, found, nil
 		}
 		if l.change, l.merged, err = mergedBy(ctx, r.site, l.commit.SHA, r.branch); err == nil && l.merged {
-			l.rebased, err = rebasedWith(ctx, r.site, mainline, l)
+			l.rebased, err = rebasedWith(ctx, r.site, r.mainline(), l)
 		}
 		rewrite.Commit = l.commit.SHA
 		rewrite.Base = l.base()
@@ -153,7 +153,8 @@ func (r *restart) knows(commit string) (bool, error) {
 
 // files restarts every project, because their merges are recorded together. It returns none if another host was first.
 func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []ledger.File, _ error) {
-	if r.missingIn(snap) != r.missing {
+	line := repository.SHAs(r.line)
+	if !slices.ContainsFunc(r.records(snap), func(env rootstate.Env) bool { return env.Missing(line) == r.missing }) {
 		return nil, nil
 	}
 	for _, member := range repository.MembersOf(r.bound) {
@@ -162,7 +163,7 @@ func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []
 			if rewrite.Rules, err = rulesBefore(snap, prefix, *env); err != nil {
 				return nil, err
 			}
-			env.Restart(rewrite, repository.SHAs(r.line))
+			env.Restart(rewrite, line)
 			return []ledger.File{{Path: record.RewritePath(prefix, r.env, rewrite.Commit), Content: rewrite.JSON()}}, nil
 		})(snap)
 		if err != nil {
@@ -175,12 +176,12 @@ func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []
 
 // rulesBefore returns the commits whose rules held before a rewrite. Without stored rules, those are the deployed ones.
 func rulesBefore(snap *ledger.Snapshot, prefix string, env rootstate.Env) ([]string, error) {
-	commits, err := repository.RulesInForce(snap, prefix, env.Name)
 	if r := env.States.Rewrite; r != nil {
 		if m, err := repository.ReadMerge(snap, prefix, env.Name, r.Commit); err != nil || m == nil { // no record has replaced its rules
 			return r.Rules, err
 		}
 	}
+	commits, err := repository.RulesInForce(snap, prefix, env.Name)
 	if err != nil || len(commits) > 0 {
 		return commits, err
 	}

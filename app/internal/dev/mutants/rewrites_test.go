@@ -1,0 +1,23 @@
+//go:build e2e || soak
+
+package mutants
+
+// rewrites break what protects an environment after a force push.
+var rewrites = []mutant{
+	{
+		name: "rewrite: the approvals of later merges cover it", function: "decideCover",
+		old: "rewrite != nil && a.Release == nil", new: "rewrite != nil && a.Release != nil", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/an_amended", slow: true,
+	},
+	{
+		name: "rewrite: an older commit applies", function: "fenceRewrite",
+		old: "older(line, r.Commit, commit)", new: "true", killers: "./app/internal/rules/rootstate", run: "TestRestart",
+	},
+	{
+		name: "rewrite: the earlier rules end", function: "rulesBefore",
+		old: "return commits, err", new: "return []string{}, err", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/the_earlier_rules", slow: true,
+	},
+	{
+		name: "rewrite: only changed roots are planned", function: "changes",
+		old: "in.States.Rewrite.Base == in.Base", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/a_reset", slow: true,
+	},
+}
