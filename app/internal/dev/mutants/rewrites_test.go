@@ -6,7 +6,7 @@ package mutants
 var rewrites = []mutant{
 	{
 		name: "rewrite: the approvals of later merges cover it", function: "decideCover",
-		old: "rewrite != nil && a.Release == nil", new: "rewrite != nil && a.Release != nil", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/an_amended", slow: true,
+		old: "rewrite != nil && a.Release == nil", new: "rewrite != nil && a.Release != nil", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory", slow: true,
 	},
 	{
 		name: "rewrite: an older commit applies", function: "fenceRewrite",
@@ -14,10 +14,10 @@ var rewrites = []mutant{
 	},
 	{
 		name: "rewrite: the earlier rules end", function: "rulesBefore",
-		old: "return commits, err", new: "return []string{}, err", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/the_earlier_rules", slow: true,
+		old: "return commits, err", new: "return []string{}, err", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/the_earlier_rules.*/job", slow: true,
 	},
 	{
 		name: "rewrite: only changed roots are planned", function: "changes",
-		old: "in.States.Rewrite.Base == in.Base", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory/a_reset", slow: true,
+		old: "in.States.Rewrite.Base == in.Base", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory", slow: true,
 	},
 }

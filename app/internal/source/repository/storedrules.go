@@ -128,7 +128,8 @@ func (r Rules) copyOnce(ctx context.Context, set project.RuleSet, stored []strin
 			return []string{other}, nil, err
 		}
 	}
-	return []string{set.Commit}, []ledger.File{{Path: own, Content: data}}, nil
+	// If the forge refuses the copy, as push protection may, the merge is recorded without it.
+	return []string{set.Commit}, []ledger.File{{Path: own, Content: data, Instead: &ledger.File{Path: own, Content: []byte("{}\n")}}}, nil
 }
 
 func (r Rules) encode(ctx context.Context, set project.RuleSet) ([]byte, error) {
