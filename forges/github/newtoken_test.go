@@ -24,7 +24,8 @@ func (l *lateTokens) RoundTrip(r *http.Request) (*http.Response, error) {
 	token := fmt.Sprintf(`{"token": "new", "expires_at": %q}`, time.Now().Add(time.Hour).Format(time.RFC3339))
 	resp, err := canned{"/access_tokens": token, "/installation/repositories": `{"repositories": []}`}.RoundTrip(r)
 	if !strings.HasSuffix(r.URL.Path, "/access_tokens") {
-		if l.tried++; time.Now().Before(l.until) {
+		l.tried++
+		if time.Now().Before(l.until) {
 			resp.StatusCode = http.StatusNotFound
 		}
 	}
