@@ -7,6 +7,9 @@ import (
 )
 
 // A serverGenerator writes the moves of each pull request by themselves, and then mixes them.
+//
+// It leaves out what the judge has no rules for: an edit with an empty plan, an input that roots share, a root that is
+// removed or that a rule leaves out, a pull request with several authors, and an address without an account.
 type serverGenerator struct {
 	*rand.Rand
 	serverHistory

@@ -12,7 +12,7 @@ var (
 	addedInput   = regexp.MustCompile(`(?m)^\+ +input: +` + inputPattern)
 	commentLine  = regexp.MustCompile("(?m)^chant approve \\S+ \\S+ --plan .*$")
 	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
-	awaitedCheck = regexp.MustCompile("(?:waits for `?([0-9a-f]{12})`? to go green|([0-9a-f]{12})`? is not green: )")
+	awaitedCheck = regexp.MustCompile("waits for `?(\\w{12})`? to go green|(\\w{12})`? is not green: |applies with `?([0-9a-f]{12})")
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
 	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
 	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)

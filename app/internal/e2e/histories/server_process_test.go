@@ -17,7 +17,7 @@ import (
 )
 
 // patience ends a wait for a server that never becomes idle. Passing histories do not depend on it.
-const patience = 2 * time.Minute
+const patience = 5 * time.Minute
 
 // A server is chant serve. It is watched through its metrics, as an operator would.
 type server struct {

@@ -120,7 +120,8 @@ func (w *serverWorld) isFinished(p *serverPull) bool {
 	})
 }
 
-// nextStep prefers a step of the pull request's own to a pointer to another. Notes from before the merge give none.
+// nextStep prefers a step of the pull request's own to a pointer to another. Until an apply has run,
+// the note still has the plan, and only the status counts.
 func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
 	for _, s := range w.sights(p, applyStatus) {
 		if a := s.advice(); a != (advice{}) && !s.says("### chant plan") && (next == advice{} || next.behind != "") {
