@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/riverqueue/river"
@@ -93,10 +94,17 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, target string, t waitin
 	if err := posting.Save(ctx, j.Facts, repo.Repo, target, t); err != nil {
 		return err
 	}
+	return j.RaiseUnapplied(ctx, repo.Repo)
+}
+
+// RaiseUnapplied implements reconciling.UnappliedRaiser.
+func (j *Jobs) RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...waiting.Reason) error {
 	unapplied, err := facts.Unapplied(ctx, j.DB)
+	raised := map[int]bool{}
 	for _, u := range unapplied {
-		if u.RepoKey == repoKey {
-			err = errors.Join(err, j.Raise(ctx, repo.Repo, reconciling.PullOf(u.Number)))
+		if u.RepoKey == repo.Key() && !raised[u.Number] && (len(reasons) == 0 || slices.Contains(reasons, u.Reason)) {
+			raised[u.Number] = true
+			err = errors.Join(err, j.Raise(ctx, repo, reconciling.PullOf(u.Number)))
 		}
 	}
 	return err

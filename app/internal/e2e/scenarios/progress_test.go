@@ -78,7 +78,6 @@ var progress = []struct {
 		w.status(fix, "chant/plan", "success", "replaces the branch main")
 		w.merge(fix)
 		w.status(waits, "chant/plan", "success", "")
-		w.sweep()
 		w.approve(p, "prod", "green-")
 		w.holds("b", "second")
 		w.approve(earlier, "prod", "green-")

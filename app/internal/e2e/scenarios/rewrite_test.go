@@ -93,7 +93,6 @@ var rewrites = []struct {
 		w.status(failed, "chant/apply", "failure", "failed")
 		repair()
 		w.forcePush("alice", before)
-		w.sweep()
 		w.status(failed, "chant/apply", "failure", "main was rewritten or reset")
 		w.holds("a", "second")
 
@@ -102,11 +101,9 @@ var rewrites = []struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "pending", "")
 		w.holds("a", "second")
-		w.sweep()
 		w.approve(failed, "prod", "green-")
 		w.holds("a", "first")
 		w.holds("b", "fourth")
-		w.sweep()
 		w.status(failed, "chant/apply", "success", "superseded")
 	}},
 	{"the earlier rules hold in a new clone without the old commits", "only job", `"minApprovals": 2`, func(w *world) {

@@ -44,7 +44,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	} else if err != nil {
 		return true, err
 	}
-	if err := r.raiseDecidedPulls(ctx, client, snap); err != nil {
+	if err := errors.Join(r.raiseDecidedPulls(ctx, client, snap), r.raiseDisplaced(ctx, client, branch, tip)); err != nil {
 		return true, err
 	}
 	due, begun, err := r.queueRecord(ctx, client, snap, b, branch, tip)

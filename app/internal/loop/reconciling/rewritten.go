@@ -1,13 +1,16 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -47,6 +50,29 @@ func currentLine(ctx context.Context, client *repository.Client, snap *ledger.Sn
 		return nil, err
 	}
 	return mainlineAt(client, snap, at).Of(ctx, branch)
+}
+
+// UnappliedRaiser is a Queue that can find the merged pull requests that wait.
+type UnappliedRaiser interface {
+	// RaiseUnapplied reconciles those that wait for one of some reasons, or for any if none is given.
+	RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...waiting.Reason) error
+}
+
+// raiseDisplaced reconciles the waiting merges that a branch's new tip concerns, although no record or run names them.
+func (r *Reconciler) raiseDisplaced(ctx context.Context, client *repository.Client, branch, tip string) error {
+	queue, can := r.Queue.(UnappliedRaiser)
+	last, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, "tip:"+branch)
+	if err != nil || !can || last == tip {
+		return err
+	}
+	var reasons []waiting.Reason
+	if grown, _ := client.Clone.IsAncestor(ctx, cmp.Or(last, tip), tip); grown && last != "" { // the clone may lack the last one
+		reasons = []waiting.Reason{waiting.Rewritten, waiting.Declaration}
+	}
+	if err := queue.RaiseUnapplied(ctx, client.Repo, reasons...); err != nil {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, "tip:"+branch, tip)
 }
 
 // displacedView is the view of a merge that no apply will include: a force push has removed it, or the
@@ -112,6 +138,7 @@ func (m *merge) withNewestRun(ctx context.Context, v view, line []git.Commit) (v
 		return v, err
 	}
 	v = m.runView(m.client.Repo, m.at, m.policy, run)
+	v.wait.Reason = waiting.Rewritten
 	v.note.Warnings = append(v.note.Warnings, note.Inline(m.change.BaseBranch)+" was rewritten since this merge. This is the apply of what the branch has now.")
 	return v, nil
 }
