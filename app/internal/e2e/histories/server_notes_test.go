@@ -10,7 +10,7 @@ type sight string
 
 var (
 	addedInput   = regexp.MustCompile(`(?m)^\+ +input: +` + inputPattern)
-	commentLine  = regexp.MustCompile("(?m)^chant approve \\S+ \\S+ --plan .*$")
+	commentLine  = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan .*$`)
 	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
 	awaitedCheck = regexp.MustCompile("waits for `?(\\w{12})`? to go green|(\\w{12})`? is not green: |applies with `?([0-9a-f]{12})")
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
