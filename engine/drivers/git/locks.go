@@ -30,7 +30,7 @@ func (c *Clone) clearLocks() (cleared bool) {
 		case strings.HasSuffix(name, ".lock") && isOld(entry):
 			cleared = os.Remove(filepath.Join(c.dir, name)) == nil || cleared
 		}
-		return nil
+		return nil //nolint:nilerr // see above
 	})
 	return cleared
 }

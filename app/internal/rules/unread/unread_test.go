@@ -107,7 +107,7 @@ func TestAnApprovalWithoutAnIDIsFoundByItsTime(t *testing.T) {
 
 func TestBeforeMerge(t *testing.T) {
 	t.Parallel()
-	ms := func(n time.Duration) time.Time { return noon.Add(n * time.Millisecond) }
+	ms := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Millisecond) }
 	for _, c := range []struct {
 		review, merge   time.Time
 		whileOpen, want bool

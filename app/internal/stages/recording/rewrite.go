@@ -8,7 +8,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -101,7 +100,7 @@ func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	b, _, err := r.site.BoundNow(ctx, r.site.DefaultBranch)
-	if errors.Is(err, repository.ErrGone) || failure.ForUser(err) != nil {
+	if errors.Is(err, repository.ErrGone) {
 		return true, nil
 	}
 	if err != nil {
