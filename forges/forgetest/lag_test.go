@@ -9,10 +9,12 @@ import (
 func TestReadsLagBehindWebhooks(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	p, token := w.pull(t, "topic"), w.Token(w.alice)
+	p := w.pull(t, "topic")
+	token := w.Token(w.alice)
 	Must(w.As(w.bob).Comment(p, "early"))
 	w.LagReads(2)
-	comment, review := Must(w.As(w.bob).Comment(p, "late")), Must(w.As(w.bob).Review(p, "APPROVE", "late"))
+	comment := Must(w.As(w.bob).Comment(p, "late"))
+	review := Must(w.As(w.bob).Review(p, "APPROVE", "late"))
 	check := func(path, text string, want bool) {
 		t.Helper()
 		if _, _, body := w.raw(t, token, "GET", "repos/acme/infra/"+path, nil); strings.Contains(string(body), `"`+text+`"`) != want {

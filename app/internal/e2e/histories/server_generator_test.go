@@ -94,7 +94,8 @@ func (g *serverGenerator) event(a act) []move {
 // proposal returns the life of one pull request.
 func (g *serverGenerator) proposal(first act) (moves []move) {
 	g.pulls++
-	name, author := fmt.Sprint("p", g.pulls), oneOf(g, authors)
+	name := fmt.Sprint("p", g.pulls)
+	author := oneOf(g, authors)
 	others := slices.DeleteFunc(slices.Clone(authors), func(who string) bool { return who == author })
 	var resources []string
 	for first == edits && (resources == nil || g.chance(8)) {

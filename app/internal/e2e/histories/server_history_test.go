@@ -145,7 +145,8 @@ func parseMove(words []string, tail string) (m move, err error) {
 	case len(words) == 2 && slices.Contains(otherActs, act(words[1])):
 	case len(words) >= 3 && slices.Contains(pullActs, act(words[1])) && (len(words) > 3) == (act(words[1]) == edits):
 		m.pull = words[2]
-		if m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources); err != nil {
+		m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources)
+		if err != nil {
 			return m, err
 		}
 	default:

@@ -120,7 +120,8 @@ func (j *serverJudge) doubt() {
 
 // land notes a new tip.
 func (j *serverJudge) land(next revision) {
-	old, merged := j.tip(), next.request
+	old := j.tip()
+	merged := next.request
 	j.revisions[len(j.revisions)-1].removed = merged == nil
 	j.revisions = append(j.revisions, next)
 	j.ended = append(j.ended, without(old.inputs, next.inputs)...)
@@ -190,7 +191,8 @@ func (j *serverJudge) uncovered(i input) rule {
 // observe judges what the states hold now.
 func (j *serverJudge) observe(deployed []input) *fault {
 	for _, root := range serverRoots {
-		before, after := inputsOf(root, j.deployed), inputsOf(root, deployed)
+		before := inputsOf(root, j.deployed)
+		after := inputsOf(root, deployed)
 		if slices.Equal(before, after) {
 			continue
 		}

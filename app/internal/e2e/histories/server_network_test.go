@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// A network has what the server has not been told.
+// A network has what the server has not been told, and how it last came to rest.
 type network struct {
 	missed  bool     // something that only a sweep can find
 	held    []string // the GUIDs of delayed webhooks
@@ -34,7 +34,8 @@ func (w *serverWorld) step(m move) *fault {
 	if m.act == follows {
 		return w.follow()
 	}
-	overtaken, sent := w.held, len(w.forge.Deliveries())
+	overtaken := w.held
+	sent := len(w.forge.Deliveries())
 	w.held = nil
 	w.disturb(m)
 	w.do(m)

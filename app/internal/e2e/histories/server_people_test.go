@@ -99,7 +99,8 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	if maps.Equal(before, after) {
 		return
 	}
-	author, changed := w.forge.User(p.author), maps.Clone(after)
+	author := w.forge.User(p.author)
+	changed := maps.Clone(after)
 	maps.DeleteFunc(changed, func(name, text string) bool { return before[name] == text })
 	forgetest.Must(w.repo.CommitAs(p.name, changed, author, author.Person(), author.Person(), "Change "+p.name))
 	if removed := slices.DeleteFunc(slices.Collect(maps.Keys(before)), func(name string) bool { return after[name] != "" }); len(removed) > 0 {

@@ -49,7 +49,8 @@ github: {webUrl: %q, apiUrl: %q, appId: %d, privateKey: "file:app.pem", webhookS
 func (s *server) start() {
 	log := forgetest.Must(os.OpenFile(s.path("server.log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
 	defer log.Close()
-	process, exited := s.command(".", s.program, "serve", "--config", s.path("chant.yaml")), make(chan struct{})
+	process := s.command(".", s.program, "serve", "--config", s.path("chant.yaml"))
+	exited := make(chan struct{})
 	process.Env = append(process.Env, "GOGC=400")
 	process.Stderr = log
 	s.check(process.Start())

@@ -12,7 +12,9 @@ import (
 
 func TestServerJudgeFollowsConsents(t *testing.T) {
 	t.Parallel()
-	first, second, third := []input{"prod-app/web=0"}, []input{"prod-app/web=1"}, []input{"prod-app/web=2"}
+	first := []input{"prod-app/web=0"}
+	second := []input{"prod-app/web=1"}
+	third := []input{"prod-app/web=2"}
 	at := func(commit string, inputs []input, r *request) revision {
 		return revision{commit: commit, inputs: inputs, request: r, envs: map[string]declaredEnv{"prod-app": {ApplyOnMerge: true}}}
 	}
@@ -48,7 +50,8 @@ func TestServerJudgeFollowsConsents(t *testing.T) {
 			j.land(at("b", second, nil))
 		}, notPlanned},
 	} {
-		j, r := newServerJudge(at("a", first, nil)), &request{author: "alice", inputs: second}
+		j := newServerJudge(at("a", first, nil))
+		r := &request{author: "alice", inputs: second}
 		j.requests = append(j.requests, r)
 		j.consent(consent{by: "bob", request: r, shown: second, review: true})
 		j.land(at("b", second, r))
