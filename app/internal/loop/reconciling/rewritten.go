@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // rewriteNotice says that a place's branch was rewritten and what follows from that, or returns "".
@@ -90,9 +91,10 @@ func (m *merge) displacedView(ctx context.Context) (v view, displaced bool, _ er
 	if err := errors.Join(envErr, err, m.readRecord()); err != nil || m.client.Clone.Shallow() {
 		return v, false, err
 	}
-	facts := waiting.Place{Branch: branch, Merge: commit, MergedAt: m.change.MergedAt, Line: repository.SHAs(line), Env: env}
+	facts := waiting.Place{Branch: branch, Merge: commit, Line: repository.SHAs(line), Env: env}
 	facts.Recorded = m.record != nil
 	facts.Contained = m.isContained(ctx)
+	facts.AppliedSince = !facts.Contained && env.Applied != nil && m.isNewer(ctx, env.Applied.Commit)
 	switch w, ended := facts.Displaced(); {
 	case w.Description == "":
 		return v, false, nil
@@ -112,6 +114,19 @@ func (m *merge) displacedView(ctx context.Context) (v view, displaced bool, _ er
 func (m *merge) isContained(ctx context.Context) bool {
 	contained, _ := m.client.Clone.IsAncestor(ctx, m.change.MergeCommit, m.client.BranchRef(m.change.BaseBranch)) // the clone may lack it
 	return contained
+}
+
+// isNewer reports whether a commit is known not to precede the merge. If the clone lacks that, its base decides.
+func (m *merge) isNewer(ctx context.Context, commit string) bool {
+	for _, known := range []string{m.change.MergeCommit, cmp.Or(m.record, &record.Merge{}).Base, m.change.ForkPoint} {
+		if !git.IsCommitID(known) {
+			continue
+		}
+		if precedes, err := m.client.Clone.IsAncestor(ctx, commit, known); err == nil {
+			return !precedes
+		}
+	}
+	return false
 }
 
 // mayBeDisplaced rules out the merges that are finished, applying, or about to be recorded.

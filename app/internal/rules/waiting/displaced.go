@@ -3,11 +3,9 @@ package waiting
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -20,12 +18,13 @@ func RewriteNotice(branch, env, missing string) string {
 // Place is where an unapplied merge is in an environment's history.
 type Place struct {
 	Branch, Merge string
-	MergedAt      time.Time
 	// Line is the mainline, newest first.
 	Line []string
 	Env  rootstate.Env
 	// Recorded reports that the merge has a record, and Contained that the branch has it through any parent.
 	Recorded, Contained bool
+	// AppliedSince reports that the last complete apply is of a commit that does not precede the merge.
+	AppliedSince bool
 }
 
 // Displaced returns the state of a merge that no apply will include, or the zero Wait. ended reports that nothing more will happen to it.
@@ -39,8 +38,8 @@ func (p Place) Displaced() (w Wait, ended bool) {
 	case missing != "" && (p.Recorded || removed):
 		return Wait{Rewritten, true, p.Branch + " was rewritten or reset; the next merge plans every root, and asks for an approval",
 			RewriteNotice(p.Branch, p.Env.Name, missing) + " Merge or push any change.\n"}, false
-	case removed && idle && p.appliedSince():
-		return Wait{Description: "superseded: " + lacks + "; see the apply of " + project.Short(tip)}, true
+	case removed && p.AppliedSince:
+		return Wait{Description: "superseded: " + lacks + "; see the apply of " + project.Short(base)}, true
 	case removed && idle:
 		return Wait{Rewritten, true, "not applied: " + lacks, "To apply this change, open a new pull request with it.\n"}, true
 	case removed, passed && p.Env.States.Rewrite != nil:
@@ -50,8 +49,4 @@ func (p Place) Displaced() (w Wait, ended bool) {
 		return Wait{Description: "superseded: a later commit was applied in full; see the apply of " + project.Short(base)}, true
 	}
 	return Wait{}, false
-}
-
-func (p Place) appliedSince() bool {
-	return p.Env.Applied != nil && p.Env.Applied.Timestamp >= gate.Timestamp(p.MergedAt)
 }

@@ -4,10 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -93,10 +91,7 @@ func TestReasonOfARun(t *testing.T) {
 
 func TestDisplaced(t *testing.T) {
 	t.Parallel()
-	merged := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
-	applied := func(commit string, after time.Duration) rootstate.Env {
-		return rootstate.Env{Applied: &record.Apply{Commit: commit, Timestamp: gate.Timestamp(merged.Add(after))}}
-	}
+	applied := func(commit string) rootstate.Env { return rootstate.Env{Applied: &record.Apply{Commit: commit}} }
 	restarted := rootstate.Env{}
 	restarted.Restart(record.Rewrite{Commit: "tip", Base: "merge"}, nil)
 	for _, c := range []struct {
@@ -106,17 +101,20 @@ func TestDisplaced(t *testing.T) {
 		text           string
 		failure, ended bool
 	}{
-		{"in the range", "tip merge old", applied("old", -time.Hour), true, "", false, false},
-		{"before chant", "tip merge old", applied("tip", time.Hour), false, "", false, false},
-		{"a deployed commit is gone", "old older", applied("gone", 0), true, "the next merge plans every root", true, false},
-		{"reset before it applied", "old older", applied("old", -time.Hour), false, "not applied: main was rewritten or reset", true, true},
-		{"replaced, and not applied", "tip old", applied("old", -time.Hour), true, "what remains of this change applies with tip", false, false},
-		{"replaced, and applied", "tip old", applied("tip", time.Hour), true, "superseded: main was rewritten", false, true},
+		{"in the range", "tip merge old", applied("old"), true, "", false, false},
+		{"before chant", "tip merge old", applied("tip"), false, "", false, false},
+		{"a deployed commit is gone", "old older", applied("gone"), true, "the next merge plans every root", true, false},
+		{"reset before it applied", "old older", applied("old"), false, "not applied: main was rewritten or reset", true, true},
+		{"replaced, and not applied", "tip old", applied("old"), true, "what remains of this change applies with tip", false, false},
+		{"replaced, and applied", "tip old", applied("tip"), true, "superseded: main was rewritten", false, true},
+		{"applied below a newer tip", "newer tip old", applied("tip"), true, "see the apply of tip", false, true},
 		{"below a rewrite", "tip merge old", restarted, true, "what remains of this change applies with tip", false, false},
-		{"below an applied rewrite", "tip merge old", applied("tip", time.Hour), true, "superseded: a later commit", false, true},
+		{"below an applied rewrite", "tip merge old", applied("tip"), true, "superseded: a later commit", false, true},
 	} {
 		line := strings.Fields(c.line)
-		got, ended := Place{Branch: "main", Merge: "merge", MergedAt: merged, Line: line, Env: c.env, Recorded: c.recorded, Contained: slices.Contains(line, "merge")}.Displaced()
+		place := Place{Branch: "main", Merge: "merge", Line: line, Env: c.env, Recorded: c.recorded, Contained: slices.Contains(line, "merge")}
+		place.AppliedSince = c.env.IsApplied("tip")
+		got, ended := place.Displaced()
 		if !strings.Contains(got.Description, c.text) || (got.Description == "") != (c.text == "") || got.Failure != c.failure || ended != c.ended {
 			t.Errorf("%s: got %+v, ended %t", c.name, got, ended)
 		}
