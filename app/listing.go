@@ -14,7 +14,7 @@ import (
 // included, because only the forge can say whether the name is free.
 func (s *sites) admits(repo engine.Repo) bool { return s.config.Allows(repo) || s.serves(repo) }
 
-// keeper returns the other repository that a listed name still stands for, as the forge has it now. The name
+// keeper returns the other repository that a listed name still refers to, as the forge has it now. The name
 // is free for claimant once that one is gone, or the operator has listed it under its new name.
 func (s *sites) keeper(ctx context.Context, name, claimant engine.Repo) (_ store.Repo, found bool, _ error) {
 	key, err := s.settings.Get(ctx, listing(name))
@@ -55,7 +55,7 @@ func nameTaken(name, renamed engine.Repo) string {
 		name.FullName(), renamed.FullName())
 }
 
-// bind notes which repository a listed name stands for, and the operator's decision that is due, or "".
+// bind notes which repository a listed name refers to, and the operator's decision that is due, or "".
 func (s *sites) bind(ctx context.Context, name engine.Repo, key, conflict string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

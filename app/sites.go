@@ -148,7 +148,7 @@ func (s *sites) ask(ctx context.Context, forge forges.Forge, repo engine.Repo) (
 
 // learn remembers what the forge says of a repository. One that is on the
 // allow-list by the name it was asked by is served from then on, whatever it is
-// called later. If that name still stands for another one, learn returns that.
+// called later. If that name still refers to another one, learn returns that.
 func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
 	known, err := s.ask(ctx, forge, repo)
 	if err != nil {

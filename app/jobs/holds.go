@@ -42,7 +42,7 @@ func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, 
 }
 
 // unlessHeld snoozes an apply job while something unread could stop it, and completes it if that stays
-// unreadable. A job with an interrupted run goes on, to take its results: the hold stops its next step.
+// unreadable. A job with an interrupted run continues, to take its results: the hold stops its next step.
 func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
 	a := job.Args
 	inInbox, inboxErr := w.stopInInbox(ctx, site)
@@ -61,7 +61,7 @@ func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, j
 	if err := finish(ctx, w.Jobs, job, func(*sql.Tx) error { return nil }); err != nil {
 		return false, err
 	}
-	// If the hold has ended meanwhile, this job kept the next one from being queued.
+	// If the hold has ended meanwhile, this job prevented the next one from being queued.
 	if held, _, err := w.heldNow(ctx, a); err != nil || held {
 		return false, err
 	}

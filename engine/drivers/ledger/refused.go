@@ -17,7 +17,7 @@ func hasReplacement(d decision) bool {
 }
 
 // writeOrReplace writes what a group decided. If the remote refuses that, it writes the replacements
-// instead. A refused commit is never kept locally while that can help: every later push would include it.
+// instead. A refused commit is never stored locally while that can help: every later push would include it.
 func (l *Ledger) writeOrReplace(ctx context.Context, at state, base *Snapshot, decisions []decision, files map[string][]byte, message string) (_ Written, replaced bool, _ error) {
 	if !slices.ContainsFunc(decisions, hasReplacement) {
 		written, err := l.write(ctx, at, base, files, message)

@@ -14,7 +14,7 @@ type state struct {
 	tip                 string   // what may be trusted
 	assumed             bool     // remote was not fetched just now
 	deletion            git.Move // to push with the next commit
-	mustPush            bool     // a commit that the remote refuses is not kept
+	mustPush            bool     // a commit that the remote refuses is not stored
 }
 
 // assume returns the state as it was last fetched or written. If that cannot be trusted, a fetch decides.

@@ -105,12 +105,12 @@ func describeUnread(item unread.Item, quote func(string) string) string {
 
 // HeldBy describes a hold for a status.
 func HeldBy(item unread.Item) string {
-	return note.WithHint("held: cannot read "+describeUnread(item, func(login string) string { return login }), "comment `chant apply` to go on without it")
+	return note.WithHint("held: cannot read "+describeUnread(item, func(login string) string { return login }), "comment `chant apply` to continue without it")
 }
 
 func unreadDetails(item unread.Item) string {
 	return "A webhook announced " + describeUnread(item, note.Inline) + ", but chant cannot read it from the forge. " +
-		"The applies that it could stop are held until chant can. If it no longer stands, comment `chant apply` to end the hold.\n"
+		"The applies that it could stop are held until chant can. If it was deleted or no longer applies, comment `chant apply` to end the hold.\n"
 }
 
 // ReportUnread says on its pull request that an item stays unreadable. It carries out a cancel, which could
