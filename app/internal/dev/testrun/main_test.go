@@ -85,6 +85,11 @@ func TestTheListsOfTheSuitesAreCurrent(t *testing.T) {
 			t.Errorf("the Terraform driver has no test %s", name)
 		}
 	}
+	for _, name := range longScenarios {
+		if has := all.where(func(p goPackage) bool { return slices.Contains(p.tests[""], name) }); !slices.Equal(has.paths(), all.matching(scenarios).paths()) {
+			t.Errorf("%s must be a test of the scenarios alone, and is one of %v", name, has.paths())
+		}
+	}
 	for _, p := range all.without(matrices).without(regexp.MustCompile(`/(testrun|mutants)$`)) {
 		files, _ := filepath.Glob(filepath.Join(p.dir, "*_test.go"))
 		for _, file := range files {

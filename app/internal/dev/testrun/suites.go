@@ -31,6 +31,9 @@ var (
 	driver    = regexp.MustCompile(`/engine/drivers/terraform$`)
 )
 
+// longScenarios spend their time on long histories, so they are raced only in the soak.
+var longScenarios = []string{"TestEnvironmentsChange", "TestFastForwardAfterAnUpdate", "TestRewrittenHistory"}
+
 // tofuDifferences are the driver's tests of what OpenTofu does differently from Terraform.
 var tofuDifferences = []string{
 	"TestPlanApplyAndReadBack",
@@ -95,8 +98,10 @@ func endToEnd(all packages) []goTest {
 			names = append(names, p.tests[""]...)
 		}
 	}
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(longScenarios, name) })
 	run := goTest{flags: []string{"-tags=e2e", only(names)}, packages: tagged}
-	return append(run.racing(tagged.matching(scenarios)), withTofu(all, only(tofuDifferences)))
+	long := goTest{flags: []string{"-tags=e2e", only(longScenarios)}, packages: tagged.matching(scenarios)}
+	return append(run.racing(tagged.matching(scenarios)), long, withTofu(all, only(tofuDifferences)))
 }
 
 func histories(all packages) []goTest {
@@ -110,6 +115,7 @@ func soakMatrix(all packages) []goTest {
 	return []goTest{
 		soaking(goTest{flags: []string{"-tags=e2e,soak"}, packages: all.matching(matrices)}),
 		raced(goTest{packages: all.matching(hosts)}),
+		raced(goTest{flags: []string{only(longScenarios)}, packages: all.matching(scenarios)}),
 		withTofu(all),
 		withNewestTerraform(all),
 	}
