@@ -198,8 +198,8 @@ func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 	}
 }
 
-// The branch was pushed over what was applied: which commit is newer can't be
-// told, so nothing applies, and the pull request says why.
+// The branch was pushed over what was applied. The next merge's approval is of
+// a plan from another history, so it waits for an approval of the whole plan.
 func TestABranchPushedOverWhatWasAppliedSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -220,12 +220,12 @@ func TestABranchPushedOverWhatWasAppliedSaysWhyItWaits(t *testing.T) {
 	w.await("the green tag", func() bool { return w.tagged("ci/green/" + other) })
 	w.server.stop()
 	w.start() // the sweep looks at what is open again
-	w.awaitStatus(second.Head(), "chant/apply", "failure", "not on one first-parent line")
+	w.awaitStatus(second.Head(), "chant/apply", "pending", "approval at green-"+other[:12])
 	w.holds("app", "two")
 	if n := w.tool.runs("apply"); n != 1 {
 		t.Errorf("terraform applied %d times", n)
 	}
-	// Pushed back, it goes on from there.
+	// Pushing the old tip back does not end the wait: one approval of the whole plan does.
 	if err := w.Repo.ForcePush("main", merge, w.Bob); err != nil {
 		t.Fatal(err)
 	}
@@ -233,6 +233,10 @@ func TestABranchPushedOverWhatWasAppliedSaysWhyItWaits(t *testing.T) {
 	w.approved(third)
 	merge = w.merged(third, "merge")
 	w.green(merge)
+	gate := "green-" + merge[:12]
+	w.awaitStatus(third.Head(), "chant/apply", "pending", "approval at "+gate)
+	w.holds("app", "two")
+	must(w.Forge.As(w.Alice).Comment(third, w.line(third, gate)))(t)
 	w.awaitStatus(third.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "four")
 }
