@@ -63,7 +63,7 @@ github:
   webhookSecrets:
     - env:CHANT_WEBHOOK_SECRET
     - file:/etc/chant/webhook-secret.old
-  # Change webUrl for GitHub Enterprise Server. An empty apiUrl is derived from it.
+  # Change webUrl for GitHub Enterprise Server or ghe.com. An empty apiUrl is derived from it.
   webUrl: https://github.com
   apiUrl: ""
   # OAuth client that users sign in to the pages with: the app's own, or an OAuth app. Its

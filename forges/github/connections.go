@@ -39,7 +39,7 @@ const (
 type Config struct {
 	Instance engine.Instance
 	// APIURL is the base of the REST API. Empty means the instance's usual
-	// one: https://api.github.com/ or https://HOST/api/v3/.
+	// one, which the function APIURL returns.
 	APIURL string
 
 	AppID      int64
@@ -125,12 +125,8 @@ func New(c Config) (*Connections, error) {
 // apiURL is the base address with the trailing slash go-github needs.
 func apiURL(c Config) (*url.URL, error) {
 	text := c.APIURL
-	switch {
-	case text != "":
-	case c.Instance.Host == "github.com":
-		text = "https://api.github.com/"
-	default:
-		text = "https://" + c.Instance.Host + "/api/v3/"
+	if text == "" {
+		text = APIURL("https://" + c.Instance.Host)
 	}
 	u, err := transport.Address(text)
 	if err != nil {

@@ -45,10 +45,8 @@ func manifestPage(r *http.Request, v *session, f Forge) (view, error) {
 	switch host := f.instance().Host; {
 	case f.WebURL != "https://"+host && f.WebURL != "http://"+host:
 		return view{}, errors.New("URL: enter only the server's address, such as https://github.com")
-	case strings.HasSuffix(host, ".ghe.com"):
-		f.APIURL = "https://api." + host + "/"
 	case host != "github.com":
-		f.APIURL = f.WebURL + "/api/v3/"
+		f.APIURL = github.APIURL(f.WebURL)
 	}
 	// Names are unique on the whole forge. The user can still edit this one there.
 	owner, name := "", "chant-"+strings.ToLower(rand.Text()[:6])

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges/github"
 )
 
 // CallbackPath is where a forge sends the user back to.
@@ -38,9 +39,7 @@ func NewProvider(f config.Connection, externalURL string) Provider {
 	var api string
 	switch f.Instance.Kind {
 	case engine.GitHub:
-		if api = web + "/api/v3"; f.Instance.Host == "github.com" {
-			api = "https://api.github.com"
-		}
+		api = github.APIURL(web)
 	case engine.GitLab:
 		api, oauth.Scopes = web+"/api/v4", []string{"read_user"}
 		oauth.Endpoint.AuthURL, oauth.Endpoint.TokenURL = web+"/oauth/authorize", web+"/oauth/token"
