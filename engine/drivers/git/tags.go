@@ -169,12 +169,29 @@ func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at 
 		sha, name, Signature{Person: who, At: at}.line(), message))
 }
 
-// DeleteTags deletes tags on the remote, each only if it is still the same.
+// fewRefs is the lowest limit on the refs of one push that a GitHub repository can have.
+const fewRefs = 2
+
+// DeleteTags deletes tags on the remote, each only if it is still the same. If the remote
+// refuses to delete them together, it deletes a few at a time.
 func (c *Clone) DeleteTags(ctx context.Context, tags []TagRef) error {
 	if len(tags) == 0 {
 		return nil
 	}
 	defer c.listed.forget()
+	err := c.pushDeletions(ctx, tags)
+	if _, refused := errors.AsType[*Rejected](err); !refused || len(tags) <= fewRefs {
+		return err
+	}
+	for batch := range slices.Chunk(tags, fewRefs) {
+		if err := c.pushDeletions(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Clone) pushDeletions(ctx context.Context, tags []TagRef) error {
 	deletions := make([]Move, len(tags))
 	for i, t := range tags {
 		deletions[i] = Move{Ref: "refs/tags/" + t.Name, Old: t.Object}

@@ -192,3 +192,28 @@ func TestCommitterIdentity(t *testing.T) {
 		})
 	}
 }
+
+func TestDeleteTagsUnderALimitOnRefsPerPush(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	sha := write(t, remote, "main", "a", "1")
+	for _, name := range []string{"a", "b", "c", "d", "e"} {
+		gittest.Run(t, remote, "tag", "ci/green/"+name, sha)
+	}
+	c := openClone(t, remote)
+	tags := must[[]TagRef](t)(c.CITags(t.Context()))
+
+	gittest.Hook(t, remote, "pre-receive", "exit 1")
+	err := c.DeleteTags(t.Context(), tags)
+	if _, refused := errors.AsType[*Rejected](err); !refused {
+		t.Errorf("with every push refused: %v", err)
+	}
+
+	gittest.Hook(t, remote, "pre-receive", "test $(wc -l) -le 2")
+	if err := c.DeleteTags(t.Context(), tags); err != nil {
+		t.Fatal(err)
+	}
+	if left := gittest.Run(t, remote, "tag"); left != "" {
+		t.Errorf("tags left: %s", left)
+	}
+}
