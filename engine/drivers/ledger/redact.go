@@ -76,7 +76,7 @@ func (l *Ledger) Redact(ctx context.Context, snap *Snapshot, r git.Rewriter, rec
 	}
 	who = git.Person{Name: r.Text(who.Name), Email: r.Text(who.Email)}
 	by := git.Signature{Person: who, At: l.now()}
-	commit, err := l.clone.WriteCommit(git.CommitSpec{Tree: tree, Parents: []string{tip}, Author: by, Committer: by, Message: "Redaction record"})
+	commit, err := l.clone.WriteCommit(git.CommitSpec{Tree: tree, Parents: []string{tip}, Author: by, Committer: by, Message: skippingCI("Redaction record")})
 	if err != nil {
 		return err
 	}

@@ -194,6 +194,12 @@ func commitMessage(messages []string) string {
 	return fmt.Sprintf("%d ledger records\n\n%s", len(messages), strings.Join(distinct, "\n"))
 }
 
+// skippingCI marks a commit for the CI services that build every branch. CircleCI reads only the start of a message.
+func skippingCI(message string) string {
+	subject, body, _ := strings.Cut(message, "\n")
+	return subject + "\n\n[skip ci]\n" + body
+}
+
 // errBadGroup says that what a group decided can't be written together.
 var errBadGroup = errors.New("these files can't be written")
 
@@ -211,7 +217,7 @@ func (l *Ledger) write(ctx context.Context, at state, base *Snapshot, files map[
 		return Written{}, err
 	}
 	by := git.Signature{Person: who, At: l.now()}
-	spec := git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: message}
+	spec := git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: skippingCI(message)}
 	if at.tip != "" {
 		spec.Parents = []string{at.tip}
 	}
