@@ -139,7 +139,7 @@ var progress = []struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.waitsFor(p, "")
 	}},
-	{"recording keeps failing", `"applyBy": "root"`, nil, func(w *world) {
+	{"recording keeps failing", `"applyBy": "root"`, withChecks, func(w *world) {
 		p := w.propose("a", "second")
 		w.approve(p, "prod", "pr-")
 		w.check(w.watch.Idle(w.t.Context()))
@@ -150,7 +150,18 @@ var progress = []struct {
 		w.waitsFor(p, waiting.JobFailing)
 		w.forge.Faults.Clear()
 		w.watch.Busy = false
+		onMerge := func(state, text string) {
+			w.await(state+" on the merge commit: "+text, func() bool {
+				s := w.repo.Status(p.MergeCommit(), "chant/apply")
+				return s.State == state && strings.Contains(s.Description, text)
+			})
+		}
+		onMerge("pending", "recording has resumed")
+
+		later := forgetest.Must(w.repo.Commit("main", map[string]string{"README.md": "text"}, w.forge.User("bob")))
+		forgetest.Must(w.repo.SetCheck(later, "unit", "completed", "success"))
 		w.status(p, "chant/apply", "success", "applied")
+		onMerge("success", "included in the apply")
 	}},
 }
 

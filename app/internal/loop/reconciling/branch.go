@@ -170,7 +170,11 @@ func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, 
 	if err != nil || last.Hash == "" || last.Hash == stoppedAt {
 		return err
 	}
-	if err := r.setBranchStatuses(ctx, client, last.Hash, branch, status{project.StageApply, note.Success, "recording has resumed"}); err != nil {
+	_, places, err := r.placesOf(ctx, client, branch)
+	if err != nil {
+		return err
+	}
+	if err := r.showResumed(ctx, client, last.Hash, r.stored(places), "recording has resumed"); err != nil {
 		return err
 	}
 	return r.saveTrouble(ctx, client, branch, "")

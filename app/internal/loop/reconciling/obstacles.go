@@ -90,9 +90,9 @@ func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, bran
 		switch {
 		case err != nil:
 		case now.Rejected != nil && was.Rejected == nil:
-			err = r.setApplyStatus(ctx, client, j.Commit, branch, note.Failure, blockedByPush(now.Rejected).Description)
+			err = r.showRejected(ctx, client, j.Commit, branch, now.Rejected)
 		case now.Rejected == nil && was.Rejected != nil && j.Tag != nil && !j.Revoked:
-			err = r.setApplyStatus(ctx, client, j.Commit, branch, note.Success, "the green tag was pushed")
+			err = r.showTagged(ctx, client, j.Commit, branch)
 		}
 		errs = append(errs, err)
 	}
@@ -102,9 +102,14 @@ func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, bran
 	return errors.Join(errs...)
 }
 
-func (r *Reconciler) setApplyStatus(ctx context.Context, client *repository.Client, sha, branch, state, description string) error {
+func (r *Reconciler) showRejected(ctx context.Context, client *repository.Client, sha, branch string, why *rejection) error {
 	_, places, err := r.placesOf(ctx, client, branch)
-	return errors.Join(err, r.setStatuses(ctx, client, sha, places, status{project.StageApply, state, description}))
+	return errors.Join(err, r.setStatuses(ctx, client, sha, places, status{project.StageApply, note.Failure, blockedByPush(why).Description}))
+}
+
+func (r *Reconciler) showTagged(ctx context.Context, client *repository.Client, sha, branch string) error {
+	_, places, err := r.placesOf(ctx, client, branch)
+	return errors.Join(err, r.showResumed(ctx, client, sha, places, "the green tag was pushed"))
 }
 
 // PushRejected reports that a stage could not push the ledger or a lease, on the commit
@@ -132,7 +137,7 @@ func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha
 			return err
 		}
 	}
-	return r.setApplyStatus(ctx, client, sha, branch, note.Failure, blockedByPush(o.Rejected).Description)
+	return r.showRejected(ctx, client, sha, branch, o.Rejected)
 }
 
 // rejectedWrite returns the rejected ledger or lease push that holds up a branch, or nil.

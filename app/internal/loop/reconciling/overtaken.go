@@ -21,10 +21,53 @@ func includedIn(commit string) status {
 	return status{project.StageApply, note.Success, "included in the apply of " + project.Short(commit)}
 }
 
+func pendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
+
+// showResumed replaces the failure that an obstacle left on a commit. While the commit's changes
+// wait, the status is pending, and the apply that includes them ends it.
+func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client, sha string, places []place, description string) error {
+	for _, at := range places {
+		waits, err := awaitsApply(ctx, client, at, sha)
+		if err != nil {
+			return err
+		}
+		s := status{project.StageApply, note.Success, description}
+		if waits {
+			s = status{project.StageApply, note.Pending, description + "; not applied yet"}
+			err = r.trackPending(ctx, client, at, sha)
+		}
+		if err := errors.Join(err, r.setStatus(ctx, client, sha, at, s, "")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitsApply reports whether a place applies on merge, and has applied neither a commit nor a later one.
+func awaitsApply(ctx context.Context, client *repository.Client, at place, sha string) (bool, error) {
+	if !at.Env.ApplyOnMerge {
+		return false, nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	applied, err := client.AppliedWith(ctx, snap, at.Env.Branch, at.Member, at.Env.Name, sha)
+	return applied == nil, err
+}
+
+func (r *Reconciler) trackPending(ctx context.Context, client *repository.Client, at place, sha string) error {
+	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, pendingTarget(at))
+	if err != nil {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, pendingTarget(at), lists.Union(tracked, []string{sha}))
+}
+
 // endOvertaken tracks the commits whose status is pending, and updates it once a later commit has a run.
 // shown has the statuses that were just posted.
 func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, shown map[string]status) error {
-	target, head := "pending:"+at.Env.Name+":"+at.Member, run.Apply.Report.Head
+	target, head := pendingTarget(at), run.Apply.Report.Head
 	before, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, target)
 	var line []git.Commit
 	if err == nil && len(lists.Without(before, slices.Collect(maps.Keys(shown)))) > 0 {
