@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -65,7 +66,20 @@ func (run Run) withRetry(message, retry string) string {
 	if !run.failed() {
 		return message
 	}
-	return strings.TrimSpace(message + "\n\n" + notRetried + note.Retry(run.Apply.Report, retry) + ".")
+	message = strings.TrimSpace(message + "\n\n" + notRetried + note.Retry(run.Apply.Report, retry) + ".")
+	if run.partlyUnplanned() {
+		message += " If the code is at fault, merge a fix or a revert."
+	}
+	return message
+}
+
+// partlyUnplanned reports that a root failed to plan, and that the apply continued without it.
+func (run Run) partlyUnplanned() bool {
+	a := run.Apply
+	if a.Cancelled != "" || a.Report.Green == nil || len(a.Report.Green.Cover) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.Stops)), func(s record.Stop) bool { return s.Cause == record.PlanFailed })
 }
 
 // Verdict is the run's state in one line. It omits the hint to retry, which a later run makes wrong.
