@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -44,6 +45,9 @@ func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble 
 		t.Cause = "git cannot reach the repository"
 	case err != nil && !snoozed && !limited && !errors.Is(err, git.ErrUnreachable) && job.Attempt >= patience:
 		t.Cause = "internal error"
+		if _, network := errors.AsType[*net.OpError](err); network {
+			t.Cause = "network error"
+		}
 	default:
 		return waiting.Trouble{}
 	}
@@ -110,6 +114,13 @@ func (j *Jobs) RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...
 	return err
 }
 
+// raiseDisplaced reconciles the merges that wait after a rewrite, because no record or run names them.
+func (j *Jobs) raiseDisplaced(ctx context.Context, repo engine.Repo) {
+	if err := j.RaiseUnapplied(ctx, repo, waiting.Rewritten); err != nil {
+		j.Log.WarnContext(ctx, "the merges that a rewrite displaced are left to the sweep", "error", err)
+	}
+}
+
 // endLeaseWait ends the trouble of an apply job that waited for its lease, and now has it.
 func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) error {
 	target := reconciling.TroubleTarget(project.StageApply, a.Branch, a.Env, a.Member)
@@ -120,14 +131,18 @@ func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) 
 	return j.saveTrouble(ctx, a.RepoKey, target, waiting.Trouble{})
 }
 
-// showFailure shows on a pull request that its reconciliation keeps failing.
+// showFailure shows operators and a pull request that its reconciliation keeps failing.
 func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *rivertype.JobRow, s store.SubjectState, cause error) {
 	t := troubleOf(job, cause, j.Stage.Now())
 	number, err := numberOf(s.Name)
-	if _, limited := errors.AsType[*forges.RateLimited](cause); limited || t.Kind == "" || s.Kind != store.SubjectPull || err != nil {
+	if t.Kind == "" || s.Kind != store.SubjectPull || err != nil {
 		return
 	}
-	if err := reconciling.PullFailed(ctx, j.Reconciler, site, number, t); err != nil {
+	err = reconciling.StorePullTrouble(ctx, j.Reconciler, site, number, t)
+	if _, limited := errors.AsType[*forges.RateLimited](cause); !limited {
+		err = errors.Join(err, reconciling.PullFailed(ctx, j.Reconciler, site, number, t))
+	}
+	if err != nil {
 		j.Log.WarnContext(ctx, "cannot show the failure on the pull request", "error", err)
 	}
 }

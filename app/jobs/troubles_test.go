@@ -3,6 +3,7 @@ package jobs
 import (
 	"errors"
 	"fmt"
+	"net"
 	"testing"
 	"time"
 
@@ -27,6 +28,7 @@ func TestTroubleOf(t *testing.T) {
 		{nil, patience, time.Hour, ""},
 		{broken, patience - 1, time.Hour, ""},
 		{broken, patience, 0, "internal error"},
+		{fmt.Errorf("reading #1: %w", &net.OpError{Op: "dial", Err: broken}), patience, 0, "network error"},
 		{river.JobSnooze(time.Second), patience, time.Hour, ""},
 		{snoozed(git.ErrUnreachable), patience, time.Second, ""},
 		{snoozed(git.ErrUnreachable), 1, outagePatience, "git cannot reach the repository"},

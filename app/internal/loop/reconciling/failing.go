@@ -62,6 +62,27 @@ func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *a
 	return posting.Save(ctx, r.Poster.Posts, repo, target, waiting.Trouble{})
 }
 
+// StorePullTrouble tells operators that a waiting merge cannot be reconciled. It needs only the
+// database, because the forge may be the cause.
+func StorePullTrouble(ctx context.Context, r *Reconciler, client *repository.Client, number int, t waiting.Trouble) error {
+	waits, waitsErr := posting.Load[[]Unapplied](ctx, r.Poster.Posts, client.Repo, UnappliedTarget(number))
+	states, err := PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	if err := errors.Join(waitsErr, err); err != nil || len(waits) == 0 {
+		return err
+	}
+	change := engine.Change{Number: number, Title: waits[0].Title}
+	return r.saveWaits(ctx, client, change, waitViews(unfinishedPlaces(states), t.Wait()), false)
+}
+
+func unfinishedPlaces(states []PullState) (places []place) {
+	for _, state := range states {
+		if !state.finished() && !state.Former {
+			places = append(places, state.place())
+		}
+	}
+	return places
+}
+
 // PullFailed shows that a pull request cannot be reconciled. It reads neither git nor the ledger, which may be the cause.
 func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, number int, t waiting.Trouble) error {
 	change, err := client.Forge.Change(ctx, client.Repo, number)
@@ -95,8 +116,7 @@ func (r *Reconciler) showUnread(ctx context.Context, client *repository.Client, 
 		return err
 	}
 	var views []view
-	for _, state := range slices.DeleteFunc(slices.Clone(states), func(s PullState) bool { return s.finished() || s.Former }) {
-		v := waitView(state.place(), w)
+	for _, v := range waitViews(unfinishedPlaces(states), w) {
 		plan, found := planAt(plans, v.at)
 		if found && plan.Report.Status != report.Nothing {
 			v = v.withPlan(plan, r.planNote(client.Repo, change, gating.Policy{}, plan))

@@ -1,0 +1,45 @@
+package reconciling
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+)
+
+func TestOperatorsSeeATroubleWithoutTheForge(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	posts := memoryPosts{}
+	client := &repository.Client{}
+	r := &Reconciler{Stage: &stage.Stage{Now: time.Now}, Poster: &posting.Poster{Posts: posts}}
+	trouble := waiting.Trouble{Kind: JobSettle, Ref: "job-7", Cause: "network error"}
+	mergedAt := time.Unix(1000, 0).UTC()
+	const merged, open = 1, 2
+	err := errors.Join(
+		posting.Save(ctx, posts, client.Repo, StatesTarget(merged), []PullState{{Env: "dev", Closed: true, Done: true}, {Env: "test", Closed: true}, {Env: "prod", Closed: true}}),
+		posting.Save(ctx, posts, client.Repo, UnappliedTarget(merged), []Unapplied{{Env: "test", Reason: waiting.Recording, Title: "Change", MergedAt: mergedAt}}),
+		posting.Save(ctx, posts, client.Repo, StatesTarget(open), []PullState{{Env: "prod"}}),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	failing := func(env string) Unapplied {
+		return Unapplied{Env: env, Reason: waiting.JobFailing, Status: trouble.Wait().Description, Title: "Change", MergedAt: mergedAt}
+	}
+	for number, want := range map[int][]Unapplied{merged: {failing("test"), failing("prod")}, open: nil} {
+		if err := StorePullTrouble(ctx, r, client, number, trouble); err != nil {
+			t.Fatal(err)
+		}
+		got, err := posting.Load[[]Unapplied](ctx, posts, client.Repo, UnappliedTarget(number))
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("#%d: %v\n%s", number, err, diff)
+		}
+	}
+}
