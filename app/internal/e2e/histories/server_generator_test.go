@@ -159,7 +159,7 @@ func (g *serverGenerator) twisted(m move) move {
 	case g.chance(6):
 		m.twists = []twist{oneOf(g, []twist{lost, lost, repeated, delayed, delayed, offline})}
 	}
-	if g.has(withCI) && m.isMerge() && g.chance(3) {
+	if g.has(withCI) && (m.isMerge() || m.act == rewritesBranch) && g.chance(3) {
 		m.twists = append(m.twists, oneOf(g, []twist{checksFail, checksHang}))
 	}
 	if g.chance(5) {

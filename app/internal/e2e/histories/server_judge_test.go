@@ -245,3 +245,8 @@ func (j *serverJudge) since(r *request) []revision {
 func (j *serverJudge) isGreen(r *request) bool {
 	return slices.ContainsFunc(j.since(r), func(v revision) bool { return j.green[v.commit] && !v.removed })
 }
+
+// isReset reports whether the branch is back at an earlier tip.
+func (j *serverJudge) isReset() bool {
+	return slices.ContainsFunc(j.revisions[:len(j.revisions)-1], func(v revision) bool { return v.commit == j.tip().commit })
+}

@@ -97,6 +97,8 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return &fault{noNextStep, fmt.Sprintf("%s says %q", applyStatus, status)}
 	case next.commit != "" && w.judge.isGreen(p.request):
 		return &fault{untrue, fmt.Sprintf("it is green, and %s says %q", applyStatus, status)}
+	case next.propose == edits && !w.judge.isReset():
+		return &fault{untrue, fmt.Sprintf("the branch has a new commit, and %s says %q", applyStatus, status)}
 	case next.propose == fixesBranch && !w.isBranchGone():
 		return &fault{untrue, "the declared branch exists"}
 	case number > 0 && w.isFinished(w.pulls[number-1]):

@@ -82,6 +82,24 @@ var rewrites = []struct {
 		w.ship("prod", "a", "third")
 		w.audited("the branch was rewritten", "its approvals cannot be checked")
 	}},
+	{"an open pull request brings a replaced merge back", "only server", `"applyBy": "root"`, func(w *world) {
+		w.ship("prod", "b", "second")
+		before := w.head()
+		replaced := w.propose("a", "second")
+		w.merge(replaced)
+		open := w.propose("b", "third")
+		w.noted(replaced, "prod", "green-")
+		w.rewrite("bob", before, nil)
+		w.noted(replaced, "prod", "rewritten since this merge")
+		w.sweep()
+		if text := w.noted(open, "prod", "was rewritten or reset"); strings.Contains(text, "not applied yet: #1") {
+			w.t.Errorf("an applied merge is listed as unapplied:\n%s", text)
+		}
+		w.merge(open)
+		w.approve(open, "prod", "green-")
+		w.holds("a", "second")
+		w.status(replaced, "chant/apply", "success", "superseded")
+	}},
 	{"a reset undoes an applied change only with an approval", "server", `"applyBy": "environment"`, func(w *world) {
 		w.ship("prod", "b", "second")
 		before := w.head()

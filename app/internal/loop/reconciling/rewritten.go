@@ -60,6 +60,7 @@ type UnappliedRaiser interface {
 }
 
 // raiseDisplaced reconciles the waiting merges that a branch's new tip concerns, although no record or run names them.
+// tip is "" if the branch is gone or its declaration is invalid, which concerns them all.
 func (r *Reconciler) raiseDisplaced(ctx context.Context, client *repository.Client, branch, tip string) error {
 	queue, can := r.Queue.(UnappliedRaiser)
 	last, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, "tip:"+branch)
@@ -67,8 +68,10 @@ func (r *Reconciler) raiseDisplaced(ctx context.Context, client *repository.Clie
 		return err
 	}
 	var reasons []waiting.Reason
-	if grown, _ := client.Clone.IsAncestor(ctx, cmp.Or(last, tip), tip); grown && last != "" { // the clone may lack the last one
-		reasons = []waiting.Reason{waiting.Rewritten, waiting.Declaration}
+	if last != "" && tip != "" {
+		if grown, _ := client.Clone.IsAncestor(ctx, last, tip); grown { // the clone may lack the last one
+			reasons = []waiting.Reason{waiting.Rewritten, waiting.Declaration}
+		}
 	}
 	if err := queue.RaiseUnapplied(ctx, client.Repo, reasons...); err != nil {
 		return err
@@ -94,7 +97,7 @@ func (m *merge) displacedView(ctx context.Context) (v view, displaced bool, _ er
 	facts := waiting.Place{Branch: branch, Merge: commit, Line: repository.SHAs(line), Env: env}
 	facts.Recorded = m.record != nil
 	facts.Contained = m.isContained(ctx)
-	facts.AppliedSince = !facts.Contained && env.Applied != nil && m.isNewer(ctx, env.Applied.Commit)
+	facts.AppliedSince = repository.IndexOf(line, commit) < 0 && env.Applied != nil && m.isNewer(ctx, env.Applied.Commit)
 	switch w, ended := facts.Displaced(); {
 	case w.Description == "":
 		return v, false, nil
@@ -105,9 +108,20 @@ func (m *merge) displacedView(ctx context.Context) (v view, displaced bool, _ er
 		v.done = ended
 		return v, true, nil
 	default:
+		obstacle, obstacleErr := m.obstacleOf(ctx, line[0].SHA)
+		w.Details += obstacle
 		v, err = m.withNewestRun(ctx, waitView(m.at, w), line)
-		return v, true, err
+		return v, true, errors.Join(obstacleErr, err)
 	}
+}
+
+// obstacleOf describes the checks or the rejected push that stop the commit which took the merge's place, or returns "".
+func (m *merge) obstacleOf(ctx context.Context, commit string) (string, error) {
+	w, err := m.whyBlocked(ctx, m.client, engine.Change{BaseBranch: m.change.BaseBranch, MergeCommit: commit}, m.checksAreLate)
+	if !w.Failure {
+		return "", err
+	}
+	return w.Details, err
 }
 
 // isContained reports whether the branch has the merge, through any parent.

@@ -34,6 +34,9 @@ func (p Place) Displaced() (w Wait, ended bool) {
 	passed := position >= 0 && slices.Contains(p.Line[:position+1], base)
 	idle := tip == base && p.Env.States.Rewrite == nil || len(p.Line) == 1
 	lacks := p.Branch + " was rewritten or reset, and no longer has this merge"
+	if p.Contained { // a pull request from before the rewrite has brought the old commits back
+		lacks = p.Branch + " was rewritten or reset after this merge"
+	}
 	switch missing := p.Env.Missing(p.Line); {
 	case missing != "" && (p.Recorded || removed):
 		return Wait{Rewritten, true, p.Branch + " was rewritten or reset; the next merge plans every root, and asks for an approval",
@@ -44,7 +47,7 @@ func (p Place) Displaced() (w Wait, ended bool) {
 		return Wait{Rewritten, true, "not applied: " + lacks, "To apply this change, open a new pull request with it.\n"}, true
 	case removed, passed && p.Env.States.Rewrite != nil:
 		return Wait{Rewritten, false, p.Branch + " was rewritten or reset; what remains of this change applies with " + project.Short(tip),
-			"What remains of this change applies with the next green commit. See the status of " + note.Inline(project.Short(tip)) + ".\n"}, false
+			"What remains of this change applies with the next green commit. See the checks and the status of " + note.Inline(project.Short(tip)) + ".\n"}, false
 	case passed && p.Recorded && p.Env.Applied != nil:
 		return Wait{Description: "superseded: a later commit was applied in full; see the apply of " + project.Short(base)}, true
 	}

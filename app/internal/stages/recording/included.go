@@ -38,19 +38,19 @@ func Unapproved(m record.Merge, valid bool) []cover.Included {
 	return []cover.Included{in}
 }
 
-// base returns the records of the merges below the question's plan since the last full apply, newest first, and
+// base returns the records of the merges below the question's plan since the environment's base, newest first, and
 // the same as a range with the present names of roots.
 func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (merges []record.Merge, r rootstate.Range, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	env, err := repository.ReadDeployed(snap, q.prefix(), q.Policy.Env.Name)
 	applied := env.Applied
 	byMerges := q.Policy.Env.ApplyOnMerge || applied != nil && applied.Via != record.ViaRelease
-	if err != nil || !byMerges || origin.Base == "" || applied != nil && applied.Commit == origin.Base {
+	if err != nil || !byMerges || origin.Base == "" || env.Base() == origin.Base {
 		return nil, r, err
 	}
 	walk := git.Walk{Max: FirstContact}
-	if applied != nil {
-		walk = git.Walk{Max: SearchDepth, Stop: applied.Commit}
+	if env.Base() != "" {
+		walk = git.Walk{Max: SearchDepth, Stop: env.Base()}
 	}
 	line, err := repository.MainlineOf(q.Site, snap, q.Policy.Env.Name, q.Member).Walk(ctx, origin.Base, walk)
 	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
