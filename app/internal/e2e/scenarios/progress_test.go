@@ -63,6 +63,7 @@ var progress = []struct {
 		w.merge(earlier)
 		w.waitsFor(earlier, waiting.Approval)
 		w.check(w.repo.RenameBranch("main", "trunk", w.forge.User("alice")))
+		w.waitsFor(earlier, waiting.Declaration)
 		open := func(branch string, files map[string]string) *forgetest.Pull {
 			forgetest.Must(w.repo.Commit(branch, files, w.forge.User("bob")))
 			return forgetest.Must(w.repo.OpenPullRequest(w.forge.User("bob"), branch, "trunk", "Change"))

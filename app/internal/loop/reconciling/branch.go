@@ -22,15 +22,18 @@ import (
 // the newest one. open reports whether the sweep should reconcile it again.
 func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, branch string) (open bool, err error) {
 	tip, err := client.TipOf(ctx, branch)
-	if err != nil {
-		return !errors.Is(err, repository.ErrGone), unlessGone(err)
+	if errors.Is(err, repository.ErrGone) {
+		return false, r.raiseDisplaced(ctx, client, branch, "")
+	} else if err != nil {
+		return true, err
 	}
 	b, err := client.BoundAt(ctx, tip)
 	switch problem := failure.ForUser(err); {
 	case problem != nil && (branch != client.DefaultBranch || errors.Is(problem, project.ErrNoDeclaration)):
 		return false, nil // nothing says that chant serves this branch
 	case problem != nil:
-		return true, r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
+		err = r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
+		return true, errors.Join(err, r.raiseDisplaced(ctx, client, branch, ""))
 	case err != nil:
 		return true, err
 	}
@@ -141,8 +144,12 @@ func (r *Reconciler) CredentialsFailed(ctx context.Context, client *repository.C
 	return r.setBranchStatuses(ctx, client, sha, branch, status{project.StageApply, note.Failure, description})
 }
 
-// Unplanned shows on a merge why it failed to plan, and until when it is tried again.
+// Unplanned shows on the newest merge why it failed to plan, and until when it is tried again.
 func (r *Reconciler) Unplanned(ctx context.Context, client *repository.Client, branch string, u *recording.Unplanned, until time.Time) error {
+	failed, err := r.unplannedPlaces(ctx, client, branch, u.Commit)
+	if err != nil || len(failed) == 0 {
+		return err
+	}
 	if err := r.endTrouble(ctx, client, branch, u.Commit); err != nil {
 		return err
 	}
@@ -150,7 +157,29 @@ func (r *Reconciler) Unplanned(ctx context.Context, client *repository.Client, b
 		return err
 	}
 	description := note.WithHint("plan failed: "+u.Message, "retrying until "+until.UTC().Format("15:04")+" UTC")
-	return r.setBranchStatuses(ctx, client, u.Commit, branch, status{project.StageApply, note.Failure, description})
+	return r.setStatuses(ctx, client, u.Commit, failed, status{project.StageApply, note.Failure, description})
+}
+
+// unplannedPlaces returns the places where a branch's tip failed to plan, unless a run has set its status.
+func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Client, branch, commit string) (failed []place, _ error) {
+	b, tip, err := client.BoundNow(ctx, branch)
+	if err != nil || tip != commit {
+		return nil, unlessGone(err)
+	}
+	snap, err := client.Ledger.Snapshot(ctx) // the client's snapshot may be older than the record
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range r.stored(b.Places(branch, r.DefaultEnv)) {
+		_, inRun, err := r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
+		if err != nil {
+			return nil, err
+		}
+		if !inRun && recording.IsProvisional(snap, at, commit) {
+			failed = append(failed, at)
+		}
+	}
+	return failed, nil
 }
 
 // setBranchStatuses sets a status in each place of a branch that the server runs.

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -59,23 +60,81 @@ func (k memoryPosts) ClaimPost(_ context.Context, _ engine.Repo, target string, 
 	return true, nil
 }
 
+// statusBoard has the statuses of commits, by "COMMIT NAME".
+type statusBoard struct {
+	forges.Forge
+
+	posted map[string]forges.Status
+}
+
+func (f statusBoard) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
+	f.posted[sha+" "+s.Context] = s
+	return nil
+}
+
+func (f statusBoard) Status(_ context.Context, _ engine.Repo, sha, name string) (forges.Status, error) {
+	return f.posted[sha+" "+name], nil
+}
+
+// runsIn is a store in which one environment has a run of every merge.
+type runsIn struct {
+	Store
+
+	env string
+}
+
+func (s runsIn) RunCarrying(_ context.Context, _ engine.Repo, env, _, _ string) (Run, bool, error) {
+	return Run{}, env == s.env, nil
+}
+
+// pushUnplanned adds a commit that failed to plan in prod and test, but not in dev.
+func pushUnplanned(t *testing.T, remote, text string) string {
+	t.Helper()
+	const declaration = `{"name": "estate", "schema": 1, "minReader": "0.108.0", "x-bot": {"greenOnMerge": true, "envs": [
+		{"name": "dev", "gate": "dev", "branch": "main", "applyOnMerge": true, "components": ["dev-*"]},
+		{"name": "test", "gate": "test", "branch": "main", "applyOnMerge": true, "components": ["test-*"]},
+		{"name": "prod", "gate": "prod", "branch": "main", "applyOnMerge": true, "components": ["prod-*"]}]}}`
+	sha := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": []byte(declaration), "file": []byte(text)}})
+	records := map[string][]byte{}
+	for _, env := range []string{"dev", "test", "prod"} {
+		m := record.Merge{Commit: sha, Base: sha, Env: env, Approval: record.Approval{Status: "pending"}, Timestamp: "2026-01-01T00:00:00.000Z", Provisional: env != "dev"}
+		records[record.MergePath("", env, sha)] = m.JSON()
+	}
+	gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: records})
+	return sha
+}
+
 func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": gittest.Text(`{"name":"estate","schema":1,"minReader":"0.108.0"}`)}})
-	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Poster: &posting.Poster{Posts: memoryPosts{}}}
-	forge := &statusForge{posted: map[string]string{}}
-	for _, sha := range []string{"older", "older", "newer"} {
+	r := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &posting.Poster{Posts: memoryPosts{}}}
+	forge := statusBoard{posted: map[string]forges.Status{}}
+	fail := func(sha string) {
+		t.Helper()
 		client := cloned(t, remote)
-		client.Forge, client.DefaultBranch = forge, "main"
-		if err := s.Unplanned(t.Context(), client, "main", &recording.Unplanned{Commit: sha, Message: "no answer"}, time.Unix(0, 0)); err != nil {
+		client.Forge = forge
+		client.DefaultBranch = "main"
+		if err := r.Unplanned(t.Context(), client, "main", &recording.Unplanned{Commit: sha, Message: "no answer"}, time.Unix(0, 0)); err != nil {
 			t.Fatal(err)
 		}
-		if got := forge.posted[sha]; !strings.Contains(got, "no answer") {
-			t.Errorf("of %s it is posted: %q", sha, got)
+	}
+	expect := func(sha string, state forges.StatusState, text string) {
+		t.Helper()
+		if got := forge.posted[sha+" chant/apply@prod"]; got.State != state || !strings.Contains(got.Description, text) {
+			t.Errorf("got %+v, want %s and %q", got, state, text)
 		}
 	}
-	if got := forge.posted["older"]; got != "recording has resumed" {
-		t.Errorf("of the one that is recorded it is posted: %q", got)
+	older := pushUnplanned(t, remote, "older")
+	fail(older)
+	fail(older)
+	expect(older, "failure", "no answer")
+
+	newer := pushUnplanned(t, remote, "newer")
+	fail(newer)
+	fail(older) // its job is still retried
+	expect(newer, "failure", "no answer")
+	expect(older, "pending", "recording has resumed")
+	if len(forge.posted) != 2 {
+		t.Errorf("an environment without the failure, or with a run, got a status: %+v", forge.posted)
 	}
 }

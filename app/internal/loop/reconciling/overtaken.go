@@ -27,9 +27,13 @@ func pendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at
 // wait, the status is pending, and the apply that includes them ends it.
 func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client, sha string, places []place, description string) error {
 	for _, at := range places {
+		posted, postedErr := applyState(ctx, client, sha, at)
 		waits, err := awaitsApply(ctx, client, at, sha)
-		if err != nil {
+		if err := errors.Join(postedErr, err); err != nil {
 			return err
+		}
+		if posted != note.Failure { // this place had no obstacle, or a run has reported since
+			continue
 		}
 		s := status{project.StageApply, note.Success, description}
 		if waits {
