@@ -95,6 +95,24 @@ var environmentScenarios = []struct {
 		w.status(applied, "chant/apply", "success", "applied")
 		w.status(applied, "chant/plan", "success", "planned: 1 root")
 	}},
+	{"an environment is deleted while a merge waits, and restored", "only server", []string{prodWithA, testWithB}, func(w *world) {
+		left := w.propose("b", "second")
+		w.merge(left)
+		w.line(left, "test", "green-")
+		p := w.declare("delete", prodWithA)
+		w.status(p, "chant/plan", "success", "")
+		w.merge(p)
+		w.status(left, "chant/apply@test", "failure", "not applied: environment test is no longer declared")
+		w.noted(left, "test", "declare `test` again")
+		w.waitsFor(left, "")
+		for _, name := range []string{"chant/apply", "chant/apply@prod", "chant/apply@test"} {
+			w.status(p, name, "success", "")
+		}
+		w.merge(w.declare("restore", prodWithA, testWithB))
+		w.approve(left, "test", "green-")
+		w.status(left, "chant/apply@test", "success", "applied")
+		w.holds("b", "second")
+	}},
 	{"an environment that gets its name back keeps its rules", "server", []string{prodOn}, func(w *world) {
 		w.ship("prod", "a", "second")
 		rename := w.declare("rename", strings.Replace(prodOn, "prod", "live", 1)+reviewed)

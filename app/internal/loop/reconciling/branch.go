@@ -39,7 +39,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	}
 	places := b.Places(branch, r.DefaultEnv)
 	if len(places) == 0 {
-		return false, nil
+		return false, r.raiseDisplaced(ctx, client, branch, "")
 	}
 	snap, err := client.Snapshot(ctx)
 	if trouble := ledgerTrouble(err); trouble != "" {

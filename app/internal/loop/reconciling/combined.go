@@ -90,47 +90,6 @@ func (r *Reconciler) combine(ctx context.Context, client *repository.Client, cha
 	return nil
 }
 
-// showFormerNames updates the apply statuses that a merged pull request has from before its branch's environments
-// changed. A status cannot be deleted, so each shows the worst of the present ones.
-func (r *Reconciler) showFormerNames(ctx context.Context, client *repository.Client, change engine.Change, views []view, before []PullState) (err error) {
-	var former []place
-	for _, old := range before {
-		if old.Former || !old.finished() {
-			former = append(former, old.place())
-		}
-	}
-	present, known := map[string][]place{}, map[string]status{}
-	for _, v := range views {
-		name := v.at.Context(project.StageApply)
-		former = slices.DeleteFunc(former, func(at place) bool { return at.Context(project.StageApply) == name })
-		if !v.frozen && len(v.statuses) > 0 {
-			present[v.at.Member], known[name] = append(present[v.at.Member], v.at), v.statuses[0]
-		}
-	}
-	for _, places := range present {
-		if places[0].WithEnv && hadOneEnv(ctx, client, change) {
-			former = append(former, combinedPlace(places[0]))
-		}
-	}
-	for _, at := range former {
-		if places := present[at.Member]; len(places) > 0 {
-			worst := worstStatus(places, func(at place) status { return known[at.Context(project.StageApply)] })
-			worst.stage = project.StageApply
-			err = errors.Join(err, r.setPullStatus(ctx, client, change, at, worst))
-		}
-	}
-	return err
-}
-
-// hadOneEnv reports whether a merged pull request was planned when statuses did not name their environment.
-func hadOneEnv(ctx context.Context, client *repository.Client, change engine.Change) bool {
-	if change.ForkPoint == "" {
-		return false
-	}
-	d, err := client.Declaration(ctx, change.ForkPoint)
-	return err == nil && !project.SharedBranch(d.EnvsOf(change.BaseBranch, ""))
-}
-
 func worstStatus(places []place, of func(place) status) status {
 	worst := status{project.StagePlan, note.Success, "see the status of each environment"}
 	for _, at := range places {

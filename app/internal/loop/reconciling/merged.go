@@ -46,7 +46,7 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 		}
 	}
 	incomplete := errors.Join(err, statesErr)
-	err = errors.Join(r.show(ctx, client, change, views, incomplete), r.saveWaits(ctx, client, change, views, incomplete == nil))
+	err = errors.Join(r.endPlanning(ctx, client, change, before), r.show(ctx, client, change, views, incomplete), r.saveWaits(ctx, client, change, views, incomplete == nil))
 	if err == nil {
 		err = errors.Join(r.showFormerNames(ctx, client, change, views, before), r.showLanded(ctx, client, change, views))
 	}
@@ -95,7 +95,11 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 			views = append(views, v)
 		}
 	}
-	return views, errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return views, err
+	}
+	deleted, err := r.deletedViews(ctx, client, snap, change, views)
+	return append(views, deleted...), err
 }
 
 // invalidViews reports an invalid declaration in the places that the pull request had.

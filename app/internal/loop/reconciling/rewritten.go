@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -60,7 +61,7 @@ type UnappliedRaiser interface {
 }
 
 // raiseDisplaced reconciles the waiting merges that a branch's new tip concerns, although no record or run names them.
-// tip is "" if the branch is gone or its declaration is invalid, which concerns them all.
+// tip is "" if the branch is gone or deploys nothing, which concerns them all.
 func (r *Reconciler) raiseDisplaced(ctx context.Context, client *repository.Client, branch, tip string) error {
 	queue, can := r.Queue.(UnappliedRaiser)
 	last, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, "tip:"+branch)
@@ -68,15 +69,24 @@ func (r *Reconciler) raiseDisplaced(ctx context.Context, client *repository.Clie
 		return err
 	}
 	var reasons []waiting.Reason
-	if last != "" && tip != "" {
-		if grown, _ := client.Clone.IsAncestor(ctx, last, tip); grown { // the clone may lack the last one
-			reasons = []waiting.Reason{waiting.Rewritten, waiting.Declaration}
-		}
+	if last != "" && tip != "" && hasOnlyGrown(ctx, client, branch, last, tip) {
+		reasons = []waiting.Reason{waiting.Rewritten, waiting.Declaration}
 	}
 	if err := queue.RaiseUnapplied(ctx, client.Repo, reasons...); err != nil {
 		return err
 	}
 	return posting.Save(ctx, r.Poster.Posts, client.Repo, "tip:"+branch, tip)
+}
+
+// hasOnlyGrown reports whether a branch still has an earlier tip, and the same environments. The clone may lack that tip.
+func hasOnlyGrown(ctx context.Context, client *repository.Client, branch, last, tip string) bool {
+	if grown, _ := client.Clone.IsAncestor(ctx, last, tip); !grown {
+		return false
+	}
+	before, beforeErr := client.Declaration(ctx, last)
+	now, err := client.Declaration(ctx, tip)
+	same := func(a, b project.Env) bool { return a.Name == b.Name && a.ApplyOnMerge == b.ApplyOnMerge }
+	return errors.Join(beforeErr, err) == nil && slices.EqualFunc(before.EnvsOf(branch, ""), now.EnvsOf(branch, ""), same)
 }
 
 // displacedView is the view of a merge that no apply will include: a force push has removed it, or the

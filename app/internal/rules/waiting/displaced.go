@@ -53,3 +53,9 @@ func (p Place) Displaced() (w Wait, ended bool) {
 	}
 	return Wait{}, false
 }
+
+// EnvDeleted is the last state of a merge that waited in an environment which is no longer declared.
+func EnvDeleted(env string) Wait {
+	return Wait{Declaration, true, "not applied: environment " + env + " is no longer declared",
+		"To apply this change there, declare " + note.Inline(env) + " again. If its roots have moved to another environment, that one applies it.\n"}
+}
