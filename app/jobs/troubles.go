@@ -22,6 +22,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -114,10 +115,20 @@ func (j *Jobs) RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...
 	return err
 }
 
-// raiseDisplaced reconciles the merges that wait after a rewrite, because no record or run names them.
-func (j *Jobs) raiseDisplaced(ctx context.Context, repo engine.Repo) {
-	if err := j.RaiseUnapplied(ctx, repo, waiting.Rewritten); err != nil {
-		j.Log.WarnContext(ctx, "the merges that a rewrite displaced are left to the sweep", "error", err)
+// raiseUnnamed is RaiseUnapplied for the merges that a record or a run concerns without naming them.
+func (j *Jobs) raiseUnnamed(ctx context.Context, repo engine.Repo, reasons ...waiting.Reason) {
+	if err := j.RaiseUnapplied(ctx, repo, reasons...); err != nil {
+		j.Log.WarnContext(ctx, "some waiting merges are left to the sweep", "error", err)
+	}
+}
+
+// raiseAfterRecords reconciles the merges whose reasons depend on the newest record.
+func (j *Jobs) raiseAfterRecords(ctx context.Context, repo engine.Repo, records []record.Merge) {
+	switch {
+	case slices.ContainsFunc(records, record.Merge.Direct): // it may be a rewrite that their stored reasons do not show yet
+		j.raiseUnnamed(ctx, repo)
+	case len(records) > 0:
+		j.raiseUnnamed(ctx, repo, waiting.Rewritten, waiting.Declaration)
 	}
 }
 
