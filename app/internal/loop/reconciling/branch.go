@@ -171,7 +171,10 @@ func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Cli
 		return nil, err
 	}
 	for _, at := range r.stored(b.Places(branch, r.DefaultEnv)) {
-		_, inRun, err := r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
+		var inRun bool
+		if r.Store != nil { // a user of package settle may have none
+			_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
+		}
 		if err != nil {
 			return nil, err
 		}
