@@ -140,6 +140,16 @@ var progress = []struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.waitsFor(p, "")
 	}},
+	{"the checks of a rewritten tip fail", `"applyBy": "root"`, withChecks, func(w *world) {
+		start := w.head()
+		p := w.propose("a", "second")
+		w.merge(p)
+		w.waitsFor(p, waiting.Checks)
+		forgetest.Must(w.repo.SetCheck(w.rewrite("bob", start, nil), "unit", "completed", "failure"))
+		w.waitsFor(p, waiting.Rewritten)
+		w.sweep()
+		w.noted(p, "prod", "`unit` failed")
+	}},
 	{"recording keeps failing", `"applyBy": "root"`, withChecks, func(w *world) {
 		p := w.propose("a", "second")
 		w.approve(p, "prod", "pr-")
