@@ -97,7 +97,8 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	r, plan := h.poster(p.target, o.served, p.notIsolated), h.storedPlan(p)
 	result := r.PlanResult(ctx, c.site, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
 	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), shown: plan.Shown, note: result.Note, forge: c.job.repo.Instance.Kind}
-	out.note.RunURL, out.note.Warnings = c.job.url, h.variableWarnings(o.Run.PassEnv)
+	out.note.RunURL = c.job.url
+	out.note.Warnings = append(out.note.Warnings, h.variableWarnings(o.Run.PassEnv)...)
 	if p.plan.Policy.Env.ApproveOnReview {
 		out.note.Warnings = append(out.note.Warnings, "approveOnReview has no effect on plans that a job makes. Use the approve command.")
 	}
