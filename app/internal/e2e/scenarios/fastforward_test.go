@@ -100,6 +100,7 @@ var fastForwards = []struct {
 		p := w.ship("prod", "a", "second")
 		w.check(w.repo.ForcePush("main", w.mergeCommit(local, "main"), w.forge.User("alice")))
 		w.react(merged, p)
+		w.await("the gate of the push", func() bool { return w.repo.Status(w.head(), "chant/apply").State == "pending" })
 		if got := w.mergeRecord("main").Authors; len(got) != 1 || !strings.HasSuffix(got[0], ":bob") {
 			w.t.Errorf("the authors are %v", got)
 		}

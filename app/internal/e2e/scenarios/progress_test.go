@@ -143,6 +143,7 @@ var progress = []struct {
 	{"the checks of a rewritten tip fail", `"applyBy": "root"`, withChecks, func(w *world) {
 		start := w.head()
 		p := w.propose("a", "second")
+		w.line(p, "prod", "pr-")
 		w.merge(p)
 		w.waitsFor(p, waiting.Checks)
 		forgetest.Must(w.repo.SetCheck(w.rewrite("bob", start, nil), "unit", "completed", "failure"))

@@ -62,11 +62,14 @@ var rewrites = []struct {
 	name, hosts, env string
 	play             func(w *world)
 }{
-	{"an amended commit needs one approval, even for an empty plan", "server", `"applyBy": "root"` + reviewed, func(w *world) {
+	{"an amended commit needs one approval even for an empty plan", "server", `"applyBy": "root"` + reviewed, func(w *world) {
 		start := w.head()
 		w.ship("prod", "a", "second")
 		open := w.propose("b", "second")
 		tip := w.rewrite("bob", start, nil)
+		if w.host != "server" { // the other hosts write a note only with a plan or an apply
+			open = w.propose("b", "other")
+		}
 		w.noted(open, "prod", "was rewritten or reset")
 		w.await("the gate on the new tip", func() bool { return w.repo.Status(tip, "chant/apply").State == "pending" })
 
@@ -111,7 +114,9 @@ var rewrites = []struct {
 		w.status(failed, "chant/apply", "failure", "failed")
 		repair()
 		w.forcePush("alice", before)
-		w.status(failed, "chant/apply", "failure", "main was rewritten or reset")
+		if w.host == "server" { // the other hosts do not revisit a merge that the branch has lost
+			w.status(failed, "chant/apply", "failure", "main was rewritten or reset")
+		}
 		w.holds("a", "second")
 
 		p := w.propose("b", "fourth")
@@ -119,10 +124,14 @@ var rewrites = []struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "pending", "")
 		w.holds("a", "second")
-		w.approve(failed, "prod", "green-")
+		if w.host == "server" {
+			w.approve(failed, "prod", "green-")
+			w.status(failed, "chant/apply", "success", "superseded")
+		} else {
+			w.approve(p, "prod", "green-")
+		}
 		w.holds("a", "first")
 		w.holds("b", "fourth")
-		w.status(failed, "chant/apply", "success", "superseded")
 	}},
 	{"the earlier rules hold in a new clone without the old commits", "only job", `"minApprovals": 2`, func(w *world) {
 		p := w.propose("a", "second")
