@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -138,7 +137,7 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 	w.Log.InfoContext(ctx, "apply", "commit", done.Report.Head, "status", done.Report.Status,
 		"digest", done.Report.Digest.String(), "took", took.Round(time.Millisecond))
 	dropRun(done.Dir)
-	w.raiseUnnamed(ctx, site.Repo, waiting.Rewritten)
+	w.raiseUnnamed(ctx, site.Repo, done.Merges)
 	return nil
 }
 

@@ -115,20 +115,25 @@ func (j *Jobs) RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...
 	return err
 }
 
-// raiseUnnamed is RaiseUnapplied for the merges that a record or a run concerns without naming them.
-func (j *Jobs) raiseUnnamed(ctx context.Context, repo engine.Repo, reasons ...waiting.Reason) {
+// raiseUnnamed reconciles the waiting merges that some records, or their run, concern without naming them.
+func (j *Jobs) raiseUnnamed(ctx context.Context, repo engine.Repo, records []record.Merge) {
+	reasons := []waiting.Reason{waiting.Rewritten, waiting.Declaration}
+	if slices.ContainsFunc(records, record.Merge.Direct) { // it may be a rewrite, or a merge into the branch's former name
+		reasons = nil
+	}
 	if err := j.RaiseUnapplied(ctx, repo, reasons...); err != nil {
 		j.Log.WarnContext(ctx, "some waiting merges are left to the sweep", "error", err)
 	}
 }
 
-// raiseAfterRecords reconciles the merges whose reasons depend on the newest record.
-func (j *Jobs) raiseAfterRecords(ctx context.Context, repo engine.Repo, records []record.Merge) {
-	switch {
-	case slices.ContainsFunc(records, record.Merge.Direct): // it may be a rewrite that their stored reasons do not show yet
-		j.raiseUnnamed(ctx, repo)
-	case len(records) > 0:
-		j.raiseUnnamed(ctx, repo, waiting.Rewritten, waiting.Declaration)
+// raiseAfterRecords reconciles the earlier merges whose states depend on new records.
+func (j *Jobs) raiseAfterRecords(ctx context.Context, site *repository.Client, branch string, records []record.Merge) {
+	if len(records) == 0 {
+		return
+	}
+	j.raiseUnnamed(ctx, site.Repo, records)
+	if err := reconciling.RaiseSwitchedOn(ctx, j.Reconciler, site, branch, records); err != nil {
+		j.Log.WarnContext(ctx, "the merges from before applyOnMerge are updated only by their apply", "error", err)
 	}
 }
 

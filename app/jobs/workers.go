@@ -254,7 +254,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)
 	}
-	w.raiseAfterRecords(ctx, site.Repo, records)
+	w.raiseAfterRecords(ctx, site, a.Branch, records)
 	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
 		return w.doubted(ctx, site, job, records, unplanned)
 	}
