@@ -42,11 +42,11 @@ func (c conform) slug() string {
 	return "acme/" + strings.Trim(regexp.MustCompile(`[^a-z0-9]+`).ReplaceAllString(strings.ToLower(c.name), "-"), "-")
 }
 
-// casesOn returns the cases to run on the nth forge. The forges take turns with those that need only one.
+// casesOn returns the cases to run on the nth forge. Those that need only one run on the first, which CI tests whole.
 func casesOn(n int) (selected []conform) {
-	for i, c := range cases() {
+	for _, c := range cases() {
 		lacks := c.lacking[dialects()[n].kind] != ""
-		repeat := c.anyForge && i%len(dialects()) != n
+		repeat := c.anyForge && n != 0
 		if !lacks && (!repeat || testenv.Soak()) {
 			selected = append(selected, c)
 		}
