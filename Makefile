@@ -65,25 +65,36 @@ demo-composed: build ## Run the demo of dependent roots: a group, a round, a wav
 tools: ## Install every test program that is missing into .cache/tools
 	$(INSTALL) $(E2E_PROGRAMS)
 
+.PHONY: quick
+quick: format lint verify test smoke ## Run before you submit a change; ends with the e2e commands that the changes since BASE call for
+	@.cache/testrun changes $(BASE)
+
 .PHONY: test
 test: runner ## Test the rules, the adapters and one journey (PKG=./sql/... selects packages, RACE=1 adds the race detector)
 	$(INSTALL) $(TEST_PROGRAMS)
 	$(SUITE) test $(PKG)
+
+.PHONY: smoke
+smoke: runner ## Run a short list of integration tests, and the tests of messages and help
+	$(INSTALL) $(TEST_PROGRAMS)
+	$(SUITE) smoke $(PKG)
 
 .PHONY: conformance
 conformance: ## Run every conformance case on every forge, and print their table
 	$(INSTALL) planner
 	cd app/internal/e2e/conformance && TEST_SOAK=1 $(GO) test -count=1 -timeout 30m
 
-.PHONY: e2e
-e2e: runner $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API)) ## Run the integration and end-to-end tests, each once
+.PHONY: e2e e2e-moved
+e2e: ## Run the integration tests of CI
+e2e-moved: ## Run the integration tests that moved from CI to soak-matrix, each once
+e2e e2e-moved: runner $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API))
 	$(INSTALL) $(E2E_PROGRAMS)
-	$(SUITE) e2e $(PKG)
+	$(SUITE) $@ $(PKG)
 
 .PHONY: histories soak soak-matrix soak-random soak-fuzz soak-mutants
 histories: ## After a change to approvals or the executor: scenarios on every host, and random histories
 soak: ## Run the four parts below (SEED=N repeats a random run)
-soak-matrix: ## Repeat the integration tests on every host, forge and planner
+soak-matrix: ## Run the moved integration tests, and repeat others on every host, forge and planner
 soak-random: ## Run the random tests for longer, with a new seed
 soak-fuzz: ## Run each fuzz target for FUZZTIME (30s)
 soak-mutants: ## Check that removing a guard fails a test
@@ -114,7 +125,7 @@ lint: ## golangci-lint with every linter but those .golangci.yml gives a reason 
 	$(GO) vet ./sql/db # golangci-lint vets everything but this generated package
 
 .PHONY: race
-race: runner ## Tests under the race detector, where it is affordable
+race: runner ## Test the packages that start goroutines under the race detector
 	$(INSTALL) $(TEST_PROGRAMS)
 	@if [ "$${CI-}" != true ] && ! command -v $$($(GO) env CC) >/dev/null; then \
 		echo "race tests left out: the race detector needs a C compiler ($$($(GO) env CC)), none is on PATH"; \

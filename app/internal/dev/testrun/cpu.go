@@ -26,6 +26,11 @@ func measure(args []string) (int, error) {
 	if err := adoptOrphans(); err != nil {
 		return 1, err
 	}
+	flags, err := ownFlags(os.Getenv(flagsVar))
+	if err != nil {
+		return 1, err
+	}
+	args = append(args, flags...)
 	if !slices.Contains(args, "-test.count=1") {
 		// go test omits this flag under -exec, but caches the result if the log is there.
 		args = slices.Insert(args, 1, "-test.testlogfile="+filepath.Join(filepath.Dir(args[0]), "testlog.txt"))

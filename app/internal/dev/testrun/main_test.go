@@ -3,7 +3,6 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -53,7 +52,7 @@ func TestSuites(t *testing.T) {
 	} {
 		var out strings.Builder
 		r := newReport(&out)
-		if err := runSuite(t.Context(), r, tc.suite, []string{tc.pattern}); err != nil {
+		if err := runSuite(t.Context(), r, levels{}, tc.suite, []string{tc.pattern}); err != nil {
 			t.Fatal(err)
 		}
 		if ok, inCI := r.finish(false), r.finish(true); ok != tc.ok || inCI != tc.okInCI || !strings.Contains(out.String(), tc.want) {
@@ -64,38 +63,30 @@ func TestSuites(t *testing.T) {
 
 func TestRaceRunsEachPackageOnce(t *testing.T) {
 	t.Setenv("RACE", "1")
-	const engine, pure = "github.com/chant-bot/chant/engine/", "github.com/chant-bot/chant/app/internal/rules/rootstate"
-	runs, err := plan(t.Context(), "test", []string{engine + "gate", pure})
-	if err != nil || len(runs) != 2 || !slices.Contains(runs[0].flags, "-race") ||
-		!slices.Equal(runs[0].packages.paths(), []string{engine + "gate"}) || !slices.Equal(runs[1].packages.paths(), []string{pure}) {
+	const engine = "github.com/chant-bot/chant/engine/"
+	all, err := list(t.Context(), []string{engine + "gate", engine + "drivers/exec"})
+	runs := declared.fast(all)
+	if err != nil || len(runs) != 2 || !slices.Contains(runs[0].flags, "-race") || slices.Contains(runs[1].flags, "-race") ||
+		!slices.Equal(runs[0].packages.paths(), []string{engine + "drivers/exec"}) || !slices.Equal(runs[1].packages.paths(), []string{engine + "gate"}) {
 		t.Errorf("got %v, %v", runs, err)
 	}
 }
 
-// A test that is renamed or a package that is added must not drop out of its suite unnoticed.
-func TestTheListsOfTheSuitesAreCurrent(t *testing.T) {
+func TestWhatStartsAGoroutine(t *testing.T) {
 	t.Parallel()
-	all, err := list(t.Context(), []string{"../../../../..."})
-	if err != nil {
-		t.Fatal(err)
-	}
-	tests := all.matching(driver)[0].tests
-	for _, name := range tofuDifferences {
-		if !slices.Contains(tests[""], name) && !slices.Contains(tests["e2e"], name) {
-			t.Errorf("the Terraform driver has no test %s", name)
-		}
-	}
-	for _, name := range longScenarios {
-		if has := all.where(func(p goPackage) bool { return slices.Contains(p.tests[""], name) }); !slices.Equal(has.paths(), all.matching(scenarios).paths()) {
-			t.Errorf("%s must be a test of the scenarios alone, and is one of %v", name, has.paths())
-		}
-	}
-	for _, p := range all.without(matrices).without(regexp.MustCompile(`/(testrun|mutants)$`)) {
-		files, _ := filepath.Glob(filepath.Join(p.dir, "*_test.go"))
-		for _, file := range files {
-			if text, err := os.ReadFile(file); err != nil || strings.Contains(string(text), "testenv.Soak()") {
-				t.Errorf("%s has cases for the soak, so add its package to matrices (%v)", file, err)
-			}
+	for source, want := range map[string]bool{
+		"\tgo func() {":                         true,
+		"\t\tgo s.serve(ctx)":                   true,
+		"func f() { go g[int]() }":              true,
+		"\twg.Go(func() {":                      true,
+		"\tcontext.AfterFunc(ctx, stop)":        true,
+		"\t\"example.test/app/util/parallel\"":  true,
+		"\t// Errors go up (to the caller).":    false,
+		"\texec.Command(\"go\", \"list\")":      false,
+		"\tt.Parallel()\n\tvar mu sync.RWMutex": false,
+	} {
+		if got := startsGoroutine([]byte(source)); got != want {
+			t.Errorf("%q: got %v", source, got)
 		}
 	}
 }
@@ -135,7 +126,7 @@ func TestCachedResultsFollowProgramsAndSettings(t *testing.T) {
 		step.change()
 		var out strings.Builder
 		r := newReport(&out)
-		if err := runSuite(t.Context(), r, "test", []string{"."}); err != nil {
+		if err := runSuite(t.Context(), r, levels{}, "test", []string{"."}); err != nil {
 			t.Fatal(err)
 		}
 		r.finish(false)

@@ -9,6 +9,7 @@ import (
 	"go/build/constraint"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,10 +17,13 @@ import (
 )
 
 type goPackage struct {
-	path, dir string
+	// name is the directory within the module, such as app/cli.
+	name, path, dir string
 	// tests are names by the build tag that they need: none, e2e or soak.
-	tests  map[string][]string
-	random bool
+	tests map[string][]string
+	// scripts are the cases of TestScripts, one for each file in testdata/script.
+	scripts            []string
+	random, concurrent bool
 }
 
 type packages []goPackage
@@ -28,12 +32,20 @@ func (all packages) where(keep func(goPackage) bool) packages {
 	return slices.DeleteFunc(slices.Clone(all), func(p goPackage) bool { return !keep(p) })
 }
 
-func (all packages) matching(paths *regexp.Regexp) packages {
-	return all.where(func(p goPackage) bool { return paths.MatchString(p.path) })
+func (all packages) matching(dirs []string) packages {
+	return all.where(func(p goPackage) bool { return p.in(dirs) })
 }
 
-func (all packages) without(paths *regexp.Regexp) packages {
-	return all.where(func(p goPackage) bool { return !paths.MatchString(p.path) })
+func (all packages) without(dirs []string) packages {
+	return all.where(func(p goPackage) bool { return !p.in(dirs) })
+}
+
+// in reports whether one of the patterns, such as app/cli or app/internal/e2e/*, names the package.
+func (p goPackage) in(dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		matched, _ := path.Match(dir, p.name) // a test checks that each pattern matches something
+		return matched
+	})
 }
 
 func (all packages) paths() (paths []string) {
@@ -43,9 +55,10 @@ func (all packages) paths() (paths []string) {
 	return paths
 }
 
-// list returns the packages that have tests. Integration packages come first, so that no core is idle while the last one ends.
+// list returns the packages that have tests.
 func list(ctx context.Context, patterns []string) (all packages, _ error) {
-	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-find", "-tags=e2e,soak", "-f={{.ImportPath}} {{.Dir}}"}, patterns...)...) //nolint:gosec // the patterns come from the developer
+	const format = "-f={{with .Module}}{{.Path}}{{end}} {{.ImportPath}} {{.Dir}}"
+	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-find", "-tags=e2e,soak", format}, patterns...)...) //nolint:gosec // the patterns come from the developer
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
@@ -53,15 +66,16 @@ func list(ctx context.Context, patterns []string) (all packages, _ error) {
 	}
 	for line := range strings.Lines(string(out)) {
 		p := goPackage{tests: map[string][]string{}}
-		p.path, p.dir, _ = strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		module, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		p.path, p.dir, _ = strings.Cut(rest, " ")
 		if p.dir == "" {
 			return nil, fmt.Errorf("there is no package %s", p.path)
 		}
-		err = errors.Join(err, p.readTests())
+		p.name = path.Join(".", strings.TrimPrefix(p.path, module))
+		err = errors.Join(err, p.readSources(), p.readScripts())
 		all = append(all, p)
 	}
-	all = all.where(func(p goPackage) bool { return len(p.tests) > 0 })
-	return slices.Concat(all.matching(integration), all.without(integration)), err
+	return all.where(func(p goPackage) bool { return len(p.tests) > 0 }), err
 }
 
 var (
@@ -69,8 +83,14 @@ var (
 	buildLine = regexp.MustCompile(`(?m)^//go:build .*`)
 )
 
-func (p *goPackage) readTests() error {
-	files, err := filepath.Glob(filepath.Join(p.dir, "*_test.go"))
+// startsGoroutine looks in formatted source for a go statement, a call that makes one, or an import of helpers that do.
+func startsGoroutine(source []byte) bool {
+	signs := []string{"\tgo ", "{ go ", ".Go(", ".AfterFunc(", `/util/parallel"`}
+	return slices.ContainsFunc(signs, func(sign string) bool { return bytes.Contains(source, []byte(sign)) })
+}
+
+func (p *goPackage) readSources() error {
+	files, err := filepath.Glob(filepath.Join(p.dir, "*.go"))
 	if err != nil {
 		return err
 	}
@@ -83,14 +103,32 @@ func (p *goPackage) readTests() error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
-		for _, match := range testFunc.FindAllSubmatch(source, -1) {
-			if name := string(match[1]); name != "TestMain" {
-				p.tests[tag] = append(p.tests[tag], name)
-			}
+		p.concurrent = p.concurrent || tag == "" && startsGoroutine(source)
+		if strings.HasSuffix(file, "_test.go") {
+			p.addTests(tag, source)
 		}
-		p.random = p.random || bytes.Contains(source, []byte("\t\"pgregory.net/rapid\""))
 	}
 	return nil
+}
+
+func (p *goPackage) addTests(tag string, source []byte) {
+	for _, match := range testFunc.FindAllSubmatch(source, -1) {
+		if name := string(match[1]); name != "TestMain" {
+			p.tests[tag] = append(p.tests[tag], name)
+		}
+	}
+	p.random = p.random || bytes.Contains(source, []byte("\t\"pgregory.net/rapid\""))
+}
+
+func (p *goPackage) readScripts() error {
+	if !slices.Contains(p.tests[""], "TestScripts") {
+		return nil
+	}
+	files, err := filepath.Glob(filepath.Join(p.dir, "testdata", "script", "*.txtar"))
+	for _, file := range files {
+		p.scripts = append(p.scripts, "TestScripts/"+strings.TrimSuffix(filepath.Base(file), ".txtar"))
+	}
+	return err
 }
 
 // tagOf returns the first level's tag at which a file is built. Other tags, such as linux, count as set.

@@ -28,13 +28,14 @@ func (id testID) String() string { return strings.TrimSpace(path.Base(id.pkg) + 
 type report struct {
 	out      io.Writer
 	running  map[testID][]string // output so far
+	ended    map[testID]string   // pass, fail or skip
 	passed   int
 	failures []string
 	skips    map[string][]string // tests by reason
 }
 
 func newReport(out io.Writer) *report {
-	return &report{out: out, running: map[testID][]string{}, skips: map[string][]string{}}
+	return &report{out: out, running: map[testID][]string{}, ended: map[testID]string{}, skips: map[string][]string{}}
 }
 
 func (r *report) read(events io.Reader) {
@@ -53,6 +54,9 @@ func (r *report) read(events io.Reader) {
 
 func (r *report) add(e event) {
 	id := testID{e.Package, e.Test}
+	if e.Action == "pass" || e.Action == "fail" || e.Action == "skip" {
+		r.ended[id] = e.Action
+	}
 	switch {
 	case e.Action == "fail":
 		r.failures = append(r.failures, id.String()+lastMessages(strings.Join(r.running[id], "")))
@@ -77,6 +81,35 @@ func (r *report) add(e event) {
 	case !strings.HasPrefix(e.Output, "=== "):
 		r.running[id] = append(r.running[id], e.Output)
 	}
+}
+
+// cases counts the tests of a package that have no cases of their own, at any depth.
+func (r *report) cases(pkg string) int {
+	leaves := map[string]bool{}
+	var parents []string
+	for id := range r.ended {
+		if id.pkg == pkg && id.name != "" {
+			leaves[id.name] = true
+			parents = append(parents, path.Dir(id.name))
+		}
+	}
+	for _, parent := range parents {
+		delete(leaves, parent)
+	}
+	return len(leaves)
+}
+
+// missed reports whether a test did not run, although no failure or skip prevented it.
+func (r *report) missed(id testID) bool {
+	if r.ended[id] != "" || r.ended[testID{pkg: id.pkg}] != "pass" {
+		return false
+	}
+	for parent := path.Dir(id.name); parent != "."; parent = path.Dir(parent) {
+		if r.ended[testID{id.pkg, parent}] == "skip" {
+			return false
+		}
+	}
+	return true
 }
 
 var logLine = regexp.MustCompile(`(?m)^\s+(\S+\.go):\d+: (.+)$`)

@@ -1,0 +1,465 @@
+package main
+
+const (
+	conformance = "app/internal/e2e/conformance"
+	gitea       = "app/internal/e2e/gitea"
+	histories   = "app/internal/e2e/histories"
+	pipelines   = "app/internal/e2e/pipelines"
+	scenarios   = "app/internal/e2e/scenarios"
+	soundness   = "app/internal/e2e/soundness"
+)
+
+// These lists hold patterns of package directories.
+var (
+	// integration packages start git, Terraform or a server in most tests, so make test leaves them out.
+	integration = []string{"app", "app/cli", "app/usecase", "app/internal/e2e/*", "cmd/chant", "engine/drivers/terraform"}
+	// unraced packages spend their time in other processes. The race detector takes all others that start goroutines.
+	unraced = []string{"app/demo", "app/internal/dev/testrun"}
+	// hosts run whole under the race detector in the soak.
+	hosts = []string{"app", "app/cli", "app/usecase", scenarios}
+	// matrices repeat their cases on more hosts and forges in the soak.
+	matrices = []string{conformance, gitea, scenarios, soundness}
+	// approvals have the rules of approvals and the executor.
+	approvals = []string{"app/usecase", scenarios, "engine/cover", "engine/gate"}
+	judge     = []string{histories}
+	mutants   = []string{"app/internal/dev/mutants"}
+	driver    = []string{"engine/drivers/terraform"}
+)
+
+// levels assign the integration tests. One that no list names runs in make e2e, and so in CI.
+type levels struct {
+	// maxTests caps the tests and scripts in CI, and maxSmoke the names in smoke.
+	maxTests, maxSmoke int
+	// maxCases caps the cases in CI of the packages whose tests are large tables.
+	maxCases map[string]int
+	// smoke runs in make quick too. It may need only the programs of make test.
+	smoke tests
+	// kept must stay in CI. A case in smoke or kept stays even if its test has moved.
+	kept tests
+	// moved runs in make soak-matrix instead of CI.
+	moved tests
+	// raced runs under the race detector in CI.
+	raced tests
+	// tofu is repeated with OpenTofu in CI, because it behaves differently there.
+	tofu tests
+	// subjects say what to run after a change at or below a path. The longest path decides.
+	subjects map[string]subject
+}
+
+// subject holds patterns of the packages in which to run make e2e and make e2e-moved.
+type subject struct{ e2e, moved []string }
+
+// everything is the pattern for all of make e2e.
+const everything = "..."
+
+// The caps hold CI within its time. To add a test beyond one, move another.
+var declared = levels{
+	maxTests: 580,
+	maxSmoke: 32,
+	maxCases: map[string]int{"app/usecase": 400, conformance: 160, scenarios: 70},
+
+	smoke: tests{
+		"app": {
+			"TestAnApprovedMergeAppliesWhenItIsGreen",
+			"TestEveryCommentGetsOneVisibleOutcome",
+			"TestAllThatIsMissingIsSaidBeforeTheServerStarts",
+		},
+		"app/cli": {
+			"TestEachEndHasItsExitCode",
+			"TestAMistakeInTheConfigurationNamesItsKeys",
+			"TestCommentJobOnAnOpenPullRequest",
+		},
+		"app/internal/dev/mutants": {
+			"TestEveryMutantHasItsLine",
+			"TestEveryMutantNamesTestsOfItsLane",
+		},
+		conformance: {
+			"TestConformance/github/cases/a_squashed_commit_is_joined_with_its_pull_request",
+			"TestConformance/gitlab/cases/a_squashed_commit_is_joined_with_its_pull_request",
+			"TestConformance/forgejo/cases/a_squashed_commit_is_joined_with_its_pull_request",
+		},
+		histories: {
+			"TestAServerHistory",
+		},
+		scenarios: {
+			"TestScenarios/commands_on_an_open_pull_request",
+		},
+		soundness: {
+			"TestAKilledServerEndsWhereOneThatLivedEnds/loop_1",
+		},
+		"cmd/chant": {
+			"TestScripts/loop",
+			"TestScripts/released",
+			"TestReleasedDatabaseOpensWhole",
+			"TestReleasedRecordsAreReadWhole",
+			"TestReleasedSurfaceStillExists",
+			// Messages and help.
+			"TestAbsentMessagesAreExpectedElsewhere",
+			"TestHelpGroupsEveryCommand",
+			"TestReferencePagesAreCurrent",
+			"TestPipelinesMatchGoldenFiles",
+			"TestScripts/doctor",
+			"TestScripts/init",
+			"TestScripts/refusals",
+			"TestScripts/settings",
+			"TestScripts/workspace_check",
+		},
+		"engine/drivers/terraform": {
+			"TestPlanApplyAndReadBack",
+			"TestErrorsNameTheRootAndWhatToDo",
+		},
+	},
+
+	kept: tests{
+		"app/cli": {
+			// Step kinds. Each also has tests in make test.
+			"TestANewKindRunsThroughEveryCommand",
+			"TestARMAndGCPDeployWithoutAPullRequest",
+			"TestStacksThatImportAreOrderedPreviewedAndGuarded",
+			"TestHooksRunBeforeTerragrunt",
+		},
+		"app/httpd": {
+			"TestABrowserFollowsARunToItsEnd",
+		},
+		conformance: {
+			"TestConformance/github",
+			"TestExecutionInCI/github",
+			"TestTwoHostsOfOneKindAreKeptApart/github",
+			"TestConformance/gitlab/cases/a_child_pipeline_counts,_and_the_green_tag_starts_no_pipeline",
+			"TestConformance/gitlab/cases/a_fast-forward_merge_train_is_matched_with_its_merge_request",
+			"TestConformance/gitlab/cases/a_reaction_to_an_unread_command_is_not_an_edit",
+			"TestConformance/gitlab/cases/an_edited_comment_does_not_approve",
+			"TestConformance/gitlab/cases/blockMerge_follows_the_head_pipeline",
+			"TestConformance/gitlab/cases/the_approve_button_approves_only_the_environments_that_allow_it",
+			"TestConformance/gitlab/cases/the_approve_button_counts_neither_for_a_later_push_nor_once_withdrawn",
+			"TestConformance/gitlab/cases/the_approve_button_does_not_choose_between_two_plans_of_one_commit",
+			"TestConformance/gitlab/cases/the_approve_button_is_refused_after_a_later_revoke_or_a_lost_history",
+			"TestConformance/gitlab/cases/where_there_are_no_approvals,_no_review_rule_is_met",
+			"TestConformance/forgejo/cases/an_edited_comment_does_not_approve",
+			"TestConformance/forgejo/cases/the_approve_button_counts_neither_for_a_later_push_nor_once_withdrawn",
+		},
+		gitea: {
+			"TestAnApprovedMergeAppliesWhenItIsGreen",
+			"TestAPlanIsReadAndApprovedOnThePages",
+		},
+		histories: {
+			"TestHistoriesThatFoundFaults/late_push",
+			"TestHistoriesThatFoundFaults/own_change_in_another_pull_request",
+			"TestHistoriesThatFoundFaults/replacement_applied_as_destroy",
+			// With TestAServerHistory, five server histories.
+			"TestStoredServerHistories/branch-rewritten",
+			"TestStoredServerHistories/environment-renamed",
+			"TestStoredServerHistories/fast-forward-after-update",
+			"TestStoredServerHistories/late-revoke",
+		},
+		pipelines: {
+			"TestGitHubWaves",
+		},
+		soundness: {
+			"TestAGroupWhoseServerIsKilledEndsOnce/between_the_states",
+			// PostgreSQL. The other tests of the server use SQLite.
+			"TestAnotherReplicaFinishesTheApplyOfOneThatStops",
+		},
+		"app/internal/kinds/cfn": {
+			"TestAnArtifactAndAStackReachMoto",
+		},
+		"app/internal/kinds/kubectl": {
+			"TestCluster/conformance",
+		},
+		"app/usecase": {
+			"TestEveryGuardOnEveryPath",
+		},
+		"engine/drivers/terraform": {
+			"TestTheProxyChangesNoPlanOfRealProviders",
+		},
+	},
+
+	moved: tests{
+		".": {
+			"TestLibraryBuildsForWebAssembly",
+		},
+		"app": {
+			"TestADeliveryWorkedOffAgainDoesNothingTwice",
+			"TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted",
+			"TestAPlanThatFailsForAMomentIsNotRecordedAsFailed",
+			"TestAProviderThatFailsHalfWayIsAFailedRun",
+			"TestAValueKnownOnlyAfterTheApplyTakesItsReaderARound",
+			"TestAWorkspaceOfMembersHasNoRootProject",
+			"TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff",
+			"TestAnInterruptedDriftCorrectionResumesWhenAsked",
+			"TestAnOutputThatMovesWithEveryApplyTakesOneRound",
+			"TestTheChangesOfACommitThatWaitsStayPartOfTheNext",
+		},
+		"app/cli": {
+			"TestAUnitOnMocksIsProvisionalAndNeedsARound",
+			"TestAnOpKeepsAComponentsGateAndNeverLeavesAStaleReader",
+			"TestStacksSplitATerraformGroup",
+			"TestStacksThatReadASecretNeedNoRound",
+			"TestUnitsInPromoteAndFanOut",
+			"TestUnitsOfAStackSeeAClone",
+		},
+		"app/demo": {
+			"TestTheComposedDemoPrintsWhatTheManualQuotes",
+		},
+		"app/internal/e2e/chart": {
+			"TestChart",
+		},
+		conformance: {
+			"TestConformance",
+			"TestExecutionInCI",
+			"TestTwoHostsOfOneKindAreKeptApart",
+		},
+		gitea: {
+			"TestADenialAWaiverAndTwoTeams",
+			"TestADenialIsWaivedAndARootFrozenOnThePages",
+			"TestARepositoryIsRenamedBetweenMergeAndGreen",
+			"TestASweepFindsWhatNoDeliveryTold",
+			"TestAWSEstate",
+			"TestAnApplyIsCancelledAndRetriedOnThePages",
+			"TestDriftIsCorrectedOnThePages",
+			"TestFromTheArchiveToAnApplyInTenActions",
+			"TestOnlyTeamsThatReadCodeSeeThePages",
+			"TestOnlyTeamsThatWriteCodeApprove",
+			"TestPollingAppliesTwoMergesTogether",
+		},
+		histories: {
+			"TestAHistoryWithOwnersAndDenials",
+			"TestHistoriesThatFoundFaults",
+			"TestStoredServerHistories",
+		},
+		pipelines: {
+			"TestForgejoSingleApply",
+			"TestGitHubWithRulesets",
+			"TestGitLabWaves",
+		},
+		scenarios: {
+			// CI plays these on the server.
+			"TestAFailedVerifyStaysDue/job",
+			"TestAHotfixByComment/job",
+			"TestAnApplyCommentStaysWithItsPullRequest/job",
+			"TestAnApplyCommentStaysWithItsPullRequest/poller",
+			"TestPeopleAreToldOnce/job",
+			"TestRepairComments/poller",
+			"TestRules/a_later_merge_does_not_stand_in_for_a_file_owner/job",
+			"TestRules/a_merge_approves_only_what_its_note_showed/job",
+			"TestRules/a_waiver_outlasts_an_unapproved_merge/job",
+			"TestScenarios/a_denial_and_a_pull_request_that_inherits_it/job",
+			"TestScenarios/a_failed_apply_waits_for_a_person/poller",
+			"TestScenarios/a_failure_of_another's_root_in_a_whole_apply/poller",
+			"TestScenarios/a_hotfix_below_a_frozen_root/job",
+			"TestScenarios/a_revert_before_the_apply/poller",
+			// Long variants of scenarios that CI plays.
+			"TestEnvironmentsChange/a_renamed_environment_takes_over_what_has_not_applied",
+			"TestEnvironmentsChange/a_reused_name_keeps_its_last_rules",
+			"TestEnvironmentsChange/an_added_environment_plans_roots_that_are_older_than_it",
+			"TestEnvironmentsChange/an_environment_is_deleted_while_a_merge_waits,_and_restored",
+			"TestEnvironmentsChange/an_environment_that_gets_its_name_back_keeps_its_rules",
+			"TestEnvironmentsChange/an_environment_without_a_second_person_is_added_with_an_approval",
+			"TestEnvironmentsChange/applyOnMerge_is_turned_on_after_a_trial",
+			"TestEnvironmentsChange/the_first_declared_environment_replaces_the_default_one",
+			"TestFastForwardAfterAnUpdate/the_applied_commit_becomes_a_second_parent/server",
+			"TestMergesSayWhatTheyWaitFor/the_declared_branch_is_renamed",
+			"TestRepairsWithTerraform",
+			"TestRewrittenHistory/an_amended_commit_needs_one_approval_even_for_an_empty_plan",
+			"TestRewrittenHistory/an_open_pull_request_brings_a_replaced_merge_back",
+			"TestRules/a_file_owner_approves_only_the_merge_that_changed_it",
+			"TestRules/a_waiver_outlasts_other_roots_and_commits",
+			"TestRules/an_owner_who_approves_after_the_merge_is_named",
+			"TestRules/rules_removed_by_a_direct_push",
+		},
+		soundness: {
+			"TestABranchPushedOverWhatWasAppliedSaysWhyItWaits",
+			"TestACancelSparesTheApplyOfAnotherPullRequest",
+			"TestAChangeOfWhatIsReadIsApprovedOnce",
+			"TestAClosedPullRequestAppliesNothingAndEndsNothingOfAnother",
+			"TestACommitThatGoesGreenDuringAnApplyFollowsIt",
+			"TestAFailedMemberBlocksOnlyWhatDependsOnIt",
+			"TestAFailedMemberLeavesTheRestOfTheNextWave",
+			"TestAFaultyForgeDelaysAndDoublesNothing",
+			"TestAGroupOfARoundWhoseServerIsKilledEndsOnce",
+			"TestAGroupWaitsForTheReplicaThatWasKilled",
+			"TestAGroupWhoseMachineIsGoneIsUnlockedByAnAdministrator",
+			"TestAGroupWhoseServerIsKilledEndsOnce",
+			"TestAJournalNobodyWorksOnIsEndedByTheNextApply",
+			"TestAJournalWithoutItsKeyWaits",
+			"TestAKilledServerAsksRefusesAndCountsOnce",
+			"TestAKilledServerEndsWhereOneThatLivedEnds",
+			"TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes",
+			"TestAMovedInputHoldsAWholeGroupBack",
+			"TestANewerCommitLeavesAloneWhatALostStepReads",
+			"TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd",
+			"TestAPullRequestOfUnitsAppliesNoMock",
+			"TestAQueuedRootStartsWhenItsOwnApplyEnds",
+			"TestARecordOfOpenGroupsThatIsBrokenIsNamed",
+			"TestARestoredDatabaseCatchesUpWithTheLedger",
+			"TestARoundIsOpenedByWhoMayWhenItApplies",
+			"TestARoundThatIsRevokedWhileItRunsStopsAndAsksAgain",
+			"TestARoundThatWasAskedIsAskedWithoutADatabase",
+			"TestASecretThatIsReadIsShownNowhere",
+			"TestAServerKilledBetweenPassesCarriesTheNextOneOn",
+			"TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain",
+			"TestAStepOnALostMachineWaitsForAPerson",
+			"TestAWaveIsNotOpenedByWhoALaterMergeTookOffTheList",
+			"TestAnApplyOutlastsAServerThatWasToldToStop",
+			"TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad",
+			"TestAnApplyThatNobodySawSucceedIsAnnounced",
+			"TestAnApprovalThatFallsBetweenWavesStopsTheNext",
+			"TestAnotherReplicaStopsOnlyTheStepThatWasLost",
+			"TestEachComponentGateIsApprovedByItsOwnComment",
+			"TestKillsAtRandomRequestsChangeNothing",
+			"TestNoApprovalOfAHoleCoversWhatItComesTo",
+			"TestTheMixedExampleNeedsARoundOnlyForItsHole",
+			"TestTheSweepCatchesUpWhenEveryDeliveryIsLost",
+			"TestTwoAppliesSurviveAKilledServer",
+			"TestTwoReplicasLoseNothingWhenOneIsKilledAndTheirDatabaseStops",
+			"TestUnderAWaveGateNoGroupIsApplied",
+			"TestUnrelatedRootsPassASlowApply",
+			"TestWhatAGroupLeftIsASmallerGroup",
+			"TestWhatIsLeftOfAHeldGroupIsPlannedByItself",
+			"TestWhatNoBackendTookIsNotMadeAgain",
+		},
+		"app/internal/kinds/kubectl": {
+			"TestCluster/application",
+			"TestCluster/limited_rights",
+			"TestCluster/ownership",
+			"TestCluster/takeover",
+		},
+		"cmd/chant": {
+			"TestKubernetesInThePullRequestLoop",
+			"TestScripts/drift",
+			"TestScripts/drift_by_root",
+			"TestScripts/env_move",
+			"TestScripts/fan_out_gates",
+			"TestScripts/fan_out_group",
+			"TestScripts/group_gone",
+			"TestScripts/group_killed",
+			"TestScripts/group_open",
+			"TestScripts/kept",
+			"TestScripts/moved_merges",
+			"TestScripts/pr_env",
+			"TestScripts/promote",
+			"TestScripts/promote_gates",
+			"TestScripts/promote_group",
+			"TestScripts/promote_killed",
+			"TestScripts/promote_resume",
+			"TestScripts/remote_state",
+			"TestScripts/resume_first",
+			"TestScripts/resume_merges",
+			"TestScripts/resume_round",
+			"TestScripts/signed_rounds",
+			"TestScripts/unrecorded",
+			"TestScripts/verify",
+			"TestScripts/wave_gate",
+			"TestScripts/wave_jobs",
+		},
+		"engine/drivers/terraform": {
+			"TestABackendWithANamedProfile",
+			"TestAGroupDestroysWhatARootNoLongerHas",
+			"TestAGroupIsAppliedBehindEveryWall",
+			"TestAGroupOfRootsThatWereAppliedAloneChangesOnlyWhatChanged",
+			"TestAGroupUsesEachMembersOwnProviders",
+			"TestAGroupWarnsTheMemberThatNamesThePlanIdentity",
+			"TestAGroupsApplyOutlivesAKilledServer",
+			"TestAGroupsApplyThatIsKilledAtAnyStepIsEndedByTheNextServer",
+			"TestAGroupsStatesInProvenBackends",
+			"TestANewRootPlansWithReadOnlyCredentials",
+			"TestAReplacementThatFailedHalfWayLeavesACreation",
+			"TestASecondAccountHasARoleForEachPhase",
+			"TestAUnitAppliesInAFreshCheckoutWithHooksAndProviders",
+			"TestAUnitWithAGitSourceAndS3",
+			"TestCancelledGroupApplyStoresStatesAndReleasesLocks",
+			"TestGroupsOnS3",
+			"TestNewWorkspacesArePlannedWithoutWriting",
+			"TestOpenTofuTakesOverAStateOnlyWhenAsked",
+			"TestTextPlanOfAProviderThatOnlyTheStateNeeds",
+			"TestTheProxyChangesNoPlanOfAGroup",
+			"TestTheProxyChangesNoPlanOfAUnit",
+			"TestTheProxyStartsProvidersOnlyWhenNeeded",
+		},
+		"forges/forgetest": {
+			"TestAnswersFollowGitHubsDocument",
+		},
+	},
+
+	raced: tests{
+		scenarios: {
+			"TestScenarios/an_unapproved_merge_beside_an_approved_one",
+			"TestScenarios/commands_on_an_open_pull_request",
+			"TestScenarios/one_Approve_on_a_busy_day",
+		},
+	},
+
+	tofu: tests{
+		"engine/drivers/terraform": {
+			"TestPlanApplyAndReadBack",
+			"TestEphemeralVariablesArePassedAgain",
+			"TestStoredVariableBehavesAsItsWarningSays",
+			"TestAStateThatItsBackendDoesNotTakeIsKept",
+			"TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources",
+			"TestAStateThatIsPrintedIsShownToNobody",
+			"TestOnlyALockThatSomebodyHoldsIsSaidToBeHeld",
+			"TestAGroupCarriesAValueWithinOneApply",
+			"TestAGroupWhoseToolIsKilledGivesBackWhatItWroteAndSaysThatItMayBeLess",
+			"TestWhyAMemberIsPlannedOutsideItsGroup",
+			"TestProviderIsFetchedOnceAndCheckedAgainstEveryLockFile",
+			"TestTheProxyReportsACrashAndRepeatsNoApply",
+			"TestACloudBlockAppliesLocallyOrIsRefused",
+			"TestTextPlanRendersWithoutItsCheckout",
+		},
+	},
+
+	subjects: map[string]subject{
+		"go.mod":                    {e2e: []string{everything}},
+		".tools/install":            {e2e: []string{everything}},
+		".tools/apidiff":            {},
+		".tools/github-api":         {moved: []string{"forges/forgetest"}},
+		".tools/gitlab-ci-local":    {moved: []string{pipelines}},
+		".tools/webhook-examples":   {e2e: []string{"webhooks/*"}},
+		".ci/laptop":                {e2e: []string{"app/internal/dev/dist"}},
+		".container":                {e2e: []string{"engine/drivers/terraform/internal/versions"}},
+		"charts":                    {moved: []string{"app/internal/e2e/chart"}},
+		"docs/concepts/composed.md": {moved: []string{"app/demo"}},
+		"docs/guides/pipelines.md":  {e2e: []string{"cmd/chant"}},
+		"docs/reference/kubernetes-plan-policy.yaml": {moved: []string{"app/internal/kinds/kubectl"}},
+		"examples":            {e2e: []string{"app/cli", "cmd/chant"}, moved: []string{"app/demo"}},
+		"examples/aws-estate": {moved: []string{gitea}},
+		"examples/mixed":      {moved: []string{soundness}},
+
+		"app":                           {e2e: []string{"app", scenarios, soundness}},
+		"app/cli":                       {e2e: []string{"cmd/chant", scenarios}},
+		"app/config":                    {e2e: []string{"app", "cmd/chant"}},
+		"app/demo":                      {moved: []string{"app/demo"}},
+		"app/httpd":                     {e2e: []string{"app", gitea}},
+		"app/web":                       {e2e: []string{"app", "app/httpd", gitea}},
+		"app/usecase":                   {},
+		"app/internal":                  {e2e: []string{"app/usecase", "app/cli", scenarios, soundness}},
+		"app/internal/dev":              {},
+		"app/internal/dev/browsertest":  {e2e: []string{"app/httpd", "app/internal/install/setup", gitea}},
+		"app/internal/dev/dist":         {e2e: []string{"app/internal/dev/dist"}},
+		"app/internal/dev/servertest":   {e2e: []string{"app", conformance, scenarios, soundness}},
+		"app/internal/install":          {e2e: []string{"cmd/chant"}},
+		"app/internal/install/pipeline": {e2e: []string{"cmd/chant", pipelines}, moved: []string{pipelines}},
+		"app/internal/install/scaffold": {e2e: []string{"cmd/chant", histories}},
+		"app/internal/install/setup":    {e2e: []string{"app", "app/internal/install/setup"}, moved: []string{gitea}},
+		"app/internal/kinds":            {e2e: []string{"app/cli", "app/internal/kinds/*"}},
+		"app/internal/kinds/kubectl":    {e2e: []string{"app/cli"}, moved: []string{"app/internal/kinds/kubectl"}},
+		"app/internal/loop":             {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
+		"app/internal/server":           {e2e: []string{"app", scenarios, gitea}},
+		"app/internal/stages":           {e2e: []string{"app/usecase", "app/cli", "cmd/chant", scenarios, soundness, histories}},
+		"app/internal/stages/deploying": {e2e: []string{"app/usecase", "app/cli", "cmd/chant"}, moved: []string{"cmd/chant"}},
+		"app/internal/stages/executor":  {e2e: []string{"app/usecase", "app/cli", "cmd/chant", scenarios, soundness}, moved: []string{soundness}},
+		"app/internal/stages/recovery":  {e2e: []string{"cmd/chant", soundness}, moved: []string{soundness}},
+		"cmd":                           {e2e: []string{"cmd/chant"}},
+		"comments":                      {e2e: []string{"app", "app/cli", "cmd/chant", conformance, scenarios, histories}},
+		"engine":                        {e2e: []string{"app/usecase", "app/cli", "cmd/chant", scenarios}},
+		"engine/drivers":                {e2e: []string{"app/usecase", "app/internal/e2e/processes", "cmd/chant", soundness}},
+		"engine/drivers/exec":           {e2e: []string{"engine/drivers/terraform", soundness}},
+		"engine/drivers/terraform":      {e2e: []string{"engine/drivers/terraform", "cmd/chant"}, moved: driver},
+		"engine/drivers/testenv":        {e2e: []string{everything}},
+		"forges":                        {e2e: []string{conformance}, moved: []string{conformance}},
+		"forges/forgejo":                {e2e: []string{"forges/forgejo", conformance, gitea}, moved: []string{conformance}},
+		"forges/forgetest":              {e2e: []string{"app", conformance, scenarios}, moved: []string{conformance, "forges/forgetest"}},
+		"sql":                           {e2e: []string{"app", soundness}},
+		"webhooks":                      {e2e: []string{"webhooks/*", conformance}, moved: []string{conformance}},
+	},
+}

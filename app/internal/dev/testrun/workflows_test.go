@@ -1,0 +1,82 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+type workflow struct {
+	On   map[string]yaml.Node `yaml:"on"`
+	Jobs map[string]struct {
+		Uses     string    `yaml:"uses"`
+		Needs    yaml.Node `yaml:"needs"`
+		Strategy struct {
+			Matrix map[string][]string `yaml:"matrix"`
+		} `yaml:"strategy"`
+		With map[string]string `yaml:"with"`
+	} `yaml:"jobs"`
+}
+
+func readWorkflow(t *testing.T, name string) (w workflow) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, ".github", "workflows", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(text, &w); err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+func TestTheWorkflowsRunEveryLevel(t *testing.T) {
+	t.Parallel()
+	var soak []string
+	for name := range suites {
+		if strings.HasPrefix(name, "soak-") {
+			soak = append(soak, name)
+		}
+	}
+	for _, tc := range []struct {
+		file, trigger string
+		targets       []string
+	}{
+		{"ci.yml", "pull_request", []string{"format", "lint", "verify", "test", "smoke", "e2e"}},
+		{"soak.yml", "schedule", soak},
+	} {
+		w := readWorkflow(t, tc.file)
+		if _, ok := w.On[tc.trigger]; !ok {
+			t.Errorf("%s does not start on %s", tc.file, tc.trigger)
+		}
+		var targets []string
+		for _, job := range w.Jobs {
+			targets = append(targets, strings.Fields(strings.Join(job.Strategy.Matrix["targets"], " ")+" "+job.With["targets"])...)
+		}
+		for _, target := range tc.targets {
+			if !slices.Contains(targets, target) {
+				t.Errorf("%s does not run %s", tc.file, target)
+			}
+		}
+	}
+}
+
+func TestAReleaseWaitsForCIAndTheSoak(t *testing.T) {
+	t.Parallel()
+	jobs := readWorkflow(t, "release.yml").Jobs
+	for _, gate := range []string{"ci", "soak"} {
+		if got := jobs[gate].Uses; got != "./.github/workflows/"+gate+".yml" {
+			t.Errorf("the job %s uses %q", gate, got)
+		}
+		for name, job := range jobs {
+			waits := slices.ContainsFunc(job.Needs.Content, func(n *yaml.Node) bool { return n.Value == gate })
+			if job.Uses == "" && !waits {
+				t.Errorf("the job %s does not need %s", name, gate)
+			}
+		}
+	}
+}
