@@ -18,27 +18,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        targets: [format lint verify, tools test, tools e2e]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    # The tests need root, Debian's Chromium, and namespaces for the sandbox.
-    container:
-      image: golang:1.26-trixie
-      options: --privileged --init
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the API is compared with the last release
-          persist-credentials: false
-      - name: Prepare the container
-        run: |
-          git config --system --add safe.directory "$GITHUB_WORKSPACE"
-          apt-get update
-          apt-get install -y --no-install-recommends bzip2
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - run: .ci/run ${{ matrix.targets }}
+        targets: [format lint verify, test, smoke, tools e2e]
+    uses: ./.github/workflows/level.yml
+    with:
+      targets: ${{ matrix.targets }}
 
   dist:
     runs-on: ubuntu-24.04

@@ -11,8 +11,11 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  soak:
+    uses: ./.github/workflows/soak.yml
+
   image:
-    needs: ci
+    needs: [ci, soak]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
@@ -33,7 +36,7 @@ jobs:
             --build-arg VERSION="$GITHUB_REF_NAME" --tag "ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}" .
 
   publish:
-    needs: [ci, image]
+    needs: [ci, soak, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

@@ -1,0 +1,45 @@
+name: Level
+
+on:
+  workflow_call:
+    inputs:
+      targets:
+        description: The make targets that .ci/run runs
+        type: string
+        required: true
+      minutes:
+        description: The time limit
+        type: number
+        default: 90
+      mutants:
+        description: The part of the mutants, such as 2/4
+        type: string
+        default: ""
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.minutes }}
+    # The tests need root, Debian's Chromium, and namespaces for the sandbox.
+    container:
+      image: golang:1.26-trixie
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the API is compared with the last release
+          persist-credentials: false
+      - name: Prepare the container
+        run: |
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update
+          apt-get install -y --no-install-recommends bzip2
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run ${{ inputs.targets }}
+        env:
+          MUTANTS_PART: ${{ inputs.mutants }}
