@@ -66,7 +66,7 @@ tools: ## Install every test program that is missing into .cache/tools
 	$(INSTALL) $(E2E_PROGRAMS)
 
 .PHONY: quick
-quick: format lint verify test smoke ## Run before you submit a change; ends with the e2e commands that the changes since BASE call for
+quick: format lint verify test smoke ## Check a change before you submit it, and print the e2e commands that it calls for (BASE=commit)
 	@.cache/testrun changes $(BASE)
 
 .PHONY: test
@@ -87,7 +87,8 @@ conformance: ## Run every conformance case on every forge, and print their table
 .PHONY: e2e e2e-moved
 e2e: ## Run the integration tests of CI
 e2e-moved: ## Run the integration tests that moved from CI to soak-matrix, each once
-e2e e2e-moved: runner $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API))
+e2e e2e-moved soak soak-matrix: $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API))
+e2e e2e-moved: runner
 	$(INSTALL) $(E2E_PROGRAMS)
 	$(SUITE) $@ $(PKG)
 
