@@ -320,6 +320,11 @@ linters:
       - path: ^(cmd/|app/internal/dev/testrun/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
         linters: [forbidigo]
         text: (take the caller's context|only a program reads)
+      # The runner passes the developer's own arguments to go and git. The taint
+      # analysis reports that only in some runs, so a nolint would be unused in others.
+      - path: ^app/internal/dev/testrun/
+        linters: [gosec]
+        text: G702
       # The demo plays a person at a terminal.
       - path: ^app/demo/
         linters: [noctx, forcetypeassert, musttag]

@@ -131,7 +131,7 @@ func changedPaths(ctx context.Context, commit string) ([]string, error) {
 
 func git(ctx context.Context, args ...string) (string, error) {
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "git", args...) //nolint:gosec // BASE comes from the developer, and follows --end-of-options
+	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {

@@ -35,7 +35,7 @@ func measure(args []string) (int, error) {
 		// go test omits this flag under -exec, but caches the result if the log is there.
 		args = slices.Insert(args, 1, "-test.testlogfile="+filepath.Join(filepath.Dir(args[0]), "testlog.txt"))
 	}
-	test, err := os.StartProcess(args[0], args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}}) //nolint:gosec // go test names the binary
+	test, err := os.StartProcess(args[0], args, &os.ProcAttr{Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}})
 	if err != nil {
 		return 1, err
 	}

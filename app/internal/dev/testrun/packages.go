@@ -58,7 +58,7 @@ func (all packages) paths() (paths []string) {
 // list returns the packages that have tests.
 func list(ctx context.Context, patterns []string) (all packages, _ error) {
 	const format = "-f={{with .Module}}{{.Path}}{{end}} {{.ImportPath}} {{.Dir}}"
-	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-find", "-tags=e2e,soak", format}, patterns...)...) //nolint:gosec // the patterns come from the developer
+	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-find", "-tags=e2e,soak", format}, patterns...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
