@@ -49,7 +49,11 @@ func (l levels) commandsFor(changed []string, all packages) (commands []string) 
 	if slices.Contains(need.e2e, everything) {
 		commands = []string{"make e2e PKG=./..."}
 	}
-	return append(commands, makeCommands("e2e-moved", all.matching(need.moved), l.moved)...)
+	commands = append(commands, makeCommands("e2e-moved", all.matching(need.moved), l.moved)...)
+	if slices.ContainsFunc(changed, func(file string) bool { return within(file, l.approving) && !isTest(file) }) {
+		commands = append(commands, "make histories")
+	}
+	return commands
 }
 
 // makeCommands returns a command for each package in which the target has tests.

@@ -44,6 +44,8 @@ type levels struct {
 	tofu tests
 	// subjects say what to run after a change at or below a path. The longest path decides.
 	subjects map[string]subject
+	// approving has the paths of approvals and the executor, which also call for make histories.
+	approving []string
 }
 
 // subject holds patterns of the packages in which to run make e2e and make e2e-moved.
@@ -408,7 +410,13 @@ var declared = levels{
 		},
 	},
 
+	approving: []string{
+		"engine/cover", "engine/gate", "app/internal/rules/rootstate", "app/internal/guards",
+		"app/internal/stages/applying", "app/internal/stages/approving", "app/internal/stages/executor", "app/internal/stages/recording",
+	},
+
 	subjects: map[string]subject{
+		"go.sum":                    {e2e: []string{everything}},
 		"go.mod":                    {e2e: []string{everything}},
 		".tools/install":            {e2e: []string{everything}},
 		".tools/apidiff":            {},

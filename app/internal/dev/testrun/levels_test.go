@@ -134,10 +134,12 @@ func TestEverySubjectExistsAndEveryPackageHasOne(t *testing.T) {
 	t.Parallel()
 	all, paths := module(t), files(t)
 	run, _ := declared.inCI(all)
-	for path, s := range declared.subjects {
+	for _, path := range slices.AppendSeq(slices.Clone(declared.approving), maps.Keys(declared.subjects)) {
 		if !slices.Contains(paths, path) {
-			t.Errorf("subjects names %s, which does not exist", path)
+			t.Errorf("%s names %s, which does not exist", levelsFile, path)
 		}
+	}
+	for path, s := range declared.subjects {
 		for _, dir := range s.e2e {
 			if dir != everything && makeCommands("e2e", all.matching([]string{dir}), run) == nil {
 				t.Errorf("%s calls for %s, where make e2e has no test", path, dir)

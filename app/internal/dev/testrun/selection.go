@@ -28,7 +28,7 @@ func (t tests) count() (n int) {
 	return n
 }
 
-// within reports whether name is one of the given tests, or a case of one.
+// within reports whether name is one of names or below one, as a case of a test or a file of a directory is.
 func within(name string, names []string) bool {
 	return slices.ContainsFunc(names, func(other string) bool { return strings.HasPrefix(name+"/", other+"/") })
 }
