@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -296,5 +297,5 @@ func (h *Host) keepWaiting(dir string, doc *changeset.Document, what gating.Show
 // documented tells that the gates of an op bind plans that a report directory holds.
 // Any other gate's digest binds all there is.
 func documented(op, gate string) bool {
-	return project.OfChange(op) || op == deploying.FanOutOp && strings.Contains(gate, "-wave-")
+	return project.OfChange(op) || op == deploying.FanOutOp && gates.KindOf(gate, "") == gates.Wave
 }

@@ -68,33 +68,11 @@ func MemberOfOp(op string) string {
 // RoundGate is the gate of round n of an apply; the main pass is round 1.
 func RoundGate(gate string, n int) string { return gate + "-round-" + strconv.Itoa(n) }
 
-// RoundOf reads the number back from the gate of a round, 0 for another gate.
-func RoundOf(gate, name string) int {
-	number, ok := strings.CutPrefix(name, gate+"-round-")
-	n, err := strconv.Atoi(number)
-	if !ok || err != nil || n < 2 || RoundGate(gate, n) != name {
-		return 0
-	}
-	return n
-}
-
 // WaveGate is the gate of wave k; the first wave is 1.
 func WaveGate(gate string, k int) string { return gate + "-wave-" + strconv.Itoa(k) }
 
 // DriftGate is a gate in the nth drift correction of a commit; the first is 1.
 func DriftGate(gate string, n int) string { return gate + "-drift-" + strconv.Itoa(n) }
-
-var driftGate = regexp.MustCompile(`.-drift-([1-9][0-9]{0,8})(?:-(?:round|wave)-[1-9][0-9]*)*$`)
-
-// DriftOf returns the number of the drift correction that a gate belongs to, or 0.
-func DriftOf(gate string) int {
-	m := driftGate.FindStringSubmatch(gate)
-	if m == nil {
-		return 0
-	}
-	n, _ := strconv.Atoi(m[1]) // the pattern admits only numbers
-	return n
-}
 
 var notInRootGate = regexp.MustCompile(`[^A-Za-z0-9]`)
 
@@ -107,31 +85,6 @@ func RootGate(gate, member string) string {
 // HotfixGate is the gate at which a component's plan is approved ahead of the earlier environments. It counts as a root's gate.
 func HotfixGate(gate, component string) string {
 	return gate + "-hotfix-" + strings.TrimPrefix(RootGate("", component), "-root-")
-}
-
-var hotfixGate = regexp.MustCompile(`-hotfix-[A-Za-z0-9_]+\.[0-9a-f]{6}$`)
-
-// IsHotfixGate reports whether a name is that of a HotfixGate.
-func IsHotfixGate(name string) bool { return hotfixGate.MatchString(name) }
-
-const rootSuffix = `-(?:root|hotfix)-[A-Za-z0-9_]+\.[0-9a-f]{6}`
-
-var rootGate = regexp.MustCompile(`^` + rootSuffix + `$`)
-
-// IsRootGate reports whether name is the gate of one root at a gate.
-func IsRootGate(gate, name string) bool {
-	suffix, found := strings.CutPrefix(name, gate)
-	return found && rootGate.MatchString(suffix)
-}
-
-var countedGate = regexp.MustCompile(`^(.+?)(?:-(?:round|wave|drift)-[1-9][0-9]*|` + rootSuffix + `)+$`)
-
-// BaseGate returns a gate's name without the suffixes of rounds, waves, roots and drift corrections.
-func BaseGate(gate string) string {
-	if m := countedGate.FindStringSubmatch(gate); m != nil {
-		return m[1]
-	}
-	return gate
 }
 
 // NoteMarker is the first line of the note of an env.

@@ -411,7 +411,7 @@ var declared = levels{
 	},
 
 	approving: []string{
-		"engine/cover", "engine/gate", "app/internal/rules/rootstate", "app/internal/guards",
+		"engine/cover", "engine/gate", "app/internal/rules/gates", "app/internal/rules/rootstate", "app/internal/guards",
 		"app/internal/stages/applying", "app/internal/stages/approving", "app/internal/stages/executor", "app/internal/stages/recording",
 	},
 

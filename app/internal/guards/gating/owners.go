@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
@@ -116,13 +117,10 @@ func Objections(snap *ledger.Snapshot, prefix, hash string, shown Shown) []gate.
 	return append([]gate.Need{}, gate.Plan{Side: shown.Side(nil)}.Needs(nil)...)
 }
 
-// OwnersGate starts the names of the gates of ManualGates.Owners.
-const OwnersGate = "owners"
-
 // Owners checks the gate that asks a root's owners in a run without a pull request. No other gate of such a run does.
 func (m ManualGates) Owners(ctx context.Context, component, commit string, plan cover.Side) (GateAnswer, error) {
 	member := plan.Doc.Members[0].Member
-	q := m.Question(component, project.RootGate(OwnersGate, member), plan.Doc.Digest, "owners and policies of "+member)
+	q := m.Question(component, gates.OwnersName(member), plan.Doc.Digest, "owners and policies of "+member)
 	q.Plan, q.Approvers = &gate.Plan{Side: plan, Nothing: map[string]bool{}}, m.Site.Approvers(m.Policy.Env, nil)
 	repository.SetPlanned(q.Approvers, func() (string, error) { return commit, nil })
 	return q.Ask(ctx)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -66,11 +67,11 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	return line.Command(), nil
 }
 
-// onlyForItsCommit reports whether the gate is a wave's or a component's. It goes by the name, because
-// a flag of the apply can name the main gate.
+// onlyForItsCommit reports whether the gate is a wave's or a component's. It is false for an undeclared name,
+// because a flag of the apply can name the main gate.
 func (in HandApproval) onlyForItsCommit(a gate.Approval) bool {
-	main := in.policy(a).Env.Gate
-	return a.Gate != main && project.RoundOf(main, a.Gate) == 0 && !project.IsRootGate(main, a.Gate) && (strings.Contains(a.Gate, "-wave-") || strings.Contains(a.Gate, "."))
+	kind := gates.KindOf(a.Gate, in.policy(a).Env.Gate)
+	return kind != gates.Other && !kind.OutlivesCommit()
 }
 
 // commitsSinceGreen lists the branch from its tip down to the commit of a green op. It is empty

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -98,7 +99,7 @@ func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 // asksOwners reports whether a gate may have had needs. Those of components and releases have none.
 func (t *tracer) asksOwners(q gate.Query, file gateFile) bool {
 	if !project.OfChange(q.Op) {
-		return project.IsRootGate(gating.OwnersGate, q.Gate)
+		return gates.KindOf(q.Gate, "") == gates.Owners
 	}
 	env, base := t.policy.Env, project.BaseGate(q.Gate)
 	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || gating.HaveObjections(t.snap, t.prefix, file.all))

@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -84,7 +84,7 @@ func excluding(authors []string) *gate.ReviewRule {
 
 // isRootsGate reports whether a gate of the applied commit approved some members' plans, as a merge does.
 func (t *tracer) isRootsGate(g record.Gate) bool {
-	return t.byRoot() && (g.Gate == t.policy.Env.Gate || project.IsRootGate(t.policy.Env.Gate, g.Gate))
+	return t.byRoot() && gates.KindOf(g.Gate, t.policy.Env.Gate).OfFirstPlan()
 }
 
 // onTopOf returns the commits of the range that a plan made on base shows too.
