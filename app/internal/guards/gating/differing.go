@@ -63,15 +63,3 @@ func ApprovedDocument(snap *ledger.Snapshot, prefix string, approval gate.Record
 	doc, _ := plans[0].document(snap, prefix, approval.PlanDigest)
 	return doc
 }
-
-// MembersOf returns the members of a plan, or nil for a nil plan.
-func MembersOf(doc *changeset.Document) []string {
-	if doc == nil {
-		return nil
-	}
-	names := make([]string, len(doc.Members))
-	for i, m := range doc.Members {
-		names[i] = m.Member
-	}
-	return names
-}

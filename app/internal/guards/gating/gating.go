@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/signing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -178,7 +179,7 @@ func CurrentRule(ctx context.Context, s *repository.Site, p Policy, m record.Mer
 	if s.Forge == nil {
 		return nil, repository.ErrNoReviews
 	}
-	rule := repository.AuthorsRule(m.Authors)
+	rule := gates.AuthorsRule(m.Authors)
 	reviewers, err := s.CurrentReviewers(ctx, *m.PR)
 	if err != nil {
 		return nil, err

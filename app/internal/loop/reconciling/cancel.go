@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 )
@@ -54,7 +54,7 @@ func (q *request) ownApplies(ctx context.Context, all CancelFilter) (filters []C
 	if q.change.State != engine.Merged {
 		return []CancelFilter{all}, nil
 	}
-	merge, err := recording.MergeCommit(ctx, q.client, q.change)
+	merge, err := repository.MergeCommit(ctx, q.client, q.change)
 	for _, at := range q.stored(q.places) {
 		one := all
 		if one.Env, one.Member = at.Env.Name, &at.Member; err == nil {

@@ -53,7 +53,7 @@ func (r *Reconciler) readGreen(ctx context.Context, client *repository.Client, t
 	if err != nil {
 		return err
 	}
-	_, merges, err := applying.MergesOf(snap, t)
+	merges, err := applying.MergesOf(snap, t)
 	if err != nil {
 		return err
 	}

@@ -121,7 +121,7 @@ func mergeRecord(ctx context.Context, client *repository.Client, change engine.C
 			return &a.Merges[i], nil
 		}
 	}
-	commit, commitErr := recording.MergeCommit(ctx, client, change)
+	commit, commitErr := repository.MergeCommit(ctx, client, change)
 	snap, err := client.Snapshot(ctx)
 	if err := errors.Join(commitErr, err); err != nil {
 		return nil, err

@@ -38,7 +38,7 @@ func (r *Reconciler) takeLateReviews(ctx context.Context, client *repository.Cli
 }
 
 func (r *Reconciler) takeLateReviewsAt(ctx context.Context, client *repository.Client, change engine.Change, tip string, at place) error {
-	commit, commitErr := recording.MergeCommit(ctx, client, change)
+	commit, commitErr := repository.MergeCommit(ctx, client, change)
 	snap, err := client.Snapshot(ctx)
 	if err := errors.Join(commitErr, err); err != nil {
 		return err

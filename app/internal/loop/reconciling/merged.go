@@ -76,7 +76,7 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 	if err != nil {
 		return ledgerViews(places, err), err
 	}
-	if change.MergeCommit, err = recording.MergeCommit(ctx, client, change); err != nil {
+	if change.MergeCommit, err = repository.MergeCommit(ctx, client, change); err != nil {
 		return nil, err
 	}
 	var errs []error

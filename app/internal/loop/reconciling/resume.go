@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -42,7 +42,7 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 	case q.change.State == engine.Open || q.comment.CreatedAt.Before(q.change.MergedAt): // it may be read late
 		return refusal(note.AppliesAfterMerge, note.Refused{}), nil
 	default:
-		if ask.Merge, err = recording.MergeCommit(ctx, q.client, q.change); err != nil {
+		if ask.Merge, err = repository.MergeCommit(ctx, q.client, q.change); err != nil {
 			return a, err
 		}
 	}

@@ -82,7 +82,7 @@ func failedPulls(ctx context.Context, in applying.ApplyInput, t applying.Target)
 	if err != nil {
 		return nil, err
 	}
-	merges, _, err := applying.MergesOf(snap, t)
+	merges, err := applying.MergesOf(snap, t)
 	for _, m := range merges {
 		if m.PR == nil {
 			continue

@@ -88,7 +88,7 @@ func readPast(ctx context.Context, client *repository.Client, at place, m record
 	commits := []string{m.Commit}
 	if upTo != m.Commit {
 		var line []git.Commit
-		line, err = mainlineAt(client, snap, at).Walk(ctx, upTo, git.Walk{Max: recording.SearchDepth, Stop: m.Commit})
+		line, err = mainlineAt(client, snap, at).Walk(ctx, upTo, git.Walk{Max: repository.SearchDepth, Stop: m.Commit})
 		commits = append(repository.SHAs(line), m.Commit)
 	}
 	for i := 0; i < len(commits) && err == nil; i++ {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -38,7 +37,7 @@ func (r *Reconciler) raiseMergesBelow(ctx context.Context, client *repository.Cl
 	if err != nil {
 		return err
 	}
-	line, err := repository.MainlineOf(client, snap, m.Env, m.Member).Walk(ctx, m.Base, git.Walk{Max: recording.SearchDepth, Stop: env.Base()})
+	line, err := repository.MainlineOf(client, snap, m.Env, m.Member).Walk(ctx, m.Base, git.Walk{Max: repository.SearchDepth, Stop: env.Base()})
 	for _, c := range line {
 		earlier, readErr := repository.ReadMerge(snap, prefix, m.Env, c.SHA)
 		err = errors.Join(err, readErr)

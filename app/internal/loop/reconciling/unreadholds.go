@@ -56,7 +56,7 @@ func (r *Reconciler) nextApply(ctx context.Context, client *repository.Client, a
 	if err := errors.Join(repairErr, snapErr, err); err != nil || t.Commit == "" || t.Done || t.Refusal != "" {
 		return next, err
 	}
-	_, merges, err := applying.MergesOf(snap, t)
+	merges, err := applying.MergesOf(snap, t)
 	for _, m := range merges {
 		if m.PR != nil {
 			next.Pulls = append(next.Pulls, *m.PR)

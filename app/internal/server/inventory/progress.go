@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -68,7 +68,7 @@ func (p *progress) readRecent(base string) error {
 			return err
 		}
 		if !recorded && p.age(base) == len(p.view.IDs) {
-			if gap++; gap > recording.FirstContact {
+			if gap++; gap > history.FirstContact {
 				break
 			}
 			continue

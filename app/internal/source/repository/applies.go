@@ -5,14 +5,10 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
 
 // ReadParts returns the records of the applies that applied only some members at a commit, oldest first.
@@ -49,51 +45,6 @@ func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, com
 		}
 	}
 	return nil, nil
-}
-
-// ReadChain returns what some environments that apply first have done with some commits of a line.
-func ReadChain(snap *ledger.Snapshot, prefix string, envs []string, wait time.Duration, line []git.Commit, commits []string) (chain rootstate.Chain, _ error) {
-	for _, env := range envs {
-		earlier := rootstate.Earlier{Name: env, Wait: wait, Applied: map[string]time.Time{}, Merges: map[string]record.Merge{}}
-		for _, commit := range commits {
-			if err := addEarlier(snap, prefix, earlier, line, commit); err != nil {
-				return nil, err
-			}
-		}
-		chain = append(chain, earlier)
-	}
-	return chain, nil
-}
-
-func addEarlier(snap *ledger.Snapshot, prefix string, earlier rootstate.Earlier, line []git.Commit, commit string) error {
-	m, err := ReadMerge(snap, prefix, earlier.Name, commit)
-	if err != nil {
-		return err
-	}
-	if m != nil {
-		if earlier.Merges[commit] = *m; m.Status == string(report.Nothing) && len(m.Changed) == 0 {
-			earlier.Applied[commit] = time.Time{}
-			return nil
-		}
-	}
-	applied, err := FirstWith(snap, prefix, earlier.Name, line, commit)
-	if applied != nil {
-		earlier.Applied[commit], _ = time.Parse(time.RFC3339Nano, applied.Timestamp) // checked when it was parsed
-	}
-	return err
-}
-
-// Recent returns the start of a line, down to the newest commit that an environment had applied completely
-// by a time. It returns nothing if the environment has no base yet.
-func Recent(snap *ledger.Snapshot, prefix string, env rootstate.Env, line []git.Commit, by time.Time) (_ []git.Commit, err error) {
-	commit := env.Base()
-	for applied := env.Applied; err == nil && applied != nil && applied.Timestamp > gate.Timestamp(by); {
-		commit = applied.Base
-		if applied, err = ReadApply(snap, prefix, env.Name, commit); applied != nil && applied.Base == commit {
-			break
-		}
-	}
-	return line[:max(0, slices.Index(SHAs(line), commit))], err
 }
 
 // ReadChanges returns what each run of a commit changed, oldest first. It ignores an invalid record,

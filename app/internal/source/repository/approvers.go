@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -40,7 +41,7 @@ func (s *Site) Approvers(env project.Env, rule *gate.ReviewRule) *Approvers {
 // ApproversOf returns the review rule and the approvers of a pull request whose authors are
 // known. Its reviews are read only if there is an approval to check.
 func (s *Site) ApproversOf(env project.Env, number int, authors []string) (*gate.ReviewRule, *Approvers) {
-	rule := AuthorsRule(authors)
+	rule := gates.AuthorsRule(authors)
 	rule.NeedReview = true
 	who := s.Approvers(env, new(*rule))
 	who.unreadPull = number

@@ -7,16 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/forges"
 )
-
-// unresolvedAuthor marks, in a list of principals, an author whose account is
-// not known. No principal starts like it.
-const unresolvedAuthor = "unresolved:"
 
 // ReviewRule reads a pull request's authors and reviewers.
 func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
@@ -28,7 +25,7 @@ func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string
 	if err != nil {
 		return nil, err
 	}
-	rule := AuthorsRule(authors)
+	rule := gates.AuthorsRule(authors)
 	rule.NeedReview, rule.Reviewers = true, reviewers
 	return rule, nil
 }
@@ -45,19 +42,6 @@ func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, erro
 		plain = append(plain, gate.Review{Principal: s.Repo.Instance.Principal(r.Author.Login), State: string(r.State)})
 	}
 	return gate.StandingReviewers(plain), nil
-}
-
-// AuthorsRule excludes the people who wrote the change and asks for no review.
-func AuthorsRule(authors []string) *gate.ReviewRule {
-	rule := &gate.ReviewRule{}
-	for _, a := range authors {
-		if email, unresolved := strings.CutPrefix(a, unresolvedAuthor); unresolved {
-			rule.Unresolved = append(rule.Unresolved, email)
-		} else {
-			rule.Authors = append(rule.Authors, a)
-		}
-	}
-	return rule
 }
 
 // Authors returns the principals who wrote a change. An address without a known account has the prefix
@@ -159,7 +143,7 @@ func (s *Site) principals(authors forges.Authors) []string {
 		if login, ok := instance.LoginOfEmail(email); ok {
 			out = append(out, instance.Principal(login))
 		} else if email != "" && !instance.MachineEmail(email) {
-			out = append(out, unresolvedAuthor+email)
+			out = append(out, gates.UnresolvedAuthor+email)
 		}
 	}
 	slices.Sort(out)

@@ -8,6 +8,7 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -146,8 +147,7 @@ type Apply struct {
 	// These last only while it runs. decided has every member that may not start, also if the apply is a whole.
 	components map[string]*project.Component
 	identities []rootstate.Identity
-	chain      rootstate.Chain
-	histories  map[string]rootstate.History
+	past       history.Roots
 	revoked    map[string]rootstate.Revocation
 	hotfixes   map[string]*cover.Merge
 	decided    rootstate.Stops
@@ -295,7 +295,7 @@ func planTarget(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 		a.States = &t.records.States
 	}
 	var err error
-	if _, a.Merges, err = MergesOf(t.snap, t); err != nil {
+	if _, a.Merges, err = t.unapplied(t.snap); err != nil {
 		return nil, err
 	}
 	session, err := planAll(ctx, st, in, t, a)

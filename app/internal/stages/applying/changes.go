@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/changes"
@@ -34,7 +35,7 @@ func (a *Apply) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File,
 
 func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Report.Head, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended}
-	origins, err := ReadOrigins(snap, a.Prefix, a.Merges)
+	origins, err := a.records(snap).Origins(a.Merges)
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err
 	}
@@ -42,7 +43,7 @@ func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.Fi
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
-				own := slices.DeleteFunc(slices.Clone(origins), func(o origin) bool { return !included.Affects(o.Merge, name, a.changes) })
+				own := origins.Only(func(m record.Merge) bool { return included.Affects(m, name, a.changes) })
 				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, own)})
 			}
 		}
@@ -79,14 +80,15 @@ func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func (a *Apply) resourceChanges(p *Pass, member string, origins Origins) (all []record.ResourceChange) {
+func (a *Apply) resourceChanges(p *Pass, member string, origins history.Origins) (all []record.ResourceChange) {
 	included := RangeOf(a)
 	add := func(c record.ResourceChange, e changeset.Entry) {
 		pulls, listed := story.Pulls(included, report.PartOf(e))
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}
-		c.Pulls, c.Approvers = pulls, lists.Union(a.approversOfPulls(included.Merges, pulls, member), a.approversOfResource(p, member, e.Address, origins))
+		c.Pulls = pulls
+		c.Approvers = lists.Union(a.approversOfPulls(included.Merges, pulls, member), a.approversOfResource(p, member, origins.Omitting(member, e.Address)))
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {
 			c.Pulls = []int{r.PR}
 		}
@@ -118,14 +120,8 @@ func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member stri
 	return names
 }
 
-// approversOfResource leaves out those who approved only other resources of the member.
-func (a *Apply) approversOfResource(p *Pass, member, address string, origins Origins) []string {
-	var others []string
-	for _, o := range origins {
-		if o.omits(member, address) {
-			others = append(others, o.Commit)
-		}
-	}
+// approversOfResource leaves out the approvers of the merges in others, whose plans had only other resources.
+func (a *Apply) approversOfResource(p *Pass, member string, others []string) []string {
 	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
 		if len(names) > 0 {
 			return names

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -44,12 +45,12 @@ func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Ta
 
 // RuleOnLedger is RuleAt for a gate whose plan is stored on the ledger.
 func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, t Target, line report.Line) (*gate.ReviewRule, error) {
-	a, mergesErr := FromLedger(snap, t)
+	scope, mergesErr := ScopeOf(snap, t)
 	doc, _, err := gating.WaitingFor(snap, t.Prefix, gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, Env: t.Policy.Env.Name}, Digest: line.Digest, Sources: line.Sources})
 	if err := errors.Join(mergesErr, err); err != nil {
 		return nil, err
 	}
-	return RuleAt(ctx, client, a, line.Gate, doc)
+	return history.ReviewRule(ctx, client, scope, line.Gate, doc)
 }
 
 // Range returns the target's commit and the unapplied ones before it, newest first.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -143,7 +144,7 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 			if by == nil {
 				continue
 			}
-			key := keyOf(by)
+			key := history.KeyOf(by)
 			covering[key] = append(covering[key], v.Member)
 			if owners := by.Owners[v.Member]; by.AtGate && len(owners) > 0 { // a merge's record lists its own
 				a.Approvers[ownersKey(key, v.Member)] = owners

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -49,7 +51,7 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 // By root, a run may also follow another member's approval, which retries nothing, or a request, which has
 // ended the holds that it was for.
 func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
-	env, news, err := a.readNews(snap, t, now)
+	env, news, err := readNews(snap, t, a.scope(), now)
 	if a.Seen, a.Retry = news.Approvals, a.attempted(); a.byRoot() {
 		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
 	}
@@ -64,34 +66,33 @@ func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now ti
 }
 
 func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
-	a, err := FromLedger(snap, t)
+	scope, err := ScopeOf(snap, t)
 	if err != nil {
 		return rootstate.Env{}, rootstate.News{}, err
 	}
-	return a.readNews(snap, t, now)
+	return readNews(snap, t, scope, now)
 }
 
 // readNews returns the environment's records, and what has happened since the target's last apply.
-func (a *Apply) readNews(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {
+func readNews(snap *ledger.Snapshot, t Target, scope gates.Scope, now time.Time) (rootstate.Env, rootstate.News, error) {
 	env, envErr := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
-	news, err := a.newsIn(snap, t, env, now)
+	news, err := newsIn(snap, t, scope, env, now)
 	return env, news, errors.Join(envErr, err)
 }
 
-func (a *Apply) newsIn(snap *ledger.Snapshot, t Target, env rootstate.Env, now time.Time) (rootstate.News, error) {
-	approvals, approvalsErr := a.listApprovals(snap, t, env)
-	earlier, err := repository.ReadChain(snap, t.Prefix, t.earlier, t.Policy.Env.Wait, t.line, env.Awaited())
+func newsIn(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.Env, now time.Time) (rootstate.News, error) {
+	approvals, approvalsErr := listApprovals(snap, t, scope, env)
+	earlier, err := history.In(snap, t.Prefix, env.Name).Chain(t.earlier, t.Policy.Env.Wait, t.line, env.Awaited())
 	return env.News(t.Commit, approvals, earlier, now), errors.Join(approvalsErr, err)
 }
 
 // listApprovals returns those of the range's merges, and those at the gates of its commits.
-func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env) (all []rootstate.Approval, _ error) {
-	included := RangeOf(a)
+func listApprovals(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.Env) (all []rootstate.Approval, _ error) {
 	// An older commit returns to the range when one of its roots stops again. Its approvals are used by then.
 	unused := func(roots []string, commit string) []string {
-		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && included.HasApplied(root, commit) })
+		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && scope.HasApplied(root, commit) })
 	}
-	for _, m := range included.Merges {
+	for _, m := range scope.Merges {
 		if m.Approved == nil || m.Provisional {
 			continue
 		}
@@ -101,10 +102,10 @@ func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env
 		}
 		all = append(all, approval)
 	}
-	for i, row := range a.Report.Green.Merges {
-		lines, err := a.earlierLines(snap, i)
+	for i, m := range scope.Merges {
+		lines, err := history.In(snap, t.Prefix, env.Name).AtGates(scope, i)
 		if i == 0 {
-			lines, err = gating.GateLines(snap, t.Prefix, project.OpGreen(row.Commit, t.member))
+			lines, err = gating.GateLines(snap, t.Prefix, scope.OpAt(i))
 		}
 		if err != nil {
 			return nil, err
@@ -115,7 +116,7 @@ func (a *Apply) listApprovals(snap *ledger.Snapshot, t Target, env rootstate.Env
 			}
 			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp, Hotfix: project.IsHotfixGate(l.Gate)}
 			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
-				approval.Roots = unused(gating.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l)), row.Commit)
+				approval.Roots = unused(gates.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l)), m.Commit)
 			}
 			all = append(all, approval)
 		}

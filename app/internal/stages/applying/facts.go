@@ -5,29 +5,63 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
 // RangeOf returns the commits that an apply includes, and how far each member had got before it.
-func RangeOf(a *Apply) rootstate.Range {
-	r := rootstate.Range{Commits: a.Range, Ahead: a.Ahead, Upstream: a.Upstream, Holds: a.Holds}
+func RangeOf(a *Apply) rootstate.Range { return a.span().Range }
+
+// span returns the merges that the apply includes, and how far each member had got before it.
+func (a *Apply) span() rootstate.Span {
+	s := rootstate.Span{Range: rootstate.Range{Commits: a.Range, Ahead: a.Ahead, Upstream: a.Upstream, Holds: a.Holds}, Idle: a.idle()}
 	if a.Unfinished != nil {
-		r.Unfinished = a.Unfinished.Commit
+		s.Unfinished = a.Unfinished.Commit
 	}
-	recorded := make(map[string]*record.Merge, len(a.Merges))
-	for i, m := range a.Merges {
-		recorded[m.Commit] = &a.Merges[i]
-	}
+	var merges []string
 	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
-		r.Merges = append(r.Merges, *cmp.Or(recorded[row.Commit], &record.Merge{Commit: row.Commit}))
+		merges = append(merges, row.Commit)
 	}
-	r.Merges = rootstate.WithNewNames(r.Merges, nil, r.HasApplied)
+	return s.WithMerges(merges, a.Merges)
+}
+
+// scope returns what the apply's gates are about.
+func (a *Apply) scope() gates.Scope {
+	s := gates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
+	if a.Set != nil && a.Set.Document != nil {
+		s.Unchanged = a.Set.NotRun()
+	}
+	return s
+}
+
+func (a *Apply) records(snap *ledger.Snapshot) history.Records {
+	return history.In(snap, a.Prefix, a.Policy.Env.Name)
+}
+
+// approvals returns a reader for the approvals behind the apply.
+func (a *Apply) approvals(st *stage.Stage, site *repository.Site) history.Approvals {
+	r := history.Approvals{Stage: st, Site: site, Policy: a.Policy, Scope: a.scope()}
+	if a.Release != nil {
+		r.Release = &a.Release.gates
+	}
+	r.Unstored = func(d digest.Digest) *gate.Plan {
+		for _, p := range a.RootGates {
+			if digest.Same(p.Asked.Digest, d) {
+				return gatePlan(p.Set)
+			}
+		}
+		return nil
+	}
 	return r
 }
 
@@ -45,7 +79,7 @@ func (a *Apply) path() rootstate.Path {
 func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
-		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.chain, Histories: a.histories, Machine: a.machine.ID, Busy: a.Stops,
+		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.past.Earlier, Histories: a.past.Histories, Machine: a.machine.ID, Busy: a.Stops,
 		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked,
 	}
 	if a.Set == nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -156,7 +157,7 @@ func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
 	var refused []string
 	for _, p := range a.RootGates {
 		if gating.Refused(snap, a.Prefix, p.Set.Document, p.Set.Shown().Hash()) {
-			refused = append(refused, gating.MembersOf(p.Set.Document)...)
+			refused = append(refused, gates.MembersOf(p.Set.Document)...)
 		}
 	}
 	if !a.byRoot() || len(refused) == 0 && gating.Withheld(a.Set.Document) == "" {

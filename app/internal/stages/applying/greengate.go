@@ -6,13 +6,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -41,52 +36,6 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	a.Before.Covering = nil // this approval is for all that remains
 	a.Gates = []Opened{{Gate: q.Query.Gate, Digest: q.Query.Digest, Sources: out.Basis.Sources}}
 	return nil
-}
-
-// greenRule excludes the authors of the commit's merges and requires no review. While a merge has no
-// record, its authors are unknown and no approval counts. A correction has no authors or reviews,
-// except for the person who asked for a replacement.
-func (a *Apply) greenRule() *gate.ReviewRule {
-	if r := a.Correction.repair(); r != nil && a.Policy.ReviewRules {
-		return repository.AuthorsRule([]string{r.By})
-	}
-	if !a.Policy.ReviewRules || a.Correction != nil {
-		return nil
-	}
-	var authors []string
-	recorded := map[string]bool{}
-	for _, m := range a.Merges {
-		authors = append(authors, m.Authors...)
-		recorded[m.Commit] = true
-	}
-	rule := repository.AuthorsRule(authors)
-	for _, m := range a.Report.Green.Merges {
-		if !recorded[m.Commit] {
-			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
-		}
-	}
-	return rule
-}
-
-// rootsRule is greenRule for some members of an apply by root, or for all if doc is nil. Only the merges
-// that they carry matter, and only a person who wrote all of those is excluded.
-func (a *Apply) rootsRule(doc *changeset.Document) *gate.ReviewRule {
-	rule, included := &gate.ReviewRule{}, RangeOf(a)
-	for _, m := range included.Merges {
-		if doc != nil && !included.Carries(m, gating.MembersOf(doc)...) {
-			continue
-		}
-		if m.Status == "" {
-			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
-			continue
-		}
-		merge, own := recording.AsIncluded(m), repository.AuthorsRule(m.Authors)
-		if rule.Authors = lists.Among(rule.Authors, own.Authors); len(rule.Merges) == 0 {
-			rule.Authors = own.Authors
-		}
-		rule.Merges, rule.Unresolved = append(rule.Merges, merge), lists.Union(rule.Unresolved, own.Unresolved)
-	}
-	return rule
 }
 
 // wait refuses the apply at its closed gate, and adds the command that opens it.

@@ -21,11 +21,11 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	a := &Apply{Merges: []record.Merge{{Commit: one, Authors: []string{"github:bob"}}}}
 	a.Set = &planning.PlanSet{}
 	a.Report.Green = &report.Green{Commit: two, Merges: []report.Merge{{Commit: two}, {Commit: one}}}
-	if rule := a.greenRule(); rule != nil {
+	if rule := a.scope().WholeRule(); rule != nil {
 		t.Errorf("without the review rule there is one: %+v", rule)
 	}
 	a.Policy.ReviewRules = true
-	rule := a.greenRule()
+	rule := a.scope().WholeRule()
 	if diff := cmp.Diff(&gate.ReviewRule{Authors: []string{"github:bob"}, Unrecorded: []string{two[:12]}}, rule); diff != "" {
 		t.Errorf("rule (-want +got):\n%s", diff)
 	}

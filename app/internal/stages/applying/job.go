@@ -63,7 +63,7 @@ func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	if err != nil {
 		return err
 	}
-	_, merges, err := MergesOf(snap, t)
+	merges, err := MergesOf(snap, t)
 	if err != nil || len(merges) > 0 && merges[0].Commit == t.Commit && !slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Provisional }) {
 		return err
 	}

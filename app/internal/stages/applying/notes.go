@@ -20,8 +20,8 @@ func (a *Apply) Asked() []note.Asked {
 	for _, p := range a.Further() {
 		if p.Asked != nil {
 			out = append(out, note.Asked{Gate: p.Asked.Gate, Document: p.Set.Document, RunsCode: p.Set.RunsCode(), Details: p.Set.Details()})
-			if a.greenRule() != nil && slices.Contains(a.RootGates, p) {
-				rule := a.rootsRule(p.Set.Document)
+			if a.scope().WholeRule() != nil && slices.Contains(a.RootGates, p) {
+				rule := a.scope().RootsRule(p.Set.Document)
 				out[len(out)-1].Excluded, out[len(out)-1].Merges = slices.Concat(rule.Authors, rule.Unresolved), rule.Merges
 			}
 		}
@@ -68,10 +68,10 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 	if ok {
 		ask.Missing = waits.Missing
 	}
-	if rule := a.greenRule(); rule != nil {
-		ask.Review = a.Report.Status == report.Waiting && (!ok || len(a.reviewedPulls(waits.Set.Document)) > 0)
+	if rule := a.scope().WholeRule(); rule != nil {
+		ask.Review = a.Report.Status == report.Waiting && (!ok || len(a.scope().ReviewedPulls(waits.Set.Document)) > 0)
 		if ok && a.byRoot() {
-			rule, ask.Review = a.rootsRule(waits.Set.Document), ask.Review && (waits.Wave > 0 || slices.Contains(a.ComponentGates, waits))
+			rule, ask.Review = a.scope().RootsRule(waits.Set.Document), ask.Review && (waits.Wave > 0 || slices.Contains(a.ComponentGates, waits))
 		}
 		if ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved); a.byRoot() {
 			ask.Merges = rule.Merges

@@ -127,13 +127,13 @@ func DueBeside(ctx context.Context, client *repository.Client, t Target, newest 
 	if err != nil || len(left) == 0 {
 		return false, err
 	}
-	a, rangeErr := FromLedger(snap, t)
+	scope, rangeErr := ScopeOf(snap, t)
 	env, err := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
 	if err := errors.Join(rangeErr, err); err != nil {
 		return false, err
 	}
 	env.Holds.Stopped, env.Holds.Commit, env.Holds.Seen = left, t.Commit, newest.Seen
-	news, err := a.newsIn(snap, t, env, now)
+	news, err := newsIn(snap, t, scope, env, now)
 	return news.Resumes(true), err
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -22,7 +23,7 @@ import (
 type Pass struct {
 	Set   *planning.PlanSet `json:"set,omitempty"`
 	State run.State         `json:"state"`
-	// Covering maps approved plans, by keyOf, to the members they cover, and Gates lists the opened gates. All
+	// Covering maps approved plans, by history.KeyOf, to the members they cover, and Gates lists the opened gates. All
 	// these approvals must stay valid.
 	Covering map[string][]string `json:"covering,omitempty"`
 	Gates    []Opened            `json:"gates,omitempty"`
@@ -140,7 +141,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
 		}
 	}
-	plans, err := approvals{Stage: st, site: site, snap: snap, apply: a, only: counts}.read(ctx)
+	plans, err := a.approvals(st, site).Recheck(ctx, snap, counts)
 	for _, p := range plans {
 		switch {
 		case p.LostReliance != "":
@@ -148,7 +149,7 @@ func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site,
 		case p.Revoked:
 			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
 		}
-		for _, member := range a.current().Covering[keyOf(&p)] {
+		for _, member := range a.current().Covering[history.KeyOf(&p)] {
 			if p.Lacks[member] != "" {
 				return p.Lacks[member], nil
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -105,9 +106,9 @@ func tracePromote(ctx context.Context, session *planning.Session, in PromoteInpu
 		return nil, err
 	}
 	t.earlier, t.Policy.Env.ByRoot = nil, true // so that the commit's own gates count
-	green, err := FromLedger(snap, t)
-	if err == nil && (in.Site.Forge != nil || !t.Policy.ReviewRules && !t.Policy.Rule(green.Op, t.Policy.Env.Gate).Signed()) {
-		approved, err = approvedPlans(ctx, session.Stage, in.Site, snap, green)
+	green, err := ScopeOf(snap, t)
+	if err == nil && (in.Site.Forge != nil || !t.Policy.ReviewRules && !t.Policy.Rule(project.OpGreen(t.Commit, in.Member), t.Policy.Env.Gate).Signed()) {
+		approved, err = history.Approvals{Stage: session.Stage, Site: in.Site, Policy: t.Policy, Scope: green}.Plans(ctx, snap, cover.Side{})
 	}
 	if err != nil {
 		return nil, err
@@ -187,9 +188,11 @@ func openRelease(ctx context.Context, st *stage.Stage, in PromoteInput, t Target
 	if err != nil {
 		return err
 	}
-	if a.Report.Green.Merges, _, err = MergesOf(snap, t); err != nil {
+	commits, records, err := t.unapplied(snap)
+	if err != nil {
 		return err
 	}
+	a.Report.Green.Merges = mergeRows(commits, records)
 	a.heldBefore()
 	a.printRelease(session)
 	return nil

@@ -10,11 +10,11 @@ import (
 
 // Resumption decides what a person's request resumes of a target's apply.
 func Resumption(t Target, ask rootstate.Request) (rootstate.Resumption, error) {
-	a, err := FromLedger(t.snap, t)
+	scope, err := ScopeOf(t.snap, t)
 	if err != nil {
 		return rootstate.Resumption{}, err
 	}
-	return t.records.Resume(RangeOf(a), t.Policy.Env.ByRoot, ask), nil
+	return t.records.Resume(scope.Range, t.Policy.Env.ByRoot, ask), nil
 }
 
 // EndHolds ends the holds after a cancel, a failure or a lost step, because a person has asked for an apply.

@@ -215,7 +215,7 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 		}
 		return cover.ByApproved(side, set.Side(), set.NotRun()), under, nil
 	}
-	merges, err := approvedPlans(ctx, ex.Stage, ex.in.Site, snap, a)
+	merges, err := a.approvals(ex.Stage, ex.in.Site).Plans(ctx, snap, a.Set.Side())
 	if err != nil {
 		return cover.Report{}, nil, err
 	}

@@ -8,10 +8,11 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -117,7 +118,8 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
 	}
 	if env.Base() == "" {
-		if env.First, err = recording.RecordedFrom(snap, t.Prefix, in.Env, t.line); err != nil {
+		env.First, err = history.In(snap, t.Prefix, in.Env).RecordedFrom(t.line)
+		if err != nil {
 			return err
 		}
 	}
@@ -246,4 +248,33 @@ func notGreen(commit, branch string, counting green.Counting) string {
 		return fmt.Sprintf("%s is not green: %s", project.Short(commit), p)
 	}
 	return fmt.Sprintf("%s has no valid ci/green tag on %s, or was revoked", project.Short(commit), branch)
+}
+
+// unapplied returns the merges that an apply of the target includes, newest first, and their records.
+func (t *Target) unapplied(snap *ledger.Snapshot) ([]string, []record.Merge, error) {
+	return history.In(snap, t.Prefix, t.Policy.Env.Name).Unapplied(repository.Between(t.line, t.Commit, t.base))
+}
+
+// MergesOf returns the records of the merges that an apply of a target includes, newest first.
+func MergesOf(snap *ledger.Snapshot, t Target) ([]record.Merge, error) {
+	_, records, err := t.unapplied(snap)
+	return records, err
+}
+
+// ScopeOf returns what the gates of a target are about, as far as the ledger tells without a plan.
+func ScopeOf(snap *ledger.Snapshot, t Target) (gates.Scope, error) {
+	s := gates.Scope{Member: t.member, Env: t.Policy.Env, ReviewRules: t.Policy.ReviewRules, Path: rootstate.GreenApply}
+	s.Range = rootstate.Range{Commits: Range(t), Ahead: t.ahead, Upstream: map[string][]string{}}
+	for name, stop := range t.records.Holds.Stopped {
+		s.Upstream[name] = stop.Upstream
+	}
+	s.Idle = t.records.States.Idle
+	if c := t.correction; c != nil {
+		s.Path = rootstate.Correction
+		s.Repair = c.Repair
+		s.Idle = c.Idle
+	}
+	merges, records, err := t.unapplied(snap)
+	s.Span = s.WithMerges(merges, records)
+	return s, err
 }

@@ -1,16 +1,16 @@
 package applying
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -34,7 +34,7 @@ func Ask(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledg
 // that only wait again.
 func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
 	if a.Release == nil && a.Report.Green != nil {
-		if n, err := a.countEarlier(snap); err != nil || n != a.EarlierApprovals {
+		if n, err := a.records(snap).CountAtGates(a.scope()); err != nil || n != a.EarlierApprovals {
 			return err == nil, err
 		}
 	}
@@ -72,58 +72,15 @@ func approvedAt(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 }
 
 // questionAt returns the query and the approvers for one of the apply's gates.
-func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, g Opened, doc *changeset.Document) (gating.Question, error) {
-	if a.Release != nil {
-		return a.Release.gates.Question(a.opOf(g), g.Gate, g.Digest, ""), nil
-	}
-	q := gating.Query(st, a.Policy, a.Op, g.Digest)
-	q.Gate, q.OnlyEnv, q.Rule = g.Gate, q.OnlyEnv && g.Gate == a.Policy.Env.Gate, a.ruleAt(g)
-	q.Related = a.related(0)
+func questionAt(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, at Opened, doc *changeset.Document) (gating.Question, error) {
+	g := gates.Gate{Op: a.opOf(at), Name: at.Gate, Digest: at.Digest}
 	for _, p := range a.ComponentGates {
-		if p.Asked.Gate == g.Gate {
-			q.Refuse = lists.Union(slices.Clone(q.Refuse), p.Unenforced)
+		if p.Asked.Gate == at.Gate {
+			g.Kind = gates.Component
+			g.Unenforced = p.Unenforced
 		}
 	}
-	if project.IsRootGate(a.Policy.Env.Gate, g.Gate) {
-		snap, err := site.Snapshot(ctx)
-		if err != nil {
-			return gating.Question{}, err
-		}
-		q.Exclude = func(approval gate.Record) string {
-			by, err := approvals{snap: snap, apply: a}.revokedAfter(0, approval, doc)
-			if err != nil {
-				return err.Error()
-			} else if by != "" {
-				return "the approval was revoked by " + by
-			}
-			return ""
-		}
-	}
-	rule, err := RuleAt(ctx, site, a, g.Gate, doc)
-	who := site.Approvers(a.Policy.Env, rule)
-	if slices.ContainsFunc(a.ComponentGates, func(p *Pass) bool { return p.Asked.Gate == g.Gate }) {
-		repository.WithoutOwners(who)
-	}
-	return gating.Question{Site: site, Member: a.Member, Query: q, Approvers: who}, err
-}
-
-// related returns the ops whose owners and waivers count at the gates of the commit at a position.
-func (a *Apply) related(position int) (r gate.Related) {
-	if a.Correction != nil || a.Report.Green == nil {
-		return r
-	}
-	merges, commits, included := a.Report.Green.Merges, map[string]string{}, RangeOf(a)
-	for _, row := range merges {
-		op := project.OpGreen(row.Commit, a.Member)
-		if r.Ops, commits[op] = append(r.Ops, op), row.Commit; row.PR != nil {
-			op = project.OpPull(*row.PR, a.Member)
-			r.Ops, commits[op] = append(r.Ops, op), row.Commit
-		}
-	}
-	r.Used = func(op, member string) bool {
-		return commits[op] != "" && included.HasApplied(member, commits[op]) && !included.HasApplied(member, merges[position].Commit)
-	}
-	return r
+	return a.approvals(st, site).Question(ctx, g, doc)
 }
 
 // ruleAt returns the quorum and signature rule of one of the apply's gates.
@@ -134,57 +91,9 @@ func (a *Apply) ruleAt(g Opened) project.ApprovalRule {
 	return a.Policy.Rule(a.opOf(g), g.Gate)
 }
 
-// RuleAt returns the review rule of one of the apply's gates. After the main gate, an approver also
-// needs an approving review on an approved pull request that planned a member of doc, or on any of them
-// if doc is nil. Without such a pull request nobody could have one, so the main gate's rule applies.
+// RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	rule, main := a.greenRule(), a.Policy.Env.Gate
-	if rule != nil && a.byRoot() {
-		if rule = a.rootsRule(doc); gateName == main || project.IsRootGate(main, gateName) { // a round applies as a whole
-			rule.Carried = map[string][]string{}
-			included := RangeOf(a)
-			for _, member := range gating.MembersOf(doc) {
-				rule.Carried[member] = included.Carried(member)
-			}
-		}
-	}
-	if unreviewed := a.unreviewed(a.running(doc)); a.Policy.ReviewRules && len(unreviewed) > 0 {
-		rule = cmp.Or(rule, &gate.ReviewRule{})
-		rule.Unreviewed = unreviewed
-	}
-	if rule == nil || a.Correction != nil || gateName == main || project.IsRootGate(main, gateName) || a.byRoot() && project.RoundOf(main, gateName) > 0 {
-		return rule, nil
-	}
-	if site.Forge == nil {
-		return nil, repository.ErrNoReviews
-	}
-	for _, number := range a.reviewedPulls(doc) {
-		reviewers, err := site.CurrentReviewers(ctx, number)
-		if err != nil {
-			return nil, err
-		}
-		rule.NeedReview, rule.Reviewers = true, append(rule.Reviewers, reviewers...)
-	}
-	return rule, nil
-}
-
-// running returns the members of a plan that may have changes, or nil for a nil plan.
-func (a *Apply) running(doc *changeset.Document) []string {
-	var notRun map[string]bool
-	if a.Set != nil {
-		notRun = a.Set.NotRun()
-	}
-	return slices.DeleteFunc(gating.MembersOf(doc), func(name string) bool { return notRun[name] && cover.Nothing(doc, name, true) })
-}
-
-// reviewedPulls returns the approved pull requests that planned a member of doc, or all if doc is nil.
-func (a *Apply) reviewedPulls(doc *changeset.Document) (numbers []int) {
-	for _, m := range a.Merges {
-		if m.Approved != nil && (doc == nil || slices.ContainsFunc(doc.Members, func(c changeset.Member) bool { return m.Sources[c.Member] != "" })) {
-			numbers = append(numbers, *m.PR)
-		}
-	}
-	return numbers
+	return history.ReviewRule(ctx, site, a.scope(), gateName, doc)
 }
 
 // Opens reports whether a decision's approval was given for the sources of a pass.

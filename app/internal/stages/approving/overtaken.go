@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -87,6 +86,6 @@ func (in HandApproval) commitsSinceGreen(ctx context.Context, snap *ledger.Snaps
 	if err != nil {
 		return nil, err
 	}
-	line, err := repository.MainlineOf(in.Site, snap, a.Env, in.Member).Walk(ctx, tip, git.Walk{Max: recording.SearchDepth})
+	line, err := repository.MainlineOf(in.Site, snap, a.Env, in.Member).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
 	return line[:1+slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })], err
 }

@@ -267,7 +267,7 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 			return nil, err
 		}
 	}
-	line, err := repository.MainlineOf(in.Site, snap, env, in.Member).Walk(ctx, tip, git.Walk{Max: recording.SearchDepth})
+	line, err := repository.MainlineOf(in.Site, snap, env, in.Member).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
 	for i, c := range line {
 		if c.CommitterTime.Before(after) && c.SHA != change.MergeCommit {
 			continue

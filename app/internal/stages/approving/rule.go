@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -16,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
@@ -129,16 +129,15 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if t.Refusal != "" {
 		return nil, &failure.Refusal{Message: t.Refusal}
 	}
-	apply, err := applying.FromLedger(snap, t)
+	scope, err := applying.ScopeOf(snap, t)
 	if err != nil {
 		return nil, err
 	}
 	newer := func(commit string) bool { return repository.Older(line, line[at].SHA, commit) }
-	apply.Report.Green.Merges = slices.DeleteFunc(apply.Report.Green.Merges, func(m report.Merge) bool { return newer(m.Commit) })
-	apply.Merges = slices.DeleteFunc(apply.Merges, func(m record.Merge) bool { return newer(m.Commit) })
+	scope.Span = scope.WithMerges(slices.DeleteFunc(scope.MergeCommits(), newer), scope.Records)
 	doc := in.Document
 	if doc == nil || !doc.Verify() || !gating.BindsDocument(doc, a.Digest) { // of another plan
 		doc = gating.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
 	}
-	return applying.RuleAt(ctx, in.Site, apply, a.Gate, doc)
+	return history.ReviewRule(ctx, in.Site, scope, a.Gate, doc)
 }

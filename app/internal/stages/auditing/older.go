@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/project"
@@ -63,7 +65,7 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 		return run, err
 	}
 	origins, err := e.originsOf(r)
-	for _, name := range gating.MembersOf(plan.Doc) {
+	for _, name := range gates.MembersOf(plan.Doc) {
 		if isPart(r) && !slices.Contains(r.Members, name) {
 			continue
 		}
@@ -79,19 +81,14 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 	return run, err
 }
 
-func (e *environment) originsOf(r record.Apply) (applying.Origins, error) {
+func (e *environment) originsOf(r record.Apply) (history.Origins, error) {
 	if _, known := e.index[r.Base]; !known {
 		e.gap(r.Commit, codeOffBranch, "the history of "+project.Short(r.Commit)+" is not in this clone, so its pull requests are missing; fetch its branch in full")
 		return nil, nil
 	}
-	var merges []record.Merge
-	for _, c := range repository.Between(e.line, r.Commit, r.Base) {
-		m, err := repository.ReadMerge(e.snap, e.prefix, e.name, c.SHA)
-		if err != nil {
-			e.gap(r.Commit, codeUnreadable, err.Error())
-		} else if m != nil && m.Status != string(report.Nothing) {
-			merges = append(merges, *m)
-		}
+	merges, unreadable := e.records().Merges(repository.SHAs(repository.Between(e.line, r.Commit, r.Base)))
+	for _, file := range unreadable {
+		e.gap(r.Commit, codeUnreadable, file.Err.Error())
 	}
-	return applying.ReadOrigins(e.snap, e.prefix, merges)
+	return e.records().Origins(slices.DeleteFunc(merges, func(m record.Merge) bool { return m.Status == string(report.Nothing) }))
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
@@ -33,7 +32,7 @@ func (t *tracer) finished() ([]string, error) {
 		return t.record.Members, nil
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
-	return gating.MembersOf(plan.Doc), err
+	return gates.MembersOf(plan.Doc), err
 }
 
 // hasApplied reports whether a partial apply had brought a member to a commit or past it.
@@ -66,20 +65,20 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
 	rule := &gate.ReviewRule{Carried: map[string][]string{}}
-	for _, member := range gating.MembersOf(plan.Doc) {
+	for _, member := range gates.MembersOf(plan.Doc) {
 		rule.Carried[member] = nil
 		for _, m := range t.carried(merges, []string{member}) {
 			rule.Carried[member] = append(rule.Carried[member], m.Commit)
 		}
 	}
-	for _, m := range t.carried(merges, gating.MembersOf(plan.Doc)) {
-		rule.Merges = append(rule.Merges, recording.AsIncluded(m))
+	for _, m := range t.carried(merges, gates.MembersOf(plan.Doc)) {
+		rule.Merges = append(rule.Merges, gates.AsIncluded(m))
 	}
 	return rule, err
 }
 
 func excluding(authors []string) *gate.ReviewRule {
-	return &gate.ReviewRule{Authors: repository.AuthorsRule(authors).Authors}
+	return &gate.ReviewRule{Authors: gates.AuthorsRule(authors).Authors}
 }
 
 // isRootsGate reports whether a gate of the applied commit approved some members' plans, as a merge does.

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -156,14 +156,13 @@ func (t *tracer) approvedAnywhere(who string, merges []record.Merge) (bool, erro
 	return false, nil
 }
 
+func (e *environment) records() history.Records { return history.In(e.snap, e.prefix, e.name) }
+
 // readMerges returns the merge records of the applied range, newest first.
-func (t *tracer) readMerges() (merges []record.Merge) {
-	for _, c := range t.applied() {
-		if m, err := repository.ReadMerge(t.snap, t.prefix, t.name, c); err != nil {
-			t.fail(codeUnreadable, record.MergePath(t.prefix, t.name, c)+": "+err.Error())
-		} else if m != nil {
-			merges = append(merges, *m)
-		}
+func (t *tracer) readMerges() []record.Merge {
+	merges, unreadable := t.records().Merges(t.applied())
+	for _, file := range unreadable {
+		t.fail(codeUnreadable, file.Path+": "+file.Err.Error())
 	}
 	return merges
 }
@@ -242,7 +241,7 @@ func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
 	t.earlier = append(t.earlier, cover.Merge{
 		AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, Lacks: v.Lacks,
-		OnTopOf: t.onTopOf(commit), Applied: recording.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, commit, commit),
+		OnTopOf: t.onTopOf(commit), Applied: history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, commit, commit),
 	})
 	return err
 }
@@ -287,7 +286,7 @@ func (t *tracer) inferGates() ([]record.Gate, error) {
 
 // checkMerge verifies the approval of a merge, and returns it for the coverage test.
 func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
-	q, facts := recording.MergeQuery(t.policy, m)
+	q, facts := history.MergeQuery(t.policy, m)
 	v, err := t.decide(q, facts, excluding(m.Authors))
 	if err != nil {
 		return cover.Merge{}, err
@@ -300,10 +299,10 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	default:
 		t.count(q, v)
 	}
-	side, err := recording.MergeSide(t.snap, t.prefix, t.policy, m)
+	side, err := history.MergeSide(t.snap, t.prefix, t.policy, m)
 	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side, Lacks: v.Lacks}
 	if v.Basis != nil {
-		merge.OnTopOf, merge.Applied = t.onTopOf(v.Basis.Base), recording.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, v.Basis.Base, m.Commit)
+		merge.OnTopOf, merge.Applied = t.onTopOf(v.Basis.Base), history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, v.Basis.Base, m.Commit)
 	}
 	return merge, err
 }

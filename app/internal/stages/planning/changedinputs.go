@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
@@ -54,7 +55,7 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 			if err != nil {
 				return err
 			}
-			files, err := s.in.changedUnreviewed(ctx, passed[m.name].Merges, inputs)
+			files, err := history.UnreviewedInputs(ctx, s.in.Site.Clone, passed[m.name].Merges, inputs)
 			if err != nil {
 				return err
 			}
@@ -63,26 +64,6 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 		m.planned.Planned.ChangedInputs = slices.Compact(slices.Sorted(slices.Values(changed)))
 	}
 	return nil
-}
-
-// changedUnreviewed returns the inputs that merges changed with an empty plan and without their owners. That
-// code takes effect with the root's next changes.
-func (in PlanInput) changedUnreviewed(ctx context.Context, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
-	for _, m := range merges {
-		if !m.Unreviewed {
-			continue
-		}
-		base := cmp.Or(m.Base, m.Commit+"^")
-		if _, err := in.Site.Clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack it
-			return inputs.Files(), context.Cause(ctx)
-		}
-		edited, err := in.Site.Clone.ChangedFiles(ctx, base, m.Commit)
-		if err != nil {
-			return nil, err
-		}
-		changed = append(changed, codeAmong(inputs, edited, func(file string) bool { return onlyLayout(ctx, in.Site.Clone, file, base, m.Commit) })...)
-	}
-	return changed, nil
 }
 
 // comparedWith returns the commits since which a member's changes need their owners: the base of a pull request,
@@ -113,8 +94,7 @@ func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, 
 // changedSince returns those of the edited files that change a member's code. A deleted or renamed file
 // counts if it was an input at base.
 func (in PlanInput) changedSince(ctx context.Context, base, member string, inputs *tfscan.Inputs, edited []string) ([]string, error) {
-	isLayout := func(file string) bool { return onlyLayout(ctx, in.Site.Clone, file, base, in.Checkout.Commit) }
-	changed := codeAmong(inputs, edited, isLayout)
+	changed := history.CodeAmong(ctx, in.Site.Clone, inputs, edited, base, in.Checkout.Commit)
 	deleted := slices.DeleteFunc(lists.Without(edited, inputs.Among(edited)), func(file string) bool {
 		_, err := os.Lstat(filepath.Join(in.Checkout.Dir, file))
 		return err == nil
@@ -130,7 +110,7 @@ func (in PlanInput) changedSince(ctx context.Context, base, member string, input
 		member = cmp.Or(before.rootWith(member, in.scope.stateOf(member)), member)
 	}
 	if then := before.inputsByMember()[member]; then != nil {
-		changed = append(changed, codeAmong(then, deleted, isLayout)...)
+		changed = append(changed, history.CodeAmong(ctx, in.Site.Clone, then, deleted, base, in.Checkout.Commit)...)
 	}
 	return changed, nil
 }

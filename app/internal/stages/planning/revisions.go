@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
@@ -112,7 +113,7 @@ func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to 
 	if err != nil || inputs == nil {
 		return all, err
 	}
-	files := codeAmong(inputs, all, func(file string) bool { return onlyLayout(ctx, r.in.Site.Clone, file, from, to) })
+	files := history.CodeAmong(ctx, r.in.Site.Clone, inputs, all, from, to)
 	declarations := slices.DeleteFunc(all, func(file string) bool { return !now.declares(file) })
 	if len(declarations) == 0 {
 		return files, nil

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -44,7 +44,7 @@ func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []lan
 	if err != nil {
 		return nil, err
 	}
-	landings, err := repository.Landings(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name, line)
+	landings, err := history.In(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name).Landings(line)
 	if err != nil {
 		return nil, err
 	}

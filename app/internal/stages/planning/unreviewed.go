@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -37,16 +37,5 @@ func (s *Session) idleMerges(ctx context.Context) (map[string]record.Idle, error
 	if err != nil {
 		return nil, s.in.unlessWithoutRules(ctx, err)
 	}
-	var env rootstate.Env
-	for _, name := range append([]string{s.in.Env.Name}, s.Former()...) {
-		records, err := repository.ReadStates(snap, project.LedgerPrefix(s.in.Project.Member), name)
-		if err != nil {
-			return nil, err
-		}
-		env.Inherit(records)
-	}
-	if len(env.States.Idle) > 0 {
-		env.Follow(s.Identities())
-	}
-	return env.States.Idle, nil
+	return history.In(snap, project.LedgerPrefix(s.in.Project.Member), s.in.Env.Name).Idle(s.Former(), s.Identities)
 }

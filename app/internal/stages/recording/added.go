@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -76,10 +77,7 @@ func (in RecordInput) basesAt(snap *ledger.Snapshot, prefix string, d *project.D
 	}
 	bases := map[string]string{}
 	for _, name := range names {
-		env, err := repository.ReadDeployed(snap, prefix, name)
-		if err == nil && env.Base() == "" {
-			env.First, err = RecordedFrom(snap, prefix, name, line)
-		}
+		env, err := history.In(snap, prefix, name).Deployed(line)
 		if err != nil {
 			return nil, err
 		}

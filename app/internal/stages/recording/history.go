@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -83,7 +84,7 @@ func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err 
 	if err != nil {
 		return false, err
 	}
-	landings, err := repository.Landings(t.snap, t.prefix(), t.Policy.Env.Name, line)
+	landings, err := history.In(t.snap, t.prefix(), t.Policy.Env.Name).Landings(line)
 	if err != nil {
 		return false, err
 	}

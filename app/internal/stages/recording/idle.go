@@ -6,10 +6,9 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -28,7 +27,7 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 	if len(members) == 0 {
 		return nil
 	}
-	if files, err := planning.LayoutEdits(ctx, r.in.Site.Clone, m.Base, m.Commit); err != nil || len(files) == 0 {
+	if files, err := history.LayoutEdits(ctx, r.in.Site.Clone, m.Base, m.Commit); err != nil || len(files) == 0 {
 		return err
 	}
 	revs := planning.NewRevisions(r.Stage, r.in.Site, r.policy.Env, m.Member, plan.Shown)
@@ -98,15 +97,9 @@ func (r *recording) headReviewers(ctx context.Context) ([]string, error) {
 	return gate.StandingReviewers(plain), nil
 }
 
-// UnreviewedIn returns the merges that some members, or all if members is nil, have deployed without an approval.
-func UnreviewedIn(snap *ledger.Snapshot, prefix, env string, members []string) ([]cover.Included, error) {
-	records, err := repository.ReadStates(snap, prefix, env)
-	return rootstate.Range{}.Unreviewed(records.States.Idle, members), err
-}
-
 // RepairRule returns the review rule for a new approval of a replacement, whose requester counts as its author.
 func RepairRule(snap *ledger.Snapshot, member string, r record.Repair) (_ *gate.ReviewRule, err error) {
-	rule := repository.AuthorsRule([]string{r.By})
-	rule.Unreviewed, err = UnreviewedIn(snap, project.LedgerPrefix(member), r.Env, nil)
+	rule := gates.AuthorsRule([]string{r.By})
+	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(member), r.Env).Unreviewed(nil)
 	return rule, err
 }

@@ -36,8 +36,6 @@ func (l landing) base() string {
 const (
 	// relinkDepth is how far below the tip a record without a pull request is completed.
 	relinkDepth = 20
-	// SearchDepth is how far below the tip the merge of a pull request is looked for.
-	SearchDepth = 500
 	// linkWait is how long a forge gets to mark a pull request merged after it moved the branch.
 	linkWait = 3 * time.Second
 )
@@ -169,7 +167,7 @@ func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engi
 		if c.Repo.ID != s.Repo.ID || c.BaseBranch != branch || c.State != engine.Merged {
 			continue
 		}
-		if c.MergeCommit, err = MergeCommit(ctx, s, c); err != nil {
+		if c.MergeCommit, err = repository.MergeCommit(ctx, s, c); err != nil {
 			return engine.Change{}, false, err
 		}
 		if c.MergeCommit == sha {
@@ -199,45 +197,6 @@ func awaitLink(ctx context.Context, s *repository.Site, sha, branch string) (eng
 	return mergedBy(ctx, s, sha, branch)
 }
 
-// MergeCommit returns the last commit that a merged pull request added to its base branch.
-// After a fast-forward merge train, GitLab names the head although it merged a rebased copy.
-func MergeCommit(ctx context.Context, s *repository.Site, change engine.Change) (string, error) {
-	if s.Repo.Instance.Kind != engine.GitLab || change.MergeCommit != change.Head {
-		return change.MergeCommit, nil
-	}
-	tip, err := s.TipOf(ctx, change.BaseBranch)
-	if err != nil {
-		return "", err
-	}
-	own, err := ownCommits(ctx, s, change, tip)
-	if err != nil || len(own) == 0 {
-		return change.MergeCommit, err
-	}
-	line, err := s.Clone.FirstParents(ctx, tip, git.Walk{Stop: change.Head, Max: SearchDepth})
-	if err != nil {
-		return "", err
-	}
-	for _, c := range line {
-		if id, err := s.Clone.Authorship(ctx, c.SHA); err != nil || slices.Contains(own, id) {
-			return c.SHA, err
-		}
-	}
-	return change.MergeCommit, nil
-}
-
-// ownCommits identifies the commits of a pull request that base does not have.
-func ownCommits(ctx context.Context, s *repository.Site, change engine.Change, base string) ([]string, error) {
-	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
-		return nil, err
-	}
-	commits, err := s.Clone.Commits(ctx, base, change.Head)
-	ids := make([]string, len(commits))
-	for i := 0; i < len(commits) && err == nil; i++ {
-		ids[i], err = s.Clone.Authorship(ctx, commits[i].SHA)
-	}
-	return ids, err
-}
-
 // rebasedWith finds the earlier commits of a rebase or fast-forward merge. Forges name only
 // the last one, and do not say which method was used.
 func rebasedWith(ctx context.Context, s *repository.Site, mainline repository.Mainline, l landing) ([]git.Commit, error) {
@@ -248,7 +207,7 @@ func rebasedWith(ctx context.Context, s *repository.Site, mainline repository.Ma
 	if err != nil { // the branch was rewritten since
 		base = l.commit.Parent
 	}
-	own, err := ownCommits(ctx, s, l.change, base)
+	own, err := repository.OwnCommits(ctx, s, l.change, base)
 	if err != nil || len(own) < 2 {
 		return nil, err
 	}

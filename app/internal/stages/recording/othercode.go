@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
@@ -42,7 +43,7 @@ func (t *tracer) byPull(ctx context.Context, change, later baseChange, member st
 	if err != nil || !v.Open || v.Lacks[member] != "" {
 		return none, nil, err
 	}
-	side, err := MergeSide(t.snap, t.prefix(), t.Policy, *m)
+	side, err := history.MergeSide(t.snap, t.prefix(), t.Policy, *m)
 	if err != nil || !cover.Shows(side.Doc, member) {
 		return none, nil, err
 	}
@@ -113,7 +114,7 @@ func (t *tracer) vouches(ctx context.Context, r record.Reliance, commit, member 
 		}
 	}
 	if _, known := t.valid[r]; !known {
-		t.valid[r], err = RelianceValid(ctx, t.Stage, t.Site, t.snap, t.prefix(), t.Policy, r)
+		t.valid[r], err = history.RelianceValid(ctx, t.Stage, t.Site, t.snap, t.prefix(), t.Policy, r)
 	}
 	return t.valid[r], err
 }
@@ -121,7 +122,7 @@ func (t *tracer) vouches(ctx context.Context, r record.Reliance, commit, member 
 func (t *tracer) checkMerge(ctx context.Context, m record.Merge) (v gate.Verdict, err error) {
 	v, known := t.merges[m.Commit]
 	if !known {
-		v, err = CheckMerge(ctx, t.Site, t.snap, t.prefix(), t.Policy, m)
+		v, err = history.CheckMerge(ctx, t.Site, t.snap, t.prefix(), t.Policy, m)
 		t.merges[m.Commit], t.valid[record.Reliance{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}] = v, v.Open
 	}
 	return v, err

@@ -62,7 +62,7 @@ func appliesSince(snap *ledger.Snapshot, q PullQuestion, since time.Time) (appli
 	if env.Attempt != nil {
 		applies, err = repository.ReadParts(snap, q.prefix(), q.Policy.Env.Name, env.Attempt.Commit)
 	}
-	for a != nil && err == nil && len(applies) < SearchDepth && endOf(a).After(since) {
+	for a != nil && err == nil && len(applies) < repository.SearchDepth && endOf(a).After(since) {
 		applies = append(applies, *a)
 		a, err = repository.ReadApply(snap, q.prefix(), q.Policy.Env.Name, a.Base)
 	}

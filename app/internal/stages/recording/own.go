@@ -13,8 +13,8 @@ import (
 
 // Split tells the question's own changes from those of the unapplied merges below its plan.
 func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.OwnChanges, story.Others, error) {
-	_, base, err := q.base(ctx, snap)
-	plan := story.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base}
+	base, err := q.base(ctx, snap)
+	plan := story.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base.Range}
 	own, others := plan.Split()
 	return own, others, err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -14,9 +15,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
-
-// FirstContact is how many commits the first recording searches for approved merges.
-const FirstContact = 50
 
 // Unrecorded lists all commits after the newest recorded one, and earlier ones that need a new record, oldest first.
 func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env project.Env) ([]git.Commit, error) {
@@ -33,7 +31,7 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 		return nil, err
 	}
 	rewrite := rewriteOf(snap, b, env.Name)
-	for most := FirstContact; ; most *= 8 {
+	for most := history.FirstContact; ; most *= 8 {
 		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: most})
 		if err != nil {
 			return nil, err
@@ -60,7 +58,7 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 		}
 		// No older record exists on the first run, or after a force push replaced all recorded commits.
 		if !begun || len(line) < most {
-			return in.beginning(ctx, snap, b, line[:min(len(line), FirstContact)])
+			return in.beginning(ctx, snap, b, line[:min(len(line), history.FirstContact)])
 		}
 	}
 }
@@ -158,24 +156,4 @@ func pullGates(snap *ledger.Snapshot, b repository.Bound) (map[int]bool, error) 
 		}
 	}
 	return gates, nil
-}
-
-// RecordedFrom returns the parent of the oldest recorded merge, or nil. The first apply must
-// include merges from before the first green commit.
-func RecordedFrom(snap *ledger.Snapshot, prefix, env string, line []git.Commit) (*record.FirstRoots, error) {
-	var first *record.FirstRoots
-	since := 0
-	for _, c := range line {
-		_, found, err := snap.Read(record.MergePath(prefix, env, c.SHA))
-		if err != nil {
-			return nil, err
-		}
-		if since++; found {
-			first, since = &record.FirstRoots{Base: record.Base{Env: env, Commit: c.Parent}}, 0
-		}
-		if since > FirstContact { // recording started here
-			break
-		}
-	}
-	return first, nil
 }

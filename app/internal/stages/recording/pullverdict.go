@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -113,7 +114,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	}
 	own := v.ofBasis()
 	approval.Includes, approval.Reviewers = append(approval.Includes, unreviewed...), own.Reviewers
-	approval.Applied = AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)
+	approval.Applied = history.AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)
 	approval.Side, approval.Approvers, approval.Lacks = v.approved, gate.Names(own.Counted), own.Lacks
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -203,7 +204,7 @@ func (r *recording) readPeople(ctx context.Context, reviewed bool) (err error) {
 			r.authors, err = repository.PushAuthors(ctx, site, r.commit)
 		}
 		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
-		r.authors = repository.AuthorsRule(r.authors).Authors
+		r.authors = gates.AuthorsRule(r.authors).Authors
 		if errors.Is(err, forges.ErrNotSupported) {
 			return nil
 		}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -115,7 +117,7 @@ func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found bool, _ error) {
 	rewrite := record.Rewrite{Env: r.env, Replaced: r.missing}
 	shared, _ := r.site.Clone.MergeBase(ctx, r.missing, r.line[0].SHA) // none if the clone lacks the commit
-	for i := 0; i < min(len(r.line), FirstContact); {
+	for i := 0; i < min(len(r.line), history.FirstContact); {
 		l := landing{commit: r.line[i]}
 		known, err := r.knows(l.commit.SHA)
 		if err != nil || known || l.commit.SHA == shared {
@@ -218,7 +220,7 @@ func (r *recording) draftRewrite(ctx context.Context, b repository.Bound, review
 		return nil
 	}
 	authors, err := r.in.Site.CommitAuthors(ctx, r.rewrite.Pushed)
-	r.authors = lists.Union(r.authors, repository.AuthorsRule(authors).Authors)
+	r.authors = lists.Union(r.authors, gates.AuthorsRule(authors).Authors)
 	if errors.Is(err, forges.ErrNotSupported) {
 		return nil
 	}

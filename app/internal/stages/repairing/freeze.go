@@ -10,9 +10,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/redact"
@@ -124,7 +124,8 @@ func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Ide
 		if err := errors.Join(snapErr, lineErr); err != nil {
 			return nil, err
 		}
-		if env.First, err = recording.RecordedFrom(snap, project.LedgerPrefix(member), e.Name, line); err != nil {
+		env.First, err = history.In(snap, project.LedgerPrefix(member), e.Name).RecordedFrom(line)
+		if err != nil {
 			return nil, err
 		}
 	}

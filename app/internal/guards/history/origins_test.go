@@ -1,4 +1,4 @@
-package applying
+package history
 
 import (
 	"fmt"
@@ -6,11 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
 
 func TestEachResourceNamesItsOwnMerges(t *testing.T) {
@@ -23,20 +20,18 @@ func TestEachResourceNamesItsOwnMerges(t *testing.T) {
 		}
 		return o
 	}
-	a := &Apply{Approvers: map[string][]string{"c1": {"alice"}, "c2": {"bob"}}}
-	a.State.Via, a.Covering = record.ViaMerges, map[string][]string{"c1": {"net"}, "c2": {"net"}}
 	for name, tt := range map[string]struct {
 		origins Origins
 		want    string
 	}{
-		"other resources":      {Origins{merge(2, "b1"), merge(1, "a1")}, "[1] [alice]"},
-		"planned on top":       {Origins{merge(2, "a1", "b1"), merge(1, "a1")}, "[1] [alice bob]"},
-		"both":                 {Origins{merge(2, "a2"), merge(1, "a1")}, "[1 2] [alice bob]"},
-		"only in combination":  {Origins{merge(2, "b1"), merge(1, "c1")}, "[1 2] [alice bob]"},
-		"a plan is not stored": {Origins{merge(2, "b1"), {Merge: merge(1).Merge}}, "[1] [alice]"},
-		"a push to the branch": {Origins{merge(2, "b1"), {}}, "[] [alice]"},
+		"other resources":      {Origins{merge(2, "b1"), merge(1, "a1")}, "[1] [c2]"},
+		"planned on top":       {Origins{merge(2, "a1", "b1"), merge(1, "a1")}, "[1] []"},
+		"both":                 {Origins{merge(2, "a2"), merge(1, "a1")}, "[1 2] []"},
+		"only in combination":  {Origins{merge(2, "b1"), merge(1, "c1")}, "[1 2] [c2 c1]"},
+		"a plan is not stored": {Origins{merge(2, "b1"), {Merge: merge(1).Merge}}, "[1] [c2]"},
+		"a push to the branch": {Origins{merge(2, "b1"), {}}, "[] [c2]"},
 	} {
-		if got := fmt.Sprint(tt.origins.Pulls(changeset.Entry{Member: "net", Address: "a"}), a.approversOfResource(&a.Pass, "net", "a", tt.origins)); got != tt.want {
+		if got := fmt.Sprint(tt.origins.Pulls(changeset.Entry{Member: "net", Address: "a"}), tt.origins.Omitting("net", "a")); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
 		}
 	}
@@ -74,23 +69,6 @@ func TestAnInheritedChangeHasOneOrigin(t *testing.T) {
 		}
 		if got := fmt.Sprint(all.Pulls(entry(tt.applied))); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
-		}
-	}
-}
-
-func TestAChangeNamesItsOwnApproversBesideThoseThatCoverIt(t *testing.T) {
-	t.Parallel()
-	own := record.Merge{Commit: "c1", PR: new(1), Own: record.OwnChanges{"app": {"a": "delete"}}, ApprovedSources: map[string]string{"app": "s"}}
-	for want, approved := range map[string]*digest.Digest{"[alice bob]": {}, "[bob]": nil} { // nil: it was revoked
-		a := &Apply{Merges: []record.Merge{own}, Range: []string{"c2", "c1"}, Approvers: map[string][]string{"c2": {"bob"}}}
-		a.Report.Green = &report.Green{Merges: []report.Merge{{Commit: "c1", PR: own.PR, Approved: approved, ApprovedBy: []string{"alice"}}}}
-		a.State.Via, a.Covering = record.ViaMerges, map[string][]string{"c2": {"app"}}
-		a.Set = &planning.PlanSet{
-			Members:  map[string]*planning.PlannedMember{"app": {}},
-			Document: &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "a", Action: changeset.Delete}}},
-		}
-		if got := a.resourceChanges(&a.Pass, "app", nil); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
-			t.Errorf("got %+v, want %s", got, want)
 		}
 	}
 }

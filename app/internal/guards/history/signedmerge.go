@@ -1,4 +1,4 @@
-package recording
+package history
 
 import (
 	"context"
@@ -11,13 +11,14 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var errNoForge = errors.New("approvals must be signed, so the forge has to confirm which pull request a commit merged; add --forge, and a token in CHANT_FORGE_TOKEN")
+// ErrNoForge means that a signed approval of a merge cannot be checked.
+var ErrNoForge = errors.New("approvals must be signed, so the forge has to confirm which pull request a commit merged; add --forge, and a token in CHANT_FORGE_TOKEN")
 
 // confirmMerge asks the forge whether a merge record names the right pull request. Merge records are
 // not signed, so a forged one could otherwise reuse the approval of an old or unmerged pull request.
 func confirmMerge(ctx context.Context, site *repository.Site, m record.Merge) (bool, error) {
 	if site.Forge == nil {
-		return false, errNoForge
+		return false, ErrNoForge
 	}
 	change, err := site.Forge.Change(ctx, site.Repo, *m.PR)
 	if errors.Is(err, forges.ErrNotFound) || err == nil && change.State != engine.Merged {
@@ -25,6 +26,6 @@ func confirmMerge(ctx context.Context, site *repository.Site, m record.Merge) (b
 	} else if err != nil {
 		return false, err
 	}
-	commit, err := MergeCommit(ctx, site, change)
+	commit, err := repository.MergeCommit(ctx, site, change)
 	return commit == m.Commit && m.Op == project.OpPull(*m.PR, project.MemberOfOp(m.Op)), err
 }

@@ -1,4 +1,4 @@
-package applying
+package history
 
 import (
 	"cmp"
@@ -15,8 +15,8 @@ import (
 
 // dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
 func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
-	for _, env := range r.apply.chain {
-		if m.Commit == r.target.Commit || len(env.Merges[m.Commit].Changed) == 0 {
+	for _, env := range r.Planned.Earlier {
+		if m.Commit == r.Planned.Commit || len(env.Merges[m.Commit].Changed) == 0 {
 			continue
 		}
 		d := drop{pastReader: r, env: env, merge: m, root: root, finished: r.finishedAt(env.Name, m.Commit)}
@@ -34,10 +34,10 @@ func (r *pastReader) lostBeforeMerges(ctx context.Context, approved []cover.Merg
 	for _, plan := range approved {
 		i := slices.IndexFunc(r.merges, func(m record.Merge) bool { return m.Commit == plan.Commit })
 		// A force push may have removed the plan's base from the repository.
-		if plan.AtGate || i < 0 || repository.IndexOf(r.target.line, plan.Base) < 0 {
+		if plan.AtGate || i < 0 || repository.IndexOf(r.Line, plan.Base) < 0 {
 			continue
 		}
-		for _, env := range r.apply.chain {
+		for _, env := range r.Planned.Earlier {
 			if root := r.edits.LostSince(ctx, env.Name, plan.Base, r.merges[i]); root != "" {
 				lost[plan.Commit] = rootstate.LostRoot{Name: root, Env: env.Name}
 				break
@@ -49,9 +49,9 @@ func (r *pastReader) lostBeforeMerges(ctx context.Context, approved []cover.Merg
 
 // finishedAt returns the commit at which an environment finished a merge, or "".
 func (r *pastReader) finishedAt(env, commit string) string {
-	t := r.target
-	applied, err := repository.FirstWith(r.snap, t.Prefix, env, t.line, commit)
-	if r.err = cmp.Or(r.err, err); applied == nil {
+	applied, err := repository.FirstWith(r.Records.snap, r.Records.prefix, env, r.Line, commit)
+	r.err = cmp.Or(r.err, err)
+	if applied == nil {
 		return ""
 	}
 	return applied.Commit
@@ -67,7 +67,8 @@ type drop struct {
 
 // find returns the merge that dropped it, and words that complete a sentence about that one.
 func (d drop) find(ctx context.Context) (by record.Merge, how string) {
-	head, changed := d.target.Commit, d.env.Merges[d.merge.Commit].Changed
+	head := d.Planned.Commit
+	changed := d.env.Merges[d.merge.Commit].Changed
 	for _, member := range changed {
 		switch lost, isCommand := d.edits.Lost(ctx, d.env.Name, member, d.merge.Commit, head); {
 		case lost && !isCommand:
@@ -79,7 +80,7 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 		}
 	}
 	// What the root shares with that environment has changed for both.
-	files := lists.Without(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, append([]string{d.root}, lists.Among(d.apply.Upstream[d.root], d.apply.Members)...)...))
+	files := lists.Without(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, append([]string{d.root}, lists.Among(d.Planned.Upstream[d.root], d.Planned.Roots)...)...))
 	if restored := d.edits.Restored(ctx, d.merge, head, files); len(restored) > 0 {
 		return d.lastToChange(ctx, head, restored), "reverted them in " + d.env.Name
 	}
@@ -96,29 +97,28 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 
 // skippedCheck reports whether a command was removed before it had passed with the merge, and nobody approved that.
 func (d drop) skippedCheck(ctx context.Context, command string) (by record.Merge, skipped bool) {
-	at := cmp.Or(d.finished, d.target.Commit)
+	at := cmp.Or(d.finished, d.Planned.Commit)
 	lost, _ := d.edits.Lost(ctx, d.env.Name, command, d.merge.Commit, at)
 	by = d.lastToChange(ctx, at, nil)
-	there, err := repository.ReadMerge(d.snap, d.target.Prefix, d.env.Name, by.Commit)
+	there, err := d.Records.other(d.env.Name).merge(by.Commit)
 	d.err = cmp.Or(d.err, err)
 	return by, lost && (there == nil || there.Approved == nil && len(there.Reviewed) == 0)
 }
 
 // lastToChange returns the newest merge up to a commit that changed one of some files, or a declaration if files
-// is nil. It falls back to the target.
+// is nil. It falls back to the planned commit.
 func (d drop) lastToChange(ctx context.Context, upTo string, files []string) record.Merge {
 	for _, l := range d.landingsSince(upTo) {
 		if len(lists.Among(files, d.edits.Between(ctx, l.Base, l.Commit))) > 0 || files == nil && len(d.edits.Declarations(ctx, l)) > 0 {
 			return l
 		}
 	}
-	return record.Merge{Commit: d.target.Commit}
+	return record.Merge{Commit: d.Planned.Commit}
 }
 
 // landingsSince returns the merges after the dropped one, newest first.
 func (d drop) landingsSince(upTo string) (merges []record.Merge) {
-	t := d.target
-	landings, err := repository.Landings(d.snap, t.Prefix, t.Policy.Env.Name, repository.Between(t.line, upTo, d.merge.Commit))
+	landings, err := d.Records.Landings(repository.Between(d.Line, upTo, d.merge.Commit))
 	d.err = cmp.Or(d.err, err)
 	for _, l := range landings {
 		merges = append(merges, *cmp.Or(l.Merge, &record.Merge{Commit: l.To, Base: l.From}))

@@ -1,4 +1,4 @@
-package planning
+package history
 
 import (
 	"bytes"
@@ -38,12 +38,30 @@ func codeAmong(inputs *tfscan.Inputs, changed []string, isLayout func(file strin
 	return slices.DeleteFunc(inputs.Among(changed), func(file string) bool { return !inputs.ReadsAsData(file) && isLayout(file) })
 }
 
-// Edits tells what merges did to the code that members have in a session. A member may be of any
+// CodeAmong returns those of the files edited between two commits that change the code in inputs.
+func CodeAmong(ctx context.Context, clone *git.Clone, inputs *tfscan.Inputs, edited []string, from, to string) []string {
+	return codeAmong(inputs, edited, func(file string) bool { return onlyLayout(ctx, clone, file, from, to) })
+}
+
+// Project tells what a project declares, at the commit that is planned and at earlier ones.
+type Project interface {
+	// Inputs returns the present inputs of each member, of any environment.
+	Inputs() map[string]*tfscan.Inputs
+	// InputsAt returns those of each root at a commit. It returns none if the project is not valid there.
+	InputsAt(ctx context.Context, commit string) (map[string]*tfscan.Inputs, error)
+	// Declares reports whether a file is a part of the declaration.
+	Declares(file string) bool
+	// Lost reports whether a member that an environment had at one commit is disabled or gone at a later one,
+	// under any name. isCommand describes the member.
+	Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool, err error)
+}
+
+// edits tells what merges did to the present code of members. A member may be of any
 // environment. After a failure the answers are not valid, and Err is set.
-type Edits struct {
+type edits struct {
 	Err error
 
-	session *Session
+	project Project
 	clone   *git.Clone
 	inputs  map[string]*tfscan.Inputs
 	changed map[[2]string][]string
@@ -52,25 +70,17 @@ type Edits struct {
 	replays map[[3]string]string
 }
 
-// Edits returns a reader with empty caches.
-func (s *Session) Edits() *Edits {
-	e := &Edits{
-		session: s, clone: s.in.Site.Clone, inputs: map[string]*tfscan.Inputs{},
+func newEdits(clone *git.Clone, p Project) *edits {
+	return &edits{
+		project: p, clone: clone, inputs: p.Inputs(),
 		changed: map[[2]string][]string{}, layout: map[[2]string]bool{}, sums: map[[2]string]uint64{}, replays: map[[3]string]string{},
 	}
-	for _, c := range s.components {
-		for _, ref := range MembersOf(c) {
-			owner, step := s.owner(ref)
-			_, e.inputs[ref.Member()] = owner.in.scope.inputsOf(step)
-		}
-	}
-	return e
 }
 
-func (e *Edits) note(err error) { e.Err = cmp.Or(e.Err, err) }
+func (e *edits) note(err error) { e.Err = cmp.Or(e.Err, err) }
 
 // Between returns the files that differ between two commits.
-func (e *Edits) Between(ctx context.Context, from, to string) []string {
+func (e *edits) Between(ctx context.Context, from, to string) []string {
 	files, known := e.changed[[2]string{from, to}]
 	if !known {
 		var err error
@@ -82,7 +92,7 @@ func (e *Edits) Between(ctx context.Context, from, to string) []string {
 }
 
 // Files returns the inputs of some members whose code a merge changed.
-func (e *Edits) Files(ctx context.Context, m record.Merge, members ...string) (files []string) {
+func (e *edits) Files(ctx context.Context, m record.Merge, members ...string) (files []string) {
 	for _, name := range members {
 		if inputs := e.inputs[name]; inputs != nil {
 			files = lists.Union(files, e.codeIn(ctx, m, inputs))
@@ -91,7 +101,7 @@ func (e *Edits) Files(ctx context.Context, m record.Merge, members ...string) (f
 	return files
 }
 
-func (e *Edits) codeIn(ctx context.Context, m record.Merge, inputs *tfscan.Inputs) []string {
+func (e *edits) codeIn(ctx context.Context, m record.Merge, inputs *tfscan.Inputs) []string {
 	return codeAmong(inputs, e.Between(ctx, m.Base, m.Commit), func(file string) bool {
 		key := [2]string{m.Commit, file}
 		if _, known := e.layout[key]; !known {
@@ -102,12 +112,12 @@ func (e *Edits) codeIn(ctx context.Context, m record.Merge, inputs *tfscan.Input
 }
 
 // Declarations returns those that a merge changed.
-func (e *Edits) Declarations(ctx context.Context, m record.Merge) []string {
-	return slices.DeleteFunc(e.Between(ctx, m.Base, m.Commit), func(file string) bool { return !e.session.in.scope.declares(file) })
+func (e *edits) Declarations(ctx context.Context, m record.Merge) []string {
+	return slices.DeleteFunc(e.Between(ctx, m.Base, m.Commit), func(file string) bool { return !e.project.Declares(file) })
 }
 
 // Reverts reports whether a merge undoes exactly what an earlier one did to some members and to the declarations.
-func (e *Edits) Reverts(ctx context.Context, later, earlier record.Merge, members ...string) bool {
+func (e *edits) Reverts(ctx context.Context, later, earlier record.Merge, members ...string) bool {
 	filesOf := func(m record.Merge) []string {
 		return slices.Sorted(slices.Values(lists.Union(e.Files(ctx, m, members...), e.Declarations(ctx, m))))
 	}
@@ -128,7 +138,7 @@ func (e *Edits) Reverts(ctx context.Context, later, earlier record.Merge, member
 }
 
 // lineSum adds the hashes of the lines that a merge added to a file, and subtracts those that it removed.
-func (e *Edits) lineSum(ctx context.Context, m record.Merge, file string) uint64 {
+func (e *edits) lineSum(ctx context.Context, m record.Merge, file string) uint64 {
 	sumAt := func(commit string) uint64 {
 		sum, known := e.sums[[2]string{commit, file}]
 		if known {
@@ -147,7 +157,7 @@ func (e *Edits) lineSum(ctx context.Context, m record.Merge, file string) uint64
 }
 
 // replay returns "" after a conflict.
-func (e *Edits) replay(ctx context.Context, from, to, onto string) string {
+func (e *edits) replay(ctx context.Context, from, to, onto string) string {
 	commit, known := e.replays[[3]string{from, to, onto}]
 	if !known {
 		var err error
@@ -159,7 +169,7 @@ func (e *Edits) replay(ctx context.Context, from, to, onto string) string {
 }
 
 // Altered returns those of a merge's files in which its change is not intact at a later commit.
-func (e *Edits) Altered(ctx context.Context, m record.Merge, at string, files []string) []string {
+func (e *edits) Altered(ctx context.Context, m record.Merge, at string, files []string) []string {
 	if files = lists.Among(files, e.Between(ctx, m.Commit, at)); len(files) == 0 {
 		return nil
 	}
@@ -171,7 +181,7 @@ func (e *Edits) Altered(ctx context.Context, m record.Merge, at string, files []
 }
 
 // Restored returns those of a merge's files in which a later commit has the content from before it.
-func (e *Edits) Restored(ctx context.Context, m record.Merge, at string, files []string) []string {
+func (e *edits) Restored(ctx context.Context, m record.Merge, at string, files []string) []string {
 	if files = e.Altered(ctx, m, at, files); len(files) == 0 {
 		return nil
 	}
@@ -182,36 +192,23 @@ func (e *Edits) Restored(ctx context.Context, m record.Merge, at string, files [
 	return lists.Without(files, e.Between(ctx, m.Base, at))
 }
 
-// Lost reports whether a member that an environment had at one commit is disabled or gone at a later one, under
-// any name. isCommand describes the member.
-func (e *Edits) Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool) {
-	if _, found := e.session.in.scope.enabled(env, member); found && to == e.session.in.Checkout.Commit {
-		return false, false
-	}
-	before, after := e.scan(ctx, from), e.scan(ctx, to)
-	ref, had := before.enabled(env, member)
-	if !had || after == nil {
-		return false, false
-	}
-	if before.roots[member] != nil {
-		member = cmp.Or(after.rootWith(member, before.stateOf(member)), member)
-	}
-	_, has := after.enabled(env, member)
-	return !has, ref.Step().IsCommand()
+// Lost calls Project.Lost.
+func (e *edits) Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool) {
+	lost, isCommand, err := e.project.Lost(ctx, env, member, from, to)
+	e.note(err)
+	return lost, isCommand
 }
 
 // LostSince returns a root whose code a merge changed, and that an environment lost between an earlier commit
 // and the merge's base, or "".
-func (e *Edits) LostSince(ctx context.Context, env, commit string, m record.Merge) string {
+func (e *edits) LostSince(ctx context.Context, env, commit string, m record.Merge) string {
 	if commit == m.Base || len(e.Declarations(ctx, record.Merge{Base: commit, Commit: m.Base})) == 0 {
 		return ""
 	}
-	then := e.scan(ctx, commit)
-	if then == nil {
-		return ""
-	}
-	for _, name := range slices.Sorted(maps.Keys(then.roots)) {
-		if len(e.codeIn(ctx, m, then.roots[name].Inputs)) == 0 {
+	then, err := e.project.InputsAt(ctx, commit)
+	e.note(err)
+	for _, name := range slices.Sorted(maps.Keys(then)) {
+		if len(e.codeIn(ctx, m, then[name])) == 0 {
 			continue
 		}
 		if lost, _ := e.Lost(ctx, env, name, commit, m.Base); lost {
@@ -219,31 +216,4 @@ func (e *Edits) LostSince(ctx context.Context, env, commit string, m record.Merg
 		}
 	}
 	return ""
-}
-
-// scan returns nil for a commit without a valid project.
-func (e *Edits) scan(ctx context.Context, commit string) *scanned {
-	in := e.session.in
-	if commit == in.Checkout.Commit {
-		return in.scope.scanned
-	}
-	s, err := in.scanAt(ctx, commit)
-	e.note(err)
-	return s
-}
-
-// enabled finds a member that an environment applies. s may be nil.
-func (s *scanned) enabled(env, member string) (_ StepRef, found bool) {
-	if s == nil {
-		return StepRef{}, false
-	}
-	declared, _ := s.env(env)
-	for _, c := range s.project.Components {
-		for _, ref := range MembersOf(c) {
-			if ref.Member() == member && !c.Disabled && declared.Name != "" && declared.Deploys(c) {
-				return ref, true
-			}
-		}
-	}
-	return StepRef{}, false
 }

@@ -1,11 +1,11 @@
-package applying
+package history
 
 import (
 	"cmp"
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -16,17 +16,15 @@ import (
 )
 
 // requireFileOwners calls Range.RequireFileOwners for each merge whose change to an owned input has not run.
-func (r approvals) requireFileOwners(ctx context.Context, plans []cover.Merge) error {
-	a := r.apply
-	if a.Set == nil || a.Set.Document == nil || len(plans) == 0 {
+func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, fresh gate.Plan) error {
+	if fresh.Doc == nil || len(plans) == 0 {
 		return nil
 	}
-	fresh, included := gate.Plan{Side: a.Set.Side()}, RangeOf(a)
-	roots := slices.DeleteFunc(gating.MembersOf(fresh.Doc), func(root string) bool { return len(fresh.ChangedInputs(root)) == 0 })
+	roots := slices.DeleteFunc(gates.MembersOf(fresh.Doc), func(root string) bool { return len(fresh.ChangedInputs(root)) == 0 })
 	if len(roots) == 0 {
 		return nil
 	}
-	rules, _, err := repository.OwnerRules(ctx, r.site.Approvers(a.Policy.Env, nil), r.snap, a.Member)
+	rules, _, err := repository.OwnerRules(ctx, r.Site.Approvers(r.Policy.Env, nil), r.snap, r.Scope.Member)
 	if err != nil {
 		return err
 	}
@@ -35,12 +33,12 @@ func (r approvals) requireFileOwners(ctx context.Context, plans []cover.Merge) e
 	}
 	roots = slices.DeleteFunc(roots, func(root string) bool { return len(needsOf(root, fresh.ChangedInputs(root))) == 0 })
 	require := func(m record.Merge, root string) error {
-		files, err := r.site.Clone.ChangedFiles(ctx, cmp.Or(m.Base, m.Commit+"^"), m.Commit)
-		included.RequireFileOwners(plans, rootstate.FileChange{Merge: m, Root: root, Needs: needsOf(root, lists.Among(fresh.ChangedInputs(root), files))}, needsOf)
+		files, err := r.Site.Clone.ChangedFiles(ctx, cmp.Or(m.Base, m.Commit+"^"), m.Commit)
+		r.Scope.RequireFileOwners(plans, rootstate.FileChange{Merge: m, Root: root, Needs: needsOf(root, lists.Among(fresh.ChangedInputs(root), files))}, needsOf)
 		return err
 	}
 	for _, root := range roots {
-		for _, m := range included.NotRun(root, a.idle()[root]) {
+		for _, m := range r.Scope.NotRun(root, r.Scope.Idle[root]) {
 			if err := require(m, root); err != nil {
 				return err
 			}

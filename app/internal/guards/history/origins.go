@@ -1,4 +1,4 @@
-package applying
+package history
 
 import (
 	"cmp"
@@ -7,7 +7,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -23,15 +22,16 @@ type origin struct {
 
 type resourceKey struct{ member, address string }
 
-// ReadOrigins reads the plans of the merges, if there are several to tell apart.
-func ReadOrigins(snap *ledger.Snapshot, prefix string, merges []record.Merge) (Origins, error) {
+// Origins reads the plans of the merges, if there are several to tell apart.
+func (r Records) Origins(merges []record.Merge) (Origins, error) {
 	all := make(Origins, len(merges))
 	for i, m := range merges {
 		d := *cmp.Or(m.Approved, &m.Digest)
-		if all[i].Merge = m; len(merges) == 1 || d.IsZero() {
+		all[i].Merge = m
+		if len(merges) == 1 || d.IsZero() {
 			continue
 		}
-		plan, err := gating.ApprovedSide(snap, prefix, d, "")
+		plan, err := gating.ApprovedSide(r.snap, r.prefix, d, "")
 		if err != nil {
 			return nil, err
 		} else if plan.Doc == nil {
@@ -45,6 +45,21 @@ func ReadOrigins(snap *ledger.Snapshot, prefix string, merges []record.Merge) (O
 		}
 	}
 	return all, nil
+}
+
+// Only returns the origins whose merges pass a test.
+func (all Origins) Only(passes func(record.Merge) bool) Origins {
+	return slices.DeleteFunc(slices.Clone(all), func(o origin) bool { return !passes(o.Merge) })
+}
+
+// Omitting returns the commits whose approved plans are known not to change a resource.
+func (all Origins) Omitting(member, address string) (commits []string) {
+	for _, o := range all {
+		if o.omits(member, address) {
+			commits = append(commits, o.Commit)
+		}
+	}
+	return commits
 }
 
 func (o origin) omits(member, address string) bool {
@@ -70,12 +85,14 @@ func (all Origins) Pulls(applied changeset.Entry) []int {
 			changed = !repeats(e, applied, earlier)
 		}
 		if changed {
-			earlier, explained = append(earlier, e), true
+			earlier = append(earlier, e)
+			explained = true
 		}
 		if o.PR == nil {
 			continue
 		}
-		if every = append(every, *o.PR); changed {
+		every = append(every, *o.PR)
+		if changed {
 			own = append(own, *o.PR)
 		}
 	}

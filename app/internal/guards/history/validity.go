@@ -1,4 +1,4 @@
-package recording
+package history
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -29,7 +30,7 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	}
 	var rule *gate.ReviewRule
 	if p.ReviewRules {
-		rule = repository.AuthorsRule(m.Authors)
+		rule = gates.AuthorsRule(m.Authors)
 	}
 	q := gating.Query(st, p, r.Op, r.Digest)
 	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
@@ -48,7 +49,8 @@ func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapsho
 	if err != nil || !v.Open || !q.Rule.Signed() {
 		return v, err
 	}
-	if v.Open = v.Basis.Sources == facts.Sources; v.Open {
+	v.Open = v.Basis.Sources == facts.Sources
+	if v.Open {
 		v.Open, err = confirmMerge(ctx, site, m)
 	}
 	if !v.Open {
@@ -81,7 +83,8 @@ func MergeSide(snap *ledger.Snapshot, prefix string, p gating.Policy, m record.M
 		return uncovered
 	})
 	side.Doc = &covered
-	if side.Code = nil; m.Evidence == "" {
+	side.Code = nil
+	if m.Evidence == "" {
 		side.Sources = m.Sources
 	}
 	if mergeRule(p, m).Signed() {

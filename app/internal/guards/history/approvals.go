@@ -1,0 +1,231 @@
+package history
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Approvals reads the approved plans behind a commit: those of its merges, and those at the gates
+// of its earlier green commits.
+type Approvals struct {
+	Stage  *stage.Stage
+	Site   *repository.Site
+	Policy gating.Policy
+	Scope  gates.Scope
+	// Release has the rules of a release's gates. It is nil for an apply.
+	Release *gating.ManualGates
+	// Unstored returns the plan with a digest if the caller has it, because the ledger stores no plan that
+	// shows a secret. It may be nil.
+	Unstored func(digest.Digest) *gate.Plan
+}
+
+// KeyOf identifies an approved plan. Stored runs contain these keys.
+func KeyOf(m *cover.Merge) string {
+	if m.AtGate {
+		return m.Op + " " + m.Gate + " " + m.Digest.String()
+	}
+	return m.Commit
+}
+
+// Plans returns the input of the coverage test for a fresh plan, newest first.
+func (a Approvals) Plans(ctx context.Context, snap *ledger.Snapshot, fresh cover.Side) ([]cover.Merge, error) {
+	r := planReader{Approvals: a, Records: a.records(snap)}
+	plans, err := r.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return plans, r.requireFileOwners(ctx, plans, gate.Plan{Side: fresh})
+}
+
+// Recheck returns the plans with some keys, without their documents, to tell whether they are still approved.
+func (a Approvals) Recheck(ctx context.Context, snap *ledger.Snapshot, only func(key string) bool) ([]cover.Merge, error) {
+	return planReader{Approvals: a, Records: a.records(snap), only: only}.read(ctx)
+}
+
+func (a Approvals) records(snap *ledger.Snapshot) Records {
+	return In(snap, project.LedgerPrefix(a.Scope.Member), a.Policy.Env.Name)
+}
+
+// AtGates returns the approvals at the gates of the commit at a position that count as approved plans.
+func (r Records) AtGates(scope gates.Scope, position int) ([]gate.Record, error) {
+	lines, err := r.lines(scope.OpAt(position))
+	return slices.DeleteFunc(lines, func(l gate.Record) bool { return !scope.ApprovesPlan(position, l) }), err
+}
+
+// CountAtGates counts AtGates for all commits, to notice a new approval.
+func (r Records) CountAtGates(scope gates.Scope) (n int, _ error) {
+	for position := range scope.Merges {
+		lines, err := r.AtGates(scope, position)
+		if err != nil {
+			return 0, err
+		}
+		n += len(lines)
+	}
+	return n, nil
+}
+
+type planReader struct {
+	Approvals
+	Records
+
+	// only limits the plans to some keys, and leaves out their documents. It is nil for all.
+	only func(key string) bool
+}
+
+func (r planReader) wants(key string) bool { return r.only == nil || r.only(key) }
+
+func (r planReader) read(ctx context.Context) (plans []cover.Merge, _ error) {
+	var unapproved []cover.Included
+	if r.Policy.ReviewRules {
+		unapproved = r.Scope.UnreviewedIn(nil)
+	}
+	for i, named := range slices.Backward(r.Scope.Merges) {
+		if m := r.Scope.Record(named.Commit); m != nil {
+			valid := m.Approved != nil
+			if valid && r.wants(m.Commit) {
+				plan, err := r.ofMerge(ctx, *m)
+				if err != nil {
+					return nil, err
+				}
+				plan.Includes = slices.Clip(unapproved)
+				valid = !plan.Revoked || plan.LostReliance != ""
+				plans = append(plans, plan)
+			}
+			if r.Policy.ReviewRules {
+				unapproved = append(unapproved, gates.Unapproved(named, valid)...)
+			}
+		}
+		atGates, err := r.ofGates(ctx, i)
+		if err != nil {
+			return nil, err
+		}
+		plans = append(plans, atGates...)
+	}
+	slices.Reverse(plans)
+	return plans, nil
+}
+
+func (r planReader) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, error) {
+	v, err := CheckMerge(ctx, r.Site, r.snap, r.prefix, r.Policy, m)
+	if err != nil {
+		return cover.Merge{}, err
+	}
+	plan := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}
+	if r.only == nil {
+		plan.Side, err = MergeSide(r.snap, r.prefix, r.Policy, m)
+		if err != nil {
+			return plan, err
+		}
+	}
+	r.complete(&plan, v)
+	if v.Open {
+		plan.LostReliance, err = r.invalidDependency(ctx, m)
+		plan.Revoked = plan.LostReliance != ""
+	}
+	return plan, err
+}
+
+// invalidDependency names the op of an approval that a merge relies on and that is no longer valid.
+func (r planReader) invalidDependency(ctx context.Context, m record.Merge) (string, error) {
+	for _, reliance := range m.ReliesOn {
+		if valid, err := RelianceValid(ctx, r.Stage, r.Site, r.snap, r.prefix, r.Policy, reliance); err != nil || !valid {
+			return reliance.Op, err
+		}
+	}
+	return "", nil
+}
+
+// complete adds a gate's verdict to an approved plan.
+func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
+	plan.Revoked = !v.Open
+	plan.Invalid = v.Message
+	plan.Lacks = v.Lacks
+	plan.Approvers = gate.Names(v.Counted)
+	plan.Reviewers = v.Reviewers
+	plan.Quorum = r.Policy.Rule(plan.Op, plan.Gate).MinApprovals
+	if !v.Open {
+		return
+	}
+	plan.Owners = map[string][]string{}
+	for _, e := range v.Endorsed {
+		if e.Waives == "" {
+			plan.Owners[e.Need.Member] = lists.Union(plan.Owners[e.Need.Member], []string{e.ResolvedBy})
+		}
+	}
+	plan.Timestamp = v.Basis.Timestamp
+	plan.Base = v.Basis.Base
+	if plan.AtGate {
+		plan.Base = plan.Commit
+	}
+	plan.Applied = AppliedUnder(r.snap, r.prefix, r.Policy, *v.Basis, plan.Base, plan.Commit)
+	if i := slices.Index(r.Scope.Commits, plan.Base); i >= 0 {
+		plan.OnTopOf = r.Scope.Commits[i:]
+	}
+}
+
+// ofGates returns the plans approved at the gates of the commit at a position, oldest first.
+func (r planReader) ofGates(ctx context.Context, position int) (plans []cover.Merge, _ error) {
+	lines, err := r.AtGates(r.Scope, position)
+	if err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{}
+	for _, l := range lines {
+		plan := cover.Merge{AtGate: true, Commit: r.Scope.Merges[position].Commit, Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest}
+		key := KeyOf(&plan)
+		if !r.wants(key) || seen[key] {
+			continue
+		}
+		seen[key] = true
+		v, err := r.checkGate(ctx, position, l)
+		if err == nil && v.Open && r.only == nil {
+			plan.Side, err = gating.SideUnder(r.Policy.Rule(l.Op, l.Gate), r.snap, r.prefix, *v.Basis)
+		}
+		if err != nil {
+			return nil, err
+		}
+		r.complete(&plan, v)
+		plans = append(plans, plan)
+	}
+	return plans, nil
+}
+
+// checkGate decides an earlier commit's gate as the apply of that commit would.
+func (r planReader) checkGate(ctx context.Context, position int, approval gate.Record) (gate.Verdict, error) {
+	doc := gating.ApprovedDocument(r.snap, r.prefix, approval)
+	var known []gate.Plan
+	if doc == nil && r.Unstored != nil {
+		if plan := r.Unstored(approval.PlanDigest); plan != nil {
+			doc = plan.Doc
+			known = append(known, *plan)
+		}
+	}
+	then := r.Approvals
+	then.Scope = r.Scope.At(position)
+	q, err := then.Question(ctx, gates.Gate{Op: approval.Op, Name: approval.Gate, Digest: approval.PlanDigest}, doc)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	q.Query.Related = r.Scope.Related(position)
+	v, err := gating.Decide(ctx, r.snap, r.prefix, q.Query, q.Approvers, gate.Facts{Owners: gate.Owners{ByMember: true}}, known...)
+	if err != nil || !v.Open {
+		return v, err
+	}
+	revoked, err := r.revokedAfter(r.Scope, position, *v.Basis, doc)
+	if revoked != "" {
+		v = gate.Verdict{Reason: gate.Reason{Code: gate.CodeRevoked, Message: revoked}}
+	}
+	return v, err
+}

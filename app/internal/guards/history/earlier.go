@@ -1,0 +1,60 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Chain returns what some environments that apply first have done with some commits of a line.
+func (r Records) Chain(envs []string, wait time.Duration, line []git.Commit, commits []string) (chain rootstate.Chain, _ error) {
+	for _, env := range envs {
+		earlier := rootstate.Earlier{Name: env, Wait: wait, Applied: map[string]time.Time{}, Merges: map[string]record.Merge{}}
+		for _, commit := range commits {
+			if err := r.other(env).addEarlier(earlier, line, commit); err != nil {
+				return nil, err
+			}
+		}
+		chain = append(chain, earlier)
+	}
+	return chain, nil
+}
+
+func (r Records) addEarlier(earlier rootstate.Earlier, line []git.Commit, commit string) error {
+	m, err := r.merge(commit)
+	if err != nil {
+		return err
+	}
+	if m != nil {
+		earlier.Merges[commit] = *m
+		if m.Status == string(report.Nothing) && len(m.Changed) == 0 {
+			earlier.Applied[commit] = time.Time{}
+			return nil
+		}
+	}
+	applied, err := repository.FirstWith(r.snap, r.prefix, r.env, line, commit)
+	if applied != nil {
+		earlier.Applied[commit], _ = time.Parse(time.RFC3339Nano, applied.Timestamp) // checked when it was parsed
+	}
+	return err
+}
+
+// recent returns the start of a line, down to the newest commit that the environment had applied completely
+// by a time. It returns nothing if the environment has no base yet.
+func (r Records) recent(line []git.Commit, by time.Time) ([]git.Commit, error) {
+	env, err := r.Deployed(line)
+	commit := env.Base()
+	for applied := env.Applied; err == nil && applied != nil && applied.Timestamp > gate.Timestamp(by); {
+		commit = applied.Base
+		if applied, err = repository.ReadApply(r.snap, r.prefix, r.env, commit); applied != nil && applied.Base == commit {
+			break
+		}
+	}
+	return line[:max(0, slices.Index(repository.SHAs(line), commit))], err
+}

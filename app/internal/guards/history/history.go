@@ -1,0 +1,116 @@
+// Package history reads the history of roots from git and the ledger: the merges that each carries, with
+// their inputs, authors and approvals. It writes no record, and knows no stage.
+package history
+
+import (
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// FirstContact is how many commits the first recording searches for approved merges.
+const FirstContact = 50
+
+// Records reads the history of one environment from a snapshot of the ledger.
+type Records struct {
+	snap        *ledger.Snapshot
+	prefix, env string
+}
+
+// In returns the records of an environment. prefix is its project's on the ledger.
+func In(snap *ledger.Snapshot, prefix, env string) Records {
+	return Records{snap: snap, prefix: prefix, env: env}
+}
+
+// other returns the records of another environment of the project.
+func (r Records) other(env string) Records { return In(r.snap, r.prefix, env) }
+
+func (r Records) member() string { return project.MemberOfPrefix(r.prefix) }
+
+func (r Records) merge(commit string) (*record.Merge, error) {
+	return repository.ReadMerge(r.snap, r.prefix, r.env, commit)
+}
+
+func (r Records) lines(op string) ([]gate.Record, error) {
+	return gating.GateLines(r.snap, r.prefix, op)
+}
+
+// Unreadable is a file of the ledger that could not be read.
+type Unreadable struct {
+	Path string
+	Err  error
+}
+
+// Merges returns the records of those commits that have one. It reads on after an error, so that an audit can list them all.
+func (r Records) Merges(commits []string) (merges []record.Merge, unreadable []Unreadable) {
+	for _, commit := range commits {
+		m, err := r.merge(commit)
+		if err != nil {
+			unreadable = append(unreadable, Unreadable{Path: record.MergePath(r.prefix, r.env, commit), Err: err})
+		} else if m != nil {
+			merges = append(merges, *m)
+		}
+	}
+	return merges, unreadable
+}
+
+// Landing is a merge or a pushed commit. Merge is nil unless it is recorded.
+type Landing struct {
+	From, To string
+	Merge    *record.Merge
+}
+
+// Landings groups a mainline, newest first. The commits of a recorded rebase merge are one landing.
+func (r Records) Landings(line []git.Commit) (all []Landing, _ error) {
+	for _, c := range line {
+		if len(all) > 0 && all[len(all)-1].From != c.SHA {
+			continue
+		}
+		m, err := r.merge(c.SHA)
+		if err != nil {
+			return nil, err
+		}
+		l := Landing{From: c.Parent, To: c.SHA, Merge: m}
+		if m != nil {
+			l.From = m.Base
+		}
+		all = append(all, l)
+	}
+	return all, nil
+}
+
+// RecordedFrom returns the parent of the oldest recorded merge, or nil. The first apply must
+// include merges from before the first green commit.
+func (r Records) RecordedFrom(line []git.Commit) (*record.FirstRoots, error) {
+	var first *record.FirstRoots
+	since := 0
+	for _, c := range line {
+		_, found, err := r.snap.Read(record.MergePath(r.prefix, r.env, c.SHA))
+		if err != nil {
+			return nil, err
+		}
+		since++
+		if found {
+			first = &record.FirstRoots{Base: record.Base{Env: r.env, Commit: c.Parent}}
+			since = 0
+		}
+		if since > FirstContact { // recording started here
+			break
+		}
+	}
+	return first, nil
+}
+
+// Deployed returns the commits that the roots have applied. Before the first apply, they are where the records start.
+func (r Records) Deployed(line []git.Commit) (rootstate.Env, error) {
+	env, err := repository.ReadDeployed(r.snap, r.prefix, r.env)
+	if err == nil && env.Base() == "" {
+		env.First, err = r.RecordedFrom(line)
+	}
+	return env, err
+}

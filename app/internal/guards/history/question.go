@@ -1,0 +1,66 @@
+package history
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+)
+
+// Question returns the query and the approvers of a gate. doc is the plan at the gate, or nil if it is not known.
+func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Document) (gating.Question, error) {
+	if a.Release != nil {
+		return a.Release.Question(g.Op, g.Name, g.Digest, ""), nil
+	}
+	q := gating.Query(a.Stage, a.Policy, g.Op, g.Digest)
+	q.Gate = g.Name
+	q.OnlyEnv = q.OnlyEnv && g.Name == a.Policy.Env.Gate
+	q.Rule = a.Policy.Rule(g.Op, g.Name)
+	q.Related = a.Scope.Related(0)
+	q.Refuse = lists.Union(slices.Clone(q.Refuse), g.Unenforced)
+	if a.Scope.KindOf(g.Name).SelectsRoots() {
+		snap, err := a.Site.Snapshot(ctx)
+		if err != nil {
+			return gating.Question{}, err
+		}
+		q.Exclude = func(approval gate.Record) string {
+			reason, err := a.records(snap).revokedAfter(a.Scope, 0, approval, doc)
+			if err != nil {
+				return err.Error()
+			}
+			return reason
+		}
+	}
+	rule, err := ReviewRule(ctx, a.Site, a.Scope, g.Name, doc)
+	who := a.Site.Approvers(a.Policy.Env, rule)
+	if g.Kind == gates.Component {
+		repository.WithoutOwners(who)
+	}
+	return gating.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
+}
+
+// ReviewRule completes [gates.Scope.Review] with the reviews on the forge. Without a reviewed pull request
+// nobody could have one, so none is required.
+func ReviewRule(ctx context.Context, site *repository.Site, scope gates.Scope, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	rule, afterReview := scope.Review(gateName, doc)
+	if !afterReview {
+		return rule, nil
+	}
+	if site.Forge == nil {
+		return nil, repository.ErrNoReviews
+	}
+	for _, number := range scope.ReviewedPulls(doc) {
+		reviewers, err := site.CurrentReviewers(ctx, number)
+		if err != nil {
+			return nil, err
+		}
+		rule.NeedReview = true
+		rule.Reviewers = append(rule.Reviewers, reviewers...)
+	}
+	return rule, nil
+}

@@ -1,0 +1,51 @@
+package history
+
+import (
+	"cmp"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Revocations returns, by commit, the merges whose pull request was last revoked, not approved.
+func (r Records) Revocations(merges []record.Merge) (map[string]rootstate.Revocation, error) {
+	revoked := map[string]rootstate.Revocation{}
+	for _, m := range merges {
+		if m.PR == nil {
+			continue
+		}
+		lines, err := r.lines(m.Op)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range lines {
+			switch {
+			case l.Gate != m.Gate || cmp.Or(l.Environment, m.Env) != m.Env:
+			case l.RevokedBy != "":
+				revoked[m.Commit] = rootstate.Revocation{By: l.RevokedBy, Timestamp: l.Timestamp}
+			case l.IsResolution() && l.Timestamp <= m.Timestamp:
+				delete(revoked, m.Commit)
+			}
+		}
+	}
+	return revoked, nil
+}
+
+// revokedAfter says who has since ended an approval of doc at the commit at a position, or returns "".
+func (r Records) revokedAfter(scope gates.Scope, position int, approval gate.Record, doc *changeset.Document) (reason string, _ error) {
+	for _, op := range scope.RevokingOps(position, approval, doc) {
+		lines, err := r.lines(op)
+		if err != nil {
+			return "", err
+		}
+		for _, l := range lines {
+			if scope.Revokes(l, approval) {
+				return "the approval was revoked by " + l.RevokedBy, nil
+			}
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,110 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Unapplied returns the merges among the commits since an environment's base, which are newest first.
+// It leaves out those that an apply by root has finished with, so that the approvals to check do not
+// grow in number while one root is stopped. A merge may lack a record.
+func (r Records) Unapplied(line []git.Commit) (merges []string, records []record.Merge, _ error) {
+	commits, err := r.unspent(line)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, commit := range commits {
+		m, err := r.merge(commit)
+		if err != nil {
+			return nil, nil, err
+		}
+		if m != nil {
+			if len(merges) > 0 && merges[len(merges)-1] == m.PartOf {
+				continue
+			}
+			records = append(records, *m)
+		}
+		merges = append(merges, commit)
+	}
+	return merges, records, nil
+}
+
+func (r Records) unspent(line []git.Commit) (commits []string, _ error) {
+	var last *record.Apply
+	for i, c := range line {
+		if last == nil {
+			parts, err := repository.ReadParts(r.snap, r.prefix, r.env, c.SHA)
+			if err != nil {
+				return nil, err
+			} else if len(parts) > 0 {
+				last = &parts[len(parts)-1]
+			}
+		}
+		needed := last == nil || i == 0 || slices.Contains(last.Pending, c.SHA)
+		if !needed {
+			lines, err := r.lines(project.OpGreen(c.SHA, r.member()))
+			if err != nil {
+				return nil, err
+			}
+			needed = slices.ContainsFunc(lines, func(l gate.Record) bool { return r.decidesFor(l, last.Behind) })
+		}
+		if needed {
+			commits = append(commits, c.SHA)
+		}
+	}
+	return commits, nil
+}
+
+// decidesFor reports whether a gate's line may approve or revoke a plan of one of the members.
+func (r Records) decidesFor(l gate.Record, members []string) bool {
+	if !l.IsResolution() {
+		return l.RevokedBy != ""
+	}
+	doc := gating.ApprovedDocument(r.snap, r.prefix, l)
+	return doc != nil && slices.ContainsFunc(doc.Members, func(m changeset.Member) bool { return slices.Contains(members, m.Member) })
+}
+
+// Below returns the recorded merges between the environment's base and the base of a pull request's plan of some
+// roots. It returns none where only releases deploy.
+func (r Records) Below(ctx context.Context, site *repository.Site, plan gating.Origin, roots []string, applyOnMerge bool) (span rootstate.Span, _ error) {
+	env, err := repository.ReadDeployed(r.snap, r.prefix, r.env)
+	byMerges := applyOnMerge || env.Applied != nil && env.Applied.Via != record.ViaRelease
+	if err != nil || !byMerges || plan.Base == "" || env.Base() == plan.Base {
+		return span, err
+	}
+	walk := git.Walk{Max: FirstContact}
+	if env.Base() != "" {
+		walk = git.Walk{Max: repository.SearchDepth, Stop: env.Base()}
+	}
+	line, err := repository.MainlineOf(site, r.snap, r.env, r.member()).Walk(ctx, plan.Base, walk)
+	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
+		return span, nil
+	} else if err != nil {
+		return span, err
+	}
+	records, unreadable := r.Merges(repository.SHAs(line))
+	if len(unreadable) > 0 {
+		return span, unreadable[0].Err
+	}
+	span.Range = rootstate.Range{Commits: repository.SHAs(line), Ahead: env.Commits().Ahead}
+	for _, root := range roots {
+		if at := span.Ahead[root]; at != "" && !slices.Contains(span.Commits, at) {
+			if newer, _ := site.Clone.IsAncestor(ctx, plan.Base, at); newer { // it has applied the plan's whole base
+				span.Commits = slices.Insert(span.Commits, 0, at)
+			}
+		}
+	}
+	span.Records = records
+	span.Merges = rootstate.WithNewNames(records, plan.Renamed, span.HasApplied)
+	return span, nil
+}

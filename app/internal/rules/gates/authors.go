@@ -1,0 +1,46 @@
+package gates
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// UnresolvedAuthor starts, in a list of principals, an address that belongs to no known account.
+const UnresolvedAuthor = "unresolved:"
+
+// AuthorsRule excludes the people who wrote the change and asks for no review.
+func AuthorsRule(authors []string) *gate.ReviewRule {
+	rule := &gate.ReviewRule{}
+	for _, a := range authors {
+		if email, unresolved := strings.CutPrefix(a, UnresolvedAuthor); unresolved {
+			rule.Unresolved = append(rule.Unresolved, email)
+		} else {
+			rule.Authors = append(rule.Authors, a)
+		}
+	}
+	return rule
+}
+
+// AsIncluded describes a merge as a part of a later plan.
+func AsIncluded(m record.Merge) cover.Included {
+	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: AuthorsRule(m.Authors).Authors, Members: m.Changed}
+}
+
+// Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
+// approval in its record.
+func Unapproved(m record.Merge, valid bool) []cover.Included {
+	in := AsIncluded(m)
+	in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool {
+		return valid && m.ApprovedSources[member] != "" || m.SameCode[member].After != "" || slices.Contains(m.Reviewed, member)
+	})
+	if m.Status == string(report.Nothing) || len(in.Members) == 0 && (valid || len(m.Changed) > 0) {
+		return nil
+	}
+	return []cover.Included{in}
+}

@@ -1,0 +1,110 @@
+package gates
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Review returns the review rule of a gate, or nil. doc is the plan at the gate, or nil for all members.
+// If afterReview is true, an approver also needs an approving review on one of the ReviewedPulls.
+func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRule, afterReview bool) {
+	kind := s.KindOf(name)
+	rule = s.WholeRule()
+	if rule != nil && s.ByRoot() {
+		rule = s.RootsRule(doc)
+		if kind.OfFirstPlan() { // a round applies as a whole
+			rule.Carried = map[string][]string{}
+			for _, member := range MembersOf(doc) {
+				rule.Carried[member] = s.Carried(member)
+			}
+		}
+	}
+	if unreviewed := s.UnreviewedIn(s.running(doc)); s.ReviewRules && len(unreviewed) > 0 {
+		rule = cmp.Or(rule, &gate.ReviewRule{})
+		rule.Unreviewed = unreviewed
+	}
+	exempt := s.Path == rootstate.Correction || kind.OfFirstPlan() || s.ByRoot() && kind == Round
+	return rule, rule != nil && !exempt
+}
+
+// WholeRule excludes the authors of all merges, or is nil without the review rule. While a merge has no
+// record, its authors are unknown and no approval counts. A correction has no authors, except for the
+// person who asked for it.
+func (s Scope) WholeRule() *gate.ReviewRule {
+	switch {
+	case !s.ReviewRules:
+		return nil
+	case s.Repair != nil:
+		return AuthorsRule([]string{s.Repair.By})
+	case s.Path == rootstate.Correction:
+		return nil
+	}
+	var authors []string
+	recorded := map[string]bool{}
+	for _, m := range s.Records {
+		authors = append(authors, m.Authors...)
+		recorded[m.Commit] = true
+	}
+	rule := AuthorsRule(authors)
+	for _, m := range s.Merges {
+		if !recorded[m.Commit] {
+			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
+		}
+	}
+	return rule
+}
+
+// RootsRule is WholeRule for the members of doc in an apply by root, or for all if doc is nil. Only the merges
+// that they carry matter, and only a person who wrote all of those is excluded.
+func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
+	rule := &gate.ReviewRule{}
+	for _, m := range s.Merges {
+		if doc != nil && !s.Carries(m, MembersOf(doc)...) {
+			continue
+		}
+		if m.Status == "" {
+			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
+			continue
+		}
+		own := AuthorsRule(m.Authors)
+		if len(rule.Merges) == 0 {
+			rule.Authors = own.Authors
+		} else {
+			rule.Authors = lists.Among(rule.Authors, own.Authors)
+		}
+		rule.Merges = append(rule.Merges, AsIncluded(m))
+		rule.Unresolved = lists.Union(rule.Unresolved, own.Unresolved)
+	}
+	return rule
+}
+
+// ReviewedPulls returns the approved pull requests that planned a member of doc, or all if doc is nil.
+func (s Scope) ReviewedPulls(doc *changeset.Document) (numbers []int) {
+	for _, m := range s.Records {
+		planned := func(c changeset.Member) bool { return m.Sources[c.Member] != "" }
+		if m.Approved != nil && (doc == nil || slices.ContainsFunc(doc.Members, planned)) {
+			numbers = append(numbers, *m.PR)
+		}
+	}
+	return numbers
+}
+
+// UnreviewedIn returns the merges that some members, or all if members is nil, have deployed without an approval.
+func (s Scope) UnreviewedIn(members []string) []cover.Included {
+	if s.Path == rootstate.Correction {
+		s.Commits = nil // its commit is deployed
+	}
+	return s.Unreviewed(s.Idle, members)
+}
+
+// running returns the members of a plan that may have changes, or nil for a nil plan.
+func (s Scope) running(doc *changeset.Document) []string {
+	return slices.DeleteFunc(MembersOf(doc), func(name string) bool { return s.Unchanged[name] && cover.Nothing(doc, name, true) })
+}

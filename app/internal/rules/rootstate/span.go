@@ -1,0 +1,64 @@
+package rootstate
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Span is a Range with the records of its merges.
+type Span struct {
+	Range
+
+	// Records are newest first, and as they are stored. Range.Merges has copies with the present names of roots.
+	Records []record.Merge
+	// Idle has, by root, the merges that it has deployed with an empty plan and not run.
+	Idle map[string]record.Idle
+}
+
+// WithMerges returns a span that has the merges at some commits, which are newest first. A commit may lack a record.
+func (s Span) WithMerges(commits []string, records []record.Merge) Span {
+	byCommit := make(map[string]record.Merge, len(records))
+	for _, m := range records {
+		byCommit[m.Commit] = m
+	}
+	s.Records = nil
+	var merges []record.Merge
+	for _, commit := range commits {
+		m, recorded := byCommit[commit]
+		if recorded {
+			s.Records = append(s.Records, m)
+		} else {
+			m.Commit = commit
+		}
+		merges = append(merges, m)
+	}
+	s.Merges = WithNewNames(merges, nil, s.HasApplied)
+	return s
+}
+
+// MergeCommits returns the commits of Merges.
+func (s Span) MergeCommits() (commits []string) {
+	for _, m := range s.Merges {
+		commits = append(commits, m.Commit)
+	}
+	return commits
+}
+
+// From leaves out the merges that are newer than the one at a position. Roots get the names that they had then.
+func (s Span) From(position int) Span { return s.WithMerges(s.MergeCommits()[position:], s.Records) }
+
+// Position counts the merges that are newer than one. It is -1 for a commit that is not among them.
+func (s Span) Position(commit string) int { return indexOfMerge(s.Merges, commit) }
+
+// Record returns the stored record of a merge, or nil.
+func (s Span) Record(commit string) *record.Merge {
+	if i := indexOfMerge(s.Records, commit); i >= 0 {
+		return &s.Records[i]
+	}
+	return nil
+}
+
+func indexOfMerge(merges []record.Merge, commit string) int {
+	return slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })
+}

@@ -1,0 +1,42 @@
+package applying
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+func TestAChangeNamesItsOwnApproversBesideThoseThatCoverIt(t *testing.T) {
+	t.Parallel()
+	own := record.Merge{Commit: "c1", PR: new(1), Own: record.OwnChanges{"app": {"a": "delete"}}, ApprovedSources: map[string]string{"app": "s"}}
+	for want, approved := range map[string]*digest.Digest{"[alice bob]": {}, "[bob]": nil} { // nil: it was revoked
+		a := &Apply{Merges: []record.Merge{own}, Range: []string{"c2", "c1"}, Approvers: map[string][]string{"c2": {"bob"}}}
+		a.Report.Green = &report.Green{Merges: []report.Merge{{Commit: "c1", PR: own.PR, Approved: approved, ApprovedBy: []string{"alice"}}}}
+		a.State.Via, a.Covering = record.ViaMerges, map[string][]string{"c2": {"app"}}
+		a.Set = &planning.PlanSet{
+			Members:  map[string]*planning.PlannedMember{"app": {}},
+			Document: &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "a", Action: changeset.Delete}}},
+		}
+		if got := a.resourceChanges(&a.Pass, "app", nil); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
+			t.Errorf("got %+v, want %s", got, want)
+		}
+	}
+}
+
+func TestAResourceNamesOnlyThoseWhoApprovedIt(t *testing.T) {
+	t.Parallel()
+	a := &Apply{Approvers: map[string][]string{"c1": {"alice"}, "c2": {"bob"}}}
+	a.State.Via = record.ViaMerges
+	a.Covering = map[string][]string{"c1": {"net"}, "c2": {"net"}}
+	for omitting, want := range map[string]string{"": "[alice bob]", "c2": "[alice]", "c2 c1": "[alice bob]"} {
+		if got := fmt.Sprint(a.approversOfResource(&a.Pass, "net", strings.Fields(omitting))); got != want {
+			t.Errorf("if the plans of %q omit it: got %s, want %s", omitting, got, want)
+		}
+	}
+}

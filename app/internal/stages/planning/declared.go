@@ -1,0 +1,82 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+)
+
+// Declared tells package history what the project of a session declares.
+type Declared struct{ Session *Session }
+
+// Inputs implements history.Project.
+func (d Declared) Inputs() map[string]*tfscan.Inputs {
+	all := map[string]*tfscan.Inputs{}
+	for _, c := range d.Session.components {
+		for _, ref := range MembersOf(c) {
+			owner, step := d.Session.owner(ref)
+			_, all[ref.Member()] = owner.in.scope.inputsOf(step)
+		}
+	}
+	return all
+}
+
+// InputsAt implements history.Project.
+func (d Declared) InputsAt(ctx context.Context, commit string) (map[string]*tfscan.Inputs, error) {
+	all := map[string]*tfscan.Inputs{}
+	then, err := d.scan(ctx, commit)
+	if then != nil {
+		for name, root := range then.roots {
+			all[name] = root.Inputs
+		}
+	}
+	return all, err
+}
+
+// Declares implements history.Project.
+func (d Declared) Declares(file string) bool { return d.Session.in.scope.declares(file) }
+
+// Lost implements history.Project.
+func (d Declared) Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool, _ error) {
+	in := d.Session.in
+	if _, found := in.scope.enabled(env, member); found && to == in.Checkout.Commit {
+		return false, false, nil
+	}
+	before, beforeErr := d.scan(ctx, from)
+	after, afterErr := d.scan(ctx, to)
+	ref, had := before.enabled(env, member)
+	if err := cmp.Or(beforeErr, afterErr); err != nil || !had || after == nil {
+		return false, false, err
+	}
+	if before.roots[member] != nil {
+		member = cmp.Or(after.rootWith(member, before.stateOf(member)), member)
+	}
+	_, has := after.enabled(env, member)
+	return !has, ref.Step().IsCommand(), nil
+}
+
+// scan returns nil for a commit without a valid project.
+func (d Declared) scan(ctx context.Context, commit string) (*scanned, error) {
+	in := d.Session.in
+	if commit == in.Checkout.Commit {
+		return in.scope.scanned, nil
+	}
+	return in.scanAt(ctx, commit)
+}
+
+// enabled finds a member that an environment applies. s may be nil.
+func (s *scanned) enabled(env, member string) (_ StepRef, found bool) {
+	if s == nil {
+		return StepRef{}, false
+	}
+	declared, _ := s.env(env)
+	for _, c := range s.project.Components {
+		for _, ref := range MembersOf(c) {
+			if ref.Member() == member && !c.Disabled && declared.Name != "" && declared.Deploys(c) {
+				return ref, true
+			}
+		}
+	}
+	return StepRef{}, false
+}
