@@ -175,15 +175,15 @@ func (h *Host) printCorrection(a *applying.Apply) {
 	}
 	h.sayf("correction %d: %s", a.Correction.Number, a.Report.Status)
 	waiting := false
-	for at, pass := range a.AllWaiting() {
+	for _, g := range applying.ClosedGates(a) {
 		waiting = true
-		plans := report.Report{ChangeSet: pass.Set.Document, Details: pass.Set.Details()}
+		plans := report.Report{ChangeSet: g.Plan.Document, Details: g.Plan.Details()}
 		for _, m := range plans.ChangeSet.Members {
 			h.sayf("%s:", m.Member)
 			h.printChanges(plans, m.Member)
 		}
 		if len(a.Policy.Refuse) == 0 {
-			h.sayf("to approve it: %s", applying.LineAt(a, at, pass).Command())
+			h.sayf("to approve it: %s", applying.LineAt(a, g).Command())
 		}
 	}
 	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved || len(a.Missing) > 0) {

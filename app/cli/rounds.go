@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/digest"
@@ -18,32 +18,30 @@ func roundDir(output string, n int) string { return filepath.Join(output, fmt.Sp
 func gateDir(output, gate string) string   { return filepath.Join(output, "gate-"+gate) }
 func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sprintf("wave-%d", k)) }
 
-// keepPass leaves the plans of the round or wave that an apply waits at; those of a
-// wave also at the top level.
+// keepPass writes the plans at the closed gates after the main one; those of a wave also at the top level.
 func (h *Host) keepPass(output string, a *applying.Apply) error {
-	for at, pass := range a.AllWaiting() {
-		if pass.Component == "" && !slices.Contains(a.RootGates, pass) {
+	for _, g := range applying.ClosedGates(a) {
+		var dir string
+		switch g.Kind {
+		case gates.Main:
 			continue
+		case gates.Round:
+			dir = roundDir(output, g.Number)
+		case gates.Wave:
+			dir = waveDir(output, g.Number)
+		default:
+			dir = gateDir(output, g.Name)
 		}
-		if err := h.keepWaiting(gateDir(output, at.Gate), pass.Set.Document, pass.Set.Shown()); err != nil {
+		if err := h.keepWaiting(dir, g.Plan.Document, g.Plan.Shown()); err != nil {
 			return err
 		}
-	}
-	_, pass, ok := a.Waiting()
-	switch {
-	case !ok:
-		return nil
-	case pass.Round > 0:
-		return h.keepWaiting(roundDir(output, pass.Round), pass.Set.Document, pass.Set.Shown())
-	case pass.Wave == 0:
-		return nil
-	}
-	if err := h.keepWaiting(waveDir(output, pass.Wave), pass.Set.Document, pass.Set.Shown()); err != nil {
-		return err
-	}
-	name := filepath.Join(h.path(output), fmt.Sprintf("change-set-wave-%d.json", pass.Wave))
-	if err := os.WriteFile(name, pass.Set.Document.JSON(), 0o644); err != nil { //nolint:gosec // an artifact
-		return fmt.Errorf("writing the plan of a wave: %w", err)
+		if g.Kind != gates.Wave {
+			continue
+		}
+		name := filepath.Join(h.path(output), fmt.Sprintf("change-set-wave-%d.json", g.Number))
+		if err := os.WriteFile(name, g.Plan.Document.JSON(), 0o644); err != nil { //nolint:gosec // an artifact
+			return fmt.Errorf("writing the plan of a wave: %w", err)
+		}
 	}
 	return nil
 }

@@ -161,6 +161,6 @@ func resumesByItself(a *applying.Apply) bool {
 			return false
 		}
 	}
-	_, _, asks := a.Waiting()
+	asks := len(applying.ClosedGates(a)) > 0
 	return len(a.Stops) > 0 && a.Report.Status == report.Waiting && !asks
 }

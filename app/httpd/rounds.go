@@ -42,9 +42,10 @@ func (s shownRun) gate() web.Gate {
 
 // needs returns the owners and waivers that a gate lacked when the run ended.
 func (s shownRun) needs(name string) []web.Need {
-	for at, pass := range s.a.AllWaiting() {
-		if at.Gate == name {
-			return wording(s.repo.Instance).needs(reconciling.OwnNeeds(s.a, pass))
+	closed := applying.ClosedGates(s.a)
+	for i, g := range closed {
+		if g.Name == name {
+			return wording(s.repo.Instance).needs(reconciling.OwnNeeds(closed, i))
 		}
 	}
 	return nil
@@ -78,10 +79,12 @@ func namedIn(p *applying.Pass) []web.Named {
 func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
 	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL, g.Needs = name, digest, approve, nil, "", s.needs(name)
-	for i, p := range s.a.Further() {
-		if p.Asked != nil && p.Asked.Gate == name && p.Asked.Digest.String() == digest && p.Set != nil {
-			g.PlanURL, g.Weight, g.Named = s.plan(i+1), new(web.WeightOf(p.Set.Document)), namedIn(p)
-			g.Pulls = s.pullsOf(p)
+	for _, at := range applying.Gates(s.a) {
+		if at.Name == name && at.Digest.String() == digest && at.Plan != nil {
+			g.PlanURL = s.plan(1 + slices.Index(s.a.Further(), at.Pass))
+			g.Weight = new(web.WeightOf(at.Plan.Document))
+			g.Named = namedIn(at.Pass)
+			g.Pulls = s.pullsOf(at.Pass)
 		}
 	}
 	return g

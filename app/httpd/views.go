@@ -370,8 +370,8 @@ func (s *Server) addActions(r *http.Request, page *web.Run, shown shownRun, kept
 	} else if len(page.Asks) > 0 && rep.Refusal == report.PlanChanged {
 		page.Message = cmp.Or(shown.a.Closed, page.Message)
 	}
-	for _, pass := range shown.a.AllWaiting() {
-		page.Message = strings.TrimSpace(strings.Replace(page.Message, "At this gate, "+gate.WhyMissing(pass.Missing).Message+".", "", 1))
+	for _, g := range applying.ClosedGates(shown.a) {
+		page.Message = strings.TrimSpace(strings.Replace(page.Message, "At this gate, "+gate.WhyMissing(g.Missing).Message+".", "", 1))
 	}
 	addRunButton(r, page, shown.row.RepoKey, kept)
 }

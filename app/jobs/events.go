@@ -69,9 +69,9 @@ func recordedEvent(token string, run record.Changes) notify.Event {
 
 // waitingPlan returns the plan that a root waits with, which in a later round is not its first one.
 func waitingPlan(a *applying.Apply, root string) *changeset.Document {
-	for _, pass := range a.AllWaiting() {
-		if pass.Set.Members[root] != nil {
-			return pass.Set.Document
+	for _, g := range applying.ClosedGates(a) {
+		if g.Plan.Members[root] != nil {
+			return g.Plan.Document
 		}
 	}
 	return nil

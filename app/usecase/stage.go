@@ -72,9 +72,9 @@ func (st *Stage) ApproveByHand(ctx context.Context, in HandApproval) (HandApprov
 	return approving.Approve(ctx, st.inner(), in)
 }
 
-// Ask calls [applying.Ask].
+// Ask calls [applying.Recheck].
 func (st *Stage) Ask(ctx context.Context, site *Site, snap *ledger.Snapshot, a *Apply, g Opened, set *PlanSet) (gate.Decision, error) {
-	v, err := applying.Ask(ctx, st.inner(), site, snap, a, g, set)
+	v, err := applying.Recheck(ctx, st.inner(), site, snap, a, g, set)
 	return v.ByDigest, err
 }
 

@@ -1,8 +1,6 @@
 package gating
 
 import (
-	"context"
-
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -38,13 +36,13 @@ func (m ManualGates) Question(op, name string, d digest.Digest, description stri
 	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: who, Description: description}
 }
 
-// Composition checks a component's gate for its declaration and sources, when there is no plan yet.
-func (m ManualGates) Composition(ctx context.Context, c *project.Component, g *project.GateStep, source digest.Digest) (GateAnswer, error) {
+// Composition returns the question at a component's gate about its declaration and sources, when there is no plan yet.
+func (m ManualGates) Composition(c *project.Component, g *project.GateStep, source digest.Digest) (Question, error) {
 	composed, err := c.DeployDigest(m.Policy.Env.Name, m.Policy.Env.Vars, source.String())
 	if err != nil {
-		return GateAnswer{}, err
+		return Question{}, err
 	}
-	return m.Question(c.Name, g.Name, composed, "").AtStep(g).Ask(ctx)
+	return m.Question(c.Name, g.Name, composed, "").AtStep(g), nil
 }
 
 // ManualPolicy returns the policy for the gates of a run that has no pull request.

@@ -117,11 +117,11 @@ func Objections(snap *ledger.Snapshot, prefix, hash string, shown Shown) []gate.
 	return append([]gate.Need{}, gate.Plan{Side: shown.Side(nil)}.Needs(nil)...)
 }
 
-// Owners checks the gate that asks a root's owners in a run without a pull request. No other gate of such a run does.
-func (m ManualGates) Owners(ctx context.Context, component, commit string, plan cover.Side) (GateAnswer, error) {
+// Owners returns the question at the gate that asks a root's owners in a run without a pull request. No other gate of such a run does.
+func (m ManualGates) Owners(component, commit string, plan cover.Side) Question {
 	member := plan.Doc.Members[0].Member
 	q := m.Question(component, gates.OwnersName(member), plan.Doc.Digest, "owners and policies of "+member)
 	q.Plan, q.Approvers = &gate.Plan{Side: plan, Nothing: map[string]bool{}}, m.Site.Approvers(m.Policy.Env, nil)
 	repository.SetPlanned(q.Approvers, func() (string, error) { return commit, nil })
-	return q.Ask(ctx)
+	return q
 }

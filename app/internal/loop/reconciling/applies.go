@@ -189,12 +189,12 @@ func (r *Reconciler) CorrectionDue(ctx context.Context, client *repository.Clien
 // has the plans, so its gate is decided again.
 func (r *Reconciler) ofRun(ctx context.Context, client *repository.Client, run Run) (reconcile.Apply, error) {
 	a, apply := run.Apply, reconcile.Apply{Unapplied: true, Last: reconcile.Stopped}
-	_, _, waits := a.Waiting()
+	closed := applying.ClosedGates(a)
 	atGate := a.Report.Status == report.Refused || a.Report.Status == report.Waiting
 	if run.Status == RunRunning || a.Fresh || atGate && a.Report.Refusal == report.NotGreen {
 		apply.Last = reconcile.Interrupted
 	}
-	atGate = (atGate || len(a.RootGates) > 0) && waits // by root, one member may fail while another waits
+	atGate = (atGate || len(a.RootGates) > 0) && len(closed) > 0 // by root, one member may fail while another waits
 	if apply.Last == reconcile.Interrupted || a.Report.Status != report.PlanFailed && !atGate && len(a.Open) == 0 {
 		return apply, nil
 	}

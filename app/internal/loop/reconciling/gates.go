@@ -186,7 +186,7 @@ func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
 		return nil, err
 	}
 	for _, run := range runs {
-		if _, _, ok := run.Apply.Waiting(); !ok {
+		if len(applying.ClosedGates(run.Apply)) == 0 {
 			continue
 		}
 		a := *run.Apply
@@ -198,12 +198,12 @@ func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
 		if err != nil {
 			return nil, err
 		}
-		for waits, pass := range a.AllWaiting() {
-			line := report.Line{Op: a.Report.Op, Gate: waits.Gate, Digest: waits.Digest, Sources: pass.Set.Shown().Hash(), Member: a.Member}
+		for _, g := range applying.ClosedGates(&a) {
+			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
 			gates = append(gates, openGate{
-				line: line, policy: a.Policy, since: waitingSince(lines, line), document: pass.Set.Document, shown: pass.Set.Shown(), pageURL: q.pageURL("runs", run.ID),
+				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.pageURL("runs", run.ID),
 				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-					return applying.RuleAt(ctx, q.client, &a, waits.Gate, pass.Set.Document)
+					return applying.RuleAt(ctx, q.client, &a, g.Name, g.Plan.Document)
 				},
 			})
 		}

@@ -393,12 +393,13 @@ func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
 	if commit := m.run.Apply.Report.Head; err != nil || retrying && v.statuses[0].state == note.Failure {
 		return m.planningView(commit, retryDescription(commit)), err
 	}
-	_, first, _ := v.ended.Waiting()
-	now, err := applying.VerdictNow(ctx, m.Stage, m.client, m.snap, v.ended)
-	if first != nil {
-		elsewhere := slices.DeleteFunc(slices.Clone(v.note.Ask.Missing), func(n gate.Need) bool { return first.Set.Members[n.Member] != nil })
-		v.note.Ask.Missing = slices.Concat(now.Missing, elsewhere)
+	closed := applying.ClosedGates(v.ended)
+	if len(closed) == 0 {
+		return v, nil
 	}
+	now, err := applying.VerdictNow(ctx, m.Stage, m.client, m.snap, v.ended, closed[0])
+	elsewhere := slices.DeleteFunc(slices.Clone(v.note.Ask.Missing), func(n gate.Need) bool { return closed[0].Plan.Members[n.Member] != nil })
+	v.note.Ask.Missing = slices.Concat(now.Missing, elsewhere)
 	if now.Code == gate.CodeTooFew {
 		v.note.Report.Approval.Partial = gate.Names(now.Partial)
 	}

@@ -127,30 +127,29 @@ func (q *request) pullProgress(ctx context.Context) (map[report.Line]gateProgres
 // runProgress decides the first gate again, because a waiver that leaves it closed starts no run.
 // The gates of single roots do not repeat its needs.
 func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[report.Line]gateProgress, error) {
-	_, first, waits := a.Waiting()
-	if !waits {
+	closed := applying.ClosedGates(a)
+	if len(closed) == 0 {
 		return nil, nil
 	}
 	snap, err := q.client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	now, err := applying.VerdictNow(ctx, q.Stage, q.client, snap, a)
+	now, err := applying.VerdictNow(ctx, q.Stage, q.client, snap, a, closed[0])
 	all := map[report.Line]gateProgress{}
-	for at, pass := range a.AllWaiting() {
+	for i, g := range closed {
 		progress := gateProgress{gate.Names(now.Partial), now.Missing}
-		if pass != first {
-			progress = gateProgress{missing: OwnNeeds(a, pass)}
+		if i > 0 {
+			progress = gateProgress{missing: OwnNeeds(closed, i)}
 		}
-		all[report.Line{Env: a.Report.Env, Op: a.Report.Op, Gate: at.Gate, Digest: at.Digest}] = progress
+		all[report.Line{Env: a.Report.Env, Op: a.Report.Op, Gate: g.Name, Digest: g.Digest}] = progress
 	}
 	return all, err
 }
 
-// OwnNeeds returns what a waiting gate lacked when its run ended, unless the first gate asks for it too.
-func OwnNeeds(a *applying.Apply, pass *applying.Pass) []gate.Need {
-	_, first, _ := a.Waiting()
-	return slices.DeleteFunc(slices.Clone(pass.Missing), func(n gate.Need) bool { return pass != first && first.Set.Members[n.Member] != nil })
+// OwnNeeds returns what closed[i] lacked when its run ended, unless the first gate asks for it too.
+func OwnNeeds(closed []applying.GatedPlan, i int) []gate.Need {
+	return slices.DeleteFunc(slices.Clone(closed[i].Missing), func(n gate.Need) bool { return i > 0 && closed[0].Plan.Members[n.Member] != nil })
 }
 
 // offerGate checks the person as record does.

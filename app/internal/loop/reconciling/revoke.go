@@ -118,11 +118,10 @@ func (q *request) runRevocations(ctx context.Context, at place) (out []approving
 	running, err := q.running(ctx, q.client.Repo, at.Env.Name, at.Member)
 	others := slices.DeleteFunc(running, func(other Run) bool { return other.ID == run.ID })
 	for _, a := range Applies(append([]Run{run}, others...)) {
-		gates := a.Opened()
-		for waits := range a.AllWaiting() {
-			gates = slices.Insert(gates, 0, waits)
+		for _, g := range slices.Backward(applying.ClosedGates(a)) {
+			out = append(out, q.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 		}
-		for _, g := range gates {
+		for _, g := range a.Opened() {
 			out = append(out, q.revocation(at.Member, a.Op, g.Gate, at.Env.Name))
 		}
 		for _, g := range a.Earlier {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -16,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
@@ -57,9 +57,10 @@ func ReasonsOf(a *applying.Apply) Reasons {
 	if a.Fresh || a.Cancelled != "" {
 		return reasons
 	}
-	for at, pass := range a.AllWaiting() {
-		gate, roots := at.Gate, slices.Collect(maps.Keys(pass.Set.Members))
-		if project.IsRootGate(a.Policy.Env.Gate, gate) {
+	for _, g := range applying.ClosedGates(a) {
+		gate := g.Name
+		roots := slices.Collect(maps.Keys(g.Plan.Members))
+		if g.Kind == gates.Root {
 			gate = a.Policy.Env.Gate
 		}
 		if gate == a.Policy.Env.Gate && len(uncovered(rep)) > 0 {

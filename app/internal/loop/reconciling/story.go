@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -42,9 +43,9 @@ func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at
 		run.Status = RunEnded
 	}
 	v := r.reportView(client.Repo, at, policy, run, s.Report, noteStory(s))
-	for _, p := range run.Apply.RootGates { // without the gate of all roots, several are offered
-		if len(p.Missing) > 0 && !slices.ContainsFunc(v.note.Ask.Missing, func(n gate.Need) bool { return n.Member == p.Missing[0].Member }) {
-			v.note.Ask.Missing = slices.Concat(v.note.Ask.Missing, p.Missing)
+	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
+		if g.Kind == gates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
+			v.note.Ask.Missing = slices.Concat(v.note.Ask.Missing, g.Missing)
 		}
 	}
 	if v.final = s.Finished; v.final {

@@ -1,9 +1,12 @@
 package gates
 
 import (
+	"slices"
+
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // State says whether a gate lets its plan apply.
@@ -59,4 +62,25 @@ func MembersOf(doc *changeset.Document) []string {
 		names[i] = m.Member
 	}
 	return names
+}
+
+// Passed lists the approvals of the open gates for an apply record, each once.
+func Passed(all []Gate) (passed []record.Gate) {
+	for _, g := range all {
+		same := func(p record.Gate) bool { return p.Op == g.Op && p.Gate == g.Name && p.Digest == g.Approval.Digest }
+		if g.State == Open && !slices.ContainsFunc(passed, same) {
+			passed = append(passed, g.Record())
+		}
+	}
+	return passed
+}
+
+// Record returns the approval of an open gate as the ledger stores it.
+func (g Gate) Record() record.Gate {
+	return record.Gate{Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, Sources: g.Approval.Sources}
+}
+
+// FromRecord is the inverse of [Gate.Record].
+func FromRecord(kind Kind, r record.Gate) Gate {
+	return Gate{Kind: kind, Op: r.Op, Name: r.Gate, Digest: r.Digest, State: Open, Approval: Approval{Digest: r.Digest, Sources: r.Sources}}
 }

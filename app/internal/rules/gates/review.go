@@ -30,8 +30,13 @@ func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRu
 		rule = cmp.Or(rule, &gate.ReviewRule{})
 		rule.Unreviewed = unreviewed
 	}
+	return rule, rule != nil && s.NeedsReview(kind)
+}
+
+// NeedsReview reports whether, under the review rule, a gate counts only the reviewers of a pull request.
+func (s Scope) NeedsReview(kind Kind) bool {
 	exempt := s.Path == rootstate.Correction || kind.OfFirstPlan() || s.ByRoot() && kind == Round
-	return rule, rule != nil && !exempt
+	return !exempt
 }
 
 // WholeRule excludes the authors of all merges, or is nil without the review rule. While a merge has no

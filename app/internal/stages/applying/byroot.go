@@ -7,12 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -34,7 +32,7 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	if a.Report.Green.Cover = coverRows(covered); a.hasNothingLeft(covered, st.Now()) {
 		return nothingToApply(ctx, st, in, t, a)
 	}
-	if err := askRoots(ctx, st, in, a, covered); err != nil {
+	if err := coverByRootGates(ctx, st, in, t, a, covered); err != nil {
 		return err
 	}
 	a.Report.Green.Cover = coverRows(covered)
@@ -56,9 +54,9 @@ func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, 
 	return nil
 }
 
-// askRoots decides the environment's gate for all uncovered members and, if there are several, the gate
-// of each. It updates the verdicts of those whose gate is open.
-func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, covered cover.Report) error {
+// coverByRootGates updates the verdicts of the uncovered members whose gate is open: that of all of them or,
+// if there are several, their own.
+func coverByRootGates(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
 	var waiting []string
 	facts := a.facts()
 	for _, v := range covered.Members {
@@ -66,53 +64,41 @@ func askRoots(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, cov
 			waiting = append(waiting, v.Member)
 		}
 	}
-	passes, err := a.rootPasses(a.Set.WithGroups(waiting), covered)
-	if err != nil || len(passes) == 0 {
+	requests, err := a.rootRequests(a.Set.WithGroups(waiting), covered)
+	if err != nil {
 		return err
 	}
-	a.RootGates = passes
-	questions := make([]gating.Question, len(passes))
-	for i, p := range passes {
-		if questions[i], err = questionAt(ctx, st, in.Site, a, *p.Asked, p.Set.Document); err != nil {
-			return err
-		}
-		questions[i].Plan, questions[i].Description = gatePlan(p.Set), a.title()+": "+strings.Join(slices.Sorted(maps.Keys(p.Set.Members)), ", ")
-	}
-	outcomes, err := gating.DecideAllOrWait(ctx, questions)
+	answers, err := (asker{st, in.Site, a}).ask(ctx, requests...)
 	if err != nil {
 		return err
 	}
 	opened := false
-	for i, out := range outcomes {
-		p := passes[i]
-		if p.Code, p.Missing = out.Code, out.Missing; out.Warning != "" {
-			a.Warnings = lists.Union(a.Warnings, []string{out.Warning})
-		}
-		if out.Open { // approved just now, or its plan is not stored on the ledger
-			p.Gates, opened = []Opened{*p.Asked}, a.coverByGate(covered, waiting, p, out) || opened
-		} else if !slices.Contains([]gate.Code{gate.CodeNotApproved, gate.CodeOtherDigest, gate.CodeNoOwner, gate.CodeDenied}, out.Code) {
-			out.Missing = nil // listed separately
-			_, p.Closed = report.WhyClosed(out.Verdict)
+	for _, g := range answers {
+		if g.State == gates.Open { // approved just now, or its plan is not stored on the ledger
+			opened = coverByGate(covered, waiting, a.Report.Head, g.GatedPlan) || opened
 		}
 	}
 	if !opened {
 		return nil
 	}
-	open := slices.DeleteFunc(passes, (*Pass).waits)
+	open := slices.DeleteFunc(a.RootGates, (*Pass).waits)
 	a.RootGates = nil
-	err = askRoots(ctx, st, in, a, covered) // for the members that remain
+	err = coverByRootGates(ctx, st, in, t, a, covered) // for the members that remain
 	a.RootGates = slices.Concat(a.RootGates, open)
 	return err
 }
 
-// rootPasses returns the plan of all waiting members, then that of each member or group.
-func (a *Apply) rootPasses(waiting []string, covered cover.Report) (passes []*Pass, err error) {
+// rootRequests returns the gate of all waiting members, then that of each member or group.
+func (a *Apply) rootRequests(waiting []string, covered cover.Report) (requests []request, err error) {
 	add := func(name, component string, members []string) error {
 		set, err := a.Set.Only(members)
-		if err == nil {
-			passes = append(passes, &Pass{Set: set, Component: component, Asked: &Opened{Gate: name, Digest: set.Document.Digest}})
+		if err != nil {
+			return err
 		}
-		return err
+		g := gates.Gate{Kind: gates.Root, Op: a.Op, Name: name, Component: component, Digest: set.Document.Digest}
+		description := a.title() + ": " + strings.Join(slices.Sorted(maps.Keys(set.Members)), ", ")
+		requests = append(requests, request{GatedPlan: GatedPlan{Gate: g, Plan: set}, description: description})
+		return nil
 	}
 	if len(waiting) == 0 {
 		return nil, nil
@@ -128,15 +114,16 @@ func (a *Apply) rootPasses(waiting []string, covered cover.Report) (passes []*Pa
 			err = add(project.RootGate(a.Policy.Env.Gate, name), a.Set.Members[name].Component, unit)
 		}
 	}
-	return passes, err
+	return requests, err
 }
 
-// coverByGate covers the waiting members of an open gate, and reports whether there was one.
-func (a *Apply) coverByGate(covered cover.Report, waiting []string, p *Pass, out gating.Outcome) (found bool) {
-	by := &cover.Merge{AtGate: true, Commit: a.Report.Head, Op: a.Op, Gate: p.Asked.Gate, Digest: p.Asked.Digest, Approvers: out.ApprovedBy(), Side: p.Set.Side()}
+// coverByGate covers the waiting members of a commit's open gate, and reports whether there was one.
+func coverByGate(covered cover.Report, waiting []string, commit string, g GatedPlan) (found bool) {
+	by := &cover.Merge{AtGate: true, Commit: commit, Op: g.Op, Gate: g.Name, Digest: g.Digest, Approvers: g.Approval.By, Side: g.Plan.Side()}
 	for i, v := range covered.Members {
-		if p.Set.Members[v.Member] != nil && v.Status == cover.Uncovered && slices.Contains(waiting, v.Member) {
-			covered.Members[i], found = cover.Verdict{Member: v.Member, Status: cover.Covered, By: by}, true
+		if g.Plan.Members[v.Member] != nil && v.Status == cover.Uncovered && slices.Contains(waiting, v.Member) {
+			covered.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Covered, By: by}
+			found = true
 		}
 	}
 	return found
@@ -159,39 +146,6 @@ func (a *Apply) errorOf(m report.Member) string {
 		return a.Errors[m.Member]
 	}
 	return cmp.Or(m.Error, cmp.Or(a.Passes().Member(m.Member), &run.MemberState{}).Error) // a running apply has not filled in its report
-}
-
-// reportRootGates adds the closed gates of the waiting members to the report's rounds, and returns
-// the message that asks for their approval.
-func (a *Apply) reportRootGates() (message string) {
-	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool { return r.Roots })
-	for _, p := range a.RootGates {
-		if !p.waits() {
-			continue
-		}
-		row := a.roundRow(p, nil)
-		row.Roots, row.Reason = true, p.Closed
-		if a.Report.Rounds = append(a.Report.Rounds, row); p.Component != "" {
-			continue
-		}
-		var reasons []string
-		for _, c := range a.Report.Green.Cover {
-			if p.Set.Members[c.Member] != nil && c.Status == report.Uncovered {
-				reasons = append(reasons, c.Member+" is not covered: "+c.Reason+".")
-			}
-		}
-		if p.Closed != "" {
-			reasons = append(reasons, "The gate is closed: "+strings.TrimSuffix(p.Closed, ".")+".")
-		}
-		if len(p.Missing) > 0 {
-			reasons = append(reasons, "At this gate, "+gate.WhyMissing(p.Missing).Message+".")
-		}
-		if p.Code == gate.CodeUnknownAuthor || p.Code == gate.CodeAuthor {
-			reasons = append(reasons, report.WithoutOutsider)
-		}
-		a.Report.Green.Approve, message = row.Approve, strings.Join(reasons, " ")+a.lineAt(*p.Asked, p.Set).Advice()
-	}
-	return message
 }
 
 // AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.

@@ -4,14 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -22,15 +20,15 @@ func gatesIn(c *project.Component) []planning.StepRef {
 
 // trailingGates returns the gates that end those of the components that are part of the apply.
 func (a *Apply) trailingGates(components []string) []planning.StepRef {
-	var gates []planning.StepRef
+	var steps []planning.StepRef
 	for _, name := range components {
 		for _, g := range gatesIn(a.components[name]) {
 			if g.IsTrailing() && a.Set.Has(name) {
-				gates = append(gates, g)
+				steps = append(steps, g)
 			}
 		}
 	}
-	return gates
+	return steps
 }
 
 // gatesBefore returns the gates that must be open before a member starts.
@@ -103,64 +101,42 @@ func guarded(g planning.StepRef, set *planning.PlanSet) []string {
 	return members
 }
 
-func (ex *execution) checkGate(ctx context.Context, g planning.StepRef) (bool, error) {
-	if ex.apply.Release != nil {
-		return ex.checkReleaseGate(ctx, g)
+// checkGate reports whether a component's gate step lets its members pass.
+func (ex *execution) checkGate(ctx context.Context, step planning.StepRef) (bool, error) {
+	a := ex.apply
+	if a.Release != nil {
+		r, needed := ex.releaseRequest(step)
+		if !needed {
+			return true, nil
+		}
+		return ex.asker().opens(ctx, r)
 	}
-	return ex.checkCommitGate(ctx, g)
+	r, err := a.componentRequest(step)
+	if err != nil || len(r.members) == 0 {
+		return err == nil, err
+	}
+	return ex.asker().opens(ctx, r)
 }
 
-// checkCommitGate checks a component's gate as a gate of the green commit. It has the approvers
-// and the review rule of a round, and an approval does not count for another commit.
-func (ex *execution) checkCommitGate(ctx context.Context, g planning.StepRef) (bool, error) {
-	a, set, declared := ex.apply, ex.apply.Set, g.Step().Gate
+// componentRequest returns a component's gate as a gate of the green commit. It has the approvers and the
+// review rule of a round, and an approval does not count for another commit. It may guard no members.
+func (a *Apply) componentRequest(step planning.StepRef) (request, error) {
+	component := step.Component.Name
+	set := a.Set
 	for _, p := range a.Later {
-		if p.Set.Has(g.Component.Name) {
+		if p.Set.Has(component) {
 			set = p.Set
 		}
 	}
-	members := lists.Without(guarded(g, set), set.Holes()) // a hole comes here again with its plan
+	members := lists.Without(guarded(step, set), set.Holes()) // a hole comes here again with its plan
 	if len(members) == 0 {
-		return true, nil
+		return request{}, nil
 	}
 	set, err := set.Only(members)
 	if err != nil {
-		return false, err
+		return request{}, err
 	}
-	at := Opened{Gate: a.Correction.gate(project.ComponentGate(g.Component.Name, declared.Name)), Digest: set.Document.Digest}
-	p := &Pass{Set: set, Asked: &at, Component: g.Component.Name}
-	a.ComponentGates = append(slices.DeleteFunc(a.ComponentGates, func(old *Pass) bool { return old.Asked.Gate == at.Gate }), p)
-	slices.SortFunc(a.ComponentGates, func(x, y *Pass) int { return strings.Compare(x.Asked.Gate, y.Asked.Gate) })
-	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, at, set.Document)
-	if err != nil {
-		return false, err
-	}
-	q.Plan, q.Attempted = gatePlan(set), a.attempted()
-	answer, err := q.AtStep(declared).AskFor(ctx, members)
-	if answer.Warning != "" {
-		a.Warnings = lists.Union(a.Warnings, []string{answer.Warning})
-	}
-	if p.Code = answer.Code; answer.Approved {
-		p.Gates, p.ApprovedBy = []Opened{{Gate: at.Gate, Digest: answer.ApprovedDigest(), Sources: gating.ApprovedSources(answer)}}, answer.ApprovedBy
-	} else if err == nil {
-		a.Waits = fmt.Sprintf("%s waits at its gate %s: %s", g.Component.Name, declared.Name, answer.Reason)
-	}
-	return answer.Approved, err
-}
-
-// reportComponentGates adds the component gates to the report's rounds.
-func (a *Apply) reportComponentGates() {
-	for _, p := range a.ComponentGates {
-		row := a.roundRow(p, nil)
-		switch _, failed := a.endOf(p.Component); {
-		case p.waits() && a.Passes().Complete():
-			a.Report.Status = report.Waiting
-		case p.waits():
-		case a.deployed(p.Component):
-			row.Status = report.WaveApplied
-		case failed && a.Report.Status == report.Failed:
-			row.Status = report.WaveFailed
-		}
-		a.Report.Rounds = append(slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool { return r.Gate == row.Gate }), row)
-	}
+	name := a.Correction.gate(project.ComponentGate(component, step.Step().Gate.Name))
+	g := gates.Gate{Kind: gates.Component, Op: a.Op, Name: name, Component: component, Digest: set.Document.Digest}
+	return request{GatedPlan: GatedPlan{Gate: g, Plan: set}, step: step, members: members}, nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
@@ -118,16 +117,6 @@ func (a *Apply) explainDrift(covered cover.Report) {
 		}
 	}
 	a.Report.Green.Cover = coverRows(covered)
-}
-
-// driftMessage is the message of a correction that waits for its approval.
-func driftMessage(covered cover.Report, line report.Line) string {
-	var names []string
-	for _, v := range covered.Uncovered() {
-		names = append(names, v.Member)
-	}
-	return fmt.Sprintf("Correcting the drift changes %s. Read the plan, and if it is right, approve it: %s",
-		strings.Join(names, ", "), line.Command())
 }
 
 func (a *Apply) correctionFiles(snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {

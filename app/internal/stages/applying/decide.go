@@ -53,7 +53,12 @@ func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, 
 	}
 	a.warnOfUnended(in)
 	a.relyOnHotfixes()
-	return a.offerHotfixes(ctx, st, in.Site)
+	offers, err := a.hotfixRequests()
+	if err != nil {
+		return err
+	}
+	_, err = (asker{st, in.Site, a}).ask(ctx, offers...)
+	return err
 }
 
 // hasNothingLeft reports whether the commit can be recorded as applied at once.

@@ -54,6 +54,8 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 	return ex, err
 }
 
+func (ex *execution) asker() asker { return asker{ex.Stage, ex.in.Site, ex.apply} }
+
 // readLine uses the ledger as it was last fetched, which has the commits that were recorded during the apply.
 func (ex *execution) readLine(ctx context.Context) error {
 	snap, err := ex.in.Site.Ledger.Offline(ctx)

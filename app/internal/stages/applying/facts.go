@@ -6,13 +6,10 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
@@ -46,23 +43,6 @@ func (a *Apply) scope() gates.Scope {
 
 func (a *Apply) records(snap *ledger.Snapshot) history.Records {
 	return history.In(snap, a.Prefix, a.Policy.Env.Name)
-}
-
-// approvals returns a reader for the approvals behind the apply.
-func (a *Apply) approvals(st *stage.Stage, site *repository.Site) history.Approvals {
-	r := history.Approvals{Stage: st, Site: site, Policy: a.Policy, Scope: a.scope()}
-	if a.Release != nil {
-		r.Release = &a.Release.gates
-	}
-	r.Unstored = func(d digest.Digest) *gate.Plan {
-		for _, p := range a.RootGates {
-			if digest.Same(p.Asked.Digest, d) {
-				return gatePlan(p.Set)
-			}
-		}
-		return nil
-	}
-	return r
 }
 
 func (a *Apply) path() rootstate.Path {

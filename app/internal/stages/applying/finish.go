@@ -30,7 +30,6 @@ func (ex *execution) finish(ctx context.Context) error {
 		return err
 	}
 	if open && a.Passes().Complete() {
-		a.reportComponentGates() // for their approvers
 		if err := writeApplied(ctx, ex.Stage, ex.in.Site, a, ex.line, a.State.Via, ex.in.overlap.Lease); err != nil {
 			return err
 		}
@@ -42,8 +41,8 @@ func (ex *execution) finish(ctx context.Context) error {
 
 // conclude sets the report's final status.
 func (a *Apply) conclude() {
-	a.updateReport()
-	a.Report.Message = a.endMessage(a.reportStops(), a.reportRootGates())
+	approveRoots := a.updateReport()
+	a.Report.Message = a.endMessage(a.reportStops(), approveRoots)
 	a.Fresh = a.needsFresh() && !a.outOfRetries()
 }
 
@@ -58,7 +57,7 @@ func (a *Apply) endMessage(roots ...string) string {
 
 // needsFresh reports whether only a new plan can continue the apply.
 func (a *Apply) needsFresh() bool {
-	return a.Report.Status == report.Waiting && a.Passes().Halted() != "" || a.hasUnknown()
+	return a.endsWaiting() && a.Passes().Halted() != "" || a.hasUnknown()
 }
 
 // outOfRetries is true after more retries than members, which cannot make progress.
@@ -85,14 +84,22 @@ func (a *Apply) withCancel(message string) string {
 	return strings.TrimSpace(a.Cancelled + ".\n\n" + strings.TrimPrefix(message, a.Cancelled))
 }
 
-// updateReport copies each member's current status into the report.
-func (a *Apply) updateReport() {
+// updateReport copies the current status of each member and gate into the report. It returns the message that
+// asks for the approval of waiting roots.
+func (a *Apply) updateReport() string {
 	a.Report.Take(a.Passes())
+	if a.endsWaiting() {
+		a.Report.Status = report.Waiting
+	}
 	a.reportGroups()
-	a.endRounds()
-	a.reportComponentGates()
-	a.reportRootGates()
-	a.Report.Waves = a.waveRows()
+	return a.reportGates()
+}
+
+// endsWaiting reports whether an apply that has started can do no more, and has neither failed nor finished.
+func (a *Apply) endsWaiting() bool {
+	passes := a.Passes()
+	result, _ := passes.Done()
+	return result == run.ResultWaiting || passes.Complete() && slices.ContainsFunc(a.ComponentGates, (*Pass).waits)
 }
 
 // SoFar returns the current report of a running apply.
@@ -144,7 +151,9 @@ func (a *Apply) applyRecord(snap *ledger.Snapshot, via, timestamp string) record
 	}
 	if via != record.ViaNothing {
 		stored := a.storable(snap)
-		if done.Sources, done.Gates = stored.Side().Hash(), a.passedGates(); stored != a.Set {
+		done.Sources = stored.Side().Hash()
+		done.Gates = PassedGates(a)
+		if stored != a.Set {
 			done.Digest = stored.Document.Digest
 		}
 	}
@@ -171,37 +180,6 @@ func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
 		return a.Set // which is not stored
 	}
 	return rest
-}
-
-// passedGates lists the gates that opened, in this apply and in earlier ones of the commit.
-func (a *Apply) passedGates() (gates []record.Gate) {
-	add := func(g record.Gate) {
-		if !slices.ContainsFunc(gates, func(o record.Gate) bool { return o.Op == g.Op && o.Gate == g.Gate && o.Digest == g.Digest }) {
-			gates = append(gates, g)
-		}
-	}
-	for _, g := range slices.Concat(a.mainGates(), a.Opened()) {
-		add(record.Gate{Op: a.opOf(g), Gate: g.Gate, Digest: g.Digest, Sources: g.Sources})
-	}
-	for _, g := range a.Earlier {
-		add(g)
-	}
-	for _, r := range a.Report.Rounds {
-		if len(r.ApprovedBy) > 0 {
-			add(record.Gate{Op: r.Op, Gate: r.Gate, Digest: r.Digest})
-		}
-	}
-	for _, w := range a.Report.Waves {
-		if w.Wave > 1 && len(w.ApprovedBy) > 0 {
-			add(record.Gate{Op: w.Op, Gate: w.Gate, Digest: w.Digest})
-		}
-	}
-	if a.Release != nil {
-		for _, g := range a.Release.Passed {
-			add(g)
-		}
-	}
-	return gates
 }
 
 // AllWarnings returns the warnings of the apply and of the plans of all its passes, each once.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
@@ -36,7 +36,7 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	if v.Code != gate.CodeUnrecorded {
 		t.Errorf("code %q, want %q", v.Code, gate.CodeUnrecorded)
 	}
-	a.wait(gating.Outcome{Verdict: v}, cover.Report{})
+	a.refuseAt(gates.Closure{Verdict: v}, cover.Report{})
 	want := "No approval counts yet, so nothing was applied: no merge record says who wrote 222222222222, so any approver could be an author; " +
 		"chant ci run record with --forge writes it. Then run the apply again."
 	if diff := cmp.Diff(want, a.Report.Message); diff != "" || a.Report.Refusal != report.NotApproved {

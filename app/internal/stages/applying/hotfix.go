@@ -2,14 +2,12 @@ package applying
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
@@ -76,23 +74,17 @@ func (a *Apply) relyOnHotfixes() {
 	}
 }
 
-// offerHotfixes stores the plans that wait for an earlier environment, so that they can be approved as hotfixes.
-// It writes no pending record, because nobody is asked to.
-func (a *Apply) offerHotfixes(ctx context.Context, st *stage.Stage, site *repository.Site) error {
-	var questions []gating.Question
+// hotfixRequests returns the gates at which the plans that wait for an earlier environment can be approved as hotfixes.
+func (a *Apply) hotfixRequests() (requests []request, _ error) {
 	for _, component := range a.waitingComponents() {
 		set, err := a.hotfixPlan(component)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		at := Opened{Gate: project.HotfixGate(a.Policy.Env.Gate, component), Digest: set.Document.Digest}
-		q := gating.Query(st, a.Policy, a.Op, at.Digest)
-		q.Gate = at.Gate
-		questions = append(questions, gating.Question{Site: site, Member: a.Member, Query: q, Plan: gatePlan(set)})
-		line := a.lineAt(at, set)
-		a.Report.Green.Hotfixes = append(a.Report.Green.Hotfixes, report.Hotfix{Component: component, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources, Sign: line.Sign})
+		g := gates.Gate{Kind: gates.Hotfix, Op: a.Op, Name: project.HotfixGate(a.Policy.Env.Gate, component), Component: component, Digest: set.Document.Digest}
+		requests = append(requests, request{GatedPlan: GatedPlan{Gate: g, Plan: set}})
 	}
-	return gating.Offer(ctx, questions)
+	return requests, nil
 }
 
 // waitingComponents returns those that wait for an earlier environment. The ones that the newest merges changed come first.

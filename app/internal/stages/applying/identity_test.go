@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 )
 
@@ -37,7 +38,7 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := questionAt(t.Context(), st, &repository.Site{}, a, Opened{Gate: c.gate}, nil)
+		q, err := asker{st, &repository.Site{}, a}.approvals().Question(t.Context(), gates.Gate{Op: a.Op, Name: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

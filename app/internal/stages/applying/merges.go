@@ -46,7 +46,7 @@ func readMerges(ctx context.Context, st *stage.Stage, in ApplyInput, snap *ledge
 	if a.Set != nil {
 		fresh = a.Set.Side()
 	}
-	plans, err := a.approvals(st, in.Site).Plans(ctx, snap, fresh)
+	plans, err := (asker{st, in.Site, a}).approvals().Plans(ctx, snap, fresh)
 	for _, p := range plans {
 		if m := a.mergeAt(p.Commit); p.Revoked && !p.AtGate && p.LostReliance == "" {
 			a.Report.Green.Merges[a.position(p.Commit)] = recording.RowOf(*m, false, p.Invalid)

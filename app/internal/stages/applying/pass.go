@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -95,6 +95,33 @@ func (ex *execution) begin(ctx context.Context, p *Pass) error {
 	return ex.in.Journal.Save(ctx, ex.apply)
 }
 
+// admitPass reports whether the gate of a round or a wave lets its pass start. If not, it adds the pass
+// to the apply with all its members held.
+func (ex *execution) admitPass(ctx context.Context, g gates.Gate, p *Pass) (open bool, err error) {
+	a := ex.apply
+	g.Digest, err = changeset.WaveDigest(p.Set.Document.Members)
+	if err != nil {
+		return false, err
+	}
+	p.State, err = a.newState(p.Set, g.Digest)
+	if err != nil {
+		return false, err
+	}
+	p.State.Via = record.ViaGate
+	description := fmt.Sprintf("%s %d of %s: %s", g.Kind, g.Number, a.title(), strings.Join(p.State.Order, ", "))
+	open, err = ex.asker().opens(ctx, request{GatedPlan: GatedPlan{Gate: g, Plan: p.Set, Pass: p}, description: description})
+	if err != nil || open {
+		return open, err
+	}
+	for _, member := range p.State.Order {
+		if err := p.State.HoldBack(member, p.Moved[member]); err != nil {
+			return false, err
+		}
+	}
+	a.Later = append(a.Later, p)
+	return false, nil
+}
+
 // passes executes the current pass and all following ones.
 func (ex *execution) passes(ctx context.Context) error {
 	for {
@@ -124,38 +151,9 @@ func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (stri
 	if revoked, err := ex.apply.revokedSince(snap, ex.unfinished()); err != nil || revoked != "" {
 		return revoked, err
 	}
-	return checkApprovals(ctx, ex.Stage, ex.in.Site, snap, ex.apply, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
+	return ex.asker().checkApprovals(ctx, snap, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
 	})
-}
-
-// checkApprovals returns why an approval of a gate or covering merge is no longer valid, or "". set
-// is what the gates bind.
-func checkApprovals(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []Opened, set *planning.PlanSet, counts func(merge string) bool) (string, error) {
-	for _, g := range gates {
-		d, err := Ask(ctx, st, site, snap, a, g, set)
-		if err != nil {
-			return "", err
-		}
-		if !d.Open {
-			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
-		}
-	}
-	plans, err := a.approvals(st, site).Recheck(ctx, snap, counts)
-	for _, p := range plans {
-		switch {
-		case p.LostReliance != "":
-			return cover.LostRelianceReason(p.PR, p.LostReliance), nil
-		case p.Revoked:
-			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
-		}
-		for _, member := range a.current().Covering[history.KeyOf(&p)] {
-			if p.Lacks[member] != "" {
-				return p.Lacks[member], nil
-			}
-		}
-	}
-	return "", err
 }
 
 // Opened returns the opened gates of all passes.

@@ -124,7 +124,7 @@ func refuseRevoked(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	snap, err := site.Ledger.Snapshot(ctx)
 	var opened gate.Verdict
 	if err == nil && len(a.Gates) > 0 {
-		opened, err = Ask(ctx, st, site, snap, a, a.Gates[0], a.Set)
+		opened, err = (asker{st, site, a}).recheck(ctx, snap, a.Gates[0], a.Set)
 	}
 	if why := a.facts().Revoked(approved, cmp.Or(opened.Basis, &gate.Record{}).Timestamp); err == nil && why != "" {
 		return failure.Refusef("%s. Revert that merge, or approve a plan that includes it: at the green commit's gate, or at a gate of this release (--gate)", why)

@@ -2,10 +2,12 @@ package applying
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
@@ -44,67 +46,92 @@ func (r *Release) Plan(a *Apply) (fanout.Plan, error) {
 	return fanout.Derive(r.components, a.Set.Selection, r.Sources)
 }
 
-// checkReleaseGate checks a component's gate for the whole document, or for the component's
-// declaration if it has nothing but gates. A round's gate replaces the gate it is a round of.
-func (ex *execution) checkReleaseGate(ctx context.Context, g planning.StepRef) (open bool, err error) {
-	r, name, declared := ex.apply.Release, g.Component.Name, g.Step().Gate
-	if at := ex.pass.Asked; at != nil && at.Op == name && at.Base == declared.Name {
-		return true, nil
+// closedGates returns those of components and owners. r may be nil.
+func (r *Release) closedGates() (all []GatedPlan) {
+	if r == nil {
+		return nil
 	}
-	set := ex.pass.Set
-	if !set.Has(name) {
-		set = ex.apply.Set
+	for _, component := range slices.Sorted(maps.Keys(r.Waiting)) {
+		w := r.Waiting[component]
+		g := GatedPlan{Gate: gates.Gate{
+			Kind: releaseKind(w.Gate), Op: w.Op, Name: w.Gate, Component: component, Digest: w.Digest, State: gates.Closed, Code: w.Code, Reason: w.Reason,
+		}}
+		if set := r.Plans[component]; set != nil && digest.Same(set.Document.Digest, w.Digest) {
+			g.Plan = set
+		}
+		all = append(all, g)
 	}
-	answer, onlyGates := gating.GateAnswer{Approved: true}, planning.MembersOf(g.Component)[0].IsGate()
-	if onlyGates {
-		answer, err = r.gates.Composition(ctx, g.Component, declared, r.Sources[name])
-	} else if members := guarded(g, set); len(members) > 0 {
-		q := r.gates.Question(name, declared.Name, set.Document.Digest, "").AtStep(declared)
-		q.Plan, q.Attempted = gatePlan(set), ex.apply.attempted()
-		answer, err = q.AskFor(ctx, members)
-	}
-	switch {
-	case err != nil:
-		return false, err
-	case !answer.Approved:
-		r.Waiting[name], r.Plans[name] = answer, set
-		return false, nil
-	}
-	delete(r.Waiting, name)
-	approval := &ex.apply.Report.Approval
-	approval.ApprovedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(approval.ApprovedBy, answer.ApprovedBy))))
-	if len(answer.ApprovedBy) > 0 {
-		r.Passed = append(r.Passed, record.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.ApprovedDigest(), Sources: gating.ApprovedSources(answer)})
-	}
-	known := slices.ContainsFunc(r.Open, func(o resume.Gate) bool { return o.Op == answer.Op && o.Gate == answer.Gate })
-	if !onlyGates && len(answer.ApprovedBy) > 0 && !known {
-		r.Open = append(r.Open, resume.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.ApprovedDigest(), ApprovedBy: answer.ApprovedBy})
-	}
-	return true, nil
+	return all
 }
 
-// checkOwners asks for the owners and waivers that a step of a release needs.
-func (ex *execution) checkOwners(ctx context.Context, step planning.StepRef) (open bool, err error) {
-	r, name := ex.apply.Release, step.Component.Name
+// openGates returns those of components and owners. r may be nil.
+func (r *Release) openGates() (all []GatedPlan) {
+	if r == nil {
+		return nil
+	}
+	for i, passed := range r.Passed {
+		if slices.Contains(r.Passed[:i], passed) { // it is asked before each step
+			continue
+		}
+		g := gates.FromRecord(releaseKind(passed.Gate), passed)
+		g.Component = passed.Op
+		all = append(all, GatedPlan{Gate: g})
+	}
+	return all
+}
+
+// releaseKind returns the kind of a gate whose op is a component.
+func releaseKind(name string) gates.Kind {
+	if gates.KindOf(name, "") == gates.Owners {
+		return gates.Owners
+	}
+	return gates.Component
+}
+
+// releaseRequest returns a component's gate for the whole document, or for the component's declaration
+// if it has nothing but gates. It is not needed if it guards no changes, or if a round of it has opened.
+func (ex *execution) releaseRequest(step planning.StepRef) (_ request, needed bool) {
+	a := ex.apply
+	g := gates.Gate{Kind: gates.Component, Op: step.Component.Name, Name: step.Step().Gate.Name, Component: step.Component.Name}
+	if at := ex.pass.Asked; at != nil && a.byComponents() && a.opOf(*at) == g.Op && at.Base == g.Name {
+		return request{}, false
+	}
+	set := ex.pass.Set
+	if !set.Has(g.Component) {
+		set = a.Set
+	}
+	r := request{GatedPlan: GatedPlan{Gate: g, Plan: set}, step: step}
+	if planning.MembersOf(step.Component)[0].IsGate() {
+		return r, true
+	}
+	r.Digest = set.Document.Digest
+	r.members = guarded(step, set)
+	if len(r.members) == 0 {
+		delete(a.Release.Waiting, g.Component)
+		return request{}, false
+	}
+	return r, true
+}
+
+// checkOwners reports whether a step of a release has the owners and waivers that it needs.
+func (ex *execution) checkOwners(ctx context.Context, step planning.StepRef) (bool, error) {
 	set, err := ex.session.ForOwners(ctx, step, ex.pass.Set)
 	if err != nil || set == nil {
 		return err == nil, err
 	}
-	answer, err := r.gates.Owners(ctx, name, ex.apply.Report.Head, set.Side())
-	if answer.Approved {
-		r.Passed = append(r.Passed, record.Gate{Op: answer.Op, Gate: answer.Gate, Digest: answer.Digest, Sources: gating.ApprovedSources(answer)})
-	} else if err == nil {
-		r.Waiting[name], r.Plans[name] = answer, set
+	g := gates.Gate{Kind: gates.Owners, Op: step.Component.Name, Component: step.Component.Name}
+	open, err := ex.asker().opens(ctx, request{GatedPlan: GatedPlan{Gate: g, Plan: set}})
+	if err == nil && !open {
 		ex.apply.holdAtGate(step.Member())
 	}
-	return answer.Approved, err
+	return open, err
 }
 
 // validGates returns the documents of a record's still valid approvals, by op.
-func validGates(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, gates []resume.Gate) (map[string]cover.Side, error) {
+func validGates(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, open []resume.Gate) (map[string]cover.Side, error) {
 	out := map[string]cover.Side{}
-	for _, g := range gates {
-		_, side, err := approvedAt(ctx, st, site, snap, a, Opened{Op: g.Op, Gate: g.Gate, Digest: g.Digest}, a.Set)
+	for _, g := range open {
+		_, side, err := (asker{st, site, a}).approvedAt(ctx, snap, Opened{Op: g.Op, Gate: g.Gate, Digest: g.Digest}, a.Set)
 		if err != nil {
 			return nil, err
 		}

@@ -3,8 +3,6 @@ package applying
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
@@ -26,37 +24,19 @@ type Shut struct {
 }
 
 // ShutGates returns the closed gates of the release, its rounds, waves and components.
-func (a *Apply) ShutGates() []Shut {
-	var out []Shut
-	add := func(at Opened, p *Pass, why string) {
-		out = append(out, Shut{Set: p.Set, GateAnswer: gating.GateAnswer{
-			Op: a.opOf(at), Gate: at.Gate, Env: a.Policy.Env.Name, Member: a.Member, Digest: at.Digest, Reason: why, Code: p.Code,
-			Sources: p.Set.Side().Hash(), SignFlags: gating.SignFlags(a.ruleAt(at)),
+func (a *Apply) ShutGates() (all []Shut) {
+	for _, g := range ClosedGates(a) {
+		if g.Component != "" {
+			all = append(all, Shut{Set: g.Plan, GateAnswer: a.Release.Waiting[g.Component], OfComponent: true})
+			continue
+		}
+		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
+		all = append(all, Shut{Set: g.Plan, GateAnswer: gating.GateAnswer{
+			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Member: a.Member, Digest: g.Digest, Reason: reason, Code: g.Code,
+			Sources: g.Plan.Side().Hash(), SignFlags: gating.SignFlags(a.approvalRule(g.Op, g.Name)),
 		}})
 	}
-	if _, _, waits := a.Waiting(); waits && a.Report.Status == report.Refused {
-		add(Opened{Gate: a.Policy.Env.Gate, Digest: a.Report.Digest}, &a.Pass, cmp.Or(a.Closed, a.Report.Message))
-	}
-	for _, name := range slices.Sorted(maps.Keys(a.Release.Waiting)) {
-		answer := a.Release.Waiting[name]
-		closed := Shut{GateAnswer: answer, OfComponent: true}
-		if set := a.Release.Plans[name]; set != nil && digest.Same(set.Document.Digest, answer.Digest) {
-			closed.Set = set
-		}
-		out = append(out, closed)
-	}
-	for _, p := range a.Later {
-		switch why := a.Waits; {
-		case !p.waits():
-		case why != "":
-			add(*p.Asked, p, why)
-		case p.Round > 0:
-			add(*p.Asked, p, fmt.Sprintf("round %d is not approved yet", p.Round))
-		default:
-			add(*p.Asked, p, fmt.Sprintf("wave %d is not approved yet", p.Wave))
-		}
-	}
-	return out
+	return all
 }
 
 // Results returns the component results of a release.

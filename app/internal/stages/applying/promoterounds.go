@@ -105,12 +105,12 @@ func (a *Apply) atGates(passes run.Passes) []string {
 	return a.Set.WithDependents(passes, names)
 }
 
-// askRounds requests one round per gate. Dependents of another round's members are requested after
+// startRounds requests one round per gate. Dependents of another round's members are requested after
 // it applies.
-func (ex *execution) askRounds(ctx context.Context, passes run.Passes, set *planning.PlanSet) (*Pass, error) {
+func (ex *execution) startRounds(ctx context.Context, passes run.Passes, set *planning.PlanSet) (*Pass, error) {
 	a := ex.apply
 	if !a.byComponents() {
-		return ex.askRound(ctx, set, Opened{Base: a.Policy.Env.Gate}, a.Round+1)
+		return ex.startRound(ctx, set, Opened{Base: a.Policy.Env.Gate}, a.Round+1)
 	}
 	byGate, order := map[Opened][]string{}, []Opened{}
 	for _, u := range set.Units {
@@ -136,7 +136,7 @@ func (ex *execution) askRounds(ctx context.Context, passes run.Passes, set *plan
 		if err != nil {
 			return nil, err
 		}
-		if p, err := ex.askRound(ctx, part, at, a.roundAt(at, mine)); err != nil || p != nil {
+		if p, err := ex.startRound(ctx, part, at, a.roundAt(at, mine)); err != nil || p != nil {
 			return p, err
 		}
 	}
@@ -151,7 +151,7 @@ func (a *Apply) roundAt(at Opened, members []string) int {
 		n = max(n, a.Release.Rounds[name])
 	}
 	for _, p := range a.Later {
-		if p.Asked != nil && !p.waits() && p.Asked.Op == at.Op && p.Asked.Base == at.Base {
+		if p.Asked != nil && !p.waits() && a.opOf(*p.Asked) == at.Op && p.Asked.Base == at.Base {
 			n = max(n, p.Round+1)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
@@ -105,9 +106,10 @@ func TestRoundsHaveSeparateStatuses(t *testing.T) {
 		at := Opened{Op: op, Gate: "go-live-round-2", Base: "go-live"}
 		state := run.State{Order: []string{op}, Members: map[string]*run.MemberState{op: {Member: op, Status: status}}}
 		p := &Pass{Set: &planning.PlanSet{Document: &changeset.Document{}}, Round: 2, Asked: &at, Gates: []Opened{at}, State: state}
-		a.Later, a.Report.Rounds = append(a.Later, p), append(a.Report.Rounds, a.roundRow(p, nil))
+		a.Later = append(a.Later, p)
+		a.reportGate(a.gateOf(gates.Round, p))
 	}
-	a.endRounds()
+	a.reportGates()
 	got := map[string]report.WaveStatus{}
 	for _, r := range a.Report.Rounds {
 		got[r.Op] = r.Status

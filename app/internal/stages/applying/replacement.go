@@ -28,9 +28,6 @@ func Replace(ctx context.Context, st *stage.Stage, in ApplyInput, r record.Repai
 	return a, execute(ctx, in, a, session, held)
 }
 
-// PassedGates lists the gates that have opened for an apply.
-func PassedGates(a *Apply) []record.Gate { return a.passedGates() }
-
 // ReplacementOf returns the request that a target carries out, or nil.
 func ReplacementOf(t Target) *record.Repair { return t.correction.repair() }
 

@@ -181,7 +181,7 @@ func stillApproved(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		approved.Gates, err = validGates(ctx, st, site, snap, a, r.Apply().Gates)
 		return approved, nil, err
 	}
-	d, side, err := approvedAt(ctx, st, site, snap, a, Opened{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}, a.Set)
+	d, side, err := (asker{st, site, a}).approvedAt(ctx, snap, Opened{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}, a.Set)
 	return resume.Approved{Stands: d.Open, Document: side}, d.ApprovedBy(), err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -15,10 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -33,7 +31,7 @@ func holdForLater(ctx context.Context, st *stage.Stage, site *repository.Site, s
 	rest := a.Set.WithDependents(run.Passes{s}, names)
 	switch {
 	case a.gated():
-		if reason, err := checkMainPass(ctx, st, site, snap, a); err != nil || reason != "" {
+		if reason, err := (asker{st, site, a}).checkMainPass(ctx, snap); err != nil || reason != "" {
 			return false, err
 		}
 		if asked, err := a.askedForWave(snap, s); err != nil || !held && !asked {
@@ -74,9 +72,9 @@ func (a *Apply) askedFor(snap *ledger.Snapshot, s run.State, members []string) (
 
 // newestRound returns the newest round that waited with a plan (any plan if nil), or 0.
 func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, error) {
-	gates, err := a.gatesAsked(snap, plan)
+	names, err := a.gatesAsked(snap, plan)
 	newest := 0
-	for _, name := range gates {
+	for _, name := range names {
 		newest = max(newest, project.RoundOf(a.Policy.Env.Gate, name))
 	}
 	return newest, err
@@ -127,7 +125,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	if err != nil {
 		return nil, err
 	}
-	covered, gates, err := ex.covered(ctx, snap, set)
+	covered, opened, err := ex.covered(ctx, snap, set)
 	if err != nil {
 		return nil, err
 	}
@@ -144,9 +142,9 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 		if set, err = set.Only(free); err != nil {
 			return nil, err
 		}
-		return ex.coveredPass(set, covered, gates)
+		return ex.coveredPass(set, covered, opened)
 	}
-	return ex.askRounds(ctx, passes, set)
+	return ex.startRounds(ctx, passes, set)
 }
 
 // planHeld replans held members and returns those still held. If a failure removes part of a group, the
@@ -206,7 +204,7 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 		return a.allowed(set), nil, nil
 	}
 	if under := a.mainGates(); len(under) > 0 {
-		_, side, err := approvedAt(ctx, ex.Stage, ex.in.Site, snap, a, under[0], ex.pass.Set)
+		_, side, err := ex.asker().approvedAt(ctx, snap, under[0], ex.pass.Set)
 		if err != nil {
 			return cover.Report{}, nil, err
 		}
@@ -215,7 +213,7 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 		}
 		return cover.ByApproved(side, set.Side(), set.NotRun()), under, nil
 	}
-	merges, err := a.approvals(ex.Stage, ex.in.Site).Plans(ctx, snap, a.Set.Side())
+	merges, err := ex.asker().approvals().Plans(ctx, snap, a.Set.Side())
 	if err != nil {
 		return cover.Report{}, nil, err
 	}
@@ -223,139 +221,28 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 }
 
 // coveredPass returns a pass that earlier approvals cover.
-func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, gates []Opened) (*Pass, error) {
+func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, opened []Opened) (*Pass, error) {
 	covered.Members = slices.DeleteFunc(slices.Clone(covered.Members), func(v cover.Verdict) bool { return set.Members[v.Member] == nil })
-	p := &Pass{Set: set, Gates: gates, Covering: ex.apply.rely(covered)}
+	p := &Pass{Set: set, Gates: opened, Covering: ex.apply.rely(covered)}
 	var err error
 	p.State, err = ex.apply.newState(set, set.Document.Digest)
 	p.State.Via = ex.apply.State.Via
 	return p, err
 }
 
-// askRound decides the gate of round n. It returns the pass, or nil if the gate is closed.
-func (ex *execution) askRound(ctx context.Context, set *planning.PlanSet, at Opened, n int) (*Pass, error) {
+// startRound returns the pass of round n at a declared gate, or nil if the round's gate is closed.
+func (ex *execution) startRound(ctx context.Context, set *planning.PlanSet, at Opened, n int) (*Pass, error) {
 	a := ex.apply
-	p := &Pass{Set: set, Round: n}
-	moved := a.moved(set)
-	at.Gate = project.RoundGate(at.Base, n)
-	if err := ex.askGate(ctx, p, at, fmt.Sprintf("round %d of %s", n, a.title()), moved); err != nil {
+	p := &Pass{Set: set, Round: n, Moved: a.moved(set)}
+	g := gates.Gate{Kind: gates.Round, Op: a.opOf(at), Name: project.RoundGate(at.Base, n), Base: at.Base, Number: n}
+	open, err := ex.admitPass(ctx, g, p)
+	if err != nil {
 		return nil, err
 	}
-	// An earlier apply may have opened this round and then stopped at a component gate.
-	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool {
-		return r.Status == report.WaveNotStarted && r.Op == a.opOf(at) && r.Gate == at.Gate
-	})
-	a.Report.Rounds = append(a.Report.Rounds, a.roundRow(p, moved))
-	if p.waits() {
-		a.Later = append(a.Later, p)
+	a.reportGate(a.gateOf(gates.Round, p))
+	if !open {
 		return nil, nil
 	}
-	a.Round = p.Round
+	a.Round = n
 	return p, nil
-}
-
-// title names the apply in a gate's description.
-func (a *Apply) title() string {
-	if a.Release != nil {
-		return "the release of " + project.Short(a.Report.Head)
-	}
-	if r := a.Correction.repair(); r != nil {
-		return "the repair that " + r.By + " asked for"
-	}
-	if a.Correction != nil {
-		return "the drift correction of " + project.Short(a.Report.Head)
-	}
-	return "green commit " + project.Short(a.Report.Head)
-}
-
-// askGate decides the gate of a round or wave. If it is closed, all members of the pass are held. moved
-// has the changed inputs that caused the round.
-func (ex *execution) askGate(ctx context.Context, p *Pass, at Opened, what string, moved map[string][]run.InputRead) error {
-	a := ex.apply
-	var err error
-	if at.Digest, err = changeset.WaveDigest(p.Set.Document.Members); err != nil {
-		return err
-	}
-	p.Asked, p.Moved = &at, moved
-	q, err := questionAt(ctx, ex.Stage, ex.in.Site, a, *p.Asked, p.Set.Document)
-	if err != nil {
-		return err
-	}
-	if p.State, err = a.newState(p.Set, at.Digest); err != nil {
-		return err
-	}
-	p.State.Via = record.ViaGate
-	out, err := a.decideOrWait(ctx, q, p.Set, what+": "+strings.Join(p.State.Order, ", "))
-	if err != nil {
-		return err
-	}
-	if a.Waits, p.Code, p.Missing = "", out.Code, out.Missing; out.Open {
-		p.Gates, p.ApprovedBy = []Opened{*p.Asked}, out.ApprovedBy()
-		p.Gates[0].Sources = out.Basis.Sources
-		return nil
-	}
-	if out.Code == gate.CodeOtherDigest {
-		a.Waits = a.lineAt(at, p.Set).PlanChanged(out.Basis.PlanDigest) + out.Difference
-	} else if out.Code != gate.CodeNotApproved || len(out.Missing) > 0 { // the report's row already says that
-		_, a.Waits = report.WhyClosed(out.Verdict)
-	}
-	for _, member := range p.State.Order {
-		if err := p.State.HoldBack(member, moved[member]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// roundRow returns the report's row for a round.
-func (a *Apply) roundRow(p *Pass, moved map[string][]run.InputRead) report.Round {
-	row := report.Round{Round: p.Round, Component: p.Component, Op: a.opOf(*p.Asked), Gate: p.Asked.Gate, Digest: p.Asked.Digest, Status: report.WaveNotStarted, Code: p.Code, ApprovedBy: p.ApprovedBy}
-	if p.waits() {
-		line := a.lineAt(*p.Asked, p.Set)
-		row.Status, row.Sources, row.Approve = report.WaveWaiting, line.Sources, line.Comment()
-	}
-	for _, m := range p.Set.Document.Members {
-		member := report.RoundMember{Member: m.Member, Reads: []report.Read{}}
-		for _, r := range moved[m.Member] {
-			member.Reads = append(member.Reads, report.Read{From: r.From, Output: r.Output, Planned: r.Planned, Now: r.Now})
-		}
-		if p.Set.Members[m.Member].Replanned {
-			member.Reads = append(member.Reads, report.Read{From: "provider", Output: "credentials", Planned: "plan", Now: "apply"})
-		}
-		row.Members = append(row.Members, member)
-	}
-	return row
-}
-
-// endRounds sets the final status of the opened rounds. Rows are matched by gate, because each gate
-// numbers its own rounds.
-func (a *Apply) endRounds() {
-	for _, p := range a.Later {
-		for i := range a.Report.Rounds {
-			row := &a.Report.Rounds[i]
-			if p.Round == 0 || p.waits() || row.Op != a.opOf(*p.Asked) || row.Gate != p.Asked.Gate || row.Status == report.WaveWaiting {
-				continue
-			}
-			switch result, done := p.State.Done(); {
-			case done && result == run.ResultFailed:
-				row.Status = report.WaveFailed
-			case p.State.Halted != "":
-				row.Status = report.WaveBlocked
-			case done && len(lists.Without(p.State.Order, a.AtGate)) == len(p.State.Order):
-				row.Status = report.WaveApplied
-			}
-		}
-	}
-}
-
-// approvers returns everyone whose approval the apply used, including at rounds and waves.
-func (a *Apply) approvers() []string {
-	out := lists.Union(lists.Union(slices.Clone(a.Report.Approval.ApprovedBy), a.usedApprovers()), a.earlierApprovers())
-	for _, r := range a.Report.Rounds {
-		out = lists.Union(out, r.ApprovedBy)
-	}
-	for _, w := range a.Report.Waves {
-		out = lists.Union(out, w.ApprovedBy)
-	}
-	return out
 }

@@ -64,3 +64,12 @@ func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []s
 	}
 	return names
 }
+
+// approvers returns everyone whose approval the apply used, at any gate.
+func (a *Apply) approvers() []string {
+	names := lists.Union(nil, slices.Concat(a.Report.Approval.ApprovedBy, a.usedApprovers(), a.earlierApprovers()))
+	for _, g := range slices.Concat(a.inherited(), a.opened()) {
+		names = lists.Union(names, g.Approval.By)
+	}
+	return names
+}

@@ -6,13 +6,12 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -46,8 +45,8 @@ func (a *Apply) askedForWave(snap *ledger.Snapshot, s *run.State) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	gates, err := a.gatesAsked(snap, &d)
-	return slices.Contains(gates, project.WaveGate(a.Policy.Env.WaveGate, wave)), err
+	names, err := a.gatesAsked(snap, &d)
+	return slices.Contains(names, project.WaveGate(a.Policy.Env.WaveGate, wave)), err
 }
 
 // firstPending returns the first wave with changes and its members, or 0.
@@ -83,7 +82,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 		if err != nil {
 			return nil, err
 		}
-		if reason, err := checkMainPass(ctx, ex.Stage, ex.in.Site, snap, a); err != nil || reason != "" {
+		if reason, err := ex.asker().checkMainPass(ctx, snap); err != nil || reason != "" {
 			ex.pass.State.Halt(reason)
 			return nil, err
 		}
@@ -125,33 +124,22 @@ func firstHeld(passes run.Passes, elsewhere []string) (wave int, members []strin
 // decideWave returns a wave's pass, or nil if its gate is closed.
 func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet, wave int) (*Pass, error) {
 	a := ex.apply
-	covered, gates, err := ex.covered(ctx, snap, set)
+	covered, opened, err := ex.covered(ctx, snap, set)
 	if err != nil {
 		return nil, err
 	}
 	if covered.Complete() {
-		p, err := ex.coveredPass(set, covered, gates)
+		p, err := ex.coveredPass(set, covered, opened)
 		p.Wave = wave
 		return p, err
 	}
 	p := &Pass{Set: set, Wave: wave}
-	at := Opened{Base: a.Policy.Env.WaveGate, Gate: project.WaveGate(a.Policy.Env.WaveGate, wave)}
-	if err := ex.askGate(ctx, p, at, fmt.Sprintf("wave %d of %s", wave, a.title()), nil); err != nil {
+	base := a.Policy.Env.WaveGate
+	g := gates.Gate{Kind: gates.Wave, Op: a.Op, Name: project.WaveGate(base, wave), Base: base, Number: wave}
+	if open, err := ex.admitPass(ctx, g, p); err != nil || !open {
 		return nil, err
 	}
-	if p.waits() {
-		a.Later = append(a.Later, p)
-		return nil, nil //nolint:nilnil // it waits
-	}
 	return p, nil
-}
-
-// checkMainPass returns why an approval of the first wave is no longer valid, or "". That also
-// blocks all later waves.
-func checkMainPass(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (string, error) {
-	return checkApprovals(ctx, st, site, snap, a, a.mainGates(), a.Set, func(merge string) bool {
-		return len(a.Covering[merge]) > 0 || slices.Contains(a.Before.Covering, merge)
-	})
 }
 
 // askAgain decides the green gate for all that remains, if an earlier run applied the first wave under
@@ -164,7 +152,7 @@ func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *
 	if covered.Complete() { // nothing has changes
 		return false, nil
 	}
-	reason, err := checkMainPass(ctx, st, in.Site, snap, a)
+	reason, err := (asker{st, in.Site, a}).checkMainPass(ctx, snap)
 	if err != nil || reason == "" {
 		return false, err
 	}
@@ -184,75 +172,4 @@ func (a *Apply) mainGates() []Opened {
 		return a.Gates
 	}
 	return a.Before.Gates
-}
-
-// waveRows describes the gated waves for the report.
-func (a *Apply) waveRows() []report.Wave {
-	if !a.gated() || a.Set == nil || len(a.State.Members) == 0 {
-		return nil
-	}
-	var rows []report.Wave
-	for i, components := range a.Report.Selection.Waves {
-		row := report.Wave{Wave: i + 1, Op: a.Op, Gate: project.WaveGate(a.Policy.Env.WaveGate, i+1), Components: components, Status: a.waveStatus(i + 1)}
-		switch p := a.passOf(i + 1); {
-		case i == 0:
-			row.Gate, row.Digest, row.Via, row.ApprovedBy = a.Policy.Env.Gate, a.Report.Digest, report.Via(a.State.Via), a.Report.Approval.ApprovedBy
-		case p == nil:
-		case p.Asked == nil:
-			row.Digest, row.Via = p.State.Digest, report.ViaCoverage
-		case p.waits():
-			line := a.lineAt(*p.Asked, p.Set)
-			row.Code, row.Sources = p.Code, line.Sources
-			row.Digest, row.Status, row.Approve = p.Asked.Digest, report.WaveWaiting, line.Comment()
-		default:
-			row.Digest, row.Via, row.ApprovedBy = p.Asked.Digest, report.ViaGate, p.ApprovedBy
-		}
-		before := slices.IndexFunc(a.Before.Waves, func(w report.Wave) bool { return w.Wave == row.Wave })
-		if before >= 0 && (row.Wave < a.OnlyWave || row.Status == report.WaveApplied && a.Before.Waves[before].Status == report.WaveApplied) {
-			row = a.Before.Waves[before] // it changed nothing more
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// passOf is the newest pass of a gated wave.
-func (a *Apply) passOf(wave int) *Pass {
-	for _, p := range slices.Backward(a.Later) {
-		if p.Wave == wave {
-			return p
-		}
-	}
-	return nil
-}
-
-// waveStatus combines the statuses of a wave's members.
-func (a *Apply) waveStatus(wave int) report.WaveStatus {
-	count, all, waits := map[run.Status]int{}, 0, 0
-	atGates := a.atGates(a.Passes())
-	for _, m := range a.Passes().Members() {
-		if m.Wave != wave {
-			continue
-		}
-		count[m.Status]++
-		all++
-		if m.Status == run.Held && slices.Contains(atGates, m.Member) {
-			waits++
-		}
-	}
-	switch {
-	case count[run.Blocked] == all:
-		return report.WaveBlocked
-	case count[run.Failed]+count[run.Unknown] > 0:
-		return report.WaveFailed
-	case count[run.Held]+count[run.Pending] > waits || a.OnlyWave > 0 && wave > a.OnlyWave:
-		return report.WaveNotStarted
-	case count[run.Blocked] > 0:
-		return report.WaveFailed
-	case waits > 0 && count[run.Running] == 0:
-		return report.WaveWaiting
-	case count[run.Applied]+count[run.NoChanges] == all:
-		return report.WaveApplied
-	}
-	return report.WaveNotStarted
 }

@@ -40,7 +40,7 @@ func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply,
 		return nil
 	}
 	a.followWaves(r)
-	if reason, err := checkMainPass(ctx, st, in.Site, snap, a); err != nil {
+	if reason, err := (asker{st, in.Site, a}).checkMainPass(ctx, snap); err != nil {
 		return err
 	} else if reason != "" {
 		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)

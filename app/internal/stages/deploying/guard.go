@@ -79,7 +79,7 @@ func (j *job) checkOwners(ctx context.Context, t *executor.Task) (bool, error) {
 	if err != nil || set == nil {
 		return err == nil, err
 	}
-	answer, err := j.gates().Owners(ctx, t.Component.Name, j.in.Commit, set.Side())
+	answer, err := j.gates().Owners(t.Component.Name, j.in.Commit, set.Side()).Answer(ctx)
 	if err != nil || answer.Approved {
 		return answer.Approved, err
 	}

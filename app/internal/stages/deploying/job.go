@@ -97,8 +97,11 @@ func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error
 		}
 		answer := gating.GateAnswer{Approved: true, Reason: "a pull request environment has no gates"}
 		if j.own == nil {
-			var err error
-			if answer, err = j.gates().Composition(ctx, g.Component, g.Step().Gate, j.source); err != nil {
+			q, err := j.gates().Composition(g.Component, g.Step().Gate, j.source)
+			if err != nil {
+				return false, err
+			}
+			if answer, err = q.Answer(ctx); err != nil {
 				return false, err
 			}
 		}

@@ -80,7 +80,7 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	if q.Plan.Holes = holes; q.Description == "" {
 		q.Description = r.op.Overview
 	}
-	answer, err := q.Ask(ctx)
+	answer, err := q.Answer(ctx)
 	if err != nil {
 		return false, err
 	}

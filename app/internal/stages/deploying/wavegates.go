@@ -43,7 +43,7 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 		r.passed = func() gating.Question {
 			return r.gates().Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
 		}
-		answer, err := r.passed().Ask(ctx)
+		answer, err := r.passed().Answer(ctx)
 		if err != nil {
 			return false, err
 		}

@@ -148,7 +148,7 @@ func (r *runner) replace(ctx context.Context, held *lease.Lease) error {
 
 // statusOf leaves a repair open only if an approval or an unfreeze can resume it.
 func statusOf(a *applying.Apply) record.RepairStatus {
-	_, _, atGate := a.Waiting()
+	atGate := len(applying.ClosedGates(a)) > 0
 	unknown := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Unknown })
 	switch status := a.Report.Status; {
 	case status == report.Applied || status == report.Nothing:

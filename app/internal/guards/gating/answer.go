@@ -1,0 +1,81 @@
+package gating
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+)
+
+// GateAnswer is the state of a deployment's gate.
+type GateAnswer struct {
+	Op         string        `json:"op"`
+	Gate       string        `json:"gate"`
+	Env        string        `json:"env"`
+	Member     string        `json:"member,omitempty"`
+	Digest     digest.Digest `json:"digest"`
+	Sources    string        `json:"sources,omitempty"` // hash of the plan's sources and evidence
+	Approved   bool          `json:"approved"`
+	ApprovedBy []string      `json:"approvedBy,omitempty"`
+	// Other is another digest that is approved at the gate.
+	Other     string    `json:"otherApproved,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
+	Code      gate.Code `json:"reasonCode,omitempty"` // why the gate is closed
+	ExpiresAt string    `json:"expiresAt,omitempty"`
+	Warning   string    `json:"warning,omitempty"` // of the ledger
+	// Shut reports that no approval can open the gate.
+	Shut bool `json:"-"`
+	// SignFlags is not empty if the gate requires signatures.
+	SignFlags string `json:"-"`
+
+	earlier   digest.Digest // the document approved, where it is another one
+	revokedBy string
+}
+
+// RevokedBy returns who revoked the approval of a closed gate, or "".
+func RevokedBy(a GateAnswer) string { return a.revokedBy }
+
+// ApprovedDigest is the digest whose approval opened the gate.
+func (a GateAnswer) ApprovedDigest() digest.Digest {
+	if a.earlier.IsZero() {
+		return a.Digest
+	}
+	return a.earlier
+}
+
+// Answer calls [Ask], and returns the result in the form that deployments print.
+func (q Question) Answer(ctx context.Context) (GateAnswer, error) {
+	outcomes, err := Ask(ctx, q)
+	if err != nil {
+		return GateAnswer{}, err
+	}
+	return AnswerOf(q, outcomes[0]), nil
+}
+
+// AnswerOf converts the outcome of a question.
+func AnswerOf(q Question, out Outcome) GateAnswer {
+	a := GateAnswer{
+		Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule),
+		Approved: out.Open, ApprovedBy: out.ApprovedBy(), Warning: out.Warning, earlier: out.Earlier,
+	}
+	if q.Plan != nil {
+		a.Sources = q.Plan.Hash()
+	}
+	if out.Open {
+		return a
+	}
+	a.Code = out.Code
+	a.Shut = out.Code == gate.CodeUnenforced
+	a.Reason = gates.Explain(gates.Other, gates.Closure{Verdict: out.Verdict, Difference: out.Difference})
+	if out.Code == gate.CodeOtherDigest {
+		a.Other = out.Basis.PlanDigest.String()
+	}
+	if out.Code == gate.CodeRevoked && len(out.Names) > 0 {
+		a.revokedBy = out.Names[0]
+	}
+	if out.Pending != nil {
+		a.ExpiresAt = out.Pending.ExpiresAt
+	}
+	return a
+}

@@ -1,0 +1,153 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// asker decides the gates of an apply.
+type asker struct {
+	*stage.Stage
+
+	site  *repository.Site
+	apply *Apply
+}
+
+// request is a gate to ask.
+type request struct {
+	GatedPlan
+
+	// description is for the pending record. A gate step has its own.
+	description string
+	// step is a component's gate step, and members are those that it guards.
+	step    planning.StepRef
+	members []string
+}
+
+// answer is a gate that has been asked, with the details of its verdict.
+type answer struct {
+	request
+
+	question gating.Question
+	outcome  gating.Outcome
+}
+
+// ask decides some gates, records on the ledger that the closed ones wait, and stores the answers in the apply.
+// A hotfix is only offered. Every gate of an apply or a release is asked here.
+func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
+	if len(requests) == 0 {
+		return nil, nil
+	}
+	approvals := k.approvals()
+	var questions []gating.Question
+	for _, r := range requests {
+		q, err := k.question(ctx, approvals, r)
+		if err != nil {
+			return nil, err
+		}
+		questions = append(questions, q)
+	}
+	outcomes, err := gating.Ask(ctx, questions...)
+	if err != nil {
+		return nil, err
+	}
+	answers := make([]answer, len(requests))
+	for i, r := range requests {
+		answers[i] = answerOf(r, questions[i], outcomes[i])
+		k.apply.store(answers[i])
+	}
+	return answers, nil
+}
+
+// opens reports whether ask finds a gate open.
+func (k asker) opens(ctx context.Context, r request) (bool, error) {
+	answers, err := k.ask(ctx, r)
+	return err == nil && answers[0].State == gates.Open, err
+}
+
+func (k asker) question(ctx context.Context, approvals history.Approvals, r request) (gating.Question, error) {
+	a := k.apply
+	switch {
+	case r.Kind == gates.Hotfix:
+		query := gate.Query{Op: r.Op, Gate: r.Name, Env: a.Policy.Env.Name, Digest: r.Digest}
+		return gating.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
+	case r.Kind == gates.Owners:
+		return a.Release.gates.Owners(r.Component, a.Report.Head, r.Plan.Side()), nil
+	case r.Kind == gates.Component && len(r.members) == 0: // a component of a release that has nothing but gates
+		return a.Release.gates.Composition(r.step.Component, r.step.Step().Gate, a.Release.Sources[r.Component])
+	}
+	q, err := approvals.Question(ctx, r.Gate, r.Plan.Document)
+	q.Plan = gatePlan(r.Plan)
+	q.Description = r.description
+	if r.Kind == gates.Component {
+		q = q.AtStep(r.step.Step().Gate)
+		q.Members = r.members
+		q.Attempted = a.attempted()
+	}
+	return q, err
+}
+
+func answerOf(r request, q gating.Question, out gating.Outcome) answer {
+	g := answer{request: r, question: q, outcome: out}
+	g.Name = q.Query.Gate
+	g.Digest = q.Query.Digest
+	switch {
+	case q.Optional:
+		g.State = gates.Offered
+	case out.Open:
+		g.State = gates.Open
+		g.Approval = gates.Approval{Digest: cmp.Or(out.Earlier, g.Digest), Sources: out.Basis.Sources, By: out.ApprovedBy()}
+	default:
+		g.State = gates.Closed
+		g.Code = out.Code
+		g.Missing = out.Missing
+		g.Reason = gates.Explain(g.Kind, g.closure())
+	}
+	return g
+}
+
+func (g answer) closure() gates.Closure {
+	return gates.Closure{Verdict: g.outcome.Verdict, Difference: g.outcome.Difference, Line: g.line(g.question.Query.Rule)}
+}
+
+// approvals returns a reader for the approvals behind the apply.
+func (k asker) approvals() history.Approvals {
+	a := k.apply
+	r := history.Approvals{Stage: k.Stage, Site: k.site, Policy: a.Policy, Scope: a.scope()}
+	if a.Release != nil {
+		r.Release = &a.Release.gates
+	}
+	r.Unstored = func(d digest.Digest) *gate.Plan {
+		for _, p := range a.RootGates {
+			if digest.Same(p.Asked.Digest, d) {
+				return gatePlan(p.Set)
+			}
+		}
+		return nil
+	}
+	return r
+}
+
+// title names the apply in a gate's description.
+func (a *Apply) title() string {
+	if a.Release != nil {
+		return "the release of " + project.Short(a.Report.Head)
+	}
+	if r := a.Correction.repair(); r != nil {
+		return "the repair that " + r.By + " asked for"
+	}
+	if a.Correction != nil {
+		return "the drift correction of " + project.Short(a.Report.Head)
+	}
+	return "green commit " + project.Short(a.Report.Head)
+}

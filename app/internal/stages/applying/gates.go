@@ -1,0 +1,149 @@
+package applying
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// GatedPlan is a gate with the plan that it is about.
+type GatedPlan struct {
+	gates.Gate
+
+	// Plan is set at every closed gate, unless that approves a declaration. At others, the run may not have it.
+	Plan *planning.PlanSet
+	// Pass is the one that stores the gate, or nil.
+	Pass *Pass
+}
+
+func (g GatedPlan) line(rule project.ApprovalRule) report.Line {
+	return report.Line{Op: g.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Side().Hash(), Sign: rule.Signed()}
+}
+
+// LineAt returns the line that approves the plan at one of an apply's gates.
+func LineAt(a *Apply, g GatedPlan) report.Line { return g.line(a.approvalRule(g.Op, g.Name)) }
+
+// approvalRule returns the quorum and signature rule of one of the apply's gates.
+func (a *Apply) approvalRule(op, name string) project.ApprovalRule {
+	if a.Release != nil && a.Release.gates.Binds != nil {
+		return a.Release.gates.Question(op, name, digest.Digest{}, "").Query.Rule
+	}
+	return a.Policy.Rule(op, name)
+}
+
+// Gates lists the gates of an apply, the main one first. The list is derived, and never stored.
+func Gates(a *Apply) []GatedPlan { return slices.Concat(refusedAt(a), a.reached(), offered(a)) }
+
+// ClosedGates returns the gates at which an approval would resume an apply.
+func ClosedGates(a *Apply) []GatedPlan {
+	return slices.DeleteFunc(Gates(a), func(g GatedPlan) bool { return g.State != gates.Closed })
+}
+
+// PassedGates lists, for the audit, the gates that have opened for an apply, also in earlier runs.
+func PassedGates(a *Apply) []record.Gate {
+	return gates.Passed(slices.Concat(a.opened(), a.inherited()))
+}
+
+// reached returns the gates of an apply that its main gate has not refused, apart from offered ones.
+func (a *Apply) reached() (all []GatedPlan) {
+	for _, at := range a.mainGates() {
+		main := record.Gate{Op: a.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources}
+		all = append(all, GatedPlan{Gate: gates.FromRecord(gates.Main, main)})
+	}
+	all = append(all, a.Release.closedGates()...)
+	for _, p := range a.Later {
+		switch {
+		case p.Asked == nil: // earlier approvals cover it
+		case p.Wave > 0:
+			all = append(all, a.gateOf(gates.Wave, p))
+		default:
+			all = append(all, a.gateOf(gates.Round, p))
+		}
+	}
+	for _, p := range a.ComponentGates {
+		all = append(all, a.gateOf(gates.Component, p))
+	}
+	for _, p := range a.RootGates {
+		all = append(all, a.gateOf(gates.Root, p))
+	}
+	return append(all, a.Release.openGates()...)
+}
+
+func (a *Apply) gateOf(kind gates.Kind, p *Pass) GatedPlan {
+	g := gates.Gate{
+		Kind: kind, Op: a.opOf(*p.Asked), Name: p.Asked.Gate, Base: p.Asked.Base, Number: cmp.Or(p.Round, p.Wave), Component: p.Component,
+		Digest: p.Asked.Digest, State: gates.Closed, Code: p.Code, Reason: p.Closed, Missing: p.Missing, Unenforced: p.Unenforced,
+	}
+	if !p.waits() {
+		g.State = gates.Open
+		g.Approval = gates.Approval{Digest: p.Gates[0].Digest, Sources: p.Gates[0].Sources, By: p.ApprovedBy}
+	} else if kind == gates.Round || kind == gates.Wave {
+		g.Reason = a.Waits
+	}
+	return GatedPlan{Gate: g, Plan: p.Set, Pass: p}
+}
+
+// opened returns the open gates, without those of roots. Such a gate counts only once a root relies on it.
+func (a *Apply) opened() (open []gates.Gate) {
+	for _, g := range a.reached() {
+		if g.State == gates.Open && g.Kind != gates.Root {
+			open = append(open, g.Gate)
+		}
+	}
+	return open
+}
+
+// inherited returns the gates whose approved plans cover a member, and those that earlier runs of the commit opened.
+func (a *Apply) inherited() (open []gates.Gate) {
+	main := a.Policy.Env.Gate
+	for _, r := range a.Earlier {
+		open = append(open, gates.FromRecord(gates.KindOf(r.Gate, main), r))
+	}
+	reached := a.reached()
+	for _, row := range a.Before.Rounds {
+		if len(row.ApprovedBy) == 0 || slices.ContainsFunc(reached, func(g GatedPlan) bool { return g.replaces(row) }) {
+			continue
+		}
+		g := gates.FromRecord(gates.KindOf(row.Gate, main), record.Gate{Op: row.Op, Gate: row.Gate, Digest: row.Digest})
+		g.Approval.By = row.ApprovedBy
+		open = append(open, g)
+	}
+	return open
+}
+
+// replaces reports whether a gate's answer outdates an earlier one. A round that has started stays, as the
+// reason for what it applied.
+func (g GatedPlan) replaces(row report.Round) bool {
+	return row.Op == g.Op && row.Gate == g.Name && (g.Kind == gates.Component || row.Status == report.WaveNotStarted)
+}
+
+// Waiting returns the first of AllWaiting. ok is false if no approval would resume the apply.
+func (a *Apply) Waiting() (at Opened, p *Pass, ok bool) {
+	for at, p := range a.AllWaiting() {
+		return at, p, true
+	}
+	return at, nil, false
+}
+
+// AllWaiting yields each gate that the apply waits at, with the plans that it binds. It has only the last
+// of a release's rounds, and none of its components' gates; see ShutGates.
+func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
+	return func(yield func(Opened, *Pass) bool) {
+		for _, g := range ClosedGates(a) {
+			if g.Pass == nil || g.Number > 0 && g.Pass != a.current() {
+				continue
+			}
+			at := cmp.Or(g.Pass.Asked, &Opened{Gate: g.Name, Digest: g.Digest})
+			if !yield(*at, g.Pass) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,143 @@
+package applying
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// verdict decides a gate on a snapshot of the ledger, and writes nothing. It has the same question as ask,
+// or the server would start applies that only wait again.
+func (k asker) verdict(ctx context.Context, snap *ledger.Snapshot, g GatedPlan) (gate.Verdict, error) {
+	q, err := k.approvals().Question(ctx, g.Gate, g.Plan.Document)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	plan := gatePlan(g.Plan)
+	if g.State == gates.Open { // the plan may be a later one than was approved
+		return gating.Decide(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Approval.Sources}, *plan)
+	}
+	return gating.Decide(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Plan: plan})
+}
+
+// recheck reports whether the approval that opened a gate is still valid.
+func (k asker) recheck(ctx context.Context, snap *ledger.Snapshot, at Opened, set *planning.PlanSet) (gate.Verdict, error) {
+	g := gates.FromRecord(gates.Other, record.Gate{Op: k.apply.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources})
+	for _, reached := range k.apply.reached() {
+		if reached.Op == g.Op && reached.Name == g.Name {
+			g.Kind = reached.Kind
+			g.Unenforced = reached.Unenforced
+		}
+	}
+	return k.verdict(ctx, snap, GatedPlan{Gate: g, Plan: set})
+}
+
+// approvedAt calls recheck and loads the approved plan. Its Doc is nil if the gate is closed or the plan is
+// not stored.
+func (k asker) approvedAt(ctx context.Context, snap *ledger.Snapshot, at Opened, set *planning.PlanSet) (v gate.Verdict, approved cover.Side, err error) {
+	a := k.apply
+	if v, err = k.recheck(ctx, snap, at, set); err != nil || !v.Open {
+		return v, approved, err
+	}
+	approved, err = gating.SideUnder(a.approvalRule(a.opOf(at), at.Gate), snap, a.Prefix, *v.Basis)
+	approved.Attempted = a.attempted()
+	return v, approved, err
+}
+
+// checkApprovals returns why an approval of a gate or covering merge is no longer valid, or "". set
+// is what the gates bind.
+func (k asker) checkApprovals(ctx context.Context, snap *ledger.Snapshot, opened []Opened, set *planning.PlanSet, counts func(merge string) bool) (string, error) {
+	a := k.apply
+	for _, g := range opened {
+		d, err := k.recheck(ctx, snap, g, set)
+		if err != nil {
+			return "", err
+		}
+		if !d.Open {
+			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
+		}
+	}
+	plans, err := k.approvals().Recheck(ctx, snap, counts)
+	for _, p := range plans {
+		switch {
+		case p.LostReliance != "":
+			return cover.LostRelianceReason(p.PR, p.LostReliance), nil
+		case p.Revoked:
+			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
+		}
+		for _, member := range a.current().Covering[history.KeyOf(&p)] {
+			if p.Lacks[member] != "" {
+				return p.Lacks[member], nil
+			}
+		}
+	}
+	return "", err
+}
+
+// checkMainPass returns why an approval of the first wave is no longer valid, or "". That also
+// blocks all later waves.
+func (k asker) checkMainPass(ctx context.Context, snap *ledger.Snapshot) (string, error) {
+	a := k.apply
+	return k.checkApprovals(ctx, snap, a.mainGates(), a.Set, func(merge string) bool {
+		return len(a.Covering[merge]) > 0 || slices.Contains(a.Before.Covering, merge)
+	})
+}
+
+// Recheck reports whether the approval that opened a gate of a stored apply is still valid.
+func Recheck(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, at Opened, set *planning.PlanSet) (gate.Verdict, error) {
+	return asker{st, site, a}.recheck(ctx, snap, at, set)
+}
+
+// CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new approval.
+func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
+	k := asker{st, site, a}
+	if a.Release == nil {
+		if n, err := a.records(snap).CountAtGates(k.apply.scope()); err != nil || n != a.EarlierApprovals {
+			return err == nil, err
+		}
+	}
+	for _, g := range ClosedGates(a) {
+		if g.Pass == nil { // only the next promote asks the gates of its components
+			continue
+		}
+		if v, err := k.verdict(ctx, snap, g); err != nil || v.Open {
+			return v.Open, err
+		}
+	}
+	return false, nil
+}
+
+// VerdictNow decides a closed gate again, for display. An approval or a revocation that leaves it closed starts no run.
+func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
+	lines, err := gating.GateLines(snap, a.Prefix, g.Op)
+	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
+		return gate.Verdict{Missing: g.Missing}, err
+	}
+	return asker{st, site, a}.verdict(ctx, snap, g)
+}
+
+// RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
+func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	return history.ReviewRule(ctx, site, a.scope(), gateName, doc)
+}
+
+// Opens reports whether a decision's approval was given for the sources of a pass.
+func (a *Apply) Opens(p *Pass, d gate.Decision) bool {
+	if !d.Satisfied {
+		return false
+	}
+	_, reason := gatePlan(p.Set).Check(*d.Record)
+	return reason.Code == ""
+}

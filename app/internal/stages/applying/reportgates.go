@@ -1,0 +1,228 @@
+package applying
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// refuseAt refuses the apply at its closed main gate.
+func (a *Apply) refuseAt(c gates.Closure, covered cover.Report) {
+	if c.Code != gate.CodeUnknownInputs {
+		a.Report.Green.Approve = c.Line.Comment()
+	}
+	a.refuse(gates.Refuse(c, covered, a.Correction != nil))
+}
+
+func (a *Apply) reportHotfix(g GatedPlan) {
+	line := LineAt(a, g)
+	row := report.Hotfix{Component: g.Component, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources, Sign: line.Sign}
+	a.Report.Green.Hotfixes = append(a.Report.Green.Hotfixes, row)
+}
+
+// reportGates brings the report's rounds and waves up to date. It returns the message that asks for the
+// approval of waiting roots.
+func (a *Apply) reportGates() (message string) {
+	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool { return r.Roots })
+	for _, g := range a.reached() {
+		switch {
+		case g.Pass == nil: // the main gate is the report's own, and a release has its gates in its results
+		case g.Kind == gates.Round && g.State == gates.Open:
+			a.endRound(g)
+		case g.Kind == gates.Component:
+			a.reportGate(g)
+		case g.Kind == gates.Root && g.State == gates.Closed:
+			a.Report.Rounds = append(a.Report.Rounds, a.gateRow(g))
+			if g.Component == "" {
+				line := LineAt(a, g)
+				a.Report.Green.Approve = line.Comment()
+				message = whyRootsWait(g, a.Report.Green.Cover) + line.Advice()
+			}
+		}
+	}
+	a.Report.Waves = a.waveRows()
+	return message
+}
+
+// reportGate adds the row of a round or of a component's gate.
+func (a *Apply) reportGate(g GatedPlan) {
+	rows := slices.DeleteFunc(slices.Clone(a.Report.Rounds), g.replaces)
+	rows = append(rows, a.gateRow(g))
+	a.Report.Rounds = rows
+}
+
+func (a *Apply) gateRow(g GatedPlan) report.Round {
+	row := report.Round{
+		Round: g.Number, Component: g.Component, Op: g.Op, Gate: g.Name, Digest: g.Digest,
+		Status: report.WaveNotStarted, Code: g.Code, ApprovedBy: g.Approval.By, Members: roundMembers(g.Pass),
+	}
+	if g.Kind == gates.Root {
+		row.Roots = true
+		row.Reason = g.Reason
+	}
+	if g.State == gates.Closed {
+		line := LineAt(a, g)
+		row.Status = report.WaveWaiting
+		row.Sources = line.Sources
+		row.Approve = line.Comment()
+	} else if g.Kind == gates.Component {
+		row.Status = a.componentStatus(g.Component)
+	}
+	return row
+}
+
+func (a *Apply) componentStatus(component string) report.WaveStatus {
+	switch _, failed := a.endOf(component); {
+	case a.deployed(component):
+		return report.WaveApplied
+	case failed && a.Report.Status == report.Failed:
+		return report.WaveFailed
+	}
+	return report.WaveNotStarted
+}
+
+func roundMembers(p *Pass) (members []report.RoundMember) {
+	for _, m := range p.Set.Document.Members {
+		member := report.RoundMember{Member: m.Member, Reads: []report.Read{}}
+		for _, r := range p.Moved[m.Member] {
+			member.Reads = append(member.Reads, report.Read{From: r.From, Output: r.Output, Planned: r.Planned, Now: r.Now})
+		}
+		if p.Set.Members[m.Member].Replanned {
+			member.Reads = append(member.Reads, report.Read{From: "provider", Output: "credentials", Planned: "plan", Now: "apply"})
+		}
+		members = append(members, member)
+	}
+	return members
+}
+
+// endRound sets the final status of an open round. Rows are matched by gate, because each gate
+// numbers its own rounds.
+func (a *Apply) endRound(g GatedPlan) {
+	state := &g.Pass.State
+	for i := range a.Report.Rounds {
+		row := &a.Report.Rounds[i]
+		if row.Op != g.Op || row.Gate != g.Name || row.Status == report.WaveWaiting {
+			continue
+		}
+		switch result, done := state.Done(); {
+		case done && result == run.ResultFailed:
+			row.Status = report.WaveFailed
+		case state.Halted != "":
+			row.Status = report.WaveBlocked
+		case done && len(lists.Among(state.Order, a.AtGate)) == 0:
+			row.Status = report.WaveApplied
+		}
+	}
+}
+
+func whyRootsWait(g GatedPlan, rows []report.Cover) string {
+	var reasons []string
+	for _, c := range rows {
+		if g.Plan.Members[c.Member] != nil && c.Status == report.Uncovered {
+			reasons = append(reasons, c.Member+" is not covered: "+c.Reason+".")
+		}
+	}
+	if g.Reason != "" {
+		reasons = append(reasons, "The gate is closed: "+strings.TrimSuffix(g.Reason, ".")+".")
+	}
+	if len(g.Missing) > 0 {
+		reasons = append(reasons, "At this gate, "+gate.WhyMissing(g.Missing).Message+".")
+	}
+	if g.Code == gate.CodeUnknownAuthor || g.Code == gate.CodeAuthor {
+		reasons = append(reasons, report.WithoutOutsider)
+	}
+	return strings.Join(reasons, " ")
+}
+
+// waveRows describes the gated waves for the report.
+func (a *Apply) waveRows() (rows []report.Wave) {
+	if !a.gated() || a.Set == nil || len(a.State.Members) == 0 {
+		return nil
+	}
+	for i, components := range a.Report.Selection.Waves {
+		row := a.waveRow(i+1, components)
+		before := slices.IndexFunc(a.Before.Waves, func(w report.Wave) bool { return w.Wave == row.Wave })
+		if before >= 0 && (row.Wave < a.OnlyWave || row.Status == report.WaveApplied && a.Before.Waves[before].Status == report.WaveApplied) {
+			row = a.Before.Waves[before] // it changed nothing more
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func (a *Apply) waveRow(wave int, components []string) report.Wave {
+	row := report.Wave{Wave: wave, Op: a.Op, Gate: project.WaveGate(a.Policy.Env.WaveGate, wave), Components: components, Status: a.waveStatus(wave)}
+	switch p := a.passOf(wave); {
+	case wave == 1:
+		row.Gate = a.Policy.Env.Gate
+		row.Digest = a.Report.Digest
+		row.Via = report.Via(a.State.Via)
+		row.ApprovedBy = a.Report.Approval.ApprovedBy
+	case p == nil:
+	case p.Asked == nil:
+		row.Digest = p.State.Digest
+		row.Via = report.ViaCoverage
+	default:
+		g := a.gateOf(gates.Wave, p)
+		row.Digest = g.Digest
+		row.Code = g.Code
+		row.ApprovedBy = g.Approval.By
+		if g.State == gates.Open {
+			row.Via = report.ViaGate
+			break
+		}
+		line := LineAt(a, g)
+		row.Status = report.WaveWaiting
+		row.Sources = line.Sources
+		row.Approve = line.Comment()
+	}
+	return row
+}
+
+// passOf is the newest pass of a gated wave.
+func (a *Apply) passOf(wave int) *Pass {
+	for _, p := range slices.Backward(a.Later) {
+		if p.Wave == wave {
+			return p
+		}
+	}
+	return nil
+}
+
+// waveStatus combines the statuses of a wave's members.
+func (a *Apply) waveStatus(wave int) report.WaveStatus {
+	count, all, waits := map[run.Status]int{}, 0, 0
+	atGates := a.atGates(a.Passes())
+	for _, m := range a.Passes().Members() {
+		if m.Wave != wave {
+			continue
+		}
+		count[m.Status]++
+		all++
+		if m.Status == run.Held && slices.Contains(atGates, m.Member) {
+			waits++
+		}
+	}
+	switch {
+	case count[run.Blocked] == all:
+		return report.WaveBlocked
+	case count[run.Failed]+count[run.Unknown] > 0:
+		return report.WaveFailed
+	case count[run.Held]+count[run.Pending] > waits || a.OnlyWave > 0 && wave > a.OnlyWave:
+		return report.WaveNotStarted
+	case count[run.Blocked] > 0:
+		return report.WaveFailed
+	case waits > 0 && count[run.Running] == 0:
+		return report.WaveWaiting
+	case count[run.Applied]+count[run.NoChanges] == all:
+		return report.WaveApplied
+	}
+	return report.WaveNotStarted
+}
