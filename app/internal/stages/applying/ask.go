@@ -20,7 +20,7 @@ type asker struct {
 	*stage.Stage
 
 	site  *repository.Site
-	apply *Apply
+	apply *attempt
 }
 
 // request is a gate to ask.
@@ -82,7 +82,7 @@ func (k asker) question(ctx context.Context, approvals history.Approvals, r requ
 		query := gate.Query{Op: r.Op, Gate: r.Name, Env: a.Policy.Env.Name, Digest: r.Digest}
 		return gating.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
 	case r.Kind == gates.Owners:
-		return a.Release.gates.Owners(r.Component, a.Report.Head, r.Plan.Side()), nil
+		return a.Release.gates.Owners(r.Component, a.commit, r.Plan.Side()), nil
 	case r.Kind == gates.Component && len(r.members) == 0: // a component of a release that has nothing but gates
 		return a.Release.gates.Composition(r.step.Component, r.step.Step().Gate, a.Release.Sources[r.Component])
 	}
@@ -139,15 +139,15 @@ func (k asker) approvals() history.Approvals {
 }
 
 // title names the apply in a gate's description.
-func (a *Apply) title() string {
+func (a *attempt) title() string {
 	if a.Release != nil {
-		return "the release of " + project.Short(a.Report.Head)
+		return "the release of " + project.Short(a.commit)
 	}
 	if r := a.Correction.repair(); r != nil {
 		return "the repair that " + r.By + " asked for"
 	}
 	if a.Correction != nil {
-		return "the drift correction of " + project.Short(a.Report.Head)
+		return "the drift correction of " + project.Short(a.commit)
 	}
-	return "green commit " + project.Short(a.Report.Head)
+	return "green commit " + project.Short(a.commit)
 }

@@ -1,7 +1,6 @@
 package applying
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -14,7 +13,7 @@ import (
 )
 
 // readAttempted reads Before.Plans from the ledger, for hosts that store no runs.
-func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) error {
+func (a *attempt) readAttempted(ctx context.Context, client *repository.Client) error {
 	if a.Correction != nil || len(a.Before.Plans) > 0 {
 		return nil
 	}
@@ -22,7 +21,7 @@ func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) er
 	if err != nil {
 		return err
 	}
-	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head)
+	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.commit)
 	for _, run := range slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }) {
 		for _, root := range run.Roots {
 			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
@@ -55,18 +54,15 @@ func appliedPlanOf(root record.RootChanges) AppliedPlan {
 }
 
 // coveringOp returns the op whose approval covers a member.
-func (a *Apply) coveringOp(member string) string {
-	if c := memberCover(a.Report.Green, member); c != nil && c.By != nil {
-		return cmp.Or(c.By.Op, project.OpPull(c.By.PR, a.Member))
+func (a *attempt) coveringOp(member string) string {
+	for _, v := range a.covered.Members {
+		switch {
+		case v.Member != member || v.By == nil:
+		case v.By.AtGate:
+			return v.By.Op
+		default:
+			return project.OpPull(v.By.PR, a.Member)
+		}
 	}
 	return a.Op
-}
-
-// Uncounted reports whether Total leaves out an attempt that changed members which this apply finished. One at
-// an earlier commit is never counted, because a later plan cannot tell an applied change from a reverted one.
-func Uncounted(a *Apply) bool {
-	r, earlier := RangeOf(a), func(commit string) bool { return commit != "" && commit != a.Report.Head }
-	_, omits := a.finishedPlans()
-	return a.Report.Status == report.Applied && a.Correction == nil &&
-		(omits || slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(r.StartedAt(name)) }))
 }

@@ -1,62 +1,66 @@
 package applying
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/engine/run"
 )
 
 // byRoot reports whether members advance separately. A release or a correction applies as a whole.
 func (a *Apply) byRoot() bool { return a.Policy.Env.ByRoot && a.Release == nil && a.Correction == nil }
 
 // decideRoots authorises the members that are covered, and stops each other one with its dependents.
-func decideRoots(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) (err error) {
+func (rn *runner) decideRoots(ctx context.Context) (err error) {
+	a := rn.apply
 	// The ledger has what earlier runs left: each member's commit, and its holds.
-	a.Before.Held, a.Before.Covering, a.Before.Gates = nil, nil, nil
-	if a.Round, err = a.newestRound(snap, nil); err != nil {
+	a.Before.Held = nil
+	a.Before.Covering = nil
+	a.Before.Gates = nil
+	a.Round, err = a.newestRound(rn.snap, nil)
+	if err != nil {
 		return err
 	}
 	a.Round = max(1, a.Round)
-	covered := a.cover(merges, a.Set)
-	if a.Report.Green.Cover = coverRows(covered); a.hasNothingLeft(covered, st.Now()) {
-		return nothingToApply(ctx, st, in, t, a)
+	covered := a.cover(rn.approved, a.Set)
+	a.setCover(covered)
+	if a.hasNothingLeft(covered, rn.Now()) {
+		return rn.nothingToApply(ctx)
 	}
-	if err := coverByRootGates(ctx, st, in, t, a, covered); err != nil {
+	if err := rn.coverByRootGates(ctx, covered); err != nil {
 		return err
 	}
-	a.Report.Green.Cover = coverRows(covered)
-	if err := explainUncovered(ctx, st, in.Site, a, covered); err != nil {
+	a.setCover(covered)
+	if err := rn.explainUncovered(ctx, covered); err != nil {
 		return err
 	}
-	if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
+	a.State, err = a.newState(a.Set, a.digest())
+	if err != nil {
 		return err
 	}
-	a.stopMembers(st.Now())
-	a.inheritErrors(in)
+	a.stopMembers(rn.Now())
+	a.inheritErrors(rn.in)
 	if err := a.holdStopped(); err != nil {
 		return err
 	}
 	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Cause != "" })
-	if a.allow(record.ViaMerges, a.rely(covered)); len(a.Covering) == 0 {
-		a.Report.Approval = report.Approval{Status: report.Pending}
+	a.allow(record.ViaMerges, a.rely(covered))
+	if len(a.Covering) == 0 {
+		a.setApproval(report.Approval{Status: report.Pending})
 	}
 	return nil
 }
 
 // coverByRootGates updates the verdicts of the uncovered members whose gate is open: that of all of them or,
 // if there are several, their own.
-func coverByRootGates(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
+func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) error {
+	a := rn.apply
 	var waiting []string
 	facts := a.facts()
 	for _, v := range covered.Members {
@@ -68,14 +72,14 @@ func coverByRootGates(ctx context.Context, st *stage.Stage, in ApplyInput, t Tar
 	if err != nil {
 		return err
 	}
-	answers, err := (asker{st, in.Site, a}).ask(ctx, requests...)
+	answers, err := rn.asker().ask(ctx, requests...)
 	if err != nil {
 		return err
 	}
 	opened := false
 	for _, g := range answers {
 		if g.State == gates.Open { // approved just now, or its plan is not stored on the ledger
-			opened = coverByGate(covered, waiting, a.Report.Head, g.GatedPlan) || opened
+			opened = coverByGate(covered, waiting, a.commit, g.GatedPlan) || opened
 		}
 	}
 	if !opened {
@@ -83,13 +87,13 @@ func coverByRootGates(ctx context.Context, st *stage.Stage, in ApplyInput, t Tar
 	}
 	open := slices.DeleteFunc(a.RootGates, (*Pass).waits)
 	a.RootGates = nil
-	err = coverByRootGates(ctx, st, in, t, a, covered) // for the members that remain
+	err = rn.coverByRootGates(ctx, covered) // for the members that remain
 	a.RootGates = slices.Concat(a.RootGates, open)
 	return err
 }
 
 // rootRequests returns the gate of all waiting members, then that of each member or group.
-func (a *Apply) rootRequests(waiting []string, covered cover.Report) (requests []request, err error) {
+func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests []request, err error) {
 	add := func(name, component string, members []string) error {
 		set, err := a.Set.Only(members)
 		if err != nil {
@@ -127,45 +131,4 @@ func coverByGate(covered cover.Report, waiting []string, commit string, g GatedP
 		}
 	}
 	return found
-}
-
-// inheritErrors copies why members failed from the earlier runs, because the ledger has no text from a log.
-func (a *Apply) inheritErrors(in ApplyInput) {
-	a.Errors = map[string]string{}
-	for _, earlier := range slices.Concat([]*Apply{cmp.Or(in.Earlier, &Apply{})}, in.overlap.Ended, in.overlap.Running) {
-		for _, m := range earlier.Report.Members {
-			if stop := a.Stops[m.Member]; stop.Cause == record.Failed || stop.Busy() {
-				a.Errors[m.Member] = cmp.Or(earlier.errorOf(m), a.Errors[m.Member])
-			}
-		}
-	}
-}
-
-func (a *Apply) errorOf(m report.Member) string {
-	if a.Stops[m.Member].Cause != "" {
-		return a.Errors[m.Member]
-	}
-	return cmp.Or(m.Error, cmp.Or(a.Passes().Member(m.Member), &run.MemberState{}).Error) // a running apply has not filled in its report
-}
-
-// AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
-func AppliedEarlier(a *Apply, commit string) bool {
-	r := RangeOf(a)
-	reached := slices.ContainsFunc(a.Members, func(member string) bool { return r.HasApplied(member, commit) })
-	return reached && !slices.Contains(r.Carried(a.Members...), commit)
-}
-
-// Pulls returns the pull requests that an apply's result is about, and apart from them those that it
-// has applied in full although other roots are stopped.
-func Pulls(a *Apply) (pulls, applied []int) {
-	for _, m := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
-		switch {
-		case m.PR == nil || AppliedEarlier(a, m.Commit):
-		case a.Pending != nil && !slices.Contains(a.Pending, m.Commit):
-			applied = append(applied, *m.PR)
-		default:
-			pulls = append(pulls, *m.PR)
-		}
-	}
-	return pulls, applied
 }

@@ -10,18 +10,17 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
 // catchUp gives a stored run the outcomes that the ledger has. It lacks them if the database failed or was
 // restored from a backup. If the run has ended on the ledger, catchUp ends it, and nothing is written again.
-func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time.Time) error {
+func (a *attempt) catchUp(ctx context.Context, client *repository.Client, now time.Time) error {
 	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	recorded, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head, a.Token)
+	recorded, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.commit, a.Token)
 	if err != nil {
 		return err
 	}
@@ -43,7 +42,7 @@ func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time
 		state.Halt("superseded: the ledger has a later result than the database, so the rest is planned again")
 	}
 	if left := a.facts().Left(a.end(now)); a.byRoot() && len(left) > 0 {
-		a.Pending = RangeOf(a).Carried(slices.Collect(maps.Keys(left))...)
+		a.Pending = a.span().Carried(slices.Collect(maps.Keys(left))...)
 	}
 	a.conclude()
 	return nil
@@ -74,11 +73,11 @@ func CaughtUp(a *Apply) bool { return a.caughtUp }
 
 // confirm finds the roots whose outcome the previous attempt at this commit did not see, and that have
 // nothing left to apply. Their changes have applied. It returns that attempt's corrected record.
-func (a *Apply) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
+func (a *attempt) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
 	if a.Follows == "" || a.Correction != nil || a.Set == nil {
 		return nil, nil, nil
 	}
-	earlier, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.Report.Head, a.Follows)
+	earlier, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.commit, a.Follows)
 	nothing := a.Set.Nothing()
 	for i, root := range earlier.Roots {
 		if root.Outcome == record.OutcomeUnknown && nothing[root.Root] && earlier.Cause == a.cause() {
@@ -92,12 +91,12 @@ func (a *Apply) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File,
 }
 
 // noteConfirmed counts the confirmed roots among what this commit has applied.
-func (a *Apply) noteConfirmed(snap *ledger.Snapshot) error {
+func (a *attempt) noteConfirmed(snap *ledger.Snapshot) error {
 	roots, _, err := a.confirm(snap)
 	for i, p := range slices.Backward(a.Before.Plans) {
 		if at := slices.Index(roots, p.Member); at >= 0 && p.Tried != nil {
 			roots = slices.Delete(roots, at, at+1)
-			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
+			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Set.Details()[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
 		}
 	}
 	return err
@@ -111,14 +110,6 @@ func Confirmed(a *Apply) (roots []string) {
 		}
 	}
 	return roots
-}
-
-// reportApplied reports an apply with nothing left to do as applied, for what earlier runs have done.
-func (a *Apply) reportApplied() {
-	a.Report.Status, a.Report.Message = report.Applied, ""
-	for i := range a.Report.Members {
-		a.Report.Members[i].Status = report.MemberApplied
-	}
 }
 
 // Abandoned reports whether the last attempt at a target has not ended, and is not known to the newest stored run.

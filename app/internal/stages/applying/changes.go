@@ -1,7 +1,6 @@
 package applying
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -27,19 +26,19 @@ const (
 )
 
 // changesFiles records what the run is about to change or has changed, and what it has confirmed.
-func (a *Apply) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+func (a *attempt) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	_, confirmed, confirmErr := a.confirm(snap)
 	own, err := a.ownChangesFiles(snap, at)
 	return append(confirmed, own...), errors.Join(confirmErr, err)
 }
 
-func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
-	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Report.Head, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended}
+func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended}
 	origins, err := a.records(snap).Origins(a.Merges)
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err
 	}
-	included := RangeOf(a)
+	included := a.span()
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
@@ -80,10 +79,10 @@ func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func (a *Apply) resourceChanges(p *Pass, member string, origins history.Origins) (all []record.ResourceChange) {
-	included := RangeOf(a)
+func (a *attempt) resourceChanges(p *Pass, member string, origins history.Origins) (all []record.ResourceChange) {
+	included := a.span()
 	add := func(c record.ResourceChange, e changeset.Entry) {
-		pulls, listed := story.Pulls(included, report.PartOf(e))
+		pulls, listed := story.Pulls(included.Range, report.PartOf(e))
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}
@@ -110,18 +109,17 @@ func (a *Apply) resourceChanges(p *Pass, member string, origins history.Origins)
 
 // approversOfPulls returns who approved a member in some pull requests. A later plan that inherited their
 // changes can be the one that covers it.
-func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
-	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
-		approvedIt := func(m record.Merge) bool { return m.Commit == row.Commit && m.ApprovedSources[member] != "" }
-		if row.PR != nil && row.Approved != nil && slices.Contains(pulls, *row.PR) && slices.ContainsFunc(merges, approvedIt) {
-			names = lists.Union(names, row.ApprovedBy)
+func (a *attempt) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
+	for _, m := range merges {
+		if m.PR != nil && slices.Contains(pulls, *m.PR) && m.ApprovedSources[member] != "" {
+			names = lists.Union(names, a.mergeApprovers[m.Commit])
 		}
 	}
 	return names
 }
 
 // approversOfResource leaves out the approvers of the merges in others, whose plans had only other resources.
-func (a *Apply) approversOfResource(p *Pass, member string, others []string) []string {
+func (a *attempt) approversOfResource(p *Pass, member string, others []string) []string {
 	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
 		if len(names) > 0 {
 			return names

@@ -19,7 +19,7 @@ func gatesIn(c *project.Component) []planning.StepRef {
 }
 
 // trailingGates returns the gates that end those of the components that are part of the apply.
-func (a *Apply) trailingGates(components []string) []planning.StepRef {
+func (a *attempt) trailingGates(components []string) []planning.StepRef {
 	var steps []planning.StepRef
 	for _, name := range components {
 		for _, g := range gatesIn(a.components[name]) {
@@ -32,14 +32,14 @@ func (a *Apply) trailingGates(components []string) []planning.StepRef {
 }
 
 // gatesBefore returns the gates that must be open before a member starts.
-func (a *Apply) gatesBefore(member string) []planning.StepRef {
+func (a *attempt) gatesBefore(member string) []planning.StepRef {
 	m := a.Set.Members[member]
 	c := a.components[m.Component]
 	return append(executor.GatesBefore(planning.StepRef{Component: c, Index: m.Step}), a.trailingGates(c.Dependencies())...)
 }
 
 // endsAtGate reports whether a gate has to be checked even if nothing is left to apply.
-func (a *Apply) endsAtGate() bool { return len(a.trailingGates(a.Set.Selection.Order())) > 0 }
+func (a *attempt) endsAtGate() bool { return len(a.trailingGates(a.Set.Selection.Order())) > 0 }
 
 // holdAtGate notes that a member waits at a component gate, so that no round plans it again.
 func (a *Apply) holdAtGate(member string) {

@@ -16,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
 
 // Correction marks an apply that corrects drift, by applying the last applied commit again. Its range
@@ -91,7 +90,7 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 }
 
 // leaveOutFrozen takes the frozen roots and their dependents out of the plan of a drift correction.
-func (a *Apply) leaveOutFrozen() error {
+func (a *attempt) leaveOutFrozen() error {
 	if a.cause() != record.ForDrift {
 		return nil
 	}
@@ -110,13 +109,13 @@ func (a *Apply) leaveOutFrozen() error {
 }
 
 // explainDrift replaces the reasons that would speak of merges.
-func (a *Apply) explainDrift(covered cover.Report) {
+func (a *attempt) explainDrift(covered cover.Report) {
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
 			covered.Members[i].Reason = "a " + a.cause() + " needs its own approval"
 		}
 	}
-	a.Report.Green.Cover = coverRows(covered)
+	a.setCover(covered)
 }
 
 func (a *Apply) correctionFiles(snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {
@@ -141,9 +140,4 @@ func CorrectionFiles(snap *ledger.Snapshot, member string, done record.Apply) ([
 		}
 	}
 	return []ledger.File{{Path: path, Content: done.JSON()}}, nil
-}
-
-// OpenCorrection reports whether a is a correction that has not succeeded. a may be nil.
-func OpenCorrection(a *Apply) bool {
-	return a != nil && a.Correction != nil && a.Report.Status != report.Applied && a.Report.Status != report.Nothing
 }

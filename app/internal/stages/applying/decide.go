@@ -2,112 +2,99 @@ package applying
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// decideCover finds the approvals of the plan, and stops the members that may not start.
-func decideCover(ctx context.Context, session *planning.Session, in ApplyInput, t Target, a *Apply) error {
-	st := session.Stage
-	snap, err := in.Site.Ledger.Snapshot(ctx)
-	if err != nil {
+// decide finds the approvals of the plan, and stops the members that may not start. It ends the apply if
+// that has nothing to do, or has to wait as a whole.
+func (rn *runner) decide(ctx context.Context) error {
+	a := rn.apply
+	if err := rn.authorise(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(a.noteConfirmed(snap), a.readUnended(snap)); err != nil {
-		return err
-	}
-	var merges []cover.Merge
-	if a.Release == nil { // otherwise merge approvals do not count
-		merges, err = readMerges(ctx, st, in, snap, t, a)
-	}
-	if err == nil && a.path() == rootstate.GreenApply {
-		err = errors.Join(a.tracePast(ctx, session, snap, t, merges), a.findHotfixes(merges))
-	}
-	switch rewrite := rootstate.Unapproved(a.States); {
-	case err != nil:
-	case rewrite != nil && a.Release == nil && len(a.Set.Members) > 0:
-		if err = approveRewrite(ctx, st, in, t, a, rewrite); err == nil {
-			a.stopMembers(st.Now())
-		}
-	case a.byRoot():
-		err = decideRoots(ctx, st, in, t, a, snap, merges)
-	default:
-		if err = approveWhole(ctx, st, in, t, a, snap, merges); err == nil {
-			a.stopMembers(st.Now())
-		}
-	}
-	if err != nil {
-		return err
-	}
-	a.warnOfUnended(in)
+	a.warnOfUnended(rn.in)
 	a.relyOnHotfixes()
 	offers, err := a.hotfixRequests()
 	if err != nil {
 		return err
 	}
-	_, err = (asker{st, in.Site, a}).ask(ctx, offers...)
+	_, err = rn.asker().ask(ctx, offers...)
+	return err
+}
+
+func (rn *runner) authorise(ctx context.Context) (err error) {
+	a := rn.apply
+	switch rewrite := rootstate.Unapproved(a.States); {
+	case rewrite != nil && a.Release == nil && len(a.Set.Members) > 0:
+		err = rn.approveRewrite(ctx, rewrite)
+	case a.byRoot():
+		return rn.decideRoots(ctx)
+	default:
+		err = rn.approveWhole(ctx)
+	}
+	if err == nil {
+		a.stopMembers(rn.Now())
+	}
 	return err
 }
 
 // hasNothingLeft reports whether the commit can be recorded as applied at once.
-func (a *Apply) hasNothingLeft(covered cover.Report, now time.Time) bool {
+func (a *attempt) hasNothingLeft(covered cover.Report, now time.Time) bool {
 	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
-	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
+	return !HasBusy(a.Apply) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
 }
 
 // approveWhole authorises a whole plan by the merges' approvals or the green gate. An empty plan needs neither.
-func approveWhole(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) error {
+func (rn *runner) approveWhole(ctx context.Context) error {
+	a := rn.apply
 	if a.OnlyWave > 1 {
-		return resumeAtWave(ctx, st, in, a, snap)
+		return rn.resumeAtWave(ctx)
 	}
-	if asked, err := askAgain(ctx, st, in, t, a, snap); asked || err != nil {
+	if asked, err := rn.askAgain(ctx); asked || err != nil {
 		return err
 	}
-	taken, unused, err := tryResume(ctx, st, in, t, a, snap, merges)
+	taken, unused, err := rn.tryResume(ctx)
 	if taken || err != nil {
 		return err
 	}
-	covered := a.cover(merges, a.Set)
+	covered := a.cover(rn.approved, a.Set)
 	if a.byComponents() {
 		covered = a.allowed(a.Set)
 	}
 	if !a.gated() {
-		if err := a.heldByLedger(snap, covered); err != nil {
+		if err := a.heldByLedger(rn.snap, covered); err != nil {
 			return err
 		}
 		covered = uncoverMoved(covered, a.moved(nil))
 	}
-	a.Report.Green.Cover = coverRows(covered)
-	if a.hasNothingLeft(covered, st.Now()) {
-		return nothingToApply(ctx, st, in, t, a)
+	a.setCover(covered)
+	if a.hasNothingLeft(covered, rn.Now()) {
+		return rn.nothingToApply(ctx)
 	}
-	state, err := a.newState(a.Set, a.Report.Digest)
+	state, err := a.newState(a.Set, a.digest())
 	if err != nil {
 		return err
 	}
 	if uncovered := a.withoutHoles(covered).Uncovered(); len(uncovered) > 0 {
-		inRound, err := holdForLater(ctx, st, in.Site, snap, a, &state, uncovered)
+		inRound, err := rn.holdForLater(ctx, &state, uncovered)
 		switch {
 		case err != nil:
 			return err
 		case !inRound:
 			a.Warnings = append(a.Warnings, unused...)
-			if err := explainUncovered(ctx, st, in.Site, a, covered); err != nil {
+			if err := rn.explainUncovered(ctx, covered); err != nil {
 				return err
 			}
-			return decideGate(ctx, st, in, t, a, covered)
+			return rn.decideGate(ctx, covered)
 		}
 		a.Report.Resumed = a.doneBefore()
 		unused = nil // only the round remains
@@ -120,22 +107,6 @@ func approveWhole(ctx context.Context, st *stage.Stage, in ApplyInput, t Target,
 	}
 	a.allow(record.ViaMerges, a.rely(covered))
 	return nil
-}
-
-// coverRows converts coverage verdicts for the report.
-func coverRows(r cover.Report) []report.Cover {
-	rows := make([]report.Cover, 0, len(r.Members))
-	for _, v := range r.Members {
-		row := report.Cover{Member: v.Member, Status: report.CoverStatus(v.Status), Code: v.Code, Reason: v.Reason}
-		if v.By != nil {
-			row.By = &report.CoverBy{PR: v.By.PR, Digest: v.By.Digest}
-			if v.By.AtGate {
-				row.By.Op = v.By.Op
-			}
-		}
-		rows = append(rows, row)
-	}
-	return rows
 }
 
 // rely notes the approvals that cover members, and returns them as Pass.Covering.
@@ -165,22 +136,24 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 }
 
 // allow records what authorises the apply.
-func (a *Apply) allow(via string, covering map[string][]string) {
-	a.State.Via, a.Covering = via, covering
+func (a *attempt) allow(via string, covering map[string][]string) {
+	a.State.Via = via
+	a.Covering = covering
 	if via != record.ViaMerges {
 		return
 	}
-	a.Report.Approval = report.Approval{Status: report.Approved}
+	var names []string
 	for _, m := range a.Merges {
 		if len(covering[m.Commit]) > 0 {
-			a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, m.Approval.ApprovedBy)
+			names = lists.Union(names, m.Approval.ApprovedBy)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(covering)) {
 		for _, member := range covering[key] {
-			a.Report.Approval.ApprovedBy = lists.Union(a.Report.Approval.ApprovedBy, a.approversAt(key, member))
+			names = lists.Union(names, a.approversAt(key, member))
 		}
 	}
+	a.setApproval(report.Approval{Status: report.Approved, ApprovedBy: names})
 }
 
 // ownersKey is where Apply.Approvers has the owners who approved a member of a plan.

@@ -30,14 +30,14 @@ type Before struct {
 }
 
 // follow inherits the previous apply's progress if its commit, base and gate match.
-func (a *Apply) follow(earlier *Apply) {
-	if earlier == nil || earlier.Report.Head != a.Report.Head {
+func (a *attempt) follow(earlier *Apply) {
+	if earlier == nil || earlier.Report.Head != a.commit {
 		return
 	}
 	if earlier.Fresh {
 		a.Again = earlier.Again + 1
 	}
-	if earlier.Report.Base != a.Report.Base || earlier.Report.Gate != a.Report.Gate || earlier.Op != a.Op || earlier.Report.Env != a.Report.Env {
+	if earlier.Report.Base != a.base || earlier.Report.Gate != a.Policy.Env.Gate || earlier.Op != a.Op || earlier.Report.Env != a.Policy.Env.Name {
 		return
 	}
 	b := Before{

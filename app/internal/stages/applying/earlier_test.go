@@ -22,14 +22,14 @@ func TestApplyInheritsProgressOnlyForTheSameCommit(t *testing.T) {
 		"the same":       {func(*Apply) {}, true},
 		"another commit": {func(a *Apply) { a.Report.Head = "other" }, false},
 		"another base":   {func(a *Apply) { a.Report.Base = "other" }, false},
-		"another gate":   {func(a *Apply) { a.Report.Gate = "other" }, false},
-		"another env":    {func(a *Apply) { a.Report.Env = "other" }, false},
+		"another gate":   {func(a *Apply) { a.Policy.Env.Gate = "other" }, false},
+		"another env":    {func(a *Apply) { a.Policy.Env.Name = "other" }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := kept(t)
 			tt.change(a)
-			a.follow(earlier)
+			restore(a).follow(earlier)
 			_, applied := a.Before.Applied["net"]
 			if held := len(a.Before.Held["app"]) == 1; applied != tt.follows || held != tt.follows {
 				t.Errorf("applied %v and held %v are taken over, want %v", applied, held, tt.follows)

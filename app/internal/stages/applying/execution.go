@@ -26,7 +26,7 @@ import (
 type execution struct {
 	*stage.Stage
 	in      ApplyInput
-	apply   *Apply
+	apply   *attempt
 	pass    *Pass             // the current one
 	session *planning.Session // open for applying
 	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
@@ -40,7 +40,7 @@ type execution struct {
 
 // newExecution requests the apply credentials, which nothing before the decision may have. An apply
 // by root may have nothing approved, and then only records its progress.
-func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
+func newExecution(ctx context.Context, in ApplyInput, a *attempt, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
 	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
 	if !a.gated() {
 		ex.uncovered = map[string]*planning.Uncovered{}
@@ -74,7 +74,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 		GatesOpen: ex.gatesOpen, Approvers: ex.approvers,
 		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
-		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a) },
+		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a.Apply) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
 	}, errors.Join(ex.session.ResetWorktrees(ex.pass.Set.Trees), ex.reader.ResetWorktrees(""))
 }
@@ -85,21 +85,23 @@ func (ex *execution) approvers(members []string) (names []string) {
 		names = lists.Union(names, ex.apply.approversOf(ex.pass, member))
 	}
 	if len(names) == 0 {
-		return ex.apply.Report.Approval.ApprovedBy
+		return ex.apply.approvedBy
 	}
 	return names
 }
 
-// execute applies the saved plans and records the result.
-func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) error {
-	ex, err := newExecution(ctx, in, a, session, held)
+// execute claims the commit on the ledger, and applies the saved plans.
+func (rn *runner) execute(ctx context.Context) error {
+	a := rn.apply
+	ex, err := newExecution(ctx, rn.in, a, rn.session, rn.lease)
 	if err != nil {
 		return err
 	}
+	rn.execution = ex
 	if err := a.holdLaterWaves(); err != nil {
 		return err
 	}
-	if err := in.Journal.Save(ctx, a); err != nil {
+	if err := rn.in.Journal.Save(ctx, a.Apply); err != nil {
 		return err
 	}
 	if a.Passes().Halted() == "" {
@@ -110,7 +112,7 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 			ex.pass.State.Halt("superseded: " + record.ErrTaken.Error())
 		case errors.As(err, &refusal):
 			a.refuse(report.NotGreen, refusal.Message)
-			return in.Journal.Save(ctx, a)
+			return rn.in.Journal.Save(ctx, a.Apply)
 		case err != nil:
 			return err
 		}
@@ -121,12 +123,11 @@ func execute(ctx context.Context, in ApplyInput, a *Apply, session *planning.Ses
 	err = ex.passes(ctx)
 	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {
-		a.Passes().Cancel(cancelled.Error())
-		a.Waits, a.Report.Cancelled = cancelled.Error(), cancelled.Error()
+		a.cancel(cancelled.Error())
 	} else if err != nil {
 		return errors.Join(err, ex.storePause(context.WithoutCancel(ctx)))
 	}
-	return ex.finish(ctx)
+	return nil
 }
 
 // mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.

@@ -36,7 +36,7 @@ func kept(t *testing.T) *Apply {
 	a.Report.Status = report.Planned
 	set.Selection.Waves = [][]string{{"net"}, {"app"}}
 	var err error
-	if a.State, err = a.newState(set, digest.Digest{}); err != nil {
+	if a.State, err = restore(a).newState(set, digest.Digest{}); err != nil {
 		t.Fatal(err)
 	}
 	return a
@@ -113,7 +113,7 @@ func TestRepeatedTakeoversStopRetries(t *testing.T) {
 			t.Fatal("it never ends")
 		}
 		a := kept(t)
-		a.follow(before)
+		restore(a).follow(before)
 		a.State.Halt("superseded: another run took over")
 		a.conclude()
 		if before = a; a.Fresh {
@@ -125,7 +125,7 @@ func TestRepeatedTakeoversStopRetries(t *testing.T) {
 		break
 	}
 	again := kept(t)
-	again.follow(before)
+	restore(again).follow(before)
 	if again.Again != 0 {
 		t.Error("an apply a person asked for goes on counting")
 	}

@@ -12,28 +12,20 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// RangeOf returns the commits that an apply includes, and how far each member had got before it.
-func RangeOf(a *Apply) rootstate.Range { return a.span().Range }
-
 // span returns the merges that the apply includes, and how far each member had got before it.
-func (a *Apply) span() rootstate.Span {
+func (a *attempt) span() rootstate.Span {
 	s := rootstate.Span{Range: rootstate.Range{Commits: a.Range, Ahead: a.Ahead, Upstream: a.Upstream, Holds: a.Holds}, Idle: a.idle()}
 	if a.Unfinished != nil {
 		s.Unfinished = a.Unfinished.Commit
 	}
-	var merges []string
-	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
-		merges = append(merges, row.Commit)
-	}
-	return s.WithMerges(merges, a.Merges)
+	return s.WithMerges(a.merges, a.Merges)
 }
 
 // scope returns what the apply's gates are about.
-func (a *Apply) scope() gates.Scope {
+func (a *attempt) scope() gates.Scope {
 	s := gates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
 	if a.Set != nil && a.Set.Document != nil {
 		s.Unchanged = a.Set.NotRun()
@@ -56,9 +48,9 @@ func (a *Apply) path() rootstate.Path {
 }
 
 // facts describes the apply and its main pass.
-func (a *Apply) facts() rootstate.Apply {
+func (a *attempt) facts() rootstate.Apply {
 	f := rootstate.Apply{
-		Range: RangeOf(a), Path: a.path(), Commit: a.Report.Head, Base: a.Report.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.finished(),
+		Range: a.span().Range, Path: a.path(), Commit: a.commit, Base: a.base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.ended(),
 		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.past.Earlier, Histories: a.past.Histories, Machine: a.machine.ID, Busy: a.Stops,
 		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked,
 	}
@@ -78,7 +70,7 @@ func (a *Apply) facts() rootstate.Apply {
 }
 
 // cover decides each member of a set by the approved plans since its own commit.
-func (a *Apply) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
+func (a *attempt) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
 	covered := a.facts().Cover(approved, a.sideOf(set), set.NotRun())
 	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Busy() })
 	return covered
@@ -91,14 +83,6 @@ func (a *Apply) sideOf(set *planning.PlanSet) cover.Side {
 		side.SameCode = rootstate.SameCode(a.Merges, side.Sources)
 	}
 	return side
-}
-
-// verdicts returns the coverage as the report has it.
-func (a *Apply) verdicts() (covered cover.Report) {
-	for _, row := range a.Report.Green.Cover {
-		covered.Members = append(covered.Members, cover.Verdict{Member: row.Member, Status: cover.Status(row.Status), Code: row.Code})
-	}
-	return covered
 }
 
 // end describes the end of an apply that has started, or that had nothing to apply.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
@@ -12,23 +11,24 @@ import (
 )
 
 // decideGate authorises the whole plan by the commit's own gate, or refuses the apply.
-func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, covered cover.Report) error {
-	main := gates.Gate{Kind: gates.Main, Op: a.Op, Name: t.Policy.Env.Gate, Digest: a.Report.Digest}
+func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
+	a := rn.apply
+	main := gates.Gate{Kind: gates.Main, Op: a.Op, Name: rn.target.Policy.Env.Gate, Digest: a.digest()}
 	description := a.title() + ": " + strings.Join(gates.MembersOf(a.Set.Document), ", ")
-	answers, err := (asker{st, in.Site, a}).ask(ctx, request{GatedPlan: GatedPlan{Gate: main, Plan: a.Set}, description: description})
+	answers, err := rn.asker().ask(ctx, request{GatedPlan: GatedPlan{Gate: main, Plan: a.Set}, description: description})
 	if err != nil {
 		return err
 	}
 	g := answers[0]
-	a.Report.Approval = report.ApprovalOf(g.outcome.Verdict)
+	a.setApproval(report.ApprovalOf(g.outcome.Verdict))
 	if g.outcome.ByDigest.Satisfied {
-		a.Report.Green.Cover = coverRows(g.outcome.Cover)
+		a.setCover(g.outcome.Cover)
 	}
 	if g.State != gates.Open {
 		a.refuseAt(g.closure(), covered)
 		return nil
 	}
-	a.State, err = a.newState(a.Set, a.Report.Digest)
+	a.State, err = a.newState(a.Set, a.digest())
 	if err != nil {
 		return err
 	}
@@ -37,19 +37,16 @@ func decideGate(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a
 	return nil
 }
 
-func (a *Apply) refuse(why report.Refusal, message string) {
-	a.Report.Status, a.Report.Refusal, a.Report.Message = report.Refused, why, message
-}
-
 // nothingToApply records a commit without changes as applied.
-func nothingToApply(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
-	if err := writeApplied(ctx, st, in.Site, a, t.line, record.ViaNothing, nil); err != nil {
+func (rn *runner) nothingToApply(ctx context.Context) error {
+	a := rn.apply
+	if err := writeApplied(ctx, rn.Stage, rn.in.Site, a, rn.target.line, record.ViaNothing, nil); err != nil {
 		return err
 	}
-	a.Report.Status, a.Report.Message = report.Nothing, "nothing to apply"
+	a.endAs(report.Nothing, "nothing to apply")
 	// The rest of a commit may have been in an older apply, which has ended since.
-	if len(Confirmed(a)) > 0 || in.Earlier != nil && HasBusy(in.Earlier) && len(a.Before.Plans) > 0 {
-		a.reportApplied()
+	if len(Confirmed(a.Apply)) > 0 || rn.in.Earlier != nil && HasBusy(rn.in.Earlier) && len(a.Before.Plans) > 0 {
+		a.endAsApplied()
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (a *Apply) hotfixPlan(component string) (*planning.PlanSet, error) {
 }
 
 // findHotfixes notes the members whose present plan is approved at a hotfix gate.
-func (a *Apply) findHotfixes(approved []cover.Merge) error {
+func (a *attempt) findHotfixes(approved []cover.Merge) error {
 	a.hotfixes = map[string]*cover.Merge{}
 	for i, p := range approved {
 		if !project.IsHotfixGate(p.Gate) {
@@ -59,7 +59,7 @@ func (a *Apply) findHotfixes(approved []cover.Merge) error {
 }
 
 // relyOnHotfixes adds their approvals to those that must stay valid, and that the apply records.
-func (a *Apply) relyOnHotfixes() {
+func (a *attempt) relyOnHotfixes() {
 	var r cover.Report
 	for _, name := range slices.Sorted(maps.Keys(a.hotfixes)) {
 		if a.Stops[name].Cause == "" {
@@ -75,7 +75,7 @@ func (a *Apply) relyOnHotfixes() {
 }
 
 // hotfixRequests returns the gates at which the plans that wait for an earlier environment can be approved as hotfixes.
-func (a *Apply) hotfixRequests() (requests []request, _ error) {
+func (a *attempt) hotfixRequests() (requests []request, _ error) {
 	for _, component := range a.waitingComponents() {
 		set, err := a.hotfixPlan(component)
 		if err != nil {
@@ -88,7 +88,7 @@ func (a *Apply) hotfixRequests() (requests []request, _ error) {
 }
 
 // waitingComponents returns those that wait for an earlier environment. The ones that the newest merges changed come first.
-func (a *Apply) waitingComponents() (components []string) {
+func (a *attempt) waitingComponents() (components []string) {
 	var members []string
 	for _, m := range a.Merges {
 		members = append(members, m.Changed...)

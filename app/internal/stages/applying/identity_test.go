@@ -38,7 +38,7 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := asker{st, &repository.Site{}, a}.approvals().Question(t.Context(), gates.Gate{Op: a.Op, Name: c.gate}, nil)
+		q, err := asker{st, &repository.Site{}, restore(a)}.approvals().Question(t.Context(), gates.Gate{Op: a.Op, Name: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

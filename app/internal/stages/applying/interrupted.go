@@ -1,19 +1,13 @@
 package applying
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
 
 func creates(action changeset.Action) bool {
@@ -39,8 +33,8 @@ func onceOnly(set *planning.PlanSet) map[string]bool {
 	return once
 }
 
-// readUnended gives each member with an unended step the resources that the step was to create.
-func (a *Apply) readUnended(snap *ledger.Snapshot) error {
+// readUnended reads what the ledger knows of steps that have not ended.
+func (a *attempt) readUnended(snap *ledger.Snapshot) error {
 	if len(a.Holds.Running) == 0 {
 		return nil
 	}
@@ -49,17 +43,7 @@ func (a *Apply) readUnended(snap *ledger.Snapshot) error {
 		return err
 	}
 	a.unlocked = groups.Released
-	facts := a.facts()
-	for i, m := range a.Report.Members {
-		for _, step := range facts.Unended(m.Member) {
-			created, err := a.plannedCreates(snap, step)
-			if err != nil {
-				return err
-			}
-			a.Report.Members[i].MayExist = lists.Union(a.Report.Members[i].MayExist, created)
-		}
-	}
-	return nil
+	return a.reportMayExist(snap)
 }
 
 func (a *Apply) plannedCreates(snap *ledger.Snapshot, step record.Running) (addresses []string, _ error) {
@@ -81,59 +65,4 @@ func (a *Apply) plannedCreates(snap *ledger.Snapshot, step record.Running) (addr
 		}
 	}
 	return addresses, err
-}
-
-// warnOfUnended tells of the unended steps that do not stop their members. Those that do keep their MayExist,
-// and get the advice of the run that lost them.
-func (a *Apply) warnOfUnended(in ApplyInput) {
-	facts := a.facts()
-	for i, m := range a.Report.Members {
-		if a.Stops[m.Member].Cause.Lost() {
-			a.inheritAdvice(in.Earlier, m.Member)
-			continue
-		}
-		a.Report.Members[i].MayExist = nil
-		p := facts.Plans[m.Member]
-		notStarted := in.Resume != nil && !slices.Contains(in.Resume.Failed, m.Component) // a resume record lists running steps as failed
-		if len(facts.Unended(m.Member)) == 0 || p.Empty || notStarted {
-			continue
-		}
-		warning := m.Member + ": an earlier apply was interrupted, and its outcome is unknown."
-		if p.Once {
-			warning += mayExistSentence(m.MayExist)
-		}
-		a.Report.Warnings = lists.Union(a.Report.Warnings, []string{warning})
-	}
-}
-
-// inheritAdvice repeats what the error of a lost step advised, such as how to release the lock that it left.
-func (a *Apply) inheritAdvice(earlier *Apply, member string) {
-	if earlier == nil {
-		return
-	}
-	i := slices.IndexFunc(earlier.Report.Members, func(m report.Member) bool { return m.Member == member })
-	if i < 0 {
-		return
-	}
-	if a.Errors == nil {
-		a.Errors = map[string]string{}
-	}
-	a.Errors[member] = earlier.errorOf(earlier.Report.Members[i])
-	_, advice := report.SplitAdvice(a.Errors[member])
-	for _, line := range advice {
-		line = strings.Replace(line, "`chant unlock ENV ", "`chant unlock "+a.Report.Env+" ", 1) // a driver does not know it
-		a.Report.Warnings = lists.Union(a.Report.Warnings, []string{member + ": " + line})
-	}
-}
-
-// mayExistSentence starts with a space, or is "".
-func mayExistSentence(addresses []string) string {
-	const shown = 20
-	if len(addresses) == 0 {
-		return ""
-	}
-	if rest := len(addresses) - shown; rest > 0 {
-		addresses = append(slices.Clone(addresses[:shown]), fmt.Sprintf("and %d more", rest))
-	}
-	return " These may exist outside its state: " + strings.Join(addresses, ", ") + "."
 }

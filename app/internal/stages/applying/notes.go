@@ -12,7 +12,7 @@ import (
 
 // Asked returns the plans at the gates after the main one. The report has only the main plan.
 func (a *Apply) Asked() (all []note.Asked) {
-	scope := a.scope()
+	scope := restore(a).scope()
 	for _, g := range Gates(a) {
 		if g.Kind == gates.Main || g.Pass == nil {
 			continue
@@ -59,7 +59,7 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 	if len(closed) > 0 {
 		ask.Missing = closed[0].Missing
 	}
-	scope := a.scope()
+	scope := restore(a).scope()
 	rule := scope.WholeRule()
 	if rule == nil {
 		return ask

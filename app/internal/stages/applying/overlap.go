@@ -15,7 +15,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -79,13 +78,14 @@ func Shows(a *Apply) (commits []string) {
 	return commits
 }
 
-// HandOver records what a running apply has finished, and reserves the rest for it. a is a copy from the
-// store: the apply itself continues, and learns of this from the ledger.
-func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Time) error {
+// HandOver records what a running apply has finished, and reserves the rest for it. stored is a copy:
+// the apply itself continues, and learns of this from the ledger.
+func HandOver(ctx context.Context, site *repository.Site, stored *Apply, now time.Time) error {
+	a := restore(stored)
 	defer repository.SetSnapshot(site, nil)
 	return repository.Pushed(site.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		own, end := env.Own(a.facts(), a.Token), a.end(now)
-		if end.Reserved = slices.DeleteFunc(Reserved(a), func(name string) bool { return !own(name) }); len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
+		if end.Reserved = slices.DeleteFunc(Reserved(stored), func(name string) bool { return !own(name) }); len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
 			return nil, ErrNotUnderWay
 		}
 		if slices.Equal(end.Reserved, env.ReservedBy(a.Token)) {
@@ -96,7 +96,7 @@ func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Tim
 }
 
 // endBeside records the end of an apply that has handed over. A newer one asks for the approvals that it lacked.
-func (a *Apply) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
+func (a *attempt) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	a.RootGates, a.handedOver = slices.DeleteFunc(a.RootGates, (*Pass).waits), true
 	if !env.CanHandOver(a.Token) { // it is recorded already
 		return nil, nil
@@ -121,7 +121,8 @@ func DueBeside(ctx context.Context, client *repository.Client, t Target, newest 
 		return true, nil
 	}
 	// The ledger has the stops of several runs, and of a running one only after it has handed over.
-	left := newest.facts().Left(newest.end(now))
+	a := restore(newest)
+	left := a.facts().Left(a.end(now))
 	maps.DeleteFunc(left, func(name string, stop record.Stop) bool { return stop.Busy() || slices.Contains(reserved, name) })
 	snap, err := client.Snapshot(ctx)
 	if err != nil || len(left) == 0 {
@@ -165,7 +166,7 @@ func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootst
 }
 
 // links returns what ties each member of a set to others, or nil if the apply keeps to its waves.
-func (a *Apply) links(set *planning.PlanSet) map[string]run.Links {
+func (a *attempt) links(set *planning.PlanSet) map[string]run.Links {
 	if !a.byRoot() || a.gated() {
 		return nil
 	}
@@ -181,13 +182,6 @@ func (a *Apply) links(set *planning.PlanSet) map[string]run.Links {
 // isQueued reports whether every selected member waits for another apply.
 func (a *Apply) isQueued() bool {
 	return HasBusy(a) && !slices.ContainsFunc(slices.Collect(maps.Keys(a.Set.Members)), func(name string) bool { return !a.Stops[name].Busy() })
-}
-
-// waitForOthers ends an apply that can start nothing. It changes no record, and only says what its members wait for.
-func waitForOthers(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply) error {
-	a.inheritErrors(in)
-	a.Report.Status, a.Report.Message = report.Waiting, a.reportStops()
-	return listMerges(ctx, st, in, t, a)
 }
 
 // mayBeOfOthers returns a function that reports whether another apply may be changing a member.

@@ -65,6 +65,14 @@ type Opened struct {
 // opOf is the op of one of the apply's gates.
 func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
 
+// newState is the state machine of a set.
+func (a *attempt) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
+	return run.New(run.Config{
+		Commit: a.commit, Base: a.base, Env: a.Policy.Env.Name, Member: a.Member, Digest: d,
+		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions, Links: a.links(set),
+	})
+}
+
 // current returns the pass being executed.
 func (a *Apply) current() *Pass {
 	if n := len(a.Later); n > 0 {
@@ -92,7 +100,7 @@ func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGat
 func (ex *execution) begin(ctx context.Context, p *Pass) error {
 	maps.DeleteFunc(ex.uncovered, func(name string, _ *planning.Uncovered) bool { return p.Set.Members[name] != nil })
 	ex.pass, ex.apply.Later = p, append(ex.apply.Later, p)
-	return ex.in.Journal.Save(ctx, ex.apply)
+	return ex.in.Journal.Save(ctx, ex.apply.Apply)
 }
 
 // admitPass reports whether the gate of a round or a wave lets its pass start. If not, it adds the pass

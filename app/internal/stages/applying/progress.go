@@ -27,7 +27,7 @@ func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 
 // followRoots brings the records up to date with renamed roots and environments. It stores them at once, so
 // that notes and other runs know the new names too.
-func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *planning.Session) error {
+func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *planning.Session) error {
 	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		for _, name := range session.Former() {
 			former, err := repository.ReadEnv(snap, a.Prefix, name)
@@ -85,12 +85,13 @@ func (ex *execution) storePause(ctx context.Context) error {
 	})))
 }
 
-// storeStops records why an apply that did not start has ended.
-func storeStops(ctx context.Context, in ApplyInput, a *Apply) error {
-	if a.decided == nil || a.Report.Status == report.Nothing || WaveSkipped(a) || len(in.overlap.Running) > 0 {
+// recordStops records why an apply that did not start has ended.
+func (rn *runner) recordStops(ctx context.Context) error {
+	a := rn.apply
+	if a.decided == nil || a.outcome == report.Nothing || a.skippedWave(a.outcome) || len(rn.in.overlap.Running) > 0 {
 		return nil
 	}
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(rn.in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		env.After(a.facts(), rootstate.End{Stops: a.decided, Seen: a.Seen, Retry: a.Retry})
 		_, confirmed, err := a.confirm(snap)
 		return confirmed, err
@@ -127,7 +128,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 }
 
 // recordPart records how far an apply has got with its own members, without counting its commit as applied.
-func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
+func (a *attempt) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
 	facts := a.facts()
 	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
 	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
@@ -143,12 +144,12 @@ func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootst
 }
 
 // partFiles records an apply by root that finished only some members, unless it repeats the last such record.
-func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
+func (a *attempt) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
 	part := a.applyRecord(snap, record.ViaNothing, timestamp)
 	if len(a.usedApprovers()) > 0 {
 		part = a.applyRecord(snap, a.State.Via, timestamp)
 	}
-	a.Pending = RangeOf(a).Carried(behind...)
+	a.Pending = a.span().Carried(behind...)
 	part.Members, part.Behind, part.Pending = finished, behind, a.Pending
 	parts, err := repository.ReadParts(snap, a.Prefix, part.Env, part.Commit)
 	if n := len(parts); err != nil || n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
@@ -160,7 +161,7 @@ func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, time
 
 // planFiles returns the files of the plan that an apply record names.
 func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, error) {
-	if via == record.ViaNothing || len(a.Report.Members) == 0 {
+	if via == record.ViaNothing || len(a.Set.Members) == 0 {
 		return nil, nil
 	}
 	stored := a.storable(snap)
@@ -170,7 +171,7 @@ func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, err
 
 // writeApplied records that every member is up to date, with the plan, unless that is recorded. It may
 // release held, which can be nil.
-func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *attempt, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
 	known, err := site.Ledger.Offline(ctx) // it has what became of the plans at this apply's gates
 	if err != nil {

@@ -6,13 +6,10 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -128,10 +125,11 @@ func (ex *execution) checkOwners(ctx context.Context, step planning.StepRef) (bo
 }
 
 // validGates returns the documents of a record's still valid approvals, by op.
-func validGates(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, open []resume.Gate) (map[string]cover.Side, error) {
+func (rn *runner) validGates(ctx context.Context, open []resume.Gate) (map[string]cover.Side, error) {
+	a := rn.apply
 	out := map[string]cover.Side{}
 	for _, g := range open {
-		_, side, err := (asker{st, site, a}).approvedAt(ctx, snap, Opened{Op: g.Op, Gate: g.Gate, Digest: g.Digest}, a.Set)
+		_, side, err := rn.asker().approvedAt(ctx, rn.snap, Opened{Op: g.Op, Gate: g.Gate, Digest: g.Digest}, a.Set)
 		if err != nil {
 			return nil, err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -37,6 +38,37 @@ func (a *Apply) ShutGates() (all []Shut) {
 		}})
 	}
 	return all
+}
+
+// planFailure returns the plan failure that blocks the release.
+func (a *Apply) planFailure() string {
+	for _, m := range a.Report.Members {
+		if m.Status == report.MemberPlanFailed {
+			return "planning " + m.Member + " failed, so nothing is released: " + m.Error
+		}
+	}
+	return "planning failed, so nothing is released: " + a.Report.Message
+}
+
+// printRelease prints the release's contents.
+func (a *Apply) printRelease(session *planning.Session) {
+	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Report.Head, a.Report.Env, a.Report.Base))
+	for _, m := range a.Report.Green.Merges {
+		switch {
+		case m.PR == nil:
+			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
+		case len(m.ApprovedBy) > 0:
+			session.Progress(fmt.Sprintf("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", ")))
+		default:
+			session.Progress(fmt.Sprintf("  %s, #%d", project.Short(m.Commit), *m.PR))
+		}
+	}
+	for i, wave := range a.Set.Selection.Waves {
+		session.Progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
+	}
+	if !a.Report.Digest.IsZero() {
+		session.Progress(fmt.Sprintf("plan: %s", a.Report.Digest))
+	}
 }
 
 // Results returns the component results of a release.

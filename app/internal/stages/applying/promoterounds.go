@@ -43,7 +43,7 @@ func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Ga
 
 // allowed authorises members without a release-wide gate; their own gates are checked when they
 // start. A held member still needs its round, if there is any gate.
-func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
+func (a *attempt) allowed(set *planning.PlanSet) cover.Report {
 	var r cover.Report
 	nothing := set.Nothing()
 	for _, m := range set.Document.Members {
@@ -67,7 +67,7 @@ func (a *Apply) isOpened(member string) bool {
 
 // roundGate returns the base gate of a member's round: the preceding gate in its component, or else
 // the release's first, if any.
-func (a *Apply) roundGate(member string) []planning.StepRef {
+func (a *attempt) roundGate(member string) []planning.StepRef {
 	m := a.Set.Members[member]
 	var own []planning.StepRef
 	for _, g := range gatesIn(a.components[m.Component]) {
@@ -159,7 +159,7 @@ func (a *Apply) roundAt(at Opened, members []string) int {
 }
 
 // heldForRounds returns the members that need a round, with its number.
-func (a *Apply) heldForRounds() map[string]int {
+func (a *attempt) heldForRounds() map[string]int {
 	if !a.byComponents() {
 		return nil
 	}

@@ -16,9 +16,10 @@ import (
 
 // released builds a release. The step "root" applies the component's member, and any other name is
 // a gate.
-func released(t *testing.T, waves [][]string, steps map[string][]string) *Apply {
+func released(t *testing.T, waves [][]string, steps map[string][]string) *attempt {
 	t.Helper()
-	a := &Apply{components: map[string]*project.Component{}, Release: &Release{Rounds: map[string]int{}, AtGate: map[string]bool{}}}
+	a := &attempt{components: map[string]*project.Component{}}
+	a.Apply = &Apply{Release: &Release{Rounds: map[string]int{}, AtGate: map[string]bool{}}}
 	a.Set = &planning.PlanSet{Selection: graph.Selection{Waves: waves}, Members: map[string]*planning.PlannedMember{}}
 	for _, name := range a.Set.Selection.Order() {
 		c := &project.Component{Name: name, Deploy: []project.DeployPhase{{Name: "Apply"}}}

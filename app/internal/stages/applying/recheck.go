@@ -97,12 +97,12 @@ func (k asker) checkMainPass(ctx context.Context, snap *ledger.Snapshot) (string
 
 // Recheck reports whether the approval that opened a gate of a stored apply is still valid.
 func Recheck(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, at Opened, set *planning.PlanSet) (gate.Verdict, error) {
-	return asker{st, site, a}.recheck(ctx, snap, at, set)
+	return asker{st, site, restore(a)}.recheck(ctx, snap, at, set)
 }
 
 // CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new approval.
 func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
-	k := asker{st, site, a}
+	k := asker{st, site, restore(a)}
 	if a.Release == nil {
 		if n, err := a.records(snap).CountAtGates(k.apply.scope()); err != nil || n != a.EarlierApprovals {
 			return err == nil, err
@@ -125,12 +125,12 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
 		return gate.Verdict{Missing: g.Missing}, err
 	}
-	return asker{st, site, a}.verdict(ctx, snap, g)
+	return asker{st, site, restore(a)}.verdict(ctx, snap, g)
 }
 
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	return history.ReviewRule(ctx, site, a.scope(), gateName, doc)
+	return history.ReviewRule(ctx, site, restore(a).scope(), gateName, doc)
 }
 
 // Opens reports whether a decision's approval was given for the sources of a pass.

@@ -18,14 +18,19 @@ import (
 // and records the result. starting is called once the plan is authorised.
 func Replace(ctx context.Context, st *stage.Stage, in ApplyInput, r record.Repair, held *lease.Lease, starting func(*Apply) error) (*Apply, error) {
 	in.repair = &r
-	a, session, err := decideApply(ctx, st, in)
-	if err != nil || a.finished() {
-		return a, err
+	rn := &runner{Stage: st, in: in, lease: held}
+	if err := rn.do(ctx, rn.findTarget, rn.plan, rn.readHistory, rn.decide); err != nil {
+		err = rn.discard(err)
+		return rn.result(), err
+	}
+	a := rn.result()
+	if rn.apply.ended() {
+		return a, nil
 	}
 	if err := starting(a); err != nil {
 		return a, err
 	}
-	return a, execute(ctx, in, a, session, held)
+	return a, rn.do(ctx, rn.execute, rn.record)
 }
 
 // ReplacementOf returns the request that a target carries out, or nil.
@@ -74,8 +79,9 @@ func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput)
 
 // LeftOut returns the dependents of a replacement's root that narrow has left out.
 func LeftOut(a *Apply) (names []string) {
+	commit := restore(a).commit
 	for name, stop := range a.Holds.Stopped {
-		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != a.Report.Head {
+		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != commit {
 			names = append(names, name)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // refuseAt refuses the apply at its closed main gate.
-func (a *Apply) refuseAt(c gates.Closure, covered cover.Report) {
+func (a *attempt) refuseAt(c gates.Closure, covered cover.Report) {
 	if c.Code != gate.CodeUnknownInputs {
 		a.Report.Green.Approve = c.Line.Comment()
 	}

@@ -5,48 +5,56 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
 // Resume continues an apply after a crash. Steps with an unknown outcome are not repeated. If saved
 // plans are missing, it requests a fresh apply.
-func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply) (*Apply, error) {
+func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) (*Apply, error) {
 	var resumed *Apply
 	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
-		if err := in.Site.FetchBranch(ctx, a.Branch); err != nil {
+		rn := &runner{Stage: st, in: in, lease: held, apply: restore(stored)}
+		if err := in.Site.FetchBranch(ctx, stored.Branch); err != nil {
 			return err
 		}
-		if err := a.catchUp(ctx, in.Site, st.Now()); err != nil {
+		if err := rn.apply.catchUp(ctx, in.Site, st.Now()); err != nil {
 			return err
 		}
-		if a.caughtUp {
-			resumed = a
+		if stored.caughtUp {
+			resumed = stored
 			return nil
 		}
-		plans := a.plansMissing()
-		// Only a backup brings a database that is not shared to another machine.
-		shared, tells := in.Journal.(interface{ Shared() bool })
-		a.restored = !tells || !shared.Shared()
-		session, err := sessionOf(ctx, st, in, a, "tree-"+st.NewID())
-		if err != nil {
+		if err := rn.reopen(ctx); err != nil {
 			return err
 		}
-		// A stopping server keeps the lease until these steps have ended too.
-		if err := recoverSteps(context.WithoutCancel(ctx), in, a, session); err != nil {
-			return err
-		}
-		if err := haltIfLocked(ctx, in, a, session); err != nil {
-			return err
-		}
-		if plans {
-			a.current().State.Halt("superseded: the files of this run are missing, so it is planned again")
-		}
-		resumed = a
-		return execute(ctx, in, a, session, held)
+		resumed = stored
+		return rn.do(ctx, rn.execute, rn.record)
 	})
 	return resumed, err
+}
+
+// reopen checks out the commit of a stored apply, and halts the apply if its plans can no longer be used.
+func (rn *runner) reopen(ctx context.Context) error {
+	a := rn.apply
+	missing := a.plansMissing()
+	// Only a backup brings a database that is not shared to another machine.
+	shared, tells := rn.in.Journal.(interface{ Shared() bool })
+	a.fromBackup = !tells || !shared.Shared()
+	if err := rn.checkOut(ctx, "tree-"+rn.NewID()); err != nil {
+		return err
+	}
+	// A stopping server keeps the lease until these steps have ended too.
+	if err := rn.recoverSteps(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	if err := rn.haltIfLocked(ctx); err != nil {
+		return err
+	}
+	if missing {
+		a.current().State.Halt("superseded: the files of this run are missing, so it is planned again")
+	}
+	return nil
 }
 
 // Abandon ends an apply that cannot be resumed, and requests a fresh one.
@@ -72,8 +80,9 @@ func (a *Apply) plansMissing() bool {
 }
 
 // haltIfLocked halts the run if another run has since locked a pending member or one that it reads.
-func haltIfLocked(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session) error {
-	groups := in.recovery(session)
+func (rn *runner) haltIfLocked(ctx context.Context) error {
+	a := rn.apply
+	groups := rn.recovery()
 	if a.State.Independent {
 		groups.Others = a.mayBeOfOthers()
 	}
@@ -83,7 +92,7 @@ func haltIfLocked(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 	}
 	p := a.current()
 	for _, name := range p.State.Order {
-		if why := recovery.LockOn(open, session.Input().Project, name, p.Set.Members[name]); why != nil && !p.State.Members[name].Status.Final() {
+		if why := recovery.LockOn(open, rn.session.Input().Project, name, p.Set.Members[name]); why != nil && !p.State.Members[name].Status.Final() {
 			p.State.Halt("superseded: " + why.Error())
 		}
 	}
@@ -91,11 +100,12 @@ func haltIfLocked(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 }
 
 // recoverSteps records how the steps ended that were running at the crash.
-func recoverSteps(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session) error {
-	if err := in.recovery(session).DiscardUnlocked(ctx); err != nil {
+func (rn *runner) recoverSteps(ctx context.Context) error {
+	a := rn.apply
+	if err := rn.recovery().DiscardUnlocked(ctx); err != nil {
 		return err
 	}
-	ex, err := newExecution(ctx, in, a, session, nil)
+	ex, err := newExecution(ctx, rn.in, a, rn.session, nil)
 	if err != nil {
 		return err
 	}

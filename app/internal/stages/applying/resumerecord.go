@@ -1,259 +1,13 @@
 package applying
 
 import (
-	"context"
-	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/resume"
 	"github.com/chant-bot/chant/engine/run"
 )
-
-// tryResume resumes an unfinished apply under its original approvals, and reports whether it did. A
-// rejected record changes nothing; unused has the reason.
-func tryResume(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot, merges []cover.Merge) (taken bool, unused []string, err error) {
-	r := in.stopped()
-	if r == nil || r.Empty() || len(a.Ahead) > 0 { // a record does not know which approvals a member has used
-		return false, nil, nil
-	}
-	reason := r.Of(a.place())
-	if reason == "" {
-		approved, who, err := stillApproved(ctx, st, in.Site, snap, a, *r)
-		if err != nil {
-			return false, nil, err
-		}
-		for _, m := range merges {
-			m.Attempted = a.Unfinished != nil && a.position(a.Unfinished.Commit) >= 0 && a.position(a.Unfinished.Commit) <= a.position(m.Commit)
-			approved.Merges = append(approved.Merges, m)
-		}
-		var covered cover.Report
-		if covered, reason = r.Accept(a.freshPlan(), approved); reason == "" {
-			reason = a.needsRound(covered)
-		}
-		if reason == "" {
-			return true, nil, resumeFrom(ctx, st, in, t, a, *r, covered, who)
-		}
-	}
-	if in.Resume == nil {
-		return false, nil, nil
-	}
-	if old := r.Apply(); len(r.Failed) == 0 { // a finished apply leaves its record behind
-		if _, finished, err := snap.Read(record.AppliesPath(a.Prefix, old.Env, old.Head)); err == nil && finished {
-			return false, nil, nil
-		}
-	}
-	return false, []string{"the resume record is not used: " + reason + ". Everything is planned and checked again"}, nil
-}
-
-// needsRound returns a member that the record would apply but that needs a round, even if its reads
-// have changed back, or "".
-func (a *Apply) needsRound(covered cover.Report) string {
-	if a.gated() || a.Release != nil { // they wait at their own gates
-		return ""
-	}
-	moved := a.moved(nil)
-	for _, v := range covered.Members {
-		if v.Status == cover.Covered && len(moved[v.Member]) > 0 {
-			return v.Member + " waits for its round"
-		}
-	}
-	return ""
-}
-
-// stopped returns the progress to resume from: the resume record, or else the previous apply.
-func (in ApplyInput) stopped() *resume.Record {
-	switch {
-	case in.Resume != nil || in.Earlier == nil:
-		return in.Resume
-	case in.Earlier.Passes() == nil: // it failed to plan, or waited
-		return in.Earlier.Stopped
-	}
-	r := in.Earlier.ResumeRecord()
-	return &r
-}
-
-func (a *Apply) place() resume.Place {
-	return resume.Place{Env: a.Report.Env, Op: a.Op, Gate: a.Report.Gate, Head: a.Report.Head, Base: a.Report.Base, FanOut: a.FanOut, Promote: a.Release != nil}
-}
-
-// followRecord loads a record's applied members and changed reads. The latter need a round even if
-// the record cannot be resumed.
-func (a *Apply) followRecord(r *resume.Record) {
-	if r == nil || r.Of(a.place()) != "" {
-		return
-	}
-	for name, m := range a.Set.Members {
-		if !slices.Contains(r.Completed, m.Component) {
-			if then, planned := r.Apply().Reads[name]; planned {
-				a.holdMoved(name, movedSince(m, plannedWith(then)))
-			}
-			continue
-		}
-		if _, known := a.Before.Applied[name]; known {
-			continue
-		}
-		reads := []run.InputRead{}
-		for _, read := range r.Apply().Reads[name] {
-			reads = append(reads, run.InputRead{From: read.From, Output: read.Output, Hash: read.Hash})
-		}
-		if a.Before.Applied == nil {
-			a.Before.Applied = map[string][]run.InputRead{}
-		}
-		a.Before.Applied[name] = reads
-	}
-}
-
-// holdMoved adds reads that changed since an earlier apply. Gated waves are replanned anyway, and
-// have no rounds.
-func (a *Apply) holdMoved(member string, moved []run.InputRead) {
-	if _, known := a.Before.Held[member]; known || len(moved) == 0 || a.gated() {
-		return
-	}
-	if a.Before.Held == nil {
-		a.Before.Held = map[string][]run.InputRead{}
-	}
-	a.Before.Held[member] = moved
-}
-
-// plannedWith returns a member with the reads stored in a record.
-func plannedWith(reads []resume.Read) *planning.PlannedMember {
-	m := &planning.PlannedMember{}
-	for _, r := range reads {
-		switch r.Hash {
-		case "":
-			m.Unknown = append(m.Unknown, project.Read{Component: r.From, Output: r.Output})
-		case resume.Within:
-			m.Within = append(m.Within, run.InputRead{From: r.From, Output: r.Output})
-		default:
-			m.Reads = append(m.Reads, run.InputRead{From: r.From, Output: r.Output, Planned: run.NotKept, Hash: r.Hash})
-		}
-	}
-	return m
-}
-
-// appliedBefore returns the components that earlier runs applied. It only affects grouping.
-func (a *Apply) appliedBefore(r *resume.Record) []string {
-	names := slices.Clone(a.Before.Components)
-	if r != nil && r.Apply().Head == a.Report.Head {
-		names = append(names, r.Completed...)
-	}
-	return names
-}
-
-// doneBefore returns the components that earlier applies of the commit completed, or nil.
-func (a *Apply) doneBefore() *report.Resumed {
-	var names []string
-	nothing := a.Set.Nothing()
-	for name, m := range a.Set.Members {
-		if m.Done && nothing[name] && !slices.Contains(names, m.Component) {
-			names = append(names, m.Component)
-		}
-	}
-	for name, m := range a.Set.Members {
-		if !nothing[name] {
-			names = lists.Without(names, []string{m.Component})
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	slices.Sort(names)
-	return &report.Resumed{Applied: names}
-}
-
-// stillApproved checks, without writing, that the record's approval is valid, and loads the
-// approved plan.
-func stillApproved(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, r resume.Record) (approved resume.Approved, who []string, err error) {
-	switch r.Apply().Via {
-	case record.ViaMerges:
-		return approved, nil, nil
-	case record.ViaRelease:
-		approved.Gates, err = validGates(ctx, st, site, snap, a, r.Apply().Gates)
-		return approved, nil, err
-	}
-	d, side, err := (asker{st, site, a}).approvedAt(ctx, snap, Opened{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}, a.Set)
-	return resume.Approved{Stands: d.Open, Document: side}, d.ApprovedBy(), err
-}
-
-// resumeFrom starts applying a record's remaining members.
-func resumeFrom(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, r resume.Record, covered cover.Report, who []string) error {
-	for _, m := range a.Set.Members {
-		m.Done = slices.Contains(r.Completed, m.Component)
-	}
-	progress := "resuming: the earlier approval covers the remaining changes"
-	if len(r.Completed) > 0 {
-		a.Report.Resumed = &report.Resumed{Applied: r.Completed}
-		progress = fmt.Sprintf("resuming: already applied %s; the rest applies under the original approvals", strings.Join(r.Completed, ", "))
-	}
-	if a.Unfinished != nil && a.Unfinished.ApprovedBy == nil { // an earlier release, or a crash, stored none
-		a.Unfinished.ApprovedBy = r.Apply().ApprovedBy
-	}
-	a.Report.Green.Cover = coverRows(covered)
-	if a.hasNothingLeft(covered, st.Now()) {
-		return nothingToApply(ctx, st, in, t, a)
-	}
-	if in.Progress != nil {
-		in.Progress(progress)
-	}
-	var err error
-	if a.State, err = a.newState(a.Set, a.Report.Digest); err != nil {
-		return err
-	}
-	a.allow(r.Apply().Via, a.rely(covered))
-	if a.State.Via == record.ViaGate {
-		a.State.Digest = r.Apply().Digest
-		a.Gates = []Opened{{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}}
-		a.Report.Approval = report.Approval{Status: report.Approved, ApprovedBy: who, Approved: &r.Apply().Digest}
-	}
-	if a.Release != nil {
-		return a.holdForRounds()
-	}
-	return nil
-}
-
-// freshPlan returns the new plan for comparison with a resume record.
-func (a *Apply) freshPlan() resume.Plan {
-	p := a.Set
-	plan := resume.Plan{Side: a.sideOf(p), Nothing: p.Nothing(), Component: map[string]string{}, Reads: recordedReads(p), Later: map[string]bool{}}
-	for name, m := range p.Members {
-		plan.Component[name] = m.Component
-		first := len(p.Selection.Waves) > 0 && slices.Contains(p.Selection.Waves[0], m.Component)
-		_, held := a.Before.Held[name]
-		plan.Later[name] = a.gated() && !first || a.isHole(name) || a.Release != nil && held
-	}
-	return plan
-}
-
-// recordedReads converts the plans' reads for a record.
-func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
-	out := map[string][]resume.Read{}
-	for name, m := range p.Members {
-		for _, read := range m.Reads {
-			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: read.Hash})
-		}
-		hash := ""
-		if m.Previewed { // as in a group, any value is approved
-			hash = resume.Within
-		}
-		for _, read := range m.Unknown {
-			out[name] = append(out[name], resume.Read{From: read.Component, Output: read.Output, Hash: hash})
-		}
-		for _, read := range m.Within {
-			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: resume.Within})
-		}
-	}
-	return out
-}
 
 // ResumeRecord returns the progress of a started apply.
 func (a *Apply) ResumeRecord() resume.Record {
@@ -303,6 +57,27 @@ func (a *Apply) reads() map[string][]resume.Read {
 			if m.Status == run.Applied {
 				out[name] = then[name]
 			}
+		}
+	}
+	return out
+}
+
+// recordedReads converts the plans' reads for a record.
+func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
+	out := map[string][]resume.Read{}
+	for name, m := range p.Members {
+		for _, read := range m.Reads {
+			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: read.Hash})
+		}
+		hash := ""
+		if m.Previewed { // as in a group, any value is approved
+			hash = resume.Within
+		}
+		for _, read := range m.Unknown {
+			out[name] = append(out[name], resume.Read{From: read.Component, Output: read.Output, Hash: hash})
+		}
+		for _, read := range m.Within {
+			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: resume.Within})
 		}
 	}
 	return out

@@ -141,12 +141,16 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 		follow(a)
 		return a
 	}
-	first := next(func(a *Apply) { r := earlier.ResumeRecord(); a.followRecord(&r) })
+	first := next(func(a *Apply) { r := earlier.ResumeRecord(); restore(a).followRecord(&r) })
 	first.State = stoppedAfterARound(t).State
 	for name, follow := range map[string]func(a *Apply){
-		"by a record":                  func(a *Apply) { r := earlier.ResumeRecord(); a.followRecord(&r) },
-		"by the record that came next": func(a *Apply) { r := first.ResumeRecord(); r.Completed = []string{"net", "app"}; a.followRecord(&r) },
-		"by what is kept of the next":  func(a *Apply) { a.follow(first) },
+		"by a record": func(a *Apply) { r := earlier.ResumeRecord(); restore(a).followRecord(&r) },
+		"by the record that came next": func(a *Apply) {
+			r := first.ResumeRecord()
+			r.Completed = []string{"net", "app"}
+			restore(a).followRecord(&r)
+		},
+		"by what is kept of the next": func(a *Apply) { restore(a).follow(first) },
 	} {
 		a := next(follow)
 		want := []run.InputRead{{From: "net", Output: "cidr", Planned: run.NotKept, Hash: "planned"}}
@@ -159,7 +163,7 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 	}
 	gated := &Apply{Op: earlier.Op, Policy: gating.Policy{Env: project.Env{WaveGate: "release"}}, Pass: Pass{Set: next(func(*Apply) {}).Set}}
 	r := earlier.ResumeRecord()
-	if gated.followRecord(&r); len(gated.Before.Held) > 0 {
+	if restore(gated).followRecord(&r); len(gated.Before.Held) > 0 {
 		t.Errorf("gated waves have no rounds, and %v are held for one", gated.Before.Held)
 	}
 }

@@ -7,9 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -22,7 +20,8 @@ import (
 
 // holdForLater holds uncovered members and their dependents if they already waited at a round or wave,
 // according to the previous apply or the ledger. The other members can then proceed.
-func holdForLater(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, s *run.State, uncovered []cover.Verdict) (bool, error) {
+func (rn *runner) holdForLater(ctx context.Context, s *run.State, uncovered []cover.Verdict) (bool, error) {
+	a := rn.apply
 	names, held := make([]string, len(uncovered)), true
 	for i, v := range uncovered {
 		_, before := a.Before.Held[v.Member]
@@ -31,16 +30,16 @@ func holdForLater(ctx context.Context, st *stage.Stage, site *repository.Site, s
 	rest := a.Set.WithDependents(run.Passes{s}, names)
 	switch {
 	case a.gated():
-		if reason, err := (asker{st, site, a}).checkMainPass(ctx, snap); err != nil || reason != "" {
+		if reason, err := rn.asker().checkMainPass(ctx, rn.snap); err != nil || reason != "" {
 			return false, err
 		}
-		if asked, err := a.askedForWave(snap, s); err != nil || !held && !asked {
+		if asked, err := a.askedForWave(rn.snap, s); err != nil || !held && !asked {
 			return false, err
 		}
 	default:
-		n, err := a.askedFor(snap, *s, rest)
+		n, err := a.askedFor(rn.snap, *s, rest)
 		if err == nil && n == 0 && held {
-			n, err = a.newestRound(snap, nil)
+			n, err = a.newestRound(rn.snap, nil)
 			n = max(n, a.Round+1)
 		}
 		if err != nil || n == 0 {

@@ -44,7 +44,7 @@ func TestFailedCheckOverridesGreenTag(t *testing.T) {
 			if err != nil || found.Commit != sha || (found.Refusal == "") != (want == "") || !strings.Contains(found.Refusal, want) {
 				t.Errorf("where it begins: %q, %v; want %q", found.Refusal, err, want)
 			}
-			ex := &execution{Stage: st, in: ApplyInput{Site: site}, apply: &Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}}}
+			ex := &execution{Stage: st, in: ApplyInput{Site: site}, apply: restore(&Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}})}
 			reason, err := ex.stillGreen(t.Context())
 			if err != nil || (reason == "") != (want == "") || !strings.Contains(reason, want) {
 				t.Errorf("before a step: %q, %v; want %q", reason, err, want)

@@ -3,7 +3,6 @@ package applying
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,29 +13,21 @@ import (
 )
 
 // stopMembers decides which members may not start. If the apply is a whole, a stop ends it.
-func (a *Apply) stopMembers(now time.Time) {
-	switch a.decided = a.facts().Decide(a.verdicts(), now); {
-	case a.finished():
+func (a *attempt) stopMembers(now time.Time) {
+	a.decided = a.facts().Decide(a.covered, now)
+	switch {
+	case a.ended():
 	case a.byRoot():
 		a.Stops = a.decided
 	case len(a.decided) > 0:
-		a.Stops, a.State, a.Report.Status = a.decided.Waits(), run.State{}, report.Waiting
-		a.Report.Message = a.notStarted() + " " + a.reportStops()
+		a.Stops = a.decided.Waits()
+		a.State = run.State{}
+		a.endAs(report.Waiting, a.notStarted()+" "+a.reportStops())
 	}
-}
-
-// notStarted is the message of a whole that a stop has ended.
-func (a *Apply) notStarted() string {
-	for _, stop := range a.Stops {
-		if stop.Cause.Lost() { // that step may have applied anything
-			return "The apply has not resumed."
-		}
-	}
-	return "Nothing was applied."
 }
 
 // holdStopped takes the stopped members out of the run. A failed one blocks its dependents.
-func (a *Apply) holdStopped() error {
+func (a *attempt) holdStopped() error {
 	for _, name := range a.State.Order {
 		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
 			if err := a.State.HoldBack(name, nil); err != nil {
@@ -57,32 +48,4 @@ func (a *Apply) holdStopped() error {
 		}
 	}
 	return nil
-}
-
-// reportStops adds the causes to the report's members, and returns those that no approval ends.
-func (a *Apply) reportStops() string {
-	var sentences []string
-	for i, m := range a.Report.Members {
-		stop := a.Stops[m.Member]
-		if stop.Cause == "" {
-			continue
-		}
-		row := &a.Report.Members[i]
-		if row.Cause, row.Reason = stop.Cause, stop.String(); row.Status == report.MemberPlanned {
-			row.Status = report.MemberHeld
-		}
-		if freeze := a.Holds.Freeze(m.Member); stop.Cause == record.Frozen && freeze != nil {
-			row.Reason += fmt.Sprintf(" (%q), until `chant unfreeze %s %s`", freeze.Reason, a.Report.Env, m.Member)
-		}
-		if stop.Cause == record.Unreachable {
-			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
-		}
-		if stop.Cause == record.Interrupted {
-			row.Reason += fmt.Sprintf("; check what it has done, then comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
-		}
-		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency}, stop.Cause) || stop.Cause.Lost() || stop.Busy() {
-			sentences = append(sentences, m.Member+" "+row.Reason+"."+mayExistSentence(m.MayExist))
-		}
-	}
-	return strings.Join(sentences, " ")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // store writes an answer into the fields that the released format of a run has for its kind. [Gates] reads them.
-func (a *Apply) store(g answer) {
+func (a *attempt) store(g answer) {
 	if a.Release != nil && (g.Kind == gates.Component || g.Kind == gates.Owners) {
 		a.storeInRelease(g)
 		return
@@ -68,7 +68,7 @@ func (g answer) asPass(op string) *Pass {
 	return p
 }
 
-func (a *Apply) storeInRelease(g answer) {
+func (a *attempt) storeInRelease(g answer) {
 	r := a.Release
 	if g.State == gates.Closed {
 		r.Waiting[g.Component] = gating.AnswerOf(g.question, g.outcome)
@@ -80,7 +80,7 @@ func (a *Apply) storeInRelease(g answer) {
 		return
 	}
 	delete(r.Waiting, g.Component)
-	a.Report.Approval.ApprovedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Report.Approval.ApprovedBy, g.Approval.By))))
+	a.addApprovers(g.Approval.By)
 	known := slices.ContainsFunc(r.Open, func(o resume.Gate) bool { return o.Op == g.Op && o.Gate == g.Name })
 	if g.question.Plan != nil && !known {
 		r.Open = append(r.Open, resume.Gate{Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, ApprovedBy: g.Approval.By})

@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/story"
@@ -44,4 +45,26 @@ func AsTold(a *Apply, s story.Story) *Apply {
 		told.Stops = nil
 	}
 	return &told
+}
+
+// AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
+func AppliedEarlier(a *Apply, commit string) bool {
+	r := RangeOf(a)
+	reached := slices.ContainsFunc(a.Members, func(member string) bool { return r.HasApplied(member, commit) })
+	return reached && !slices.Contains(r.Carried(a.Members...), commit)
+}
+
+// Pulls returns the pull requests that an apply's result is about, and apart from them those that it
+// has applied in full although other roots are stopped.
+func Pulls(a *Apply) (pulls, applied []int) {
+	for _, m := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+		switch {
+		case m.PR == nil || AppliedEarlier(a, m.Commit):
+		case a.Pending != nil && !slices.Contains(a.Pending, m.Commit):
+			applied = append(applied, *m.PR)
+		default:
+			pulls = append(pulls, *m.PR)
+		}
+	}
+	return pulls, applied
 }

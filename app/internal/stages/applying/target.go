@@ -216,7 +216,8 @@ func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.
 
 // PolicyNow returns the policy for an approval given now, which may differ from the one that the
 // apply started with.
-func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply) (gating.Policy, error) {
+func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stored *Apply) (gating.Policy, error) {
+	a := restore(stored)
 	tip, err := site.TipOf(ctx, a.Branch)
 	if err != nil {
 		return gating.Policy{}, err
@@ -226,7 +227,8 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 	if err := errors.Join(declarationErr, snapErr); err != nil {
 		return gating.Policy{}, err
 	}
-	t, in := Target{base: a.Report.Base}, ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
+	t := Target{base: a.base}
+	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
 	if t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env); err == nil {
 		err = t.bind(in, st.DefaultEnv, d)
 	}
@@ -236,7 +238,7 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 	if err != nil {
 		return gating.Policy{}, err
 	}
-	p, _, err := gating.WithContents(ctx, site, t.Policy, a.Report.Head)
+	p, _, err := gating.WithContents(ctx, site, t.Policy, a.commit)
 	if rootstate.Unapproved(a.States) != nil {
 		p.Env.ByRoot = false
 	}

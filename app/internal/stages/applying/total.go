@@ -154,3 +154,13 @@ func (p AppliedPlan) addTo(r *report.Report) {
 		r.Members[i].Counts = report.Counts{Create: t.Create, Update: t.Update, Replace: t.Replace, Delete: t.Delete}
 	}
 }
+
+// Uncounted reports whether Total leaves out an attempt that changed members which this apply finished. One at
+// an earlier commit is never counted, because a later plan cannot tell an applied change from a reverted one.
+func Uncounted(a *Apply) bool {
+	r := RangeOf(a)
+	earlier := func(commit string) bool { return commit != "" && commit != a.Report.Head }
+	_, omits := a.finishedPlans()
+	return a.Report.Status == report.Applied && a.Correction == nil &&
+		(omits || slices.ContainsFunc(a.Tried, earlier) || slices.ContainsFunc(a.State.Order, func(name string) bool { return earlier(r.StartedAt(name)) }))
+}

@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/cover"
@@ -16,13 +14,15 @@ import (
 
 // explainUncovered adds to the verdicts, and to the report, why a pull request's approval
 // does not cover a member.
-func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, covered cover.Report) error {
+func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) error {
+	a := rn.apply
 	if a.Correction != nil {
 		a.explainDrift(covered)
 		return nil
 	}
-	links, revs := recording.DiffLinks{Site: site}, planning.NewRevisions(st, site, a.Policy.Env, a.Member, a.Set.Shown())
-	included := RangeOf(a)
+	links := recording.DiffLinks{Site: rn.in.Site}
+	revs := planning.NewRevisions(rn.Stage, rn.in.Site, a.Policy.Env, a.Member, a.Set.Shown())
+	included := a.span()
 	for i, v := range covered.Members {
 		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue
@@ -34,17 +34,17 @@ func explainUncovered(ctx context.Context, st *stage.Stage, site *repository.Sit
 		if old, by := included.FormerName(v.Member); old != "" {
 			why.Reason += fmt.Sprintf("; %s renamed it from %s, and an approval counts only for the name that it showed", rootstate.MergeName(by), old)
 		}
-		row := &a.Report.Green.Cover[i]
-		covered.Members[i].Reason, row.Reason, row.Diff = why.Reason, why.Reason, links.To(ctx, why)
+		covered.Members[i].Reason = why.Reason
+		a.reportUncovered(i, why.Reason, links.To(ctx, why))
 	}
 	return nil
 }
 
-func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
+func (a *attempt) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
 	if v.Code == cover.CodeHeld || v.Code == cover.CodeAuthor {
 		return record.Uncovered{Reason: v.Reason}, nil
 	}
-	included := RangeOf(a)
+	included := a.span()
 	for i, m := range a.Merges {
 		if included.HasApplied(v.Member, m.Commit) {
 			break
@@ -62,12 +62,12 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 			}
 			break
 		}
-		now, err := revs.At(ctx, a.Report.Head)
+		now, err := revs.At(ctx, a.commit)
 		if err != nil {
 			return record.Uncovered{}, err
 		}
-		files, err := revs.Changed(ctx, now, v.Member, m.Commit, a.Report.Head)
-		return recording.WithCause(v.Reason, recording.ChangedFiles(files, "after the merge of "+m.Op, m.Commit, a.Report.Head)), err
+		files, err := revs.Changed(ctx, now, v.Member, m.Commit, a.commit)
+		return recording.WithCause(v.Reason, recording.ChangedFiles(files, "after the merge of "+m.Op, m.Commit, a.commit)), err
 	}
 	return recording.WithCause(v.Reason, record.Uncovered{}), nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -144,7 +143,8 @@ func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set 
 
 // askAgain decides the green gate for all that remains, if an earlier run applied the first wave under
 // an approval that is no longer valid. Nothing else would unblock the later waves.
-func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *Apply, snap *ledger.Snapshot) (asked bool, err error) {
+func (rn *runner) askAgain(ctx context.Context) (asked bool, err error) {
+	a := rn.apply
 	if !a.gated() || a.Release != nil {
 		return false, nil
 	}
@@ -152,7 +152,7 @@ func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *
 	if covered.Complete() { // nothing has changes
 		return false, nil
 	}
-	reason, err := (asker{st, in.Site, a}).checkMainPass(ctx, snap)
+	reason, err := rn.asker().checkMainPass(ctx, rn.snap)
 	if err != nil || reason == "" {
 		return false, err
 	}
@@ -161,8 +161,8 @@ func askAgain(ctx context.Context, st *stage.Stage, in ApplyInput, t Target, a *
 			covered.Members[i].Code, covered.Members[i].Reason = cover.CodeInvalid, reason
 		}
 	}
-	a.Report.Green.Cover = coverRows(covered)
-	return true, decideGate(ctx, st, in, t, a, covered)
+	a.setCover(covered)
+	return true, rn.decideGate(ctx, covered)
 }
 
 // mainGates are the green gates that the main pass applied under, in this apply or

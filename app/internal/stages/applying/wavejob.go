@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/resume"
@@ -24,23 +22,25 @@ func (in ApplyInput) waveRecord() error {
 
 // resumeAtWave runs one wave from the record of the earlier ones, after checking their approvals
 // again. It does not retry their failures.
-func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply, snap *ledger.Snapshot) error {
-	r := *in.Resume
+func (rn *runner) resumeAtWave(ctx context.Context) error {
+	a := rn.apply
+	r := *rn.in.Resume
 	if why := r.Of(a.place()); why != "" {
 		return failure.Refusef("the resume record does not match the waves before wave %d: %s", a.OnlyWave, why)
 	}
 	if a.PastLastWave() {
-		a.Report.Status, a.Report.Message = report.Nothing, fmt.Sprintf("there are %d waves, so wave %d has nothing to apply", len(a.Set.Selection.Waves), a.OnlyWave)
+		a.endAs(report.Nothing, fmt.Sprintf("there are %d waves, so wave %d has nothing to apply", len(a.Set.Selection.Waves), a.OnlyWave))
 		return nil
 	}
 	if waits, err := a.wavesBefore(r); err != nil {
 		return err
 	} else if waits > 0 {
-		a.Report.Status, a.Report.Message, a.Report.Waves = report.Waiting, fmt.Sprintf("wave %d waits, so wave %d is not applied", waits, a.OnlyWave), r.Waves
+		a.Report.Waves = r.Waves
+		a.endAs(report.Waiting, fmt.Sprintf("wave %d waits, so wave %d is not applied", waits, a.OnlyWave))
 		return nil
 	}
 	a.followWaves(r)
-	if reason, err := (asker{st, in.Site, a}).checkMainPass(ctx, snap); err != nil {
+	if reason, err := rn.asker().checkMainPass(ctx, rn.snap); err != nil {
 		return err
 	} else if reason != "" {
 		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
@@ -48,13 +48,17 @@ func resumeAtWave(ctx context.Context, st *stage.Stage, in ApplyInput, a *Apply,
 	if reason := r.CompletedIsDone(a.freshPlan()); reason != "" {
 		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
+	if len(a.Set.Members) == 0 { // an apply by root has finished them all
+		a.endAs(report.Nothing, "")
+		return nil
+	}
 	var err error
 	if a.State, err = a.newState(a.Set, r.Apply().Digest); err != nil {
 		return err
 	}
 	a.allow(r.Apply().Via, a.Covering)
 	if a.State.Via == record.ViaGate {
-		a.Report.Approval = report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest}
+		a.setApproval(report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest})
 	}
 	a.Report.Resumed = &report.Resumed{Applied: r.Completed}
 	return a.finishEarlierWaves(r)
@@ -93,7 +97,7 @@ func (a *Apply) followWaves(r resume.Record) {
 }
 
 // finishEarlierWaves marks the earlier waves as finished. Their unapplied members block their dependents.
-func (a *Apply) finishEarlierWaves(r resume.Record) error {
+func (a *attempt) finishEarlierWaves(r resume.Record) error {
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
 	}
@@ -121,7 +125,7 @@ func (a *Apply) finishEarlierWaves(r resume.Record) error {
 }
 
 // atGateBefore reports whether a member stopped at a component gate in an earlier wave.
-func (a *Apply) atGateBefore(r resume.Record, member string) bool {
+func (a *attempt) atGateBefore(r resume.Record, member string) bool {
 	m := a.Set.Members[member]
 	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
 }
@@ -131,15 +135,7 @@ func (a *Apply) PastLastWave() bool {
 	return a.Set != nil && a.OnlyWave > max(1, len(a.Set.Selection.Waves))
 }
 
-// WaveEnded reports whether OnlyWave has finished and later waves remain.
-func (a *Apply) WaveEnded() bool {
-	left := func(w report.Wave) bool { return w.Wave > a.OnlyWave && w.Status == report.WaveNotStarted }
-	waits := func(w report.Wave) bool { return w.Wave <= a.OnlyWave && w.Status != report.WaveApplied }
-	return a.OnlyWave > 0 && a.Report.Status == report.Waiting && a.Passes().Halted() == "" &&
-		slices.ContainsFunc(a.Report.Waves, left) && !slices.ContainsFunc(a.Report.Waves, waits)
-}
-
-// WaveSkipped reports whether OnlyWave did not start because an earlier wave waits or finished the commit.
-func WaveSkipped(a *Apply) bool {
-	return a.OnlyWave > 1 && len(a.State.Members) == 0 && (a.Report.Status == report.Waiting || a.Report.Status == report.Nothing)
+// skippedWave reports whether an apply that ended with a status did not start OnlyWave.
+func (a *Apply) skippedWave(status report.Status) bool {
+	return a.OnlyWave > 1 && len(a.State.Members) == 0 && (status == report.Waiting || status == report.Nothing)
 }

@@ -3,6 +3,7 @@ package applying
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 
@@ -14,8 +15,69 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
+// readHistory reads what is behind the plan: its merges, their approvals, and what they mean for each root.
+func (rn *runner) readHistory(ctx context.Context) error {
+	a := rn.apply
+	if err := readApplyComments(ctx, rn.Stage, rn.in, rn.target); err != nil {
+		return err
+	}
+	if err := rn.readAttempts(ctx); err != nil {
+		return err
+	}
+	if err := rn.readMerges(ctx, rn.snap); err != nil || a.path() != rootstate.GreenApply {
+		return err
+	}
+	return errors.Join(a.tracePast(ctx, rn.session, rn.snap, rn.target, rn.approved), a.findHotfixes(rn.approved))
+}
+
+// readAttempts fetches the ledger, and finds out what became of the steps whose end nobody saw.
+func (rn *runner) readAttempts(ctx context.Context) (err error) {
+	rn.snap, err = rn.in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	return errors.Join(rn.apply.noteConfirmed(rn.snap), rn.apply.readUnended(rn.snap))
+}
+
+// listMerges reads the merges of an apply that cannot start, so that their pull requests show why.
+func (rn *runner) listMerges(ctx context.Context) error {
+	snap, err := rn.in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	return rn.readMerges(ctx, snap)
+}
+
+// readMerges reads the merges of the range, and their approved plans.
+func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
+	a := rn.apply
+	commits, records, err := rn.target.unapplied(snap)
+	if err != nil {
+		return err
+	}
+	a.setMerges(commits, records)
+	a.EarlierApprovals, err = a.records(snap).CountAtGates(a.scope())
+	if err != nil {
+		return err
+	}
+	if err := a.readHolds(snap, rn.in, rn.target, rn.Now()); err != nil {
+		return err
+	}
+	var fresh cover.Side
+	if a.Set != nil {
+		fresh = a.Set.Side()
+	}
+	rn.approved, err = rn.asker().approvals().Plans(ctx, snap, fresh)
+	for _, p := range rn.approved {
+		if p.Revoked && !p.AtGate && p.LostReliance == "" {
+			a.setInvalid(*a.mergeAt(p.Commit), p.Invalid)
+		}
+	}
+	return err
+}
+
 // tracePast finds out what the earlier environments, revocations and unapproved merges mean for each member.
-func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
+func (a *attempt) tracePast(ctx context.Context, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
 	a.revoked, err = a.readRevoked(now)
 	if err != nil {
 		return err
@@ -30,12 +92,12 @@ func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *l
 }
 
 // noteHistories adds the dropped merges to the warnings, and stores the idle ones with the apply.
-func (a *Apply) noteHistories() {
+func (a *attempt) noteHistories() {
 	a.States.Idle = maps.Clone(a.States.Idle)
 	for _, id := range a.identities {
 		h, planned := a.past.Histories[id.Name]
 		for _, v := range h.Dropped {
-			a.Report.Warnings = append(a.Report.Warnings, id.Name+": "+v.Reason)
+			a.warn(id.Name + ": " + v.Reason)
 		}
 		if planned {
 			delete(a.States.Idle, id.Name)
@@ -71,9 +133,9 @@ func (a *Apply) readRevoked(snap *ledger.Snapshot) (map[string]rootstate.Revocat
 }
 
 // revokedSince names a merge of some members that was revoked after the apply was decided, or returns "".
-func (a *Apply) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
+func (a *attempt) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
 	revoked, err := a.readRevoked(snap)
-	included := RangeOf(a)
+	included := a.span()
 	for _, m := range included.Merges {
 		if r := revoked[m.Commit]; r != a.revoked[m.Commit] && r.By != "" && included.Carries(m, members...) {
 			return fmt.Sprintf("the approval of %s is no longer valid", rootstate.MergeName(m)), nil

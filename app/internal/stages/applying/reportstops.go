@@ -1,0 +1,143 @@
+package applying
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// reportStops adds the causes to the report's members, and returns those that no approval ends.
+func (a *Apply) reportStops() string {
+	var sentences []string
+	for i, m := range a.Report.Members {
+		stop := a.Stops[m.Member]
+		if stop.Cause == "" {
+			continue
+		}
+		row := &a.Report.Members[i]
+		row.Cause = stop.Cause
+		row.Reason = stop.String()
+		if row.Status == report.MemberPlanned {
+			row.Status = report.MemberHeld
+		}
+		if freeze := a.Holds.Freeze(m.Member); stop.Cause == record.Frozen && freeze != nil {
+			row.Reason += fmt.Sprintf(" (%q), until `chant unfreeze %s %s`", freeze.Reason, a.Report.Env, m.Member)
+		}
+		if stop.Cause == record.Unreachable {
+			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
+		}
+		if stop.Cause == record.Interrupted {
+			row.Reason += fmt.Sprintf("; check what it has done, then comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
+		}
+		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency}, stop.Cause) || stop.Cause.Lost() || stop.Busy() {
+			sentences = append(sentences, m.Member+" "+row.Reason+"."+mayExistSentence(m.MayExist))
+		}
+	}
+	return strings.Join(sentences, " ")
+}
+
+// notStarted is the message of a whole that a stop has ended.
+func (a *Apply) notStarted() string {
+	for _, stop := range a.Stops {
+		if stop.Cause.Lost() { // that step may have applied anything
+			return "The apply has not resumed."
+		}
+	}
+	return "Nothing was applied."
+}
+
+// inheritErrors copies why members failed from the earlier runs, because the ledger has no text from a log.
+func (a *Apply) inheritErrors(in ApplyInput) {
+	a.Errors = map[string]string{}
+	for _, earlier := range slices.Concat([]*Apply{cmp.Or(in.Earlier, &Apply{})}, in.overlap.Ended, in.overlap.Running) {
+		for _, m := range earlier.Report.Members {
+			if stop := a.Stops[m.Member]; stop.Cause == record.Failed || stop.Busy() {
+				a.Errors[m.Member] = cmp.Or(earlier.errorOf(m), a.Errors[m.Member])
+			}
+		}
+	}
+}
+
+func (a *Apply) errorOf(m report.Member) string {
+	if a.Stops[m.Member].Cause != "" {
+		return a.Errors[m.Member]
+	}
+	return cmp.Or(m.Error, cmp.Or(a.Passes().Member(m.Member), &run.MemberState{}).Error) // a running apply has not filled in its report
+}
+
+// reportMayExist gives each member with an unended step the resources that the step was to create.
+func (a *attempt) reportMayExist(snap *ledger.Snapshot) error {
+	facts := a.facts()
+	for i, m := range a.Report.Members {
+		for _, step := range facts.Unended(m.Member) {
+			created, err := a.plannedCreates(snap, step)
+			if err != nil {
+				return err
+			}
+			a.Report.Members[i].MayExist = lists.Union(a.Report.Members[i].MayExist, created)
+		}
+	}
+	return nil
+}
+
+// warnOfUnended tells of the unended steps that do not stop their members. Those that do keep their MayExist,
+// and get the advice of the run that lost them.
+func (a *attempt) warnOfUnended(in ApplyInput) {
+	facts := a.facts()
+	for i, m := range a.Report.Members {
+		if a.Stops[m.Member].Cause.Lost() {
+			a.inheritAdvice(in.Earlier, m.Member)
+			continue
+		}
+		a.Report.Members[i].MayExist = nil
+		p := facts.Plans[m.Member]
+		notStarted := in.Resume != nil && !slices.Contains(in.Resume.Failed, m.Component) // a resume record lists running steps as failed
+		if len(facts.Unended(m.Member)) == 0 || p.Empty || notStarted {
+			continue
+		}
+		warning := m.Member + ": an earlier apply was interrupted, and its outcome is unknown."
+		if p.Once {
+			warning += mayExistSentence(m.MayExist)
+		}
+		a.Report.Warnings = lists.Union(a.Report.Warnings, []string{warning})
+	}
+}
+
+// inheritAdvice repeats what the error of a lost step advised, such as how to release the lock that it left.
+func (a *Apply) inheritAdvice(earlier *Apply, member string) {
+	if earlier == nil {
+		return
+	}
+	i := slices.IndexFunc(earlier.Report.Members, func(m report.Member) bool { return m.Member == member })
+	if i < 0 {
+		return
+	}
+	if a.Errors == nil {
+		a.Errors = map[string]string{}
+	}
+	a.Errors[member] = earlier.errorOf(earlier.Report.Members[i])
+	_, advice := report.SplitAdvice(a.Errors[member])
+	for _, line := range advice {
+		line = strings.Replace(line, "`chant unlock ENV ", "`chant unlock "+a.Report.Env+" ", 1) // a driver does not know it
+		a.Report.Warnings = lists.Union(a.Report.Warnings, []string{member + ": " + line})
+	}
+}
+
+// mayExistSentence starts with a space, or is "".
+func mayExistSentence(addresses []string) string {
+	const shown = 20
+	if len(addresses) == 0 {
+		return ""
+	}
+	if rest := len(addresses) - shown; rest > 0 {
+		addresses = append(slices.Clone(addresses[:shown]), fmt.Sprintf("and %d more", rest))
+	}
+	return " These may exist outside its state: " + strings.Join(addresses, ", ") + "."
+}
