@@ -1,9 +1,12 @@
 package usecase
 
 import (
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -41,5 +44,39 @@ func TestAComponentGateNeedsItsOwnApprovalAfterTheMerge(t *testing.T) {
 				t.Errorf("%s, x = %s, gates %+v: %s", a.Report.Status, e.planner.state["x"], rounds, a.Report.Message)
 			}
 		})
+	}
+}
+
+// The retry's plan lacks the root that has applied, so nobody has approved its digest.
+func TestARetryBehindAComponentGatePassesTheAudit(t *testing.T) {
+	t.Parallel()
+	// Each entry has the roots that fail in one run.
+	for _, failures := range [][]string{{"c"}, {"c", "c"}, {"c app", "app"}} {
+		e := newEstate(t, "b", "c")
+		both := strings.Replace(gatedComponent, `"go"}, `, `"go"}, {"kind": "terraform-apply", "root": "b"}, `, 1)
+		e.tip = gittest.Write(t, e.remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"b.component.json": nil, "c.component.json": []byte(both)}})
+		e.edit(1, rootB, "1", "2")
+		e.edit(1, rootC, "1", "2")
+		e.approved(1, "x = 1", "x = 2")
+		e.merge(1)
+		e.planner.before = func(string) error { return errors.New("quota exceeded") }
+		_, waits := e.outcome(e.applyAt(e.tip), nil)
+		e.approveAnswer(*waits)
+		for _, roots := range failures {
+			e.planner.before = func(root string) error {
+				if slices.Contains(strings.Fields(roots), root) {
+					return errors.New("quota exceeded")
+				}
+				return nil
+			}
+			e.earlier = e.applyAt(e.tip)
+		}
+		e.planner.before = nil
+		if a := e.applyAt(e.tip); a.Report.Status != report.Applied {
+			t.Fatalf("%s: %s", a.Report.Status, a.Report.Message)
+		}
+		if gaps := e.audit().Gaps; len(gaps) > 0 {
+			t.Errorf("after failures of %q: %+v", failures, gaps)
+		}
 	}
 }

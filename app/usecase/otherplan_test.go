@@ -28,7 +28,7 @@ func TestAWrongDigestGetsTheCurrentLine(t *testing.T) {
 		return fmt.Sprint(err)
 	}
 	for _, name := range []string{"pr-apply", project.RoundGate("pr-apply", 2), project.WaveGate("release", 2)} {
-		_, err := gating.ManualGates{Stage: e.inner(), Site: e.site(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Ask(t.Context())
+		_, err := gating.ManualGates{Stage: e.inner(), Site: e.site(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Answer(t.Context())
 		e.check(err)
 		want := report.Line{Op: a.Op, Gate: name, Digest: a.Report.Digest, Env: "prod"}
 		if name == a.Report.Gate { // the others were asked without a plan

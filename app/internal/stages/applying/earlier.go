@@ -64,12 +64,25 @@ func (a *attempt) follow(earlier *Apply) {
 			b.Held[m.Member] = moved[m.Member] // includes failed and unreached members
 		}
 	}
-	for _, r := range earlier.Report.Rounds {
-		if r.Status != report.WaveWaiting {
-			b.Rounds = append(b.Rounds, r)
-		}
-	}
+	b.Rounds = openedRounds(earlier)
 	a.Before, a.Round = b, max(1, earlier.Round)
+}
+
+// openedRounds returns the rows of a run's open gates, each with the digest that was approved.
+func openedRounds(a *Apply) (rows []report.Round) {
+	opened := a.opened()
+	for _, row := range a.Report.Rounds {
+		if row.Status == report.WaveWaiting {
+			continue
+		}
+		for _, g := range opened {
+			if g.Name == row.Gate && g.Digest == row.Digest {
+				row.Digest = g.Approval.Digest
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 // mark flags applied members that now change no resource. Otherwise an output such as a timestamp
