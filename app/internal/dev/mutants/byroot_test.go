@@ -11,7 +11,7 @@ var byRoot = []mutant{
 	{name: "an author's approval is enough for their own merge", function: "lacksQuorum", old: " || !q.byMember && len(q.unreviewed(all, ballots)) > 0", new: "", killers: "./app/usecase", run: separately},
 	{name: "a freeze does not stop a running apply", function: "checkFreezes", old: "i < 0", new: "i < len(s.Roots)", killers: "./app/usecase", run: "TestAFreezeStops"},
 	{name: "a killed replacement runs again", function: "advance", old: "r.Status == record.RepairRunning", new: "false", killers: "./app/usecase", run: "TestReplacements"},
-	{name: "the requester approves a replacement", function: "greenRule", old: "[]string{r.By}", new: "nil", killers: "./app/usecase", run: "TestReplacements"},
+	{name: "the requester approves a replacement", function: "WholeRule", old: "[]string{s.Repair.By}", new: "nil", killers: "./app/usecase", run: "TestReplacements"},
 	{name: "an environment does not wait", function: "stop", old: "e.Wait > 0 &&", new: "false &&", killers: "./app/usecase", run: "TestAnEnvironmentWaits"},
 	{name: "a stopped root moves ahead", function: "After", old: `own(root) && left[root].Cause == ""`, new: "own(root)", killers: "./app/internal/rules/rootstate", run: "TestRandomHistories"},
 	{name: "a newer apply writes the records of a busy root", function: "Own", old: "!a.Busy[root].Busy()", new: `root != ""`, killers: "./app/internal/rules/rootstate", run: "TestANewerApplyLeavesTheRecords"},

@@ -10,7 +10,7 @@ var carried = []mutant{
 	{name: "a push after the approval counts", function: "trace", old: "t.replayed.Sources[member] != t.Plan.Shown.Sources[member]", new: "false", killers: "./app/usecase", run: estates},
 	{name: "another planner version counts", function: "trace", old: "t.then.Sources[member] != approved", new: "false", killers: "./app/usecase", run: estates},
 	{name: "revoked code counts at the merge", function: "checkMerge", old: "t.merges[m.Commit], t.valid[", new: "if !v.Open { v = gate.Verdict{Open: true, Basis: &gate.Record{}} }; t.merges[m.Commit], t.valid[", killers: "./app/usecase", run: estates},
-	{name: "revoked code counts at the apply", function: "invalidDependency", old: "return r.Op, err", new: `return "", err`, killers: "./app/usecase", run: estates},
+	{name: "revoked code counts at the apply", function: "invalidDependency", old: "return reliance.Op, err", new: `return "", err`, killers: "./app/usecase", run: estates},
 	{name: "a root's settings are no input of its history", function: "Changed", old: "before.settings[member] != after.settings[member]", new: "len(before.settings) != len(after.settings)", killers: "./app/usecase", run: estates},
 	{name: "a comment binds the newest head", function: "ShownAt", old: "p.After < written.Unix()", new: "true", killers: "./app/usecase", run: estates},
 	{name: "a report of another head is approved", function: "plan", old: "cmp.Or(a.Head, origin.Head) == origin.Head", new: "true", killers: "./app/usecase", run: estates},

@@ -5,11 +5,11 @@ package mutants
 // decided break who opens a round, and what a gated wave rests on.
 var decided = []mutant{
 	{
-		name: "round: who reviewed nothing opens it", function: "RuleAt",
-		old: "rule.Reviewers = true,", new: "rule.Reviewers = false,", killers: "./app/internal/e2e/soundness", run: "TestWithTheReviewRuleAnAuthorOpensNoRound",
+		name: "round: who reviewed nothing opens it", function: "ReviewRule",
+		old: "rule.NeedReview = true", new: "rule.NeedReview = false", killers: "./app/internal/e2e/soundness", run: "TestWithTheReviewRuleAnAuthorOpensNoRound",
 	},
 	{
-		name: "green gate: who wrote a merge without a record opens it", function: "greenRule",
+		name: "green gate: who wrote a merge without a record opens it", function: "WholeRule",
 		old: "if !recorded[m.Commit] {", new: "if !recorded[m.Commit] && m.PR != nil {", killers: "./app/internal/stages/applying", run: "TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded",
 	},
 	{

@@ -47,19 +47,19 @@ var deployed = []mutant{
 		old: "if needed(left, dependsOn, name) {", new: "if needed(nil, dependsOn, name) {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
 	},
 	{
-		name: "promote: another commit than the one checked out", function: "decideRelease",
-		old: "case t.Commit != in.Head:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		name: "promote: another commit than the one checked out", function: "findRelease",
+		old: "case t.Commit != p.head:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
-		name: "promote: a commit that is not green", function: "decideRelease",
+		name: "promote: a commit that is not green", function: "findRelease",
 		old: "case t.Refusal != \"\":", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
-		name: "promote: a closed gate is ignored", function: "checkReleaseGate",
-		old: "case !answer.Approved:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		name: "promote: a closed gate is ignored", function: "opens",
+		old: "answers[0].State == gates.Open", new: "len(answers) > 0", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
-		name: "promote: an earlier approval covers anything", function: "askEarlier",
+		name: "promote: an earlier approval covers anything", function: "coveredByEarlier",
 		old: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {", new: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok && false {",
 		killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},

@@ -50,7 +50,7 @@ var grouped = []mutant{
 		old: "r.Sensitive = r.Sensitive || now.Sensitive", new: "_ = now.Sensitive", killers: "./engine/run",
 	},
 	{
-		name: "group: a wave gate leaves it whole", function: "sessionOf",
+		name: "group: a wave gate leaves it whole", function: "checkOut",
 		old: "WaveByWave: a.gated() || in.repair != nil,", new: "WaveByWave: false,", killers: "./app/internal/e2e/soundness", run: "TestUnderAWaveGateNoGroupIsApplied",
 	},
 	{

@@ -65,12 +65,12 @@ var gates = []mutant{
 		old: "return q.AnyPlan && q.Digest.IsZero() ||", new: "return q.Digest.IsZero() ||", killers: "./engine/gate",
 	},
 	{
-		name: "a rule for a gate leaves its rounds open", function: "countedGate",
-		old: "(?:round|wave|drift)", new: "(?:wave|drift)", killers: "./app/internal/stages/applying ./app/internal/stages/approving", run: "TestIdentity",
+		name: "a rule for a gate leaves its rounds open", function: "gateSuffix",
+		old: "(round|wave|drift)", new: "(wave|drift)", killers: "./app/internal/stages/applying ./app/internal/stages/approving", run: "TestIdentity",
 	},
 	{
-		name: "a rule for a gate leaves its waves open", function: "countedGate",
-		old: "(?:round|wave|drift)", new: "(?:round|drift)", killers: "./app/internal/stages/applying ./app/internal/stages/approving", run: "TestIdentity",
+		name: "a rule for a gate leaves its waves open", function: "gateSuffix",
+		old: "(round|wave|drift)", new: "(round|drift)", killers: "./app/internal/stages/applying ./app/internal/stages/approving", run: "TestIdentity",
 	},
 	{
 		name: "a rule for the gate of a component leaves its rounds open", function: "Question",

@@ -5,7 +5,7 @@ package mutants
 // rewrites break what protects an environment after a force push.
 var rewrites = []mutant{
 	{
-		name: "rewrite: the approvals of later merges cover it", function: "decideCover",
+		name: "rewrite: the approvals of later merges cover it", function: "authorise",
 		old: "rewrite != nil && a.Release == nil", new: "rewrite != nil && a.Release != nil", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory", slow: true,
 	},
 	{

@@ -9,6 +9,6 @@ var states = []mutant{
 	{name: "a destroy skips the component's gates", function: "Removal", old: "return s.Gate == nil", new: "return true", killers: "./app/usecase", run: "TestRemovals/the_component"},
 	{name: "a root whose first apply failed is forgotten", function: "mayHaveRun", old: "p.states[root].Started == commits[i]", new: "false", killers: "./app/usecase", run: "TestRemovals/a_failed_first"},
 	{name: "a reverted removal approves the next", function: "addSource", old: `"removed" + s.in.unapplied`, new: `"removed"`, killers: "./app/usecase", run: "TestRemovals/a_reverted"},
-	{name: "each commit of a rebase merge is a landing", function: "Landings", old: "l.From = l.Merge.Base", new: "l.From = c.Parent", killers: "./app/usecase", run: "TestRemovals/a_rebase"},
+	{name: "each commit of a rebase merge is a landing", function: "Landings", old: "l.From = m.Base", new: "l.From = c.Parent", killers: "./app/usecase", run: "TestRemovals/a_rebase"},
 	{name: "any plan with the apply credentials applies", function: "CompareReplanned", old: "if covered {", new: "if covered || true {", killers: "./app/usecase", run: "TestPlansWithTheApplyCredentials/another"},
 }

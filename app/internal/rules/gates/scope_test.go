@@ -1,0 +1,104 @@
+package gates
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// twoMerges has bob's change to net in #1, and then carol's change to app in #2.
+func twoMerges(byRoot bool) Scope {
+	s := Scope{Env: project.Env{Name: "prod", Gate: "ship", WaveGate: "release", ByRoot: byRoot}, ReviewRules: true, Path: rootstate.GreenApply}
+	s.Commits = []string{"c2", "c1"}
+	s.Span = s.WithMerges(s.Commits, []record.Merge{
+		{Commit: "c2", PR: new(2), Status: "planned", Changed: []string{"app"}, Authors: []string{"carol"}},
+		{Commit: "c1", PR: new(1), Status: "planned", Changed: []string{"net"}, Authors: []string{"bob"}},
+	})
+	return s
+}
+
+func planOf(members ...string) *changeset.Document {
+	doc := &changeset.Document{}
+	for _, name := range members {
+		doc.Members = append(doc.Members, changeset.Member{Member: name})
+	}
+	return doc
+}
+
+func TestReview(t *testing.T) {
+	t.Parallel()
+	repair := Scope{ReviewRules: true, Path: rootstate.Correction, Repair: &record.Repair{By: "dave"}}
+	for name, tt := range map[string]struct {
+		scope       Scope
+		gate        string
+		plan        *changeset.Document
+		excluded    string
+		afterReview bool
+	}{
+		"a whole":             {twoMerges(false), "ship", planOf("net"), "carol bob", false},
+		"an overtaken commit": {twoMerges(false).At(1), "ship", planOf("net"), "bob", false},
+		"a round of a whole":  {twoMerges(false), "ship-round-2", planOf("net"), "carol bob", true},
+		"one root":            {twoMerges(true), project.RootGate("ship", "net"), planOf("net"), "bob", false},
+		"all roots":           {twoMerges(true), "ship", planOf("app", "net"), "", false},
+		"a round by root":     {twoMerges(true), "ship-round-2", planOf("app"), "carol", false},
+		"a wave by root":      {twoMerges(true), "release-wave-2", planOf("app"), "carol", true},
+		"a component":         {twoMerges(true), "app.go", planOf("app"), "carol", true},
+		"a repair":            {repair, "app.go", planOf("app"), "dave", false},
+	} {
+		rule, afterReview := tt.scope.Review(tt.gate, tt.plan)
+		if got := strings.Join(rule.Authors, " "); got != tt.excluded || afterReview != tt.afterReview {
+			t.Errorf("%s excludes %q and needs a review: %v; want %q and %v", name, got, afterReview, tt.excluded, tt.afterReview)
+		}
+	}
+}
+
+func TestWhichApprovalsCoverLaterPlans(t *testing.T) {
+	t.Parallel()
+	plan, _ := digest.Of("test", digest.StringOf("plan"))
+	type covers struct{ ownWhole, ownByRoot, overtaken bool }
+	for name, want := range map[string]covers{
+		"ship":                            {false, true, true},
+		"ship-round-2":                    {false, true, true},
+		project.RootGate("ship", "app"):   {false, true, true},
+		project.HotfixGate("ship", "app"): {true, true, true},
+		"release-wave-2":                  {false, true, false},
+		"other-wave-2":                    {},
+		"app.go":                          {},
+		"ship-drift-1":                    {},
+	} {
+		line, err := gate.NewResolution(gate.Approval{Act: gate.Act{Op: "green-c2", Gate: name, Env: "prod", By: "github:alice"}, Digest: plan}, nil, time.Unix(1, 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := covers{twoMerges(false).ApprovesPlan(0, line), twoMerges(true).ApprovesPlan(0, line), twoMerges(false).ApprovesPlan(1, line)}
+		if got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestRevokingOps(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		byRoot     bool
+		position   int
+		gate, want string
+	}{
+		"a whole":             {false, 0, "ship", "pr-2 pr-1"},
+		"an overtaken commit": {false, 1, "ship", "green-c2 pr-1"},
+		"one root":            {true, 0, project.RootGate("ship", "net"), "green-c2 pr-1"},
+		"all waiting roots":   {true, 0, "ship", "pr-1"},
+	} {
+		ops := twoMerges(tt.byRoot).RevokingOps(tt.position, gate.Record{Gate: tt.gate}, planOf("net"))
+		if got := strings.Join(ops, " "); got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
