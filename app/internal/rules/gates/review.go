@@ -15,6 +15,9 @@ import (
 // Review returns the review rule of a gate, or nil. doc is the plan at the gate, or nil for all members.
 // If afterReview is true, an approver also needs an approving review on one of the ReviewedPulls.
 func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRule, afterReview bool) {
+	if !s.ReviewRules {
+		return nil, false
+	}
 	kind := s.KindOf(name)
 	rule = s.WholeRule()
 	if rule != nil && s.ByRoot() {
@@ -26,7 +29,7 @@ func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRu
 			}
 		}
 	}
-	if unreviewed := s.UnreviewedIn(s.running(doc)); s.ReviewRules && len(unreviewed) > 0 {
+	if unreviewed := s.UnreviewedIn(s.running(doc)); len(unreviewed) > 0 {
 		rule = cmp.Or(rule, &gate.ReviewRule{})
 		rule.Unreviewed = unreviewed
 	}
@@ -111,5 +114,9 @@ func (s Scope) UnreviewedIn(members []string) []cover.Included {
 
 // running returns the members of a plan that may have changes, or nil for a nil plan.
 func (s Scope) running(doc *changeset.Document) []string {
-	return slices.DeleteFunc(MembersOf(doc), func(name string) bool { return s.Unchanged[name] && cover.Nothing(doc, name, true) })
+	if s.Unchanged == nil {
+		return MembersOf(doc)
+	}
+	unchanged := s.Unchanged()
+	return slices.DeleteFunc(MembersOf(doc), func(name string) bool { return unchanged[name] && cover.Nothing(doc, name, true) })
 }

@@ -19,8 +19,9 @@ type Scope struct {
 	Path        rootstate.Path
 	// Repair is the request that a correction carries out, or nil.
 	Repair *record.Repair
-	// Unchanged has the members whose code does not run in the first plan. It is nil before that plan is made.
-	Unchanged map[string]bool
+	// Unchanged returns the members whose code does not run in the first plan, which is slow for a large one.
+	// It is nil before that plan is made.
+	Unchanged func() map[string]bool
 }
 
 // ByRoot reports whether roots advance separately. A release or a correction applies as a whole.

@@ -18,7 +18,8 @@ func TestAChangeNamesItsOwnApproversBesideThoseThatCoverIt(t *testing.T) {
 	for want, approved := range map[string]*digest.Digest{"[alice bob]": {}, "[bob]": nil} { // nil: it was revoked
 		a := &Apply{Merges: []record.Merge{own}, Range: []string{"c2", "c1"}, Approvers: map[string][]string{"c2": {"bob"}}}
 		a.Report.Green = &report.Green{Merges: []report.Merge{{Commit: "c1", PR: own.PR, Approved: approved, ApprovedBy: []string{"alice"}}}}
-		a.State.Via, a.Covering = record.ViaMerges, map[string][]string{"c2": {"app"}}
+		a.State.Via = record.ViaMerges
+		a.Covering = map[string][]string{"c2": {"app"}}
 		a.Set = &planning.PlanSet{
 			Members:  map[string]*planning.PlannedMember{"app": {}},
 			Document: &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "a", Action: changeset.Delete}}},

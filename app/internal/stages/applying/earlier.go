@@ -65,7 +65,8 @@ func (a *attempt) follow(earlier *Apply) {
 		}
 	}
 	b.Rounds = openedRounds(earlier)
-	a.Before, a.Round = b, max(1, earlier.Round)
+	a.Before = b
+	a.Round = max(1, earlier.Round)
 }
 
 // openedRounds returns the rows of a run's open gates, each with the digest that was approved.

@@ -3,6 +3,7 @@ package applying
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
@@ -27,8 +28,8 @@ func (a *attempt) span() rootstate.Span {
 // scope returns what the apply's gates are about.
 func (a *attempt) scope() gates.Scope {
 	s := gates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
-	if a.Set != nil && a.Set.Document != nil {
-		s.Unchanged = a.Set.NotRun()
+	if a.Set != nil {
+		s.Unchanged = sync.OnceValue(a.Set.NotRun)
 	}
 	return s
 }
@@ -105,23 +106,27 @@ func (a *Apply) end(now time.Time) rootstate.End {
 // results returns how far some members have got.
 func (a *Apply) results(members []string) map[string]rootstate.Result {
 	results, passes := make(map[string]rootstate.Result, len(members)), a.Passes()
+	reached := a.reached()
 	for _, name := range members {
 		m := passes.Member(name)
 		started := slices.ContainsFunc(passes, func(s *run.State) bool { return s.Members[name] != nil && s.Members[name].Started > 0 })
-		results[name] = rootstate.Result{Status: m.Status, Started: started, BlockedBy: m.BlockedBy, WaitsAt: a.waitsAt(name)}
+		results[name] = rootstate.Result{Status: m.Status, Started: started, BlockedBy: m.BlockedBy, WaitsAt: waitsAt(reached, name)}
 	}
 	return results
 }
 
-func (a *Apply) waitsAt(member string) rootstate.GateKind {
-	closed := func(p *Pass) bool { return p.waits() && p.Set.Members[member] != nil }
-	switch i := slices.IndexFunc(a.Later, closed); {
-	case i >= 0 && len(a.Later[i].Moved[member]) > 0:
-		return rootstate.ChangedReadGate
-	case i >= 0:
-		return rootstate.RoundGate
-	case slices.ContainsFunc(a.ComponentGates, closed):
-		return rootstate.ComponentGate
+// waitsAt returns the kind of the first gate that holds a member up after the apply has started.
+func waitsAt(reached []GatedPlan, member string) rootstate.GateKind {
+	for _, g := range reached {
+		switch {
+		case g.State != gates.Closed || g.Kind == gates.Root || g.Pass == nil || g.Plan.Members[member] == nil:
+		case g.Kind == gates.Component:
+			return rootstate.ComponentGate
+		case len(g.Pass.Moved[member]) > 0:
+			return rootstate.ChangedReadGate
+		default:
+			return rootstate.RoundGate
+		}
 	}
 	return rootstate.NoGate
 }

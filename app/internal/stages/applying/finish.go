@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// record records the result. A commit counts as applied only if every member applied or had no
-// changes.
+// record writes the result to the ledger. A commit counts as applied only if every member applied
+// or had no changes.
 func (rn *runner) record(ctx context.Context) error {
 	ex := rn.execution
 	a := rn.apply

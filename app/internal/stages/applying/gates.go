@@ -17,7 +17,7 @@ import (
 type GatedPlan struct {
 	gates.Gate
 
-	// Plan is set at every closed gate, unless that approves a declaration. At others, the run may not have it.
+	// Plan is nil if the gate approves a declaration, or if the run does not store its plan.
 	Plan *planning.PlanSet
 	// Pass is the one that stores the gate, or nil.
 	Pass *Pass
@@ -41,12 +41,13 @@ func (a *Apply) approvalRule(op, name string) project.ApprovalRule {
 // Gates lists the gates of an apply, the main one first. The list is derived, and never stored.
 func Gates(a *Apply) []GatedPlan { return slices.Concat(refusedAt(a), a.reached(), offered(a)) }
 
-// ClosedGates returns the gates at which an approval would resume an apply.
+// ClosedGates returns the gates at which an approval would resume an apply. Each has its Plan and its Pass.
+// So it leaves out the gates of a release's components, which only the next promote asks.
 func ClosedGates(a *Apply) []GatedPlan {
-	return slices.DeleteFunc(Gates(a), func(g GatedPlan) bool { return g.State != gates.Closed })
+	return slices.DeleteFunc(Gates(a), func(g GatedPlan) bool { return g.State != gates.Closed || g.Pass == nil })
 }
 
-// PassedGates lists, for the audit, the gates that have opened for an apply, also in earlier runs.
+// PassedGates lists, for the audit, the gates whose approvals an apply uses.
 func PassedGates(a *Apply) []record.Gate {
 	return gates.Passed(slices.Concat(a.opened(), a.inherited()))
 }
@@ -137,7 +138,7 @@ func (a *Apply) Waiting() (at Opened, p *Pass, ok bool) {
 func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
 	return func(yield func(Opened, *Pass) bool) {
 		for _, g := range ClosedGates(a) {
-			if g.Pass == nil || g.Number > 0 && g.Pass != a.current() {
+			if g.Number > 0 && g.Pass != a.current() {
 				continue
 			}
 			at := cmp.Or(g.Pass.Asked, &Opened{Gate: g.Name, Digest: g.Digest})

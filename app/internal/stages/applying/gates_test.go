@@ -102,7 +102,11 @@ func checkListed(t *testing.T, a *Apply, want gates.Gate, state gates.State) {
 	if diff := cmp.Diff([]gates.Gate{want}, got, cmp.Comparer(func(x, y digest.Digest) bool { return x == y })); diff != "" {
 		t.Errorf("gates (-want +got):\n%s", diff)
 	}
-	if waits := len(ClosedGates(a)) > 0; waits != (state == gates.Closed) {
+	waits := len(ClosedGates(a)) > 0
+	if a.Release != nil {
+		waits = len(a.ShutGates()) > 0
+	}
+	if waits != (state == gates.Closed) {
 		t.Errorf("the apply waits: %v", waits)
 	}
 	var passed []record.Gate

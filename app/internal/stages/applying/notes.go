@@ -55,7 +55,7 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Unenforced: p.Refuse, SignFlags: SignFlags(a, p)}
 	approvers := gate.Approvers{Env: p.Env}
 	ask.Approvers, ask.Deadlock = approvers.Common(), approvers.Deadlock() != ""
-	closed := slices.DeleteFunc(ClosedGates(a), func(g GatedPlan) bool { return g.Pass == nil })
+	closed := ClosedGates(a)
 	if len(closed) > 0 {
 		ask.Missing = closed[0].Missing
 	}

@@ -85,7 +85,8 @@ func HandOver(ctx context.Context, site *repository.Site, stored *Apply, now tim
 	defer repository.SetSnapshot(site, nil)
 	return repository.Pushed(site.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		own, end := env.Own(a.facts(), a.Token), a.end(now)
-		if end.Reserved = slices.DeleteFunc(Reserved(stored), func(name string) bool { return !own(name) }); len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
+		end.Reserved = slices.DeleteFunc(Reserved(stored), func(name string) bool { return !own(name) })
+		if len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
 			return nil, ErrNotUnderWay
 		}
 		if slices.Equal(end.Reserved, env.ReservedBy(a.Token)) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/digest"
@@ -26,7 +27,10 @@ type Shut struct {
 
 // ShutGates returns the closed gates of the release, its rounds, waves and components.
 func (a *Apply) ShutGates() (all []Shut) {
-	for _, g := range ClosedGates(a) {
+	for _, g := range Gates(a) {
+		if g.State != gates.Closed {
+			continue
+		}
 		if g.Component != "" {
 			all = append(all, Shut{Set: g.Plan, GateAnswer: a.Release.Waiting[g.Component], OfComponent: true})
 			continue

@@ -109,9 +109,6 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 		}
 	}
 	for _, g := range ClosedGates(a) {
-		if g.Pass == nil { // only the next promote asks the gates of its components
-			continue
-		}
 		if v, err := k.verdict(ctx, snap, g); err != nil || v.Open {
 			return v.Open, err
 		}

@@ -51,9 +51,11 @@ func MarkCancelled(a *Apply, cancelled error) {
 		return
 	}
 	if a.Fresh {
-		a.Fresh, r.Status = false, report.Failed
+		a.Fresh = false
+		r.Status = report.Failed
 	}
-	a.Cancelled, r.Cancelled = cancelled.Error(), cancelled.Error()
+	a.Cancelled = cancelled.Error()
+	r.Cancelled = cancelled.Error()
 	r.Message = a.withCancel(r.Message)
 }
 
@@ -79,7 +81,8 @@ func (a *Apply) updateReport() string {
 // SoFar returns the current report of a running apply.
 func (a *Apply) SoFar() report.Report {
 	now := *a
-	now.Report.Members, now.Report.Rounds = slices.Clone(a.Report.Members), slices.Clone(a.Report.Rounds)
+	now.Report.Members = slices.Clone(a.Report.Members)
+	now.Report.Rounds = slices.Clone(a.Report.Rounds)
 	now.updateReport()
 	now.Report.Status = a.Report.Status
 	return now.Report

@@ -198,7 +198,8 @@ func (a *Apply) passOf(wave int) *Pass {
 
 // waveStatus combines the statuses of a wave's members.
 func (a *Apply) waveStatus(wave int) report.WaveStatus {
-	count, all, waits := map[run.Status]int{}, 0, 0
+	count := map[run.Status]int{}
+	var all, waits int
 	atGates := a.atGates(a.Passes())
 	for _, m := range a.Passes().Members() {
 		if m.Wave != wave {

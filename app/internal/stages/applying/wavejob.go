@@ -53,7 +53,8 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 		return nil
 	}
 	var err error
-	if a.State, err = a.newState(a.Set, r.Apply().Digest); err != nil {
+	a.State, err = a.newState(a.Set, r.Apply().Digest)
+	if err != nil {
 		return err
 	}
 	a.allow(r.Apply().Via, a.Covering)
