@@ -13,9 +13,6 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// FirstContact is how many commits the first recording searches for approved merges.
-const FirstContact = 50
-
 // Records reads the history of one environment from a snapshot of the ledger.
 type Records struct {
 	snap        *ledger.Snapshot
@@ -99,7 +96,7 @@ func (r Records) RecordedFrom(line []git.Commit) (*record.FirstRoots, error) {
 			first = &record.FirstRoots{Base: record.Base{Env: r.env, Commit: c.Parent}}
 			since = 0
 		}
-		if since > FirstContact { // recording started here
+		if since > repository.FirstContact { // recording started here
 			break
 		}
 	}

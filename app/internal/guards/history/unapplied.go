@@ -82,7 +82,7 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan gating.O
 	if err != nil || !byMerges || plan.Base == "" || env.Base() == plan.Base {
 		return span, err
 	}
-	walk := git.Walk{Max: FirstContact}
+	walk := git.Walk{Max: repository.FirstContact}
 	if env.Base() != "" {
 		walk = git.Walk{Max: repository.SearchDepth, Stop: env.Base()}
 	}

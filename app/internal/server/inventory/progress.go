@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -68,7 +67,7 @@ func (p *progress) readRecent(base string) error {
 			return err
 		}
 		if !recorded && p.age(base) == len(p.view.IDs) {
-			if gap++; gap > history.FirstContact {
+			if gap++; gap > repository.FirstContact {
 				break
 			}
 			continue

@@ -8,8 +8,12 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// SearchDepth is how far below the tip the merge of a pull request is looked for.
-const SearchDepth = 500
+const (
+	// SearchDepth is how far below the tip the merge of a pull request is looked for.
+	SearchDepth = 500
+	// FirstContact is how many commits the first recording searches for approved merges.
+	FirstContact = 50
+)
 
 // MergeCommit returns the last commit that a merged pull request added to its base branch.
 // After a fast-forward merge train, GitLab names the head although it merged a rebased copy.

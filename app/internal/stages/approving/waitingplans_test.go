@@ -34,7 +34,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	q := gate.Query{Op: "green-1", Gate: "pr-apply-round-2", Env: "prod", Now: time.Now()}
 	q.Digest, _ = changeset.WaveDigest(approved.Members)
 	waitAndApprove := func(sources map[string]string) (HandApproved, error) {
-		if _, err := (gating.Question{Site: site, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Ask(t.Context()); err != nil {
+		if _, err := (gating.Question{Site: site, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Answer(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		return Approve(t.Context(), &stage.Stage{Now: time.Now}, HandApproval{
@@ -49,7 +49,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	}
 	later, changed := gating.Question{Site: site, Query: q}, document("Tuesday")
 	later.Query.Digest, _ = changeset.WaveDigest(changed.Members)
-	if got, err := later.About(cover.Side{Doc: changed}, nil).Ask(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b`: `stamp` is \"Tuesday\" now, \"Monday\" was approved.") {
+	if got, err := later.About(cover.Side{Doc: changed}, nil).Answer(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b`: `stamp` is \"Tuesday\" now, \"Monday\" was approved.") {
 		t.Errorf("the differing attribute is not named: %+v, %v", got, err)
 	}
 	if _, err := waitAndApprove(map[string]string{"app": "second"}); err == nil || !strings.Contains(err.Error(), "--sources "+cover.SourcesHash(map[string]string{"app": "second"})) {

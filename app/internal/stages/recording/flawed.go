@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -22,7 +21,7 @@ func (in RecordInput) flawed(ctx context.Context, snap *ledger.Snapshot, b repos
 		if err != nil {
 			return nil, err
 		}
-		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: history.FirstContact, Stop: records.Base()})
+		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: repository.FirstContact, Stop: records.Base()})
 		if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, or the branch was rewritten
 			continue
 		}

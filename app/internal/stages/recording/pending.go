@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -31,7 +30,7 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 		return nil, err
 	}
 	rewrite := rewriteOf(snap, b, env.Name)
-	for most := history.FirstContact; ; most *= 8 {
+	for most := repository.FirstContact; ; most *= 8 {
 		line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: most})
 		if err != nil {
 			return nil, err
@@ -58,7 +57,7 @@ func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env pr
 		}
 		// No older record exists on the first run, or after a force push replaced all recorded commits.
 		if !begun || len(line) < most {
-			return in.beginning(ctx, snap, b, line[:min(len(line), history.FirstContact)])
+			return in.beginning(ctx, snap, b, line[:min(len(line), repository.FirstContact)])
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -117,7 +116,7 @@ func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found bool, _ error) {
 	rewrite := record.Rewrite{Env: r.env, Replaced: r.missing}
 	shared, _ := r.site.Clone.MergeBase(ctx, r.missing, r.line[0].SHA) // none if the clone lacks the commit
-	for i := 0; i < min(len(r.line), history.FirstContact); {
+	for i := 0; i < min(len(r.line), repository.FirstContact); {
 		l := landing{commit: r.line[i]}
 		known, err := r.knows(l.commit.SHA)
 		if err != nil || known || l.commit.SHA == shared {
