@@ -76,7 +76,8 @@ func (r *Reconciler) mergedViews(ctx context.Context, client *repository.Client,
 	if err != nil {
 		return ledgerViews(places, err), err
 	}
-	if change.MergeCommit, err = repository.MergeCommit(ctx, client, change); err != nil {
+	change.MergeCommit, err = repository.MergeCommit(ctx, client, change)
+	if err != nil {
 		return nil, err
 	}
 	var errs []error

@@ -42,7 +42,8 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 	case q.change.State == engine.Open || q.comment.CreatedAt.Before(q.change.MergedAt): // it may be read late
 		return refusal(note.AppliesAfterMerge, note.Refused{}), nil
 	default:
-		if ask.Merge, err = repository.MergeCommit(ctx, q.client, q.change); err != nil {
+		ask.Merge, err = repository.MergeCommit(ctx, q.client, q.change)
+		if err != nil {
 			return a, err
 		}
 	}

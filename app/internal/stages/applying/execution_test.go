@@ -36,7 +36,8 @@ func kept(t *testing.T) *Apply {
 	a.Report.Status = report.Planned
 	set.Selection.Waves = [][]string{{"net"}, {"app"}}
 	var err error
-	if a.State, err = restore(a).newState(set, digest.Digest{}); err != nil {
+	a.State, err = restore(a).newState(set, digest.Digest{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return a

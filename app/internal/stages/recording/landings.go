@@ -167,7 +167,8 @@ func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engi
 		if c.Repo.ID != s.Repo.ID || c.BaseBranch != branch || c.State != engine.Merged {
 			continue
 		}
-		if c.MergeCommit, err = repository.MergeCommit(ctx, s, c); err != nil {
+		c.MergeCommit, err = repository.MergeCommit(ctx, s, c)
+		if err != nil {
 			return engine.Change{}, false, err
 		}
 		if c.MergeCommit == sha {
