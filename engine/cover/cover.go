@@ -34,6 +34,8 @@ type Merge struct {
 	Held map[string]string
 	// Lacks says by member which owner or waiver this plan lacks.
 	Lacks map[string]string
+	// Unwaived describes, by their IDs, denials that lack a waiver and are not in Lacks. They stop only a plan that has them too.
+	Unwaived map[string]string
 	// Owners has, by member, those who approved as its owners. They need not be among the Approvers.
 	Owners map[string][]string
 	// Includes are the merges in this plan that have no valid approval of their own. Each must
@@ -64,6 +66,10 @@ type Included struct {
 	Members []string // those whose inputs it changed; nil means any
 	// Deployed reports that it had nothing to apply, and that its members have passed it.
 	Deployed bool
+	// Cleared are those of Authors who count all the same, because the merge has its own valid approval.
+	Cleared []string
+	// Needs has the keys of the owners and waivers that its own plan needed. It is nil if they are not known.
+	Needs []string
 }
 
 // Changed reports whether the merge changed a member.
@@ -74,7 +80,8 @@ func (i Included) Changed(member string) bool {
 // ApprovedBy reports whether a quorum of the approvers, and at least one, did not write the merge.
 func (i Included) ApprovedBy(approvers []string, quorum int) bool {
 	outsiders := slices.DeleteFunc(slices.Clone(approvers), func(approver string) bool {
-		return slices.ContainsFunc(i.Authors, func(author string) bool { return strings.EqualFold(author, approver) })
+		same := func(author string) bool { return strings.EqualFold(author, approver) }
+		return slices.ContainsFunc(i.Authors, same) && !slices.ContainsFunc(i.Cleared, same)
 	})
 	return len(outsiders) >= max(1, quorum)
 }
@@ -162,8 +169,8 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 	if reason != "" && !behind {
 		return refuse(CodeOtherEffects, reason)
 	}
-	if reason := m.newObjection(now); reason != "" {
-		return refuse(CodeDenied, reason)
+	if v := m.unwaived(now, code); v.Status != "" {
+		return v
 	}
 	// Last, because ending a hold does not help a member that is uncovered anyway.
 	for _, plan := range append([]*Merge{m}, m.older...) {

@@ -18,26 +18,46 @@ func (s Side) Objections(member string) []terraform.Objection {
 	return nil
 }
 
-// newObjection describes an objection that no approved plan had, and so nobody has waived.
-func (m *Merge) newObjection(now memberPlan) string {
+// WithoutDenials returns the side as if every policy had passed.
+func (s Side) WithoutDenials() Side {
+	return s.withEvidence(func(_ string, e *terraform.Evidence) {
+		e.Objections = slices.DeleteFunc(slices.Clone(e.Objections), terraform.Objection.ByPolicy)
+	})
+}
+
+// unwaived refuses the first objection against a fresh plan that no approved plan answers, or returns the zero Verdict.
+// code, which may be nil, approves its source.
+func (m *Merge) unwaived(now memberPlan, code *Merge) Verdict {
 	if now.evidence == nil {
-		return ""
+		return Verdict{}
 	}
 	member := now.Member.Member
-	known := m.Objections(member)
-	for _, older := range m.older {
-		known = slices.Concat(known, older.Objections(member))
-	}
+	plans := append([]*Merge{m}, m.older...)
+	used := append(slices.Clip(plans), code)
 	for _, o := range now.evidence.Objections {
+		answers := func(p *Merge) bool {
+			return slices.ContainsFunc(p.Objections(member), o.Equal) && (o.Change || len(plans) == 1 || p.coversAlone(now))
+		}
+		lacking := slices.IndexFunc(used, func(p *Merge) bool { return p != nil && p.Unwaived[o.ID(member)] != "" })
 		switch {
-		case slices.ContainsFunc(known, o.Equal):
+		case lacking >= 0:
+			return refuse(CodeNoOwner, used[lacking].Unwaived[o.ID(member)])
+		case slices.ContainsFunc(plans, answers):
 		case o.Change:
-			return "the approved plan did not have this change to " + o.Rule
+			return refuse(CodeDenied, "the approved plan did not have this change to "+o.Rule)
 		default:
-			return "policy " + o.Rule + " denies it: " + o.Message
+			return refuse(CodeDenied, "policy "+o.Rule+" denies it: "+o.Message)
 		}
 	}
-	return ""
+	return Verdict{}
+}
+
+// coversAlone reports whether a plan showed every fresh effect. Approvals add up, but waivers do not: a denial
+// can have the same message for a larger plan.
+func (m *Merge) coversAlone(now memberPlan) bool {
+	alone := *m
+	alone.older = nil
+	return alone.effects(m.plan(now.Member.Member), now) == ""
 }
 
 // Idle reports whether a member's plan is complete and shows no change.

@@ -29,6 +29,8 @@ type Need struct {
 	Idle bool `json:"idle,omitempty"`
 	// Given are the people who count so far.
 	Given []string `json:"given,omitempty"`
+	// NotBy names a merge that too many of them wrote.
+	NotBy string `json:"notBy,omitempty"`
 	// NoForge reports that the members of its teams could not be read.
 	NoForge bool `json:"noForge,omitempty"`
 }
@@ -36,6 +38,9 @@ type Need struct {
 // String describes a need that is not met.
 func (n Need) String() string {
 	who := fmt.Sprintf("%d of %s", n.Count, cmp.Or(strings.Join(n.Owners, ", "), "the environment's approvers"))
+	if n.NotBy != "" {
+		who += " who did not write " + n.NotBy
+	}
 	if len(n.Given) > 0 {
 		who += " (so far " + strings.Join(n.Given, ", ") + ")"
 	}

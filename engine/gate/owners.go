@@ -19,6 +19,8 @@ type Owners struct {
 	NeedsOf func(Record) []Need
 	// Related are the lines of Query.Related.
 	Related []Record
+	// Below are the unapproved merges in the plan of a pull request. Each needs owners who did not write it.
+	Below []cover.Included
 	// ByMember lets the gate open with needs that are not met. The caller must honour Verdict.Lacks.
 	ByMember bool
 	// Offline assumes that people were in the teams, and were the administrators, that their acts need.
@@ -100,19 +102,13 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 	}
 	ballots := q.endorsers(f)
 	for _, n := range needs {
-		var given []Endorsement
-		var keys []string
-		overridden := false
-		for _, b := range ballots {
-			who := canonical(b.ResolvedBy)
-			override := !n.Denied && b.Waives != ""
-			counted := slices.Contains(n.Given, who) || b.key != "" && slices.Contains(keys, b.key)
-			if (counted || b.onlyRules || q.wroteAll(who, n.Member)) && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
-				continue
-			}
-			given, n.Given, keys, overridden = append(given, Endorsement{*b.Record, n}), append(n.Given, who), append(keys, b.key), overridden || override
+		given, overridden := q.endorsements(f, n, ballots, subjects)
+		n.Given = endorsersOf(given)
+		enough := len(given) >= max(1, n.Count)
+		if enough {
+			n.NotBy = q.wroteTooMuch(f, n, subjects)
 		}
-		if overridden || len(given) >= max(1, n.Count) {
+		if overridden || enough && n.NotBy == "" {
 			met = append(met, given...)
 		} else {
 			n.NoForge = f.Approvers.Forge == nil && !f.Owners.Offline && hasTeam(n.Owners)
@@ -122,10 +118,27 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 	return unmet, met
 }
 
-// wroteAll applies the review rule to one member of a gate whose members have different authors.
-func (q Query) wroteAll(who, member string) bool {
-	own := slices.DeleteFunc(slices.Clone(q.merges), func(m cover.Included) bool { return !m.Changed(member) })
-	return len(own) > 0 && !slices.ContainsFunc(own, func(m cover.Included) bool { return m.ApprovedBy([]string{who}, 1) })
+// endorsements returns the ballots that count for a need. overridden reports an administrator's waiver of it.
+func (q Query) endorsements(f Facts, n Need, ballots []ballot, subjects []Record) (given []Endorsement, overridden bool) {
+	var keys []string
+	for _, b := range ballots {
+		override := !n.Denied && b.Waives != ""
+		counted := slices.Contains(endorsersOf(given), canonical(b.ResolvedBy)) || b.key != "" && slices.Contains(keys, b.key)
+		if (counted || b.onlyRules) && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
+			continue
+		}
+		given = append(given, Endorsement{*b.Record, n})
+		keys = append(keys, b.key)
+		overridden = overridden || override
+	}
+	return given, overridden
+}
+
+func endorsersOf(given []Endorsement) (names []string) {
+	for _, e := range given {
+		names = append(names, canonical(e.ResolvedBy))
+	}
+	return names
 }
 
 // saw reports whether an act is for the member's plan that has a need. No signature covers a record's own fingerprints.
@@ -193,6 +206,7 @@ func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 		subjects = append(subjects, *v.Basis)
 	}
 	unmet, met := q.meet(f, needs, subjects...)
+	v.unmet = unmet
 	v.Endorsed, v.Lacks = met, map[string]string{}
 	for _, n := range unmet {
 		if v.Lacks[n.Member] = cmp.Or(v.Lacks[n.Member], n.String()); !n.Idle {

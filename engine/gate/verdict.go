@@ -68,6 +68,7 @@ type Verdict struct {
 	Endorsed []Endorsement
 	Lacks    map[string]string
 
+	unmet  []Need // Missing, with those of idle members
 	quorum int
 	joint  bool // see cover.Pull
 }

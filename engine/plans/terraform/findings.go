@@ -34,6 +34,12 @@ type Objection struct {
 	Change  bool     `json:"change,omitempty"`
 }
 
+// SameObjectRule denies the destroy of an object that a new root creates.
+const SameObjectRule = "same-object"
+
+// ByPolicy reports whether an objection follows from the member's plan alone, so that a plan without it is free of it.
+func (o Objection) ByPolicy() bool { return !o.Change && o.Rule != SameObjectRule }
+
 // ID is the name of a member's objection in a waiver.
 func (o Objection) ID(member string) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", member, o.Rule, o.Message)))
