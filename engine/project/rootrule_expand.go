@@ -31,7 +31,8 @@ type Tree struct {
 type Expansion struct {
 	tree       Tree
 	sources    map[string]bool
-	passedOver map[string]bool // names of roots that something else replaces
+	lists      map[string][]string // by root, the files that its rule repeats over
+	passedOver map[string]bool     // names of roots that something else replaces
 	warnings   []string
 }
 
@@ -66,7 +67,7 @@ func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 		reader: &reader{code: CodeConfigInvalid, file: c.File}, Terraform: t, dir: dir,
 		explicit: map[string][]Root{}, earlier: map[[2]string][]Root{}, parsed: map[string]*Node{}, tokens: map[*Node][][]int{},
 	}
-	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, passedOver: map[string]bool{}}
+	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, lists: map[string][]string{}, passedOver: map[string]bool{}}
 	for _, file := range tree.Sources {
 		t.Expansion.sources[file] = true
 	}
@@ -86,6 +87,7 @@ type instance struct {
 	path, dir string
 	names     []string // of values, in order
 	values    map[string]binding
+	lists     []string // the files that its items are from
 }
 
 // binding is the value of a placeholder. An item of an object has its key as text.
@@ -155,6 +157,9 @@ func (x *expander) repeat(rule RootRule, in instance, rest []repetition) error {
 		return nil
 	}
 	items, err := x.itemsOf(rule, in, rest[0])
+	if len(items) > 0 && rest[0].items == nil {
+		in.lists = append(slices.Clip(in.lists), path.Join(x.dir, x.fill(rule, in, rest[0].file).Text))
+	}
 	for i := 0; i < len(items) && err == nil && len(x.problems) == 0; i++ {
 		err = x.repeat(rule, in.with(rest[0].name, items[i]), rest[1:])
 	}
@@ -265,6 +270,9 @@ func (x *expander) add(rule RootRule, in instance) {
 	}
 	root, _ := x.root(Field{Name: x.name(rule, in, entry), Line: rule.node.Line, Value: entry}, rule.field, x.Binary)
 	root.Origin = Origin{Rule: rule.field, Path: in.path, Text: rule.text}
+	if len(in.lists) > 0 {
+		x.Expansion.lists[root.Name] = append(x.Expansion.lists[root.Name], in.lists...)
+	}
 	for i := range x.problems {
 		if in.path != "" {
 			x.problems[i].Message += " (for " + clip(in.path) + ")"

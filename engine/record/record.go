@@ -73,8 +73,14 @@ type Merge struct {
 	RulesWaivedBy []string `json:"rulesWaivedBy,omitempty"`
 	// SameCode has the unapproved members in which the commit changed only comments and spacing.
 	SameCode map[string]SameCode `json:"sameCode,omitempty"`
-	// Reviewed are the unapproved members with nothing to apply whose code has enough approving reviews.
+	// Reviewed are the unapproved members with nothing to apply whose code had enough approving reviews.
+	// Only earlier releases write it.
 	Reviewed []string `json:"reviewed,omitempty"`
+	// Adopted has, by root, the earlier merges whose code the root begins to use with this commit, while other
+	// roots have yet to run it.
+	Adopted map[string][]IdleMerge `json:"adopted,omitempty"`
+	// Needs has the keys of the owners and waivers that the commit's own plan needed. It is nil if they are not known.
+	Needs []string `json:"needs,omitzero"`
 	// Own is nil if the merge's changes are not listed.
 	Own OwnChanges `json:"own,omitzero"`
 }

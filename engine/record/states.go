@@ -30,6 +30,10 @@ type IdleMerge struct {
 	// Unreviewed reports that nobody approved it. Only then are its Authors listed.
 	Unreviewed bool     `json:"unreviewed,omitempty"`
 	Authors    []string `json:"authors,omitempty"`
+	// Needs is Merge.Needs of an unreviewed one.
+	Needs []string `json:"needs,omitempty"`
+	// Adopted reports that the root got this code from a later merge; see Merge.Adopted.
+	Adopted bool `json:"adopted,omitempty"`
 }
 
 // State is one root's entry in States.

@@ -142,6 +142,8 @@ type Approval struct {
 	Rejected []gate.Rejection `json:"rejected,omitempty"`
 	// Includes are the unapplied merges that a pull request's plan includes, newest first.
 	Includes []Merge `json:"includes,omitempty"`
+	// Unreviewed are the other merges whose code that plan would run, and that have no valid approval.
+	Unreviewed []Unreviewed `json:"unreviewed,omitempty"`
 	// Missing are the owners and waivers that the plan lacks, of all its Needs.
 	Missing []gate.Need `json:"missing,omitempty"`
 	Needs   []gate.Need `json:"-"`
