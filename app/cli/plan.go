@@ -78,9 +78,11 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	p.Policy.ReviewRules = p.Policy.ReviewRules || o.RequireReview
 	p.Policy.Env.ApplyOnMerge = p.Policy.Env.ApplyOnMerge || o.ApplyOnMerge
 	if p.Report.Status == report.Planned {
-		if p.Report.Approval, err = approving.PullApproval(ctx, st, c.site, p, pull); err != nil {
+		approval, err := approving.PullApproval(ctx, st, c.site, p, pull)
+		if err != nil {
 			h.warnf("the approval cannot be read and is shown as pending: %v", err)
 		}
+		p.Report.SetApproval(approval)
 	}
 	return h.finishPlan(ctx, c, o, plannedPull{plan: p, trust: trust, target: where, baseTip: baseTip, notIsolated: runs.notIsolated()})
 }

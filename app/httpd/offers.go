@@ -100,6 +100,9 @@ func (w wording) needs(missing []gate.Need) (needs []web.Need) {
 		if n.Count > 1 {
 			who = fmt.Sprintf("%d of %s", n.Count, cmp.Or(strings.Join(w.names(n.Owners), ", "), "the approvers"))
 		}
+		if n.NotBy != "" {
+			who += " who did not write " + n.NotBy
+		}
 		if len(n.Given) > 0 {
 			who += " (so far " + strings.Join(w.names(n.Given), ", ") + ")"
 		}

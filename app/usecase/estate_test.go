@@ -76,8 +76,6 @@ type memoryForge struct {
 
 	pulls    map[int]*engine.Change
 	comments []forges.Comment
-	// reviewed is the commit of every review.
-	reviewed string
 }
 
 type noJournal struct{}
@@ -140,8 +138,9 @@ func (e *estate) plan(number int) PullPlan {
 	e.check(site.FetchHead(e.t.Context(), number, head))
 	plans, _, err := e.PlanPull(e.t.Context(), PullInput{Site: site, Head: head, BaseTip: e.tip, BaseBranch: "main", Number: number, Dir: e.t.TempDir()})
 	e.check(err)
-	plans[0].Report.Approval, err = e.PullApproval(e.t.Context(), site, plans[0], func() (engine.Change, error) { return *e.forge.pulls[number], nil })
+	approval, err := e.PullApproval(e.t.Context(), site, plans[0], func() (engine.Change, error) { return *e.forge.pulls[number], nil })
 	e.check(err)
+	plans[0].Report.SetApproval(approval)
 	return plans[0]
 }
 
@@ -283,7 +282,7 @@ func (p *valuePlanner) Apply(_ context.Context, plan engine.Planned, _ engine.Si
 // Reviews has an approving review by everyone.
 func (f *memoryForge) Reviews(context.Context, engine.Repo, int) (all []forges.ReviewVerdict, _ error) {
 	for _, login := range []string{"alice", "bob", "carol"} {
-		all = append(all, forges.ReviewVerdict{Author: engine.Actor{Login: login}, State: "APPROVED", Commit: f.reviewed})
+		all = append(all, forges.ReviewVerdict{Author: engine.Actor{Login: login}, State: "APPROVED"})
 	}
 	return all, nil
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -70,12 +72,47 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.ends(0, "11111")
 			e.namesIdle(3, "b = 1", "b = 2", false)
 		},
-		"reviews of its head are enough": func(e *estate) {
-			e.edit(1, rootB, "# b = 1", "# b = 1\n# runs something")
-			e.forge.reviewed = e.forge.pulls[1].Head
-			e.merge(1)
+		"its approval counts until it is revoked": func(e *estate) {
+			e.mergeApproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
 			e.ends(0, "11111")
 			e.namesIdle(2, "b = 1", "b = 2", false)
+			e.approveAndMerge(2)
+			e.revoke("pr-1")
+			a := e.waits("111", cover.CodeHeld)
+			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
+			e.check(e.approveRoot("alice", "", a))
+			e.ends(0, "11121")
+			e.namesIdle(3, "b = 2", "b = 3", false)
+		},
+		"a revocation during the apply that would run it": func(e *estate) {
+			e.mergeApproved(1, rootC, "# c = 1", "# c = 1\n# runs something")
+			e.ends(0, "11111")
+			e.mergeForBoth(2, "= 1", "= 2")
+			e.planner.before = func(string) error {
+				e.revoke("pr-1")
+				return nil
+			}
+			e.ends(3, "11121")
+		},
+		"a plan from before its apply names it afterwards": func(e *estate) {
+			e.mergeUnapproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
+			e.edit(2, rootB, "b = 1", "b = 2")
+			p := e.plan(2)
+			e.ends(0, "11111")
+			now, err := e.PullApproval(e.t.Context(), e.site(), p, func() (engine.Change, error) { return *e.forge.pulls[2], nil })
+			if err != nil || len(p.Report.Approval.Includes) != 1 || len(now.Unreviewed) != 1 {
+				e.t.Errorf("before: %+v; after: %+v, %v", p.Report.Approval, now, err)
+			}
+		},
+		"a plan from before its record names it": func(e *estate) {
+			e.ends(0, "11111")
+			e.push(rootB, "# b = 1", "# b = 1\n# runs something")
+			e.edit(1, rootB, "b = 1", "b = 2")
+			e.edit(2, rootC, "c = 1", "c = 2")
+			e.contains(strings.Join(e.plan(1).Report.Warnings, ""), "changed b, and is not recorded yet")
+			if named := e.plan(2).Report.Approval.Unreviewed; len(named) > 0 {
+				e.t.Errorf("the plan of another root names %+v", named)
+			}
 		},
 		"it follows the root's state": func(e *estate) {
 			e.passIdle()

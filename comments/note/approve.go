@@ -57,7 +57,8 @@ func needsApproval(in Input) bool {
 func approveBlock(in Input) string {
 	r := in.Report
 	var b strings.Builder
-	if needsApproval(in) && !r.Digest.IsZero() {
+	switch {
+	case needsApproval(in) && !r.Digest.IsZero():
 		holes := ""
 		if in.whyNobody() == "" {
 			holes = CoversNothing(holesOf(r))
@@ -71,14 +72,30 @@ func approveBlock(in Input) string {
 			fmt.Fprintf(&b, "Approved by %s; %s missing.\n", nameList(people(r.Approval.ApprovedBy), 10), plural(missing(in), "approval"))
 		}
 		b.WriteString(whyNotApproved(r) + end + holes) // a revocation or an approval does not change the holes
-	} else if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned {
+	case r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned:
 		open, end := in.approvalMarks()
 		b.WriteString(open + approvedLine(r) + approvalLimits(r) + end)
+	default:
+		b.WriteString(in.optionalApproval())
 	}
 	if b.Len() > 0 {
 		b.WriteString("\n")
 	}
 	return b.String()
+}
+
+// optionalApproval offers the line of a pull request's empty plan, or returns "".
+func (in Input) optionalApproval() string {
+	r := in.Report
+	if !in.NothingDue || in.Progress != "" || r.Stage != report.Plan || r.Status != report.Planned || r.Digest.IsZero() || len(r.Members) == 0 || in.whyNobody() != "" {
+		return ""
+	}
+	why := "If this change merges without an approval, other pull requests for the same roots must be approved again."
+	if in.ByReview {
+		why += " Press **Approve** to prevent that."
+		in.ByReview = false // the line is folded already
+	}
+	return "<details><summary>Optional: approve the code</summary>\n\n" + why + "\n\n" + in.toApprove(exactly, r.Line()) + "\n</details>\n"
 }
 
 func approvedLine(r report.Report) string {

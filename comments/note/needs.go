@@ -85,6 +85,9 @@ func (in Input) needsList(approve string) string {
 		if n.Owners != nil {
 			who = fmt.Sprintf("%d of %s", n.Count, nameList(handles(n.Owners), 10))
 		}
+		if n.NotBy != "" {
+			who += " who did not write " + Inline(n.NotBy)
+		}
 		if len(n.Given) > 0 {
 			who += " (so far " + nameList(people(n.Given), 10) + ")"
 		}

@@ -24,8 +24,8 @@ var byRoot = []mutant{
 	{name: "a fan-out's gate is checked once for a wave", function: "start", old: "passed: r.passed,", new: "", killers: "./app/usecase", run: "TestARunResumes"},
 	{name: "a component's gate is not checked after the wait for a worker", function: "CheckGates", old: "err != nil || !open", new: "err != nil || !open && false", killers: "./app/usecase", run: "TestARunResumes"},
 	{name: "a freeze does not follow the state", function: "followFreeze", old: "slices.Contains(frozen, root.State)", new: "len(frozen) < 0", killers: "./app/internal/rules/rootstate", run: "TestRecordsFollow"},
-	{name: "code that passed with an empty plan counts as tried", function: "untried", old: "idle.Commit == m.Commit", new: "false", killers: "./app/internal/rules/rootstate", run: "TestWhatARootAwaits"},
+	{name: "code that passed with an empty plan counts as tried", function: "untried", old: "indexOfIdle(past.Idle[root].Merges, m.Commit) >= 0", new: "false", killers: "./app/internal/rules/rootstate", run: "TestWhatARootAwaits"},
 	{name: "an approval from before a revocation counts", function: "voided", old: "p.Timestamp <= v.Timestamp", new: "false", killers: "./app/internal/rules/rootstate", run: "TestVoidedApprovals"},
-	{name: "an empty plan reviews its code", function: "idle", old: "!a.isReviewed(past, m, root)", new: "false", killers: "./app/internal/rules/rootstate", run: "TestIdleMerges"},
+	{name: "an empty plan reviews its code", function: "asIdle", old: "!a.isReviewed(past, m, root)", new: "false", killers: "./app/internal/rules/rootstate", run: "TestIdleMerges"},
 	{name: "a follow-up may change another object", function: "followsUp", old: " && first.made(now)", new: "", killers: "./engine/cover", run: "TestAPlanOnTopOfAMerge"},
 }

@@ -17,7 +17,7 @@ var environments = []mutant{
 		old: "t.absent = !declared;", new: "t.absent = !declared && t.Done;", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
-		name: "environment: a trial that was disabled before the merge is skipped", function: "LostSince",
+		name: "environment: a trial that was disabled before the merge is skipped", function: "lostSince",
 		old: "commit == m.Base", new: "true", killers: "./app/usecase", run: "TestWhatEarlierEnvironmentsHoldUp",
 	},
 	{

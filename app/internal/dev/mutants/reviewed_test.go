@@ -10,7 +10,7 @@ var reviewed = []mutant{
 	},
 	{
 		name: "review: it may come before the plan", function: "refuses",
-		old: "case slices.Contains(h.Early, review.ID):", new: "case false:", killers: "./app/internal/loop/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		old: "slices.Contains(h.Early, review.ID)", new: "false", killers: "./app/internal/loop/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
 		name: "review: a second plan replaces the first", function: "add",

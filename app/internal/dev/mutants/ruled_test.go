@@ -4,12 +4,16 @@ package mutants
 
 // ruled break policies and owners.
 var ruled = []mutant{
-	{name: "one owner counts twice", function: "meet", old: "slices.Contains(n.Given, who)", new: "false", killers: "./engine/gate"},
+	{name: "one owner counts twice", function: "endorsements", old: "slices.Contains(endorsersOf(given), canonical(b.ResolvedBy))", new: "false", killers: "./engine/gate"},
 	{name: "an owner approves another plan of the root", function: "saw", old: "then.Fingerprint == n.Fingerprint", new: "then.Member == n.Member", killers: "./engine/gate"},
 	{name: "a waiver is for every finding", function: "MayMeet", old: "r.Waives != n.Finding", new: `r.Waives == ""`, killers: "./engine/gate"},
 	{name: "a revoked waiver counts at another gate", function: "relatedActs", old: "l.Timestamp >= r.Timestamp", new: "false", killers: "./engine/gate"},
 	{name: "roots of two credentials entries are grouped", function: "settle", old: "&& g.sameCredentials(i, j)", new: "", killers: "./engine/compose"},
-	{name: "a new denial is covered", function: "newObjection", old: "now.evidence == nil", new: "true", killers: "./engine/gate"},
+	{name: "a new denial is covered", function: "unwaived", old: "now.evidence == nil", new: "true", killers: "./engine/gate"},
+	{name: "waivers add up", function: "unwaived", old: "len(plans) == 1", new: "true", killers: "./app/usecase", run: "TestOnlyTheFreshPlansDenialsCount"},
+	{name: "an owner counts for their own merge", function: "meet", old: `n.NotBy == ""`, new: "true", killers: "./engine/gate"},
+	{name: "a new root has no past", function: "Adopt", old: "len(commits) == 0", new: "true", killers: "./app/usecase", run: "TestARootCarriesWhatItBeginsToUse"},
+	{name: "dev may roll a setting back", function: "inSettings", old: "len(restored) > 0", new: "false", killers: "./app/usecase", run: "TestSettingsThatAnEarlierEnvironmentDrops"},
 	{name: "a merge approves in any environment", function: "ineligible", old: "!q.Rule.MergeApproves", new: "false", killers: "./engine/gate"},
 	{name: "a changed file needs no owner", function: "needsOf", old: "p.ChangedInputs(m.Member)", new: "nil", killers: "./engine/gate"},
 	{name: "a later merge stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Equal(asked.Owners, n.Owners)", new: "true", killers: "./app/internal/rules/rootstate"},

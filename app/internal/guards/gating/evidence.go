@@ -111,6 +111,9 @@ type Origin struct {
 	Changed []string `json:"changed,omitempty"`
 	// Renamed has the new name of each root or command that Head renames.
 	Renamed map[string]string `json:"renamed,omitempty"`
+	// Uses has, by root, the commits up to Base that edited inputs which are new to it, and whose code has not run
+	// everywhere. It also has those that edited any of its inputs and had no record yet.
+	Uses map[string][]string `json:"uses,omitempty"`
 	// Rules is the key of the policies and owners that checked the plan.
 	Rules string `json:"rules,omitempty"`
 }

@@ -152,6 +152,9 @@ func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
 	plan.Revoked = !v.Open
 	plan.Invalid = v.Message
 	plan.Lacks = v.Lacks
+	if !plan.AtGate {
+		plan.Lacks, plan.Unwaived = v.ForMerge()
+	}
 	plan.Approvers = gate.Names(v.Counted)
 	plan.Reviewers = v.Reviewers
 	plan.Quorum = r.Policy.Rule(plan.Op, plan.Gate).MinApprovals

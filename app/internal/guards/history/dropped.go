@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -38,7 +40,7 @@ func (r *pastReader) lostBeforeMerges(ctx context.Context, approved []cover.Merg
 			continue
 		}
 		for _, env := range r.Planned.Earlier {
-			if root := r.edits.LostSince(ctx, env.Name, plan.Base, r.merges[i]); root != "" {
+			if root := r.lostSince(ctx, env.Name, plan.Base, r.merges[i]); root != "" {
 				lost[plan.Commit] = rootstate.LostRoot{Name: root, Env: env.Name}
 				break
 			}
@@ -70,7 +72,7 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 	head := d.Planned.Commit
 	changed := d.env.Merges[d.merge.Commit].Changed
 	for _, member := range changed {
-		switch lost, isCommand := d.edits.Lost(ctx, d.env.Name, member, d.merge.Commit, head); {
+		switch lost, isCommand := d.lost(ctx, d.env.Name, member, d.merge.Commit, head); {
 		case lost && !isCommand:
 			return d.lastToChange(ctx, head, nil), fmt.Sprintf("disabled or removed %s in %s", member, d.env.Name)
 		case lost:
@@ -79,18 +81,63 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 			}
 		}
 	}
+	for _, member := range lists.Without(changed, []string{project.RulesMember}) {
+		if by, how = d.inSettings(ctx, member); how != "" {
+			return by, how
+		}
+	}
+	return d.inFiles(ctx, changed)
+}
+
+// inSettings is find for the settings of a member.
+func (d drop) inSettings(ctx context.Context, member string) (by record.Merge, how string) {
+	since := func(env, name, commit string) rootstate.SettingsEdit {
+		return d.edits.Settings(ctx, record.Merge{Base: d.merge.Commit, Commit: commit}, env, name)
+	}
+	edit := d.edits.Settings(ctx, d.merge, d.env.Name, member)
+	if len(edit.Paths()) == 0 {
+		return by, ""
+	}
+	// A value that has since been replaced in this root too is not the merge's any more.
+	head := d.Planned.Commit
+	replaced := lists.Among(d.edits.Settings(ctx, d.merge, d.Records.env, d.root).Paths(), since(d.Records.env, d.root, head).Paths())
+	now := since(d.env.Name, member, head)
+	if restored := lists.Without(edit.RestoredBy(now), replaced); len(restored) > 0 {
+		return d.lastToSet(ctx, head, member, restored), d.reverted()
+	}
+	if d.finished == "" {
+		return by, ""
+	}
+	tried := since(d.env.Name, member, d.finished)
+	if altered := lists.Without(lists.Among(edit.Paths(), tried.Paths()), replaced); len(altered) > 0 {
+		return d.alteredBy(d.lastToSet(ctx, d.finished, member, altered))
+	}
+	return by, ""
+}
+
+func (d drop) reverted() string { return "reverted them in " + d.env.Name }
+
+// alteredBy does not count a merge that changed the root too, because its plan showed the result.
+func (d drop) alteredBy(m record.Merge) (by record.Merge, how string) {
+	if rootstate.Concerns(m, d.root, nil) == rootstate.Direct {
+		return by, ""
+	}
+	return m, "changed them in " + d.env.Name + " before they applied there"
+}
+
+// inFiles is find for the input files of some members.
+func (d drop) inFiles(ctx context.Context, changed []string) (by record.Merge, how string) {
+	head := d.Planned.Commit
 	// What the root shares with that environment has changed for both.
 	files := lists.Without(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, append([]string{d.root}, lists.Among(d.Planned.Upstream[d.root], d.Planned.Roots)...)...))
 	if restored := d.edits.Restored(ctx, d.merge, head, files); len(restored) > 0 {
-		return d.lastToChange(ctx, head, restored), "reverted them in " + d.env.Name
+		return d.lastToChange(ctx, head, restored), d.reverted()
 	}
 	if d.finished == "" {
 		return by, ""
 	}
 	if altered := d.edits.Altered(ctx, d.merge, d.finished, files); len(altered) > 0 {
-		if by = d.lastToChange(ctx, d.finished, altered); rootstate.Concerns(by, d.root, nil) != rootstate.Direct {
-			return by, "changed them in " + d.env.Name + " before they applied there"
-		}
+		return d.alteredBy(d.lastToChange(ctx, d.finished, altered))
 	}
 	return by, ""
 }
@@ -98,7 +145,7 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 // skippedCheck reports whether a command was removed before it had passed with the merge, and nobody approved that.
 func (d drop) skippedCheck(ctx context.Context, command string) (by record.Merge, skipped bool) {
 	at := cmp.Or(d.finished, d.Planned.Commit)
-	lost, _ := d.edits.Lost(ctx, d.env.Name, command, d.merge.Commit, at)
+	lost, _ := d.lost(ctx, d.env.Name, command, d.merge.Commit, at)
 	by = d.lastToChange(ctx, at, nil)
 	there, err := d.Records.other(d.env.Name).merge(by.Commit)
 	d.err = cmp.Or(d.err, err)
@@ -116,6 +163,16 @@ func (d drop) lastToChange(ctx context.Context, upTo string, files []string) rec
 	return record.Merge{Commit: d.Planned.Commit}
 }
 
+// lastToSet is lastToChange for some settings of a member.
+func (d drop) lastToSet(ctx context.Context, upTo, member string, paths []string) record.Merge {
+	for _, l := range d.landingsSince(upTo) {
+		if len(lists.Among(paths, d.edits.Settings(ctx, l, d.env.Name, member).Paths())) > 0 {
+			return l
+		}
+	}
+	return record.Merge{Commit: d.Planned.Commit}
+}
+
 // landingsSince returns the merges after the dropped one, newest first.
 func (d drop) landingsSince(upTo string) (merges []record.Merge) {
 	landings, err := d.Records.Landings(repository.Between(d.Line, upTo, d.merge.Commit))
@@ -124,4 +181,30 @@ func (d drop) landingsSince(upTo string) (merges []record.Merge) {
 		merges = append(merges, *cmp.Or(l.Merge, &record.Merge{Commit: l.To, Base: l.From}))
 	}
 	return merges
+}
+
+// lost calls Project.Lost.
+func (r *pastReader) lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool) {
+	lost, isCommand, err := r.Project.Lost(ctx, env, member, from, to)
+	r.edits.note(err)
+	return lost, isCommand
+}
+
+// lostSince returns a root whose code a merge changed, and that an environment lost between an earlier commit
+// and the merge's base, or "".
+func (r *pastReader) lostSince(ctx context.Context, env, commit string, m record.Merge) string {
+	if commit == m.Base || len(r.edits.Declarations(ctx, record.Merge{Base: commit, Commit: m.Base})) == 0 {
+		return ""
+	}
+	then, err := r.Project.InputsAt(ctx, env, commit)
+	r.edits.note(err)
+	for _, name := range slices.Sorted(maps.Keys(then)) {
+		if len(r.edits.codeIn(ctx, m, then[name])) == 0 {
+			continue
+		}
+		if lost, isCommand := r.lost(ctx, env, name, commit, m.Base); lost && !isCommand {
+			return name
+		}
+	}
+	return ""
 }

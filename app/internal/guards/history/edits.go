@@ -6,10 +6,10 @@ import (
 	"context"
 	"errors"
 	"hash/fnv"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -43,14 +43,21 @@ func CodeAmong(ctx context.Context, clone *git.Clone, inputs *tfscan.Inputs, edi
 	return codeAmong(inputs, edited, func(file string) bool { return onlyLayout(ctx, clone, file, from, to) })
 }
 
+// Code tells what the members of a plan are made from.
+type Code interface {
+	// Inputs returns the present input files of each member, of any environment.
+	Inputs() map[string]*tfscan.Inputs
+	// Declares reports whether a file can change the settings of a member.
+	Declares(file string) bool
+	// Settings returns a member's at two commits, under any name. It returns none if either commit has no valid project.
+	Settings(ctx context.Context, env, member, from, to string) (rootstate.SettingsEdit, error)
+}
+
 // Project tells what a project declares, at the commit that is planned and at earlier ones.
 type Project interface {
-	// Inputs returns the present inputs of each member, of any environment.
-	Inputs() map[string]*tfscan.Inputs
-	// InputsAt returns those of each root at a commit. It returns none if the project is not valid there.
-	InputsAt(ctx context.Context, commit string) (map[string]*tfscan.Inputs, error)
-	// Declares reports whether a file is a part of the declaration.
-	Declares(file string) bool
+	Code
+	// InputsAt returns those of each member that an environment applies at a commit. It returns none if the project is not valid there.
+	InputsAt(ctx context.Context, env, commit string) (map[string]*tfscan.Inputs, error)
 	// Lost reports whether a member that an environment had at one commit is disabled or gone at a later one,
 	// under any name. isCommand describes the member.
 	Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool, err error)
@@ -61,7 +68,8 @@ type Project interface {
 type edits struct {
 	Err error
 
-	project Project
+	code    Code
+	env     string
 	clone   *git.Clone
 	inputs  map[string]*tfscan.Inputs
 	changed map[[2]string][]string
@@ -70,9 +78,9 @@ type edits struct {
 	replays map[[3]string]string
 }
 
-func newEdits(clone *git.Clone, p Project) *edits {
+func newEdits(clone *git.Clone, code Code, env string) *edits {
 	return &edits{
-		project: p, clone: clone, inputs: p.Inputs(),
+		code: code, env: env, clone: clone, inputs: code.Inputs(),
 		changed: map[[2]string][]string{}, layout: map[[2]string]bool{}, sums: map[[2]string]uint64{}, replays: map[[3]string]string{},
 	}
 }
@@ -113,18 +121,53 @@ func (e *edits) codeIn(ctx context.Context, m record.Merge, inputs *tfscan.Input
 
 // Declarations returns those that a merge changed.
 func (e *edits) Declarations(ctx context.Context, m record.Merge) []string {
-	return slices.DeleteFunc(e.Between(ctx, m.Base, m.Commit), func(file string) bool { return !e.project.Declares(file) })
+	return slices.DeleteFunc(e.Between(ctx, m.Base, m.Commit), func(file string) bool { return !e.code.Declares(file) })
 }
 
-// Reverts reports whether a merge undoes exactly what an earlier one did to some members and to the declarations.
-func (e *edits) Reverts(ctx context.Context, later, earlier record.Merge, members ...string) bool {
-	filesOf := func(m record.Merge) []string {
-		return slices.Sorted(slices.Values(lists.Union(e.Files(ctx, m, members...), e.Declarations(ctx, m))))
+// Settings returns what a merge did to those of a member in an environment. Where they cannot be expanded,
+// the text of the changed declarations takes their place.
+func (e *edits) Settings(ctx context.Context, m record.Merge, env, member string) rootstate.SettingsEdit {
+	files := e.Declarations(ctx, m)
+	if len(files) == 0 {
+		return rootstate.SettingsEdit{}
 	}
+	edit, err := e.code.Settings(ctx, env, member, m.Base, m.Commit)
+	e.note(err)
+	if edit.Before != nil || edit.After != nil {
+		return edit
+	}
+	before, beforeErr := e.clone.ObjectIDs(ctx, m.Base, files...)
+	after, afterErr := e.clone.ObjectIDs(ctx, m.Commit, files...)
+	e.note(errors.Join(beforeErr, afterErr))
+	return rootstate.SettingsEdit{Before: before, After: after}
+}
+
+// Uncancelled leaves out each merge that a later one reverts for a member, together with that one.
+func Uncancelled(ctx context.Context, clone *git.Clone, code Code, env, member string, oldestFirst []record.Merge) ([]record.Merge, error) {
+	e := newEdits(clone, code, env)
+	left := rootstate.Uncancelled(oldestFirst, func(later, earlier record.Merge) bool { return e.Reverts(ctx, later, earlier, member) })
+	return left, e.Err
+}
+
+// Reverts reports whether a merge undoes exactly what an earlier one did to the files and settings of some members.
+func (e *edits) Reverts(ctx context.Context, later, earlier record.Merge, members ...string) bool {
+	filesOf := func(m record.Merge) []string { return slices.Sorted(slices.Values(e.Files(ctx, m, members...))) }
 	files := filesOf(earlier)
-	if len(files) == 0 || !slices.Equal(files, filesOf(later)) {
+	changed := len(files) > 0
+	if !slices.Equal(files, filesOf(later)) || changed && !e.revertsFiles(ctx, later, earlier, files) {
 		return false
 	}
+	for _, member := range members {
+		edit := e.Settings(ctx, earlier, e.env, member)
+		if !e.Settings(ctx, later, e.env, member).Reverts(edit) {
+			return false
+		}
+		changed = changed || len(edit.Paths()) > 0
+	}
+	return changed
+}
+
+func (e *edits) revertsFiles(ctx context.Context, later, earlier record.Merge, files []string) bool {
 	// The sums rule out nearly every pair without starting git.
 	if slices.ContainsFunc(files, func(file string) bool { return e.lineSum(ctx, earlier, file)+e.lineSum(ctx, later, file) != 0 }) {
 		return false
@@ -190,30 +233,4 @@ func (e *edits) Restored(ctx context.Context, m record.Merge, at string, files [
 		return lists.Without(files, e.Between(ctx, at, undone))
 	}
 	return lists.Without(files, e.Between(ctx, m.Base, at))
-}
-
-// Lost calls Project.Lost.
-func (e *edits) Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool) {
-	lost, isCommand, err := e.project.Lost(ctx, env, member, from, to)
-	e.note(err)
-	return lost, isCommand
-}
-
-// LostSince returns a root whose code a merge changed, and that an environment lost between an earlier commit
-// and the merge's base, or "".
-func (e *edits) LostSince(ctx context.Context, env, commit string, m record.Merge) string {
-	if commit == m.Base || len(e.Declarations(ctx, record.Merge{Base: commit, Commit: m.Base})) == 0 {
-		return ""
-	}
-	then, err := e.project.InputsAt(ctx, commit)
-	e.note(err)
-	for _, name := range slices.Sorted(maps.Keys(then)) {
-		if len(e.codeIn(ctx, m, then[name])) == 0 {
-			continue
-		}
-		if lost, _ := e.Lost(ctx, env, name, commit, m.Base); lost {
-			return name
-		}
-	}
-	return ""
 }

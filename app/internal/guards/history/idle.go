@@ -1,19 +1,20 @@
 package history
 
 import (
-	"cmp"
-	"context"
+	"maps"
+	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
 // Idle returns, by root, the merges that it has passed with an empty plan. former are the environments whose
-// states this one has got. roots lists the present roots, and is called only if there is a record to follow.
+// states this one has got. roots, if not nil, lists the present roots. It is called only if there is a record to follow.
 func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[string]record.Idle, error) {
 	var env rootstate.Env
 	for _, name := range append([]string{r.env}, former...) {
@@ -23,34 +24,68 @@ func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[s
 		}
 		env.Inherit(records)
 	}
-	if len(env.States.Idle) > 0 {
+	if len(env.States.Idle) > 0 && roots != nil {
 		env.Follow(roots())
 	}
 	return env.States.Idle, nil
 }
 
-// Unreviewed returns the merges that some roots, or all if roots is nil, have deployed without an approval.
-func (r Records) Unreviewed(roots []string) ([]cover.Included, error) {
-	records, err := repository.ReadStates(r.snap, r.prefix, r.env)
-	return rootstate.Range{}.Unreviewed(records.States.Idle, roots), err
+// NotRun completes the idle merges of a span with those that its roots adopt. One whose approval has been
+// revoked is unreviewed.
+func (r Records) NotRun(span rootstate.Span) (map[string]record.Idle, error) {
+	idle := maps.Clone(span.IdleAndAdopted())
+	merges, err := r.everRevoked(idle)
+	if err != nil || len(merges) == 0 {
+		return idle, err
+	}
+	revoked, err := r.Revocations(merges, nil)
+	merges = slices.DeleteFunc(merges, func(m record.Merge) bool { return revoked[m.Commit].By == "" })
+	for root, passed := range idle {
+		idle[root] = rootstate.WithRevoked(passed, merges)
+	}
+	return idle, err
 }
 
-// UnreviewedInputs returns the inputs that merges changed with an empty plan and without their owners. That
-// code takes effect with the root's next changes.
-func UnreviewedInputs(ctx context.Context, clone *git.Clone, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
-	for _, m := range merges {
-		if !m.Unreviewed {
-			continue
+// everRevoked returns the records of the idle merges whose pull requests have a revocation.
+func (r Records) everRevoked(idle map[string]record.Idle) ([]record.Merge, error) {
+	pulls := map[string]int{}
+	for _, passed := range idle {
+		for _, m := range passed.Merges {
+			if m.PR != 0 {
+				pulls[m.Commit] = m.PR
+			}
 		}
-		base := cmp.Or(m.Base, m.Commit+"^")
-		if _, err := clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack it
-			return inputs.Files(), context.Cause(ctx)
-		}
-		edited, err := clone.ChangedFiles(ctx, base, m.Commit)
+	}
+	var commits []string
+	for commit, number := range pulls {
+		lines, err := r.lines(project.OpPull(number, r.member()))
 		if err != nil {
 			return nil, err
 		}
-		changed = append(changed, CodeAmong(ctx, clone, inputs, edited, base, m.Commit)...)
+		if slices.ContainsFunc(lines, func(l gate.Record) bool { return l.RevokedBy != "" }) {
+			commits = append(commits, commit)
+		}
 	}
-	return changed, nil
+	merges, unreadable := r.Merges(commits)
+	if len(unreadable) > 0 {
+		return nil, unreadable[0].Err
+	}
+	return merges, nil
+}
+
+// Unreviewed returns the merges that some roots, or all if roots is nil, have deployed without an approval.
+func (r Records) Unreviewed(roots []string) ([]cover.Included, error) {
+	idle, err := r.NotRunBelow(rootstate.Span{}, gating.Origin{})
+	return rootstate.Range{}.Unreviewed(idle, roots), err
+}
+
+// NotRunBelow is NotRun for the plan of a pull request, given the result of Below.
+func (r Records) NotRunBelow(below rootstate.Span, plan gating.Origin) (_ map[string]record.Idle, err error) {
+	below.Idle, err = r.Idle(nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	below.Idle = below.IdleUnderNewNames(plan.Renamed)
+	below.Idle = rootstate.WithAdopted(below.Idle, below.Adopt(plan.Uses))
+	return r.NotRun(below)
 }

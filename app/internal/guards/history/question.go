@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Question returns the query and the approvers of a gate. doc is the plan at the gate, or nil if it is not known.
@@ -36,12 +38,40 @@ func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Do
 			return reason
 		}
 	}
-	rule, err := ReviewRule(ctx, a.Site, a.Scope, g.Name, doc)
+	rule, err := a.reviewRule(ctx, g, doc)
 	who := a.Site.Approvers(a.Policy.Env, rule)
 	if g.Kind == gates.Component {
 		repository.WithoutOwners(who)
 	}
 	return gating.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
+}
+
+// reviewRule is ReviewRule, where a merge keeps its own valid approval.
+func (a Approvals) reviewRule(ctx context.Context, g gates.Gate, doc *changeset.Document) (*gate.ReviewRule, error) {
+	var failed error
+	a.Scope.Approved = func(m record.Merge) bool {
+		valid, err := a.keepsApproval(ctx, g, m)
+		failed = cmp.Or(failed, err)
+		return valid
+	}
+	rule, err := ReviewRule(ctx, a.Site, a.Scope, g.Name, doc)
+	return rule, cmp.Or(err, failed)
+}
+
+// keepsApproval asks the forge only if the answer matters: when an author of the merge has acted at the gate's op.
+func (a Approvals) keepsApproval(ctx context.Context, g gates.Gate, m record.Merge) (bool, error) {
+	snap, err := a.Site.Ledger.Offline(ctx)
+	if err != nil {
+		return false, err
+	}
+	records := a.records(snap)
+	lines, err := records.lines(g.Op)
+	authors := gates.AuthorsRule(m.Authors)
+	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return authors.Wrote(l.ResolvedBy) }) {
+		return false, err
+	}
+	v, err := CheckMerge(ctx, a.Site, snap, records.prefix, a.Policy, m)
+	return v.Open && len(v.Lacks) == 0, err
 }
 
 // ReviewRule completes [gates.Scope.Review] with the reviews on the forge. Without a reviewed pull request

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -10,10 +11,14 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Revocations returns, by commit, the merges whose pull request was last revoked, not approved.
-func (r Records) Revocations(merges []record.Merge) (map[string]rootstate.Revocation, error) {
+// Revocations returns, by commit, those of some merges and idle merges whose pull request was last revoked, not approved.
+func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle) (map[string]rootstate.Revocation, error) {
+	passed, err := r.everRevoked(idle)
+	if err != nil {
+		return nil, err
+	}
 	revoked := map[string]rootstate.Revocation{}
-	for _, m := range merges {
+	for _, m := range slices.Concat(merges, passed) {
 		if m.PR == nil {
 			continue
 		}

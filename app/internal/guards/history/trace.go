@@ -54,7 +54,7 @@ type pastReader struct {
 
 // Read returns the history of each planned root.
 func (t Trace) Read(ctx context.Context) (Roots, error) {
-	r := &pastReader{Trace: t, edits: newEdits(t.Site.Clone, t.Project)}
+	r := &pastReader{Trace: t, edits: newEdits(t.Site.Clone, t.Project, t.Records.env)}
 	recent, err := r.readRecent()
 	if err != nil {
 		return Roots{}, err
@@ -111,19 +111,31 @@ func (r *pastReader) readMerges(recent []string) (err error) {
 }
 
 func (r *pastReader) code(ctx context.Context) rootstate.Code {
-	uses := func(m record.Merge, root string) bool { return len(r.edits.Files(ctx, m, root)) > 0 }
 	return rootstate.Code{
-		Uses: uses,
-		Changes: func(m record.Merge, root string) bool {
-			if len(r.edits.Declarations(ctx, m)) == 0 {
-				return uses(m, root)
-			}
-			_, err := r.Site.Declaration(ctx, m.Base)
-			return !errors.Is(err, project.ErrNoDeclaration) // what chant adopts counts as reviewed
-		},
+		Uses:    func(m record.Merge, root string) bool { return len(r.edits.Files(ctx, m, root)) > 0 },
+		Changes: func(m record.Merge, root string) bool { return r.changes(ctx, m, root) },
 		Reverts: func(later, earlier record.Merge, roots []string) bool {
 			return r.edits.Reverts(ctx, later, earlier, roots...)
 		},
 		Dropped: func(m record.Merge, root string) rootstate.Void { return r.dropped(ctx, m, root) },
 	}
+}
+
+// changes reports whether a merge edited a root's settings, or its present or deployed input files.
+func (r *pastReader) changes(ctx context.Context, m record.Merge, root string) bool {
+	if len(r.edits.Declarations(ctx, m)) > 0 {
+		if _, err := r.Site.Declaration(ctx, m.Base); errors.Is(err, project.ErrNoDeclaration) {
+			return false // the code from before chant counts as reviewed
+		}
+	}
+	if len(r.edits.Files(ctx, m, root)) > 0 || len(r.edits.Settings(ctx, m, r.Records.env, root).Paths()) > 0 {
+		return true
+	}
+	deployedAt := cmp.Or(r.Planned.Ahead[root], r.Planned.Base)
+	if m.SameCode[root].After != "" || deployedAt == "" {
+		return false
+	}
+	deployed, err := r.Project.InputsAt(ctx, r.Records.env, deployedAt)
+	r.edits.note(err)
+	return deployed[root] != nil && len(r.edits.codeIn(ctx, m, deployed[root])) > 0
 }

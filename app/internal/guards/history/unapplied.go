@@ -105,6 +105,19 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan gating.O
 		}
 	}
 	span.Records = records
+	if env.Base() != "" || len(records) > 0 { // otherwise the commits may be from before chant
+		span.Unrecorded = aboveRecords(line, span)
+	}
 	span.Merges = rootstate.WithNewNames(records, plan.Renamed, span.HasApplied)
 	return span, nil
+}
+
+func aboveRecords(line []git.Commit, span rootstate.Span) (commits []record.Merge) {
+	for _, c := range line[:min(len(line), repository.FirstContact)] {
+		if span.Record(c.SHA) != nil || c.Parent == "" {
+			break
+		}
+		commits = append(commits, record.Merge{Commit: c.SHA, Base: c.Parent})
+	}
+	return commits
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -27,6 +28,8 @@ type history struct {
 	Several map[string][]string `json:"several,omitempty"`
 	// Showing identifies the plan in the note, "" until Early has been read for it.
 	Showing string `json:"showing"`
+	// Named are the commits that the note lists as unapproved. Early is read again when it lists another.
+	Named []string `json:"named,omitempty"`
 	// Early are the reviews that existed by then, Handled those with an outcome.
 	Early   []string `json:"early"`
 	Handled []string `json:"handled"`
@@ -43,9 +46,9 @@ func historyTarget(number int, v view) string {
 	return fmt.Sprintf("history:%d:%s", number, v.note.Marker)
 }
 
-// approvable reports whether the view shows an open pull request's plan with changes.
+// approvable reports whether the view shows an open pull request's plan.
 func (v view) approvable() bool {
-	return v.note.Progress == "" && v.plan.Report.Status == report.Planned && !v.plan.NothingDue
+	return v.note.Progress == "" && v.plan.Report.Status == report.Planned
 }
 
 // showing identifies what a review would approve now, "" for nothing.
@@ -58,8 +61,13 @@ func (v view) showing() string {
 
 // add records that the note is about to show the view, and reports whether h changed.
 func (h *history) add(v view) (changed bool) {
-	if h.Showing != "" && h.Showing != v.showing() {
-		h.Showing, changed = "", true
+	if h.Showing != "" && (h.Showing != v.showing() || h.omits(v)) {
+		h.Showing = ""
+		changed = true
+	}
+	if named := story.Unapproved(v.note.Report.Approval); !slices.Equal(named, h.Named) {
+		h.Named = named
+		changed = true
 	}
 	if v.plan.Report.Status != report.Planned {
 		return changed
@@ -79,6 +87,11 @@ func (h *history) add(v view) (changed bool) {
 		h.Digests[head], h.Several = severalDigests, map[string][]string{head: {shown, now}}
 	}
 	return true
+}
+
+// omits reports whether the view has an unapproved merge that the note has not named.
+func (h *history) omits(v view) bool {
+	return len(lists.Without(story.Unapproved(v.note.Report.Approval), h.Named)) > 0
 }
 
 // doubt says why a review may be meant for changes other than the view's, or is "". The reviewer may have read
@@ -109,6 +122,7 @@ func (v view) isCoveredBy(earlier Plan) bool {
 	}
 	now := story.Reviewed{Side: v.plan.Shown.Side(v.plan.Document), Nothing: planning.OriginOf(v.plan.Shown).Nothing, Includes: v.note.Report.Approval.Includes}
 	now.Inherited = v.note.Story.Inherited
+	now.Below = v.below
 	return now.IsCoveredBy(earlier.Shown.Side(earlier.Document))
 }
 
@@ -123,7 +137,7 @@ func (h *history) refuses(v view, review forges.Review) note.Kind {
 		return doubt
 	case h.Showing != v.showing():
 		return note.ReviewNoHistory
-	case slices.Contains(h.Early, review.ID):
+	case slices.Contains(h.Early, review.ID), h.omits(v):
 		return note.ReviewTooEarly
 	case slices.ContainsFunc(h.Unlisted, func(i unread.Item) bool { return i.Follows(listedReview(review)) }):
 		return note.ReviewTooEarly

@@ -125,3 +125,31 @@ func TestOnlyPlainValidReviewsByPeopleAreTaken(t *testing.T) {
 func (*reviewedForge) Self(context.Context) (engine.Actor, error) {
 	return engine.Actor{ID: 1, Login: "chant"}, nil
 }
+
+func TestAReviewCountsOnlyAfterAnUnapprovedMergeIsNamed(t *testing.T) {
+	t.Parallel()
+	var plain view
+	plain.policy.Env.ApproveOnReview = true
+	plain.plan.Report.Status = report.Planned
+	plain.plan.Report.Digest, _ = digest.Of("plan", digest.StringOf("app"))
+	unapplied, passed := plain, plain
+	unapplied.note.Report.Approval.Includes = []report.Merge{{Commit: "c1"}}
+	passed.note.Report.Approval.Unreviewed = []report.Unreviewed{{Commit: "c1"}}
+	for name, c := range map[string]struct {
+		shown, now view
+		counts     bool
+	}{
+		"not named":           {plain, passed, false},
+		"named before it ran": {unapplied, passed, true},
+		"approved since":      {unapplied, plain, true},
+	} {
+		h := history{Digests: map[string]string{}}
+		h.add(c.shown)
+		h.Showing = c.shown.showing()
+		refusal := h.refuses(c.now, forges.Review{ID: "1", At: time.Unix(1, 0)})
+		h.add(c.now)
+		if (refusal == "") != c.counts || (h.Showing != "") != c.counts {
+			t.Errorf("%s: the refusal is %q, and the history %+v", name, refusal, h)
+		}
+	}
+}

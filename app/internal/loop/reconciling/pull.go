@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -121,9 +122,14 @@ func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, c
 		if err == nil {
 			err = errors.Join(addOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in), objected.addTo(ctx, &in))
 		}
+		var below []cover.Side
+		if err == nil && len(earlier) > 0 {
+			below, err = recording.ApprovedPlans(snap, plan.question(client, change, policy, nil), in.Report.Approval.Includes)
+		}
 		if errs = append(errs, err); err == nil {
 			v := planView(at, policy, plan, in).withReplanHint(change)
 			v.earlier = earlier
+			v.below = below
 			views = append(views, v)
 		}
 	}
@@ -221,7 +227,9 @@ func (r *Reconciler) approvalNote(ctx context.Context, client *repository.Client
 	in := r.planNote(client.Repo, change, policy, plan)
 	who, err := r.addAuthors(ctx, client, change, policy, plan.Report.Base, &in.Ask)
 	if err == nil && plan.Report.Status == report.Planned {
-		in.Report.Approval, err = recording.ApprovalOfPull(ctx, r.Stage, snap, plan.question(client, change, policy, who))
+		var approval report.Approval
+		approval, err = recording.ApprovalOfPull(ctx, r.Stage, snap, plan.question(client, change, policy, who))
+		in.Report.SetApproval(approval)
 	}
 	if err == nil && plan.Report.Status == report.Planned {
 		err = r.addInherited(ctx, snap, plan.question(client, change, policy, nil), plan, &in)

@@ -118,7 +118,10 @@ func (r *Reconciler) reviewAt(ctx context.Context, client *repository.Client, ch
 			return "", err
 		}
 	}
-	if a.digest = v.plan.Report.Digest; a.refused != nil && v.note.Report.Approval.Status != report.Approved {
+	a.digest = v.plan.Report.Digest
+	if v.plan.NothingDue && reason == "" { // nobody has to approve it, so the reviewer need not be an approver
+		a.reply = ""
+	} else if a.refused != nil && v.note.Report.Approval.Status != report.Approved {
 		a.reply = note.ReviewRefusal(review.Author.Login, v.plan.Env, *a.refused)
 	}
 	return a.reply, q.audit(ctx, "review approve", a)

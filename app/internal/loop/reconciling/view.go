@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -33,6 +34,7 @@ type view struct {
 	runID    int64
 	ended    *applying.Apply // the apply that it shows, once that has ended
 	earlier  []Plan          // that the plan replaced
+	below    []cover.Side    // the approved plans of the unapplied merges in it, if it replaced any
 	done     bool            // nothing more will happen here
 	former   bool            // the pull request no longer concerns this place
 	unlinked bool            // its merge is recorded as a direct push

@@ -29,7 +29,7 @@ func AuthorsRule(authors []string) *gate.ReviewRule {
 
 // AsIncluded describes a merge as a part of a later plan.
 func AsIncluded(m record.Merge) cover.Included {
-	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: AuthorsRule(m.Authors).Authors, Members: m.Changed}
+	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: AuthorsRule(m.Authors).Authors, Members: m.Changed, Needs: m.Needs}
 }
 
 // Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the

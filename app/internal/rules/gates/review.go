@@ -8,8 +8,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // Review returns the review rule of a gate, or nil. doc is the plan at the gate, or nil for all members.
@@ -23,10 +26,7 @@ func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRu
 	if rule != nil && s.ByRoot() {
 		rule = s.RootsRule(doc)
 		if kind.OfFirstPlan() { // a round applies as a whole
-			rule.Carried = map[string][]string{}
-			for _, member := range MembersOf(doc) {
-				rule.Carried[member] = s.Carried(member)
-			}
+			rule.Carried = s.carriedBy(doc)
 		}
 	}
 	if unreviewed := s.UnreviewedIn(s.running(doc)); len(unreviewed) > 0 {
@@ -90,6 +90,9 @@ func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 		rule.Merges = append(rule.Merges, AsIncluded(m))
 		rule.Unresolved = lists.Union(rule.Unresolved, own.Unresolved)
 	}
+	if s.Approved != nil && len(rule.Merges) > 1 {
+		ClearAuthors(rule.Merges, s.carriedBy(doc), s.approvedFor)
+	}
 	return rule
 }
 
@@ -119,4 +122,33 @@ func (s Scope) running(doc *changeset.Document) []string {
 	}
 	unchanged := s.Unchanged()
 	return slices.DeleteFunc(MembersOf(doc), func(name string) bool { return unchanged[name] && cover.Nothing(doc, name, true) })
+}
+
+// UnreviewedRow describes an unreviewed merge of some idle ones.
+func UnreviewedRow(m cover.Included, idle map[string]record.Idle) report.Unreviewed {
+	adopts := func(root string) bool {
+		return slices.ContainsFunc(idle[root].Merges, func(own record.IdleMerge) bool { return own.Commit == m.Commit && own.Adopted })
+	}
+	return report.Unreviewed{Name: m.Name, Commit: m.Commit, Members: m.Members, Adopted: slices.ContainsFunc(m.Members, adopts)}
+}
+
+// Running returns the members whose code a plan runs, or nil for a nil plan. nothing marks those without changes.
+// A group, whose members share a digest, runs the code of all.
+func Running(doc *changeset.Document, nothing map[string]bool) []string {
+	if doc == nil {
+		return nil
+	}
+	changing := map[digest.Digest]bool{}
+	for _, m := range doc.Members {
+		if m.PlanDigest != nil && !nothing[m.Member] {
+			changing[*m.PlanDigest] = true
+		}
+	}
+	running := []string{}
+	for _, m := range doc.Members {
+		if !nothing[m.Member] || m.PlanDigest != nil && changing[*m.PlanDigest] {
+			running = append(running, m.Member)
+		}
+	}
+	return running
 }

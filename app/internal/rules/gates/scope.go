@@ -19,6 +19,8 @@ type Scope struct {
 	Path        rootstate.Path
 	// Repair is the request that a correction carries out, or nil.
 	Repair *record.Repair
+	// Approved reports whether the approval in a merge's record is valid, with its owners and waivers. If it is nil, none is.
+	Approved func(record.Merge) bool
 	// Unchanged returns the members whose code does not run in the first plan, which is slow for a large one.
 	// It is nil before that plan is made.
 	Unchanged func() map[string]bool

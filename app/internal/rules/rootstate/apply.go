@@ -80,7 +80,7 @@ func (a Apply) unused(root string, approved []cover.Merge) (plans []cover.Merge)
 		if a.HasApplied(root, p.Commit) {
 			continue
 		}
-		p.Includes = slices.DeleteFunc(slices.Clone(p.Includes), func(in cover.Included) bool { return a.HasApplied(root, in.Commit) })
+		p.Includes = slices.DeleteFunc(slices.Clone(p.Includes), func(in cover.Included) bool { return !in.Deployed && a.HasApplied(root, in.Commit) })
 		p.Attempted = started >= 0 && started <= slices.Index(a.Commits, p.Commit)
 		if hold.Cause != "" && p.Timestamp <= hold.Timestamp {
 			p.Held = map[string]string{root: a.describe(hold)}

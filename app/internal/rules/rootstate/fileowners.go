@@ -21,14 +21,9 @@ type FileChange struct {
 // ones that it has passed with an empty plan, and the unapplied ones.
 func (r Range) NotRun(root string, passed record.Idle) (merges []record.Merge) {
 	for _, idle := range passed.Merges {
-		if ahead := slices.Contains(r.Commits, idle.Commit) && !r.HasApplied(root, idle.Commit); ahead || !idle.Unreviewed {
-			continue
+		if r.isUnreviewed(root, idle) {
+			merges = append(merges, asMerge(idle))
 		}
-		m := record.Merge{Commit: idle.Commit, Base: idle.Base}
-		if idle.PR != 0 {
-			m.PR = &idle.PR
-		}
-		merges = append(merges, m)
 	}
 	for _, m := range slices.Backward(r.Merges) {
 		if c := Concerns(m, root, nil); !r.HasApplied(root, m.Commit) && (c == Direct || c == Possible) {

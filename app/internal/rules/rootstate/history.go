@@ -12,8 +12,8 @@ import (
 
 // Code answers questions about the content of merges. They are asked only where the records do not decide.
 type Code struct {
-	// Changes reports whether a merge changed more than comments and spacing in a root's present inputs, or a declaration.
-	// Uses leaves out the declarations.
+	// Changes reports whether a merge changed more than comments and spacing in a root's settings, or in its present or
+	// deployed input files. Uses asks only about the present files.
 	Changes, Uses func(m record.Merge, root string) bool
 	// Reverts reports whether a merge undoes exactly what an earlier one did to some roots.
 	Reverts func(later, earlier record.Merge, roots []string) bool
@@ -68,7 +68,8 @@ type History struct {
 func (a Apply) Trace(past Past) map[string]History {
 	all := make(map[string]History, len(a.Plans))
 	for root := range a.Plans {
-		h := History{Revoked: a.revoked(past, root), Idle: a.idle(past, root)}
+		carried := a.carried(past, root)
+		h := History{Revoked: past.revoked(carried), Idle: a.idle(past, root, carried)}
 		for _, m := range a.untried(past, root) {
 			if dropped := past.dropped(m, root); dropped.Reason != "" {
 				h.Dropped = append(h.Dropped, dropped)
@@ -107,10 +108,14 @@ func (p Past) oldestFirst(passes func(record.Merge) bool) (merges []record.Merge
 	return merges
 }
 
-// uncancelled leaves out each merge that a later one reverts for some roots, together with that one.
-func (p Past) uncancelled(oldestFirst []record.Merge, roots ...string) (left []record.Merge) {
+func (p Past) uncancelled(oldestFirst []record.Merge, roots ...string) []record.Merge {
+	return Uncancelled(oldestFirst, func(later, earlier record.Merge) bool { return p.Code.Reverts(later, earlier, roots) })
+}
+
+// Uncancelled leaves out each merge that a later one reverts, together with that one.
+func Uncancelled(oldestFirst []record.Merge, reverts func(later, earlier record.Merge) bool) (left []record.Merge) {
 	for _, m := range oldestFirst {
-		if i := slices.IndexFunc(left, func(earlier record.Merge) bool { return p.Code.Reverts(m, earlier, roots) }); i >= 0 {
+		if i := slices.IndexFunc(left, func(earlier record.Merge) bool { return reverts(m, earlier) }); i >= 0 {
 			left = slices.Delete(left, i, i+1)
 		} else {
 			left = append(left, m)
@@ -127,6 +132,30 @@ func (a Apply) unapplied(m record.Merge, root string) Concern {
 	return a.concerns(m, root)
 }
 
+// carried returns the merges whose edits to a root have yet to run, oldest first: those that it has passed with an
+// empty plan or adopted, and the unapplied ones. A merge and its exact revert cancel.
+func (a Apply) carried(past Past, root string) (merges []record.Merge) {
+	idle := past.Idle[root].Merges
+	for _, m := range idle {
+		merges = append(merges, asMerge(m))
+	}
+	merges = append(merges, past.oldestFirst(func(m record.Merge) bool {
+		return a.unapplied(m, root) == Direct && indexOfIdle(idle, m.Commit) < 0
+	})...)
+
+	// Reading the code is slow, and changes nothing while every merge is approved.
+	matters := func(m record.Merge) bool {
+		_, revoked := past.Revoked[m.Commit]
+		return revoked || a.asIdle(past, m, root).Unreviewed
+	}
+	if !slices.ContainsFunc(merges, matters) {
+		return merges
+	}
+	return slices.DeleteFunc(past.uncancelled(merges, root), func(m record.Merge) bool {
+		return matters(m) && !past.Code.Changes(m, root)
+	})
+}
+
 // untried returns the merges whose code a root would run for the first time: those that it carries or has passed
 // with an empty plan, and those from before it used the files that they changed.
 func (a Apply) untried(past Past, root string) []record.Merge {
@@ -139,22 +168,18 @@ func (a Apply) untried(past Past, root string) []record.Merge {
 			return true
 		case !slices.Contains(past.Recent, m.Commit):
 			return false
-		case Concerns(m, root, nil) == Direct:
-			return slices.ContainsFunc(past.Idle[root].Merges, func(idle record.IdleMerge) bool { return idle.Commit == m.Commit })
+		case indexOfIdle(past.Idle[root].Merges, m.Commit) >= 0:
+			return true
 		}
-		return past.Code.Uses(m, root)
+		return Concerns(m, root, nil) != Direct && past.Code.Uses(m, root)
 	})
 	return past.uncancelled(merges, append([]string{root}, a.Upstream[root]...)...)
 }
 
-// revoked returns a Void for each revoked merge that a root carries.
-func (a Apply) revoked(past Past, root string) (voids []Void) {
-	if len(past.Revoked) == 0 {
-		return nil
-	}
-	carried := past.oldestFirst(func(m record.Merge) bool { return a.unapplied(m, root) == Direct })
-	for _, m := range past.uncancelled(carried, root) {
-		if r, revoked := past.Revoked[m.Commit]; revoked && past.Code.Changes(m, root) {
+// revoked returns a Void for each revoked merge.
+func (p Past) revoked(carried []record.Merge) (voids []Void) {
+	for _, m := range carried {
+		if r, revoked := p.Revoked[m.Commit]; revoked {
 			voids = append(voids, Void{Reason: fmt.Sprintf("it has the changes of %s, which %s has revoked", MergeName(m), r.By), Commit: m.Commit, Timestamp: r.Timestamp})
 		}
 	}
@@ -183,7 +208,8 @@ func (a Apply) Revoked(approved []cover.Merge, release string) string {
 	for _, root := range slices.Sorted(maps.Keys(a.Plans)) {
 		for _, v := range a.Histories[root].Revoked {
 			includes := func(p cover.Merge) bool {
-				return !p.Revoked && p.Lacks[root] == "" && p.Timestamp > v.Timestamp && slices.Contains(p.OnTopOf, v.Commit) && cover.Shows(p.Doc, root)
+				onTop := slices.Contains(p.OnTopOf, v.Commit) || !slices.Contains(a.Commits, v.Commit)
+				return !p.Revoked && p.Lacks[root] == "" && p.Timestamp > v.Timestamp && onTop && cover.Shows(p.Doc, root)
 			}
 			if a.Plans[root].Runs && release <= v.Timestamp && !slices.ContainsFunc(approved, includes) {
 				return root + " is not released: " + v.Reason

@@ -182,11 +182,11 @@ func TestIdleMerges(t *testing.T) {
 		want string
 	}{
 		"unapproved":                  {newTraced("", "a"), "a!"},
-		"approved":                    {approved(newTraced("", "a")), ""},
+		"approved":                    {approved(newTraced("", "a")), "a"},
 		"revoked":                     {revoked, "a!"},
 		"reviewed, and not yet tried": {reviewed, "a"},
 		"a comment":                   {comment, ""},
-		"it stays":                    {approved(newTraced("a", "b").passedIdle("a", true)), "a!"},
+		"it stays":                    {approved(newTraced("a", "b").passedIdle("a", true)), "a!b"},
 		"reverted":                    {newTraced("a", "A").passedIdle("a", true), ""},
 	} {
 		got := ""

@@ -101,7 +101,7 @@ func followIdle(before map[string]record.Idle, roots []Identity) map[string]reco
 
 func joinIdle(merges, more []record.IdleMerge) []record.IdleMerge {
 	for _, m := range more {
-		if !slices.ContainsFunc(merges, func(known record.IdleMerge) bool { return known.Commit == m.Commit }) {
+		if indexOfIdle(merges, m.Commit) < 0 {
 			merges = append(slices.Clip(merges), m)
 		}
 	}

@@ -8,33 +8,53 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// idle returns the merges that a root has not run, if it passes the apply with an empty plan. It lists an approved
-// one only while an earlier environment may hold it up.
-func (a Apply) idle(past Past, root string) []record.IdleMerge {
-	all := past.Idle[root].Merges
-	for _, m := range past.oldestFirst(func(m record.Merge) bool { return a.unapplied(m, root) == Direct }) {
-		idle := record.IdleMerge{Commit: m.Commit, Base: m.Base}
-		if m.PR != nil {
-			idle.PR = *m.PR
-		}
-		if idle.Unreviewed = !a.isReviewed(past, m, root); idle.Unreviewed {
-			idle.Authors = m.Authors
-		}
-		all = joinIdle(all, []record.IdleMerge{idle})
+// idle returns the record of a root that passes the apply with an empty plan. It has the approved merges too,
+// because their approvals can still be revoked.
+func (a Apply) idle(past Past, root string, carried []record.Merge) (all []record.IdleMerge) {
+	for _, m := range carried {
+		all = append(all, a.asIdle(past, m, root))
 	}
-	settled := func(m record.IdleMerge) bool { return !m.Unreviewed && !slices.Contains(past.Recent, m.Commit) }
-	if !slices.ContainsFunc(all, func(m record.IdleMerge) bool { return !settled(m) }) {
-		return nil
+	return all
+}
+
+func (a Apply) asIdle(past Past, m record.Merge, root string) record.IdleMerge {
+	stored := past.Idle[root].Merges
+	if i := indexOfIdle(stored, m.Commit); i >= 0 {
+		return stored[i]
 	}
-	var merges []record.Merge
-	for _, m := range all {
-		merges = append(merges, record.Merge{Commit: m.Commit, Base: m.Base})
+	return AsIdle(m, !a.isReviewed(past, m, root))
+}
+
+// AsIdle returns the entry of a merge whose code a root has not run.
+func AsIdle(m record.Merge, unreviewed bool) record.IdleMerge {
+	idle := record.IdleMerge{Commit: m.Commit, Base: m.Base, Unreviewed: unreviewed}
+	if m.PR != nil {
+		idle.PR = *m.PR
 	}
-	merges = past.uncancelled(merges, root)
-	return slices.DeleteFunc(slices.Clone(all), func(idle record.IdleMerge) bool {
-		i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == idle.Commit })
-		return settled(idle) || i < 0 || !past.Code.Changes(merges[i], root)
-	})
+	if !unreviewed {
+		return idle
+	}
+	idle.Authors = m.Authors
+	idle.Needs = m.Needs
+	return idle
+}
+
+func asMerge(idle record.IdleMerge) record.Merge {
+	m := record.Merge{Commit: idle.Commit, Base: idle.Base}
+	if idle.PR != 0 {
+		m.PR = &idle.PR
+	}
+	return m
+}
+
+func indexOfIdle(merges []record.IdleMerge, commit string) int {
+	return slices.IndexFunc(merges, func(m record.IdleMerge) bool { return m.Commit == commit })
+}
+
+// isUnreviewed reports whether a root has an unapproved merge that is not among its unapplied ones.
+func (r Range) isUnreviewed(root string, m record.IdleMerge) bool {
+	unapplied := !m.Adopted && slices.Contains(r.Commits, m.Commit) && !r.HasApplied(root, m.Commit)
+	return m.Unreviewed && !unapplied
 }
 
 // isReviewed reports whether someone approved what a merge did to a root: on its pull request, or at a later gate.
@@ -57,25 +77,18 @@ func (a Apply) isReviewed(past Past, m record.Merge, root string) bool {
 func (r Range) Unreviewed(idle map[string]record.Idle, roots []string) (all []cover.Included) {
 	for _, root := range slices.Sorted(maps.Keys(idle)) {
 		for _, m := range idle[root].Merges {
-			ahead := slices.Contains(r.Commits, m.Commit) && !r.HasApplied(root, m.Commit)
-			if !m.Unreviewed || ahead || roots != nil && !slices.Contains(roots, root) {
+			if !r.isUnreviewed(root, m) || roots != nil && !slices.Contains(roots, root) {
 				continue
 			}
 			i := slices.IndexFunc(all, func(in cover.Included) bool { return in.Commit == m.Commit })
 			if i < 0 {
-				i, all = len(all), append(all, cover.Included{Name: idleName(m), Commit: m.Commit, Authors: m.Authors, Deployed: true})
+				i = len(all)
+				all = append(all, cover.Included{Name: MergeName(asMerge(m)), Commit: m.Commit, Authors: m.Authors, Needs: m.Needs, Deployed: true})
 			}
 			all[i].Members = append(all[i].Members, root)
 		}
 	}
 	return all
-}
-
-func idleName(m record.IdleMerge) string {
-	if m.PR == 0 {
-		return MergeName(record.Merge{Commit: m.Commit})
-	}
-	return MergeName(record.Merge{PR: &m.PR})
 }
 
 // Ran records that the code of some roots has run, under a plan that named what was unreviewed.
@@ -96,4 +109,16 @@ func (e *Env) recordIdle(a Apply, end End, finished func(root string) bool) {
 			e.States.Idle[root] = end.Idle[root]
 		}
 	}
+}
+
+// WithRevoked returns a root's record, in which some merges have lost their approvals.
+func WithRevoked(idle record.Idle, revoked []record.Merge) record.Idle {
+	idle.Merges = slices.Clone(idle.Merges)
+	for i, m := range idle.Merges {
+		if at := indexOfMerge(revoked, m.Commit); at >= 0 {
+			idle.Merges[i] = AsIdle(revoked[at], true)
+			idle.Merges[i].Adopted = m.Adopted
+		}
+	}
+	return idle
 }

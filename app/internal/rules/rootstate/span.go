@@ -14,6 +14,8 @@ type Span struct {
 	Records []record.Merge
 	// Idle has, by root, the merges that it has deployed with an empty plan and not run.
 	Idle map[string]record.Idle
+	// Unrecorded are the commits below a pull request's plan whose records are still to be written.
+	Unrecorded []record.Merge
 }
 
 // WithMerges returns a span that has the merges at some commits, which are newest first. A commit may lack a record.
@@ -61,4 +63,17 @@ func (s Span) Record(commit string) *record.Merge {
 
 func indexOfMerge(merges []record.Merge, commit string) int {
 	return slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })
+}
+
+// ReliedOn returns the merges whose revocation stops an apply of some roots: the unapplied ones, and the approved idle ones.
+func (s Span) ReliedOn(roots []string) []record.Merge {
+	merges := slices.DeleteFunc(slices.Clone(s.Merges), func(m record.Merge) bool { return !s.Carries(m, roots...) })
+	for _, root := range roots {
+		for _, m := range s.Idle[root].Merges {
+			if !m.Unreviewed {
+				merges = append(merges, asMerge(m))
+			}
+		}
+	}
+	return merges
 }

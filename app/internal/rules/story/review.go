@@ -1,10 +1,12 @@
 package story
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -16,6 +18,8 @@ type Reviewed struct {
 	// Includes are the unapplied merges below it, and Inherited has their changes.
 	Includes  []report.Merge
 	Inherited map[Part][]report.Merge
+	// Below are the approved plans of Includes.
+	Below []cover.Side
 }
 
 // IsCoveredBy reports whether someone who read an earlier plan of the same head has seen all that needs
@@ -25,6 +29,7 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 		earlier.Sources = now.Sources
 	}
 	earlier.Doc = now.withSharesApplied(*earlier.Doc)
+	earlier.Evidence = now.withInheritedEvidence(earlier.Evidence)
 	doc := *now.Doc
 	doc.Members = slices.DeleteFunc(slices.Clone(doc.Members), func(m changeset.Member) bool {
 		hole := slices.ContainsFunc(m.Holes, func(h changeset.Hole) bool { return h.Type == changeset.InputHole }) // which no approval covers
@@ -54,6 +59,37 @@ func (now Reviewed) withSharesApplied(earlier changeset.Document) *changeset.Doc
 		}
 	}
 	return &earlier
+}
+
+// withInheritedEvidence adds the outputs, downloads and denials that the approved merges showed.
+func (now Reviewed) withInheritedEvidence(earlier map[string]*terraform.Evidence) map[string]*terraform.Evidence {
+	earlier = maps.Clone(earlier)
+	for _, approved := range now.Below {
+		for member, shown := range approved.Evidence {
+			if shown == nil || earlier[member] == nil || !cover.Shows(approved.Doc, member) {
+				continue
+			}
+			both := *earlier[member]
+			both.Outputs = slices.Concat(both.Outputs, shown.Outputs)
+			both.Downloads = slices.Concat(both.Downloads, shown.Downloads)
+			both.Objections = slices.Concat(both.Objections, shown.Objections)
+			earlier[member] = &both
+		}
+	}
+	return earlier
+}
+
+// Unapproved returns the commits that an approval of a pull request's plan would approve too.
+func Unapproved(a report.Approval) (commits []string) {
+	for _, m := range a.Includes {
+		if isUnapproved(m) {
+			commits = append(commits, m.Commit)
+		}
+	}
+	for _, m := range a.Unreviewed {
+		commits = append(commits, m.Commit)
+	}
+	return commits
 }
 
 func isUnapproved(m report.Merge) bool { return m.Approved == nil || len(m.Authors) > 0 }

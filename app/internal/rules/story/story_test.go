@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -236,6 +237,24 @@ func TestAnEarlierPlanCoversAReview(t *testing.T) {
 		now := Reviewed{Side: side(tt.now, tt.source), Includes: tt.includes, Inherited: map[Part][]report.Merge{{Root: "net", Name: "x"}: tt.includes}}
 		if got := now.IsCoveredBy(side(tt.earlier, "old")); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestAReviewSurvivesAnInheritedOutput(t *testing.T) {
+	t.Parallel()
+	side := func(outputs ...string) cover.Side {
+		e := &terraform.Evidence{}
+		for _, value := range outputs {
+			e.Outputs = append(e.Outputs, terraform.ValueEvidence{Path: "url", After: digest.StringOf(value)})
+		}
+		return cover.Side{Doc: document("net.dns=1"), Sources: map[string]string{"app": "s", "net": "s"}, Evidence: map[string]*terraform.Evidence{"net": e}}
+	}
+	for approved, want := range map[string]bool{"new": true, "other": false} {
+		now := Reviewed{Side: side("new"), Below: []cover.Side{side(approved)}}
+		now.Doc.Members[1].PlanDigest = document("net.other=1").Members[1].PlanDigest
+		if got := now.IsCoveredBy(side()); got != want {
+			t.Errorf("with the approved output %q: got %t", approved, got)
 		}
 	}
 }

@@ -56,6 +56,9 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 		return err
 	}
 	a.setMerges(commits, records)
+	if err := a.readNotRun(snap); err != nil {
+		return err
+	}
 	a.EarlierApprovals, err = a.records(snap).CountAtGates(a.scope())
 	if err != nil {
 		return err
@@ -124,20 +127,31 @@ func (a *Apply) idle() map[string]record.Idle {
 	return cmp.Or(a.States, &record.States{}).Idle
 }
 
-// readRevoked returns the merges of the range whose pull request was last revoked, not approved.
+// readNotRun brings the idle merges up to date with the range and with revocations.
+func (a *attempt) readNotRun(snap *ledger.Snapshot) (err error) {
+	switch {
+	case a.Correction != nil: // its commit is deployed
+		a.Correction.Idle, err = a.records(snap).NotRun(rootstate.Span{Idle: a.idle()})
+	case a.States != nil:
+		a.States.Idle, err = a.records(snap).NotRun(a.span())
+	}
+	return err
+}
+
+// readRevoked returns the unapplied and idle merges whose pull request was last revoked, not approved.
 func (a *Apply) readRevoked(snap *ledger.Snapshot) (map[string]rootstate.Revocation, error) {
 	if a.Release != nil && !a.Release.AppliesOnMerge { // approvals of merges mean nothing there
 		return map[string]rootstate.Revocation{}, nil
 	}
-	return a.records(snap).Revocations(a.Merges)
+	return a.records(snap).Revocations(a.Merges, a.idle())
 }
 
 // revokedSince names a merge of some members that was revoked after the apply was decided, or returns "".
 func (a *attempt) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
 	revoked, err := a.readRevoked(snap)
 	included := a.span()
-	for _, m := range included.Merges {
-		if r := revoked[m.Commit]; r != a.revoked[m.Commit] && r.By != "" && included.Carries(m, members...) {
+	for _, m := range included.ReliedOn(members) {
+		if r := revoked[m.Commit]; r != a.revoked[m.Commit] && r.By != "" {
 			return fmt.Sprintf("the approval of %s is no longer valid", rootstate.MergeName(m)), nil
 		}
 	}

@@ -7,12 +7,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 // Asked returns the plans at the gates after the main one. The report has only the main plan.
 func (a *Apply) Asked() (all []note.Asked) {
-	scope := restore(a).scope()
+	scope := a.shownScope()
 	for _, g := range Gates(a) {
 		if g.Kind == gates.Main || g.Pass == nil {
 			continue
@@ -59,7 +60,7 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 	if len(closed) > 0 {
 		ask.Missing = closed[0].Missing
 	}
-	scope := restore(a).scope()
+	scope := a.shownScope()
 	rule := scope.WholeRule()
 	if rule == nil {
 		return ask
@@ -81,4 +82,14 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 func (a *Apply) changes(member string) bool {
 	planned := a.Set.Members[member]
 	return planned != nil && !planned.Planned.NoChanges
+}
+
+// shownScope has the approvals of merges as the apply found them.
+func (a *Apply) shownScope() gates.Scope {
+	scope := restore(a).scope()
+	scope.Approved = func(m record.Merge) bool {
+		valid := func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil }
+		return a.Report.Green != nil && slices.ContainsFunc(a.Report.Green.Merges, valid)
+	}
+	return scope
 }

@@ -81,6 +81,14 @@ func (k asker) checkApprovals(ctx context.Context, snap *ledger.Snapshot, opened
 			if p.Lacks[member] != "" {
 				return p.Lacks[member], nil
 			}
+			if len(p.Unwaived) == 0 {
+				continue
+			}
+			for _, o := range a.current().Set.Side().Objections(member) {
+				if why := p.Unwaived[o.ID(member)]; why != "" {
+					return why, nil
+				}
+			}
 		}
 	}
 	return "", err

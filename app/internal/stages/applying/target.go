@@ -277,6 +277,14 @@ func ScopeOf(snap *ledger.Snapshot, t Target) (gates.Scope, error) {
 		s.Idle = c.Idle
 	}
 	merges, records, err := t.unapplied(snap)
+	if err != nil {
+		return s, err
+	}
 	s.Span = s.WithMerges(merges, records)
+	unrun := s.Span
+	if s.Path == rootstate.Correction { // its commit is deployed
+		unrun.Merges = nil
+	}
+	s.Idle, err = history.In(snap, t.Prefix, t.Policy.Env.Name).NotRun(unrun)
 	return s, err
 }

@@ -229,6 +229,14 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 	if err != nil {
 		return pending, err
 	}
+	q := recording.PullQuestion{Site: site, Policy: plan.Policy, Member: plan.Member}
+	if plan.Set != nil { // these are named even without a forge or a pull request
+		q.Plan = recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}
+		pending.Unreviewed, err = recording.Unreviewed(ctx, snap, q)
+		if err != nil {
+			return pending, err
+		}
+	}
 	var rule *gate.ReviewRule
 	if plan.Policy.ReviewRules {
 		change, err := pull()
@@ -242,8 +250,7 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 	if plan.Report.PR == nil || plan.Set == nil {
 		return pending, nil
 	}
-	return recording.ApprovalOfPull(ctx, st, snap, recording.PullQuestion{
-		Site: site, Policy: plan.Policy, Member: plan.Member, Number: *plan.Report.PR,
-		Plan: recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}, Who: site.Approvers(plan.Policy.Env, rule),
-	})
+	q.Number = *plan.Report.PR
+	q.Who = site.Approvers(plan.Policy.Env, rule)
+	return recording.ApprovalOfPull(ctx, st, snap, q)
 }

@@ -1,10 +1,12 @@
 package auditing
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -74,6 +76,16 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 	for _, m := range t.carried(merges, gates.MembersOf(plan.Doc)) {
 		rule.Merges = append(rule.Merges, gates.AsIncluded(m))
 	}
+	gates.ClearAuthors(rule.Merges, rule.Carried, func(commit string) bool {
+		m := merges[slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })]
+		if !gates.WhollyApproved(m) {
+			return false
+		}
+		q, facts := history.MergeQuery(t.policy, m)
+		v, mergeErr := t.decide(q, facts, excluding(m.Authors))
+		err = cmp.Or(err, mergeErr)
+		return v.Open && len(v.Lacks) == 0
+	})
 	return rule, err
 }
 

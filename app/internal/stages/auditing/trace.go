@@ -300,7 +300,8 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 		t.count(q, v)
 	}
 	side, err := history.MergeSide(t.snap, t.prefix, t.policy, m)
-	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side, Lacks: v.Lacks}
+	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side}
+	merge.Lacks, merge.Unwaived = v.ForMerge()
 	if v.Basis != nil {
 		merge.OnTopOf = t.onTopOf(v.Basis.Base)
 		merge.Applied = history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, v.Basis.Base, m.Commit)

@@ -3,6 +3,7 @@ package planning
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,7 +24,10 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 	r.scanning.Lock()
 	defer r.scanning.Unlock()
 	edits := map[string][]string{}
-	idle := sync.OnceValues(func() (map[string]record.Idle, error) { return s.idleMerges(ctx) })
+	idle := sync.OnceValues(func() (map[string]record.Idle, error) {
+		all, _, err := s.notRun(ctx, members)
+		return all, err
+	})
 	for _, m := range members {
 		owner, step := s.owner(m.StepRef)
 		_, inputs := owner.in.scope.inputsOf(step)
@@ -44,18 +48,19 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 					return err
 				}
 			}
-			files, err := s.in.changedSince(ctx, base, m.name, inputs, edits[base])
-			if err != nil {
+			files, filesErr := s.in.changedSince(ctx, base, m.name, inputs, edits[base])
+			settings, err := s.changedSettings(ctx, m.name, base, s.in.Checkout.Commit, edits[base])
+			if err := errors.Join(filesErr, err); err != nil {
 				return err
 			}
-			changed = append(changed, files...)
+			changed = slices.Concat(changed, files, settings)
 		}
 		if !m.planned.Planned.NoChanges {
 			passed, err := idle()
 			if err != nil {
 				return err
 			}
-			files, err := history.UnreviewedInputs(ctx, s.in.Site.Clone, passed[m.name].Merges, inputs)
+			files, err := s.unreviewedInputs(ctx, m.name, passed[m.name].Merges, inputs)
 			if err != nil {
 				return err
 			}
@@ -64,6 +69,46 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 		m.planned.Planned.ChangedInputs = slices.Compact(slices.Sorted(slices.Values(changed)))
 	}
 	return nil
+}
+
+// changedSettings returns those of the edited files that have owners, and changed a member's settings.
+func (s *Session) changedSettings(ctx context.Context, member, from, to string, edited []string) ([]string, error) {
+	owned := slices.DeleteFunc(slices.Clone(edited), func(file string) bool {
+		return !s.in.scope.declares(file) || len(project.FileOwners(s.in.scope.rules.all, member, []string{file})) == 0
+	})
+	if len(owned) == 0 {
+		return nil, nil
+	}
+	edit, files, err := Declared{Session: s}.settings(ctx, s.in.Env.Name, member, from, to)
+	if len(edit.Paths()) == 0 {
+		return nil, err
+	}
+	return lists.Among(owned, files), err
+}
+
+// unreviewedInputs returns the files that merges changed with an empty plan and without their owners. That
+// code takes effect with the member's next changes.
+func (s *Session) unreviewedInputs(ctx context.Context, member string, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
+	clone := s.in.Site.Clone
+	for _, m := range merges {
+		if !m.Unreviewed {
+			continue
+		}
+		base := cmp.Or(m.Base, m.Commit+"^")
+		if _, err := clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack it
+			return inputs.Files(), context.Cause(ctx)
+		}
+		edited, err := clone.ChangedFiles(ctx, base, m.Commit)
+		if err != nil {
+			return nil, err
+		}
+		settings, err := s.changedSettings(ctx, member, base, m.Commit, edited)
+		if err != nil {
+			return nil, err
+		}
+		changed = slices.Concat(changed, settings, history.CodeAmong(ctx, clone, inputs, edited, base, m.Commit))
+	}
+	return changed, nil
 }
 
 // comparedWith returns the commits since which a member's changes need their owners: the base of a pull request,

@@ -10,7 +10,7 @@ import (
 // Declared tells package history what the project of a session declares.
 type Declared struct{ Session *Session }
 
-// Inputs implements history.Project.
+// Inputs implements history.Code.
 func (d Declared) Inputs() map[string]*tfscan.Inputs {
 	all := map[string]*tfscan.Inputs{}
 	for _, c := range d.Session.components {
@@ -23,18 +23,22 @@ func (d Declared) Inputs() map[string]*tfscan.Inputs {
 }
 
 // InputsAt implements history.Project.
-func (d Declared) InputsAt(ctx context.Context, commit string) (map[string]*tfscan.Inputs, error) {
+func (d Declared) InputsAt(ctx context.Context, env, commit string) (map[string]*tfscan.Inputs, error) {
 	all := map[string]*tfscan.Inputs{}
 	then, err := d.scan(ctx, commit)
-	if then != nil {
-		for name, root := range then.roots {
-			all[name] = root.Inputs
+	if then == nil {
+		return all, err
+	}
+	declared, found := then.env(env)
+	for name, ref := range then.members() {
+		if _, inputs := then.inputsOf(ref); inputs != nil && found && !ref.Component.Disabled && declared.Deploys(ref.Component) {
+			all[name] = inputs
 		}
 	}
 	return all, err
 }
 
-// Declares implements history.Project.
+// Declares implements history.Code.
 func (d Declared) Declares(file string) bool { return d.Session.in.scope.declares(file) }
 
 // Lost implements history.Project.
@@ -67,16 +71,10 @@ func (d Declared) scan(ctx context.Context, commit string) (*scanned, error) {
 
 // enabled finds a member that an environment applies. s may be nil.
 func (s *scanned) enabled(env, member string) (_ StepRef, found bool) {
-	if s == nil {
-		return StepRef{}, false
+	ref, found := s.member(member)
+	if !found {
+		return ref, false
 	}
-	declared, _ := s.env(env)
-	for _, c := range s.project.Components {
-		for _, ref := range MembersOf(c) {
-			if ref.Member() == member && !c.Disabled && declared.Name != "" && declared.Deploys(c) {
-				return ref, true
-			}
-		}
-	}
-	return StepRef{}, false
+	declared, found := s.env(env)
+	return ref, found && !ref.Component.Disabled && declared.Deploys(ref.Component)
 }

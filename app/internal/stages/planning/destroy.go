@@ -133,9 +133,6 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 	return nil
 }
 
-// twinPolicy names the denial of denyTwins.
-const twinPolicy = "same-object"
-
 // denyTwins denies a destroy if a new root creates the same object. It can be waived, because the two may be
 // in different accounts.
 func (c *stateCheck) denyTwins(m *member, before *scope) {
@@ -150,8 +147,8 @@ func (c *stateCheck) denyTwins(m *member, before *scope) {
 		}
 		message := findingText(fmt.Sprintf("it destroys %s, which the new root %s creates as %s with the same arguments; move the state to %[2]s instead", destroyed, name, created))
 		plan.Evidence = cmp.Or(plan.Evidence, &terraform.Evidence{})
-		plan.Evidence.Objections = append(plan.Evidence.Objections, terraform.Objection{Rule: twinPolicy, Message: message, Count: max(1, now.env.MinApprovals)})
-		plan.Details.Findings = append(plan.Details.Findings, terraform.Finding{Policy: twinPolicy, Level: terraform.Denied, Message: message})
+		plan.Evidence.Objections = append(plan.Evidence.Objections, terraform.Objection{Rule: terraform.SameObjectRule, Message: message, Count: max(1, now.env.MinApprovals)})
+		plan.Details.Findings = append(plan.Details.Findings, terraform.Finding{Policy: terraform.SameObjectRule, Level: terraform.Denied, Message: message})
 	}
 }
 

@@ -153,7 +153,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if in.KeepTrees {
 		set.Trees = in.trees.dir
 	}
-	return set, errors.Join(p.nameUnreviewed(ctx, set), p.addRuleChanges(set, members))
+	return set, errors.Join(p.addUnreviewed(ctx, set, members), p.addRuleChanges(set, members))
 }
 
 // planner makes the plans of one set.

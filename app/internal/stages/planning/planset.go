@@ -52,9 +52,10 @@ type PlanSet struct {
 
 	origin  *gating.Origin
 	adopted []report.RootState
-	renamed map[string]string // see gating.Origin
-	rules   string            // see gating.Origin
-	dir     string            // has the saved plans; in a stored set, that is the run directory
+	uses    map[string][]string // see gating.Origin
+	renamed map[string]string   // see gating.Origin
+	rules   string              // see gating.Origin
+	dir     string              // has the saved plans; in a stored set, that is the run directory
 }
 
 // PlannedMember is one member of a PlanSet, JSON-serialisable so that an apply

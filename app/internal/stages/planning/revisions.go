@@ -12,15 +12,18 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // SetOrigin records the commits and the time of a pull request's plan.
 func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
 	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Renamed: p.renamed, Rules: p.rules}
+	p.origin.Uses = p.uses
 	for name, m := range p.Members {
 		if p.origin.Engines[name] = m.Planned.Engine; slices.Contains(p.Selection.Changed, m.Component) || name == project.RulesMember {
 			p.origin.Changed = append(p.origin.Changed, name)
@@ -136,4 +139,30 @@ func (r *Revisions) Unread(ctx context.Context, commit, member string, files []s
 		return files, err
 	}
 	return slices.DeleteFunc(lists.Without(files, then.inputs[member].Among(files)), then.declares), nil
+}
+
+// Uncancelled leaves out each merge that a later one reverts for a member of now, together with that one.
+func (r *Revisions) Uncancelled(ctx context.Context, now Revision, member string, oldestFirst []record.Merge) ([]record.Merge, error) {
+	return history.Uncancelled(ctx, r.in.Site.Clone, revisionCode{r, now}, r.in.Env.Name, member, oldestFirst)
+}
+
+// revisionCode implements history.Code.
+type revisionCode struct {
+	all *Revisions
+	now Revision
+}
+
+func (c revisionCode) Inputs() map[string]*tfscan.Inputs { return c.now.inputs }
+
+func (c revisionCode) Declares(file string) bool { return c.now.declares(file) }
+
+// Settings are one value here, because an approval names them by their hash.
+func (c revisionCode) Settings(ctx context.Context, _, member, from, to string) (edit rootstate.SettingsEdit, _ error) {
+	before, beforeErr := c.all.At(ctx, from)
+	after, afterErr := c.all.At(ctx, to)
+	if before.settings[member] != "" && after.settings[member] != "" {
+		edit.Before = rootstate.Settings{"hash": before.settings[member]}
+		edit.After = rootstate.Settings{"hash": after.settings[member]}
+	}
+	return edit, errors.Join(beforeErr, afterErr)
 }

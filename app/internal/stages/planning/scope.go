@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
@@ -28,6 +29,7 @@ type scanned struct {
 	steps    map[stepID]*stepInputs // of the other kinds
 	tree     *tfscan.Tree
 	watched  map[string][]string // by root; see watchFailures
+	members  func() map[string]StepRef
 }
 
 func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, error) {
@@ -39,6 +41,7 @@ func (in PlanInput) scan(c *repository.Checkout, p project.Project) (*scanned, e
 		}
 	}
 	s := &scanned{checkout: c, project: p, steps: map[stepID]*stepInputs{}, tree: tree}
+	s.members = sync.OnceValue(func() map[string]StepRef { return membersByName(p) })
 	if err := s.watchFailures(); err != nil {
 		return nil, err
 	}

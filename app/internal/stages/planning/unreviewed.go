@@ -1,41 +1,77 @@
 package planning
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"maps"
-	"slices"
-	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// nameUnreviewed warns about each unapproved merge whose code a set would run for the first time.
-func (p *planner) nameUnreviewed(ctx context.Context, set *PlanSet) error {
-	in, notRun := p.in, set.NotRun()
-	running := slices.DeleteFunc(slices.Collect(maps.Keys(set.Members)), func(name string) bool { return notRun[name] })
-	if len(running) == 0 || in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
+// addUnreviewed warns, in an apply, about each unapproved merge whose code a set would run for the first time. A pull
+// request's note lists those whenever it is written, so its set only stores what the ledger cannot tell.
+func (p *planner) addUnreviewed(ctx context.Context, set *PlanSet, members []*member) error {
+	in := p.in
+	if len(members) == 0 || in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
 		return nil
 	}
-	idle, err := p.idleMerges(ctx)
-	if err != nil {
+	idle, uses, err := p.notRun(ctx, members)
+	set.uses = uses
+	if err != nil || in.Onto != "" {
 		return err
 	}
-	for _, m := range (rootstate.Range{}).Unreviewed(idle, running) {
-		set.Warnings = append(set.Warnings, fmt.Sprintf("%s changed %s with nothing to apply, and nobody approved it; its code runs with this plan, so read commit %s before you approve",
-			m.Name, strings.Join(m.Members, ", "), project.Short(m.Commit)))
+	unchanged := set.NotRun()
+	maps.DeleteFunc(idle, func(name string, _ record.Idle) bool { return set.Members[name] == nil || unchanged[name] })
+	for _, m := range (rootstate.Range{}).Unreviewed(idle, nil) {
+		set.Warnings = append(set.Warnings, gates.UnreviewedRow(m, idle).Warning())
 	}
 	return nil
 }
 
-// idleMerges returns, by root, the merges that it has passed with an empty plan.
-func (s *Session) idleMerges(ctx context.Context) (map[string]record.Idle, error) {
-	snap, err := s.in.Site.Snapshot(ctx)
+// notRun returns, by root, the merges that it has passed with an empty plan or adopts. uses is gating.Origin.Uses
+// for some members.
+func (s *Session) notRun(ctx context.Context, members []*member) (idle map[string]record.Idle, uses map[string][]string, _ error) {
+	in := s.in
+	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
-		return nil, s.in.unlessWithoutRules(ctx, err)
+		return nil, nil, in.unlessWithoutRules(ctx, err)
 	}
-	return history.In(snap, project.LedgerPrefix(s.in.Project.Member), s.in.Env.Name).Idle(s.Former(), s.Identities)
+	records := history.In(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
+	var below rootstate.Span
+	if in.tracksStates() {
+		origin := gating.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.scope.renamed}
+		below, err = records.Below(ctx, in.Site, origin, nil, in.Env.ApplyOnMerge)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	below.Idle, err = records.Idle(s.Former(), s.Identities)
+	if err != nil {
+		return nil, nil, err
+	}
+	if in.Onto != "" {
+		pull := history.Pull{Below: below, Base: in.Onto, Merged: in.Checkout.Commit, Roots: emptyStates(members), Renamed: in.scope.renamed}
+		uses, err = records.Uses(ctx, in.Site.Clone, Declared{Session: s}, pull)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	below.Idle = rootstate.WithAdopted(below.Idle, below.Adopt(uses))
+	idle, err = records.NotRun(below)
+	return idle, uses, err
+}
+
+// emptyStates reports for each member whether its state is empty.
+func emptyStates(members []*member) map[string]bool {
+	empty := map[string]bool{}
+	for _, m := range members {
+		stored := m.planned.Planned.Stored
+		empty[m.name] = stored != nil && stored.Empty
+	}
+	return empty
 }

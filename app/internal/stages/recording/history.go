@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -136,28 +137,59 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 		}
 	}
 	tr.OwnChangesApproved = true
+	others, err := t.others(ctx, member)
+	if err != nil {
+		return tr, err
+	}
 	var unapproved []string
 	var from, to string
+	for _, o := range others {
+		tr.Others = append(tr.Others, o.Other)
+		tr.reliesOn = append(tr.reliesOn, o.reliesOn...)
+		if o.Approved == nil {
+			unapproved = lists.Union(unapproved, o.files)
+			from = cmp.Or(from, o.edit.Base)
+			to = o.edit.Commit
+		}
+	}
+	tr.cause = ChangedFiles(unapproved, "on the base branch without a valid approval", from, to)
+	return tr, nil
+}
+
+// otherChange is a change of the base branch to a member's inputs.
+type otherChange struct {
+	cover.Other
+	edit     record.Merge
+	files    []string
+	reliesOn []record.Reliance
+}
+
+// others returns those since the approved plan, oldest first. An unapproved one that an exact revert cancels is left out.
+func (t *tracer) others(ctx context.Context, member string) (all []otherChange, _ error) {
+	var edits []record.Merge
 	for i, change := range slices.Backward(t.since) {
 		files, err := t.revs.Changed(ctx, t.now, member, change.from, change.to)
 		if err != nil {
-			return tr, err
+			return nil, err
 		}
 		if len(files) == 0 {
 			continue
 		}
 		side, reliesOn, err := t.approvalOf(ctx, i, member, files)
 		if err != nil {
-			return tr, err
+			return nil, err
 		}
 		pending := change.applied == nil || endOf(change.applied).After(planning.OriginOf(t.Plan.Shown).Started)
-		tr.Others = append(tr.Others, cover.Other{Approved: side.Doc, Evidence: side.Evidence[member], Pending: pending})
-		if tr.reliesOn = append(tr.reliesOn, reliesOn...); side.Doc == nil {
-			if unapproved, to = lists.Union(unapproved, files), change.to; from == "" {
-				from = change.from
-			}
-		}
+		edit := record.Merge{Base: change.from, Commit: change.to}
+		edits = append(edits, edit)
+		all = append(all, otherChange{cover.Other{Approved: side.Doc, Evidence: side.Evidence[member], Pending: pending}, edit, files, reliesOn})
 	}
-	tr.cause = ChangedFiles(unapproved, "on the base branch without a valid approval", from, to)
-	return tr, nil
+	if !slices.ContainsFunc(all, func(o otherChange) bool { return o.Approved == nil }) {
+		return all, nil
+	}
+	left, err := t.revs.Uncancelled(ctx, t.now, member, edits)
+	cancelled := func(o otherChange) bool {
+		return o.Approved == nil && !slices.ContainsFunc(left, func(m record.Merge) bool { return m.Commit == o.edit.Commit })
+	}
+	return slices.DeleteFunc(all, cancelled), err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
@@ -19,19 +20,40 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
+func (q PullQuestion) records(snap *ledger.Snapshot) history.Records {
+	return history.In(snap, q.prefix(), q.Policy.Env.Name)
+}
+
 // base returns the unapplied merges below the question's plan.
 func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (rootstate.Span, error) {
-	records := history.In(snap, q.prefix(), q.Policy.Env.Name)
-	return records.Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), gates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
+	return q.records(snap).Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), gates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
+}
+
+// below are the merges whose code a plan would run besides its own.
+type below struct {
+	// rows are the unapplied ones, newest first. unreviewedRows are the unapproved ones among the rest.
+	rows           []report.Merge
+	unreviewedRows []report.Unreviewed
+	// Under the review rule, these need approvers who did not write them.
+	unapproved, unreviewed []cover.Included
+}
+
+func (q PullQuestion) below(ctx context.Context, snap *ledger.Snapshot) (b below, _ error) {
+	base, err := q.base(ctx, snap)
+	if err != nil {
+		return b, err
+	}
+	b.unreviewedRows, b.unreviewed, err = q.unreviewed(snap, base)
+	if err != nil || q.Plan.Document == nil {
+		return b, err
+	}
+	b.rows, b.unapproved, err = q.included(ctx, snap, base)
+	return b, err
 }
 
 // included lists the unapplied merges that changed a member which the question's plan changes, newest
 // first. Under the review rule, it also returns those that need an approver who did not write them.
-func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows []report.Merge, unapproved []cover.Included, err error) {
-	base, err := q.base(ctx, snap)
-	if err != nil {
-		return nil, nil, err
-	}
+func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (rows []report.Merge, unapproved []cover.Included, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	planned := func(in cover.Included) bool {
 		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
@@ -49,7 +71,9 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 			if err != nil && !errors.Is(err, history.ErrNoForge) {
 				return nil, nil, err
 			}
-			row = RowOf(m, v.Open || err != nil, v.Message)
+			if !v.Open || !v.LacksWaiverFor(q.Plan.side()) {
+				row = RowOf(m, v.Open || err != nil, v.Message)
+			}
 		}
 		if in := gates.Unapproved(named, row.Approved != nil); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
 			unapproved, row.Authors = append(unapproved, in...), in[0].Authors
@@ -59,14 +83,53 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot) (rows
 	return rows, unapproved, nil
 }
 
-// unreviewed returns, under the review rule, the deployed merges whose code the question's plan would run first.
-func (q PullQuestion) unreviewed(snap *ledger.Snapshot) ([]cover.Included, error) {
-	if !q.Policy.ReviewRules {
-		return nil, nil
+// unreviewed is included for the unapproved merges that a member has passed or adopts, and for those without a record.
+func (q PullQuestion) unreviewed(snap *ledger.Snapshot, base rootstate.Span) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
+	origin := planning.OriginOf(q.Plan.Shown)
+	running := gates.Running(q.Plan.Document, origin.Nothing)
+	idle, err := q.records(snap).NotRunBelow(base, origin)
+	for _, m := range (rootstate.Range{}).Unreviewed(idle, running) {
+		rows = append(rows, gates.UnreviewedRow(m, idle))
+		if q.Policy.ReviewRules {
+			unapproved = append(unapproved, m)
+		}
 	}
-	members := gates.MembersOf(q.Plan.Document)
-	members = slices.DeleteFunc(members, func(name string) bool { return planning.OriginOf(q.Plan.Shown).Nothing[name] })
-	return history.In(snap, q.prefix(), q.Policy.Env.Name).Unreviewed(members)
+	for _, m := range base.Unrecorded {
+		users := slices.DeleteFunc(slices.Clone(running), func(root string) bool { return !slices.Contains(origin.Uses[root], m.Commit) })
+		if len(users) > 0 {
+			rows = append(rows, report.Unreviewed{Name: rootstate.MergeName(m), Commit: m.Commit, Members: users, Unrecorded: true})
+		}
+	}
+	return rows, unapproved, err
+}
+
+// Unreviewed returns [report.Approval.Unreviewed] for a question's plan. It does not need the forge.
+func Unreviewed(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) ([]report.Unreviewed, error) {
+	base, err := q.base(ctx, snap)
+	if err != nil {
+		return nil, err
+	}
+	rows, _, err := q.unreviewed(snap, base)
+	return rows, err
+}
+
+// ApprovedPlans loads the plans of those of some merges that have a valid approval.
+func ApprovedPlans(snap *ledger.Snapshot, q PullQuestion, rows []report.Merge) (plans []cover.Side, _ error) {
+	for _, row := range rows {
+		m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, row.Commit)
+		if err != nil {
+			return nil, err
+		}
+		if row.Approved == nil || m == nil || m.Approved == nil {
+			continue
+		}
+		plan, err := history.MergeSide(snap, q.prefix(), q.Policy, *m)
+		if err != nil {
+			return nil, err
+		}
+		plans = append(plans, plan)
+	}
+	return plans, nil
 }
 
 // RowOf describes an approved merge, given whether its approval is valid and why not.
@@ -85,13 +148,12 @@ func PullRule(ctx context.Context, change engine.Change, base string, q PullQues
 		return nil, err
 	}
 	snap, err := q.Site.Snapshot(ctx)
-	if err == nil {
-		rule.Unreviewed, err = q.unreviewed(snap)
-	}
-	if err != nil || q.Plan.Document == nil {
+	if err != nil {
 		return rule, err
 	}
-	_, unapproved, err := q.included(ctx, snap)
+	b, err := q.below(ctx, snap)
+	rule.Unreviewed = b.unreviewed
+	unapproved := b.unapproved
 	if err != nil || len(unapproved) == 0 || q.Policy.Env.ByRoot && q.changesBeside(unapproved) {
 		return rule, err
 	}

@@ -40,7 +40,8 @@ func (t *tracer) byPull(ctx context.Context, change, later baseChange, member st
 		return none, nil, nil
 	}
 	v, err := t.checkMerge(ctx, *m)
-	if err != nil || !v.Open || v.Lacks[member] != "" {
+	lacks, _ := v.ForMerge()
+	if err != nil || !v.Open || lacks[member] != "" {
 		return none, nil, err
 	}
 	side, err := history.MergeSide(t.snap, t.prefix(), t.Policy, *m)

@@ -38,6 +38,8 @@ type PullQuestion struct {
 	mergedAt   string // see gate.Facts
 	// partly lets an approval count for the members that it covers, although others are uncovered.
 	partly bool
+	// beforePolicies leaves denials to the apply. They may be about other merges, which can apply first.
+	beforePolicies bool
 }
 
 // pullVerdict answers a PullQuestion.
@@ -48,7 +50,7 @@ type pullVerdict struct {
 	facts    gate.Facts
 	approved cover.Side
 	stored   bool // the ledger has approved
-	includes []report.Merge
+	below    below
 	reliesOn []record.Reliance
 	// uncovered says by member why the approval does not count.
 	uncovered map[string]record.Uncovered
@@ -87,8 +89,15 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		return v, err
 	}
 	approval := cover.Merge{History: map[string]cover.History{}, Quorum: v.query.Rule.MinApprovals}
-	if v.includes, approval.Includes, err = q.included(ctx, snap); err != nil || v.Basis == nil || v.Basis.PlanDigest.IsZero() {
+	v.below, err = q.below(ctx, snap)
+	if err != nil {
 		return v, err
+	}
+	approval.Includes = slices.Concat(v.below.unapproved, v.below.unreviewed)
+	v.facts.Owners.Below = approval.Includes
+	v.decide(cover.Pull{})
+	if v.Basis == nil || v.Basis.PlanDigest.IsZero() {
+		return v, nil
 	}
 	t := &tracer{Stage: st, PullQuestion: q, snap: snap, approval: *v.Basis}
 	if v.approved, v.stored, err = t.approvedPlan(ctx); err != nil || v.approved.Doc == nil {
@@ -108,18 +117,21 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 		approval.History[name] = traces[name].History
 	}
-	unreviewed, err := q.unreviewed(snap)
-	if err != nil {
-		return v, err
-	}
 	own := v.ofBasis()
-	approval.Includes, approval.Reviewers = append(approval.Includes, unreviewed...), own.Reviewers
+	approval.Reviewers = own.Reviewers
 	approval.Applied = history.AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)
-	approval.Side, approval.Approvers, approval.Lacks = v.approved, gate.Names(own.Counted), own.Lacks
+	approval.Side = v.approved
+	approval.Approvers = gate.Names(own.Counted)
+	approval.Lacks, approval.Unwaived = own.ForMerge()
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)
 	}
-	comparison := cover.ForPull(approval, q.Plan.side(), planning.OriginOf(q.Plan.Shown).Nothing)
+	fresh := q.Plan.side()
+	// The apply does not know what was below this plan, so a waiver by one of those authors is refused here.
+	if q.beforePolicies && !slices.ContainsFunc(own.Missing, func(n gate.Need) bool { return n.Denied && n.NotBy != "" }) {
+		fresh = fresh.WithoutDenials()
+	}
+	comparison := cover.ForPull(approval, fresh, planning.OriginOf(q.Plan.Shown).Nothing)
 	// A member that fails to plan takes no approval from the others. The apply decides it.
 	comparison.Members = slices.DeleteFunc(comparison.Members, func(c cover.Verdict) bool {
 		m, _ := q.Plan.Document.Member(c.Member)
@@ -230,7 +242,10 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	if v.query.Rule.MergeApproves && !q.Policy.ReviewRules {
 		a = a.OrByMerge()
 	}
-	a.Includes, a.Needs = v.includes, v.facts.Owners.Needs
+	a.Includes = v.below.rows
+	a.Unreviewed = v.below.unreviewedRows
+	a.Needs = v.facts.Owners.Needs
+	a.Missing = slices.DeleteFunc(a.Missing, func(n gate.Need) bool { return n.Lapsed(q.Plan.side()) })
 	return a, nil
 }
 

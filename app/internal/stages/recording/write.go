@@ -45,7 +45,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				m.Own, err = r.ownChanges(ctx, snap, d)
 			}
 			if err == nil {
-				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addReviewed(ctx, snap, &m, d))
+				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addAdopted(ctx, snap, &m, d), r.addNeeds(ctx, snap, &m, d))
 			}
 			if err != nil {
 				return nil, err
@@ -156,6 +156,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	if earlier != nil {
 		q.mergedAt = earlier.Timestamp
 	}
+	q.beforePolicies = true
 	v, err := evaluatePull(ctx, r.Stage, snap, q)
 	if err != nil {
 		return m, nil, err

@@ -1,0 +1,96 @@
+package rootstate
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// A root adopts an earlier merge when it is added, or begins to use a file, while that merge's code has not run
+// in the whole environment. From then on it is as if the root had passed the merge with an empty plan.
+
+// WithAdopted returns the idle merges of each root, with those that it adopts.
+func WithAdopted(idle map[string]record.Idle, adopted map[string][]record.IdleMerge) map[string]record.Idle {
+	if len(adopted) == 0 {
+		return idle
+	}
+	all := map[string]record.Idle{}
+	maps.Copy(all, idle)
+	for root, merges := range adopted {
+		all[root] = record.Idle{State: all[root].State, Merges: joinIdle(all[root].Merges, merges)}
+	}
+	return all
+}
+
+// IdleAndAdopted returns Idle, with what roots adopt in the merges that they have yet to apply.
+func (s Span) IdleAndAdopted() map[string]record.Idle {
+	idle := s.Idle
+	for _, m := range slices.Backward(s.Merges) {
+		adopted := maps.Clone(m.Adopted)
+		maps.DeleteFunc(adopted, func(root string, _ []record.IdleMerge) bool { return s.HasApplied(root, m.Commit) })
+		idle = WithAdopted(idle, adopted)
+	}
+	return idle
+}
+
+// IdleUnderNewNames returns Idle, also under the names that the span's merges and then a pull request give roots.
+func (s Span) IdleUnderNewNames(pending map[string]string) map[string]record.Idle {
+	idle := s.Idle
+	follow := func(renamed map[string]string) {
+		moved := map[string][]record.IdleMerge{}
+		for old, name := range renamed {
+			moved[name] = idle[old].Merges
+		}
+		idle = WithAdopted(idle, moved)
+	}
+	for _, m := range slices.Backward(s.Records) {
+		follow(m.Renamed)
+	}
+	follow(pending)
+	return idle
+}
+
+// Adoptable returns the merges that some root has yet to run: the idle ones, and then the unapplied ones, oldest
+// first. Each is unreviewed if it is so for any root.
+func (s Span) Adoptable() (all []record.IdleMerge) {
+	add := func(m record.IdleMerge) {
+		m.Adopted = true
+		if i := indexOfIdle(all, m.Commit); i < 0 {
+			all = append(all, m)
+		} else if m.Unreviewed {
+			all[i] = m
+		}
+	}
+	for _, root := range slices.Sorted(maps.Keys(s.Idle)) {
+		for _, m := range s.Idle[root].Merges {
+			add(m)
+		}
+	}
+	for _, m := range slices.Backward(s.Merges) {
+		for _, root := range m.Changed {
+			if root != project.RulesMember && !s.HasApplied(root, m.Commit) && m.SameCode[root].After == "" {
+				add(AsIdle(m, m.ApprovedSources[root] == "" && !slices.Contains(m.Reviewed, root)))
+			}
+		}
+	}
+	return all
+}
+
+// Adopt returns, by root, those of some commits that are Adoptable and do not list the root as changed.
+func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
+	if len(commits) == 0 {
+		return nil
+	}
+	adopted := map[string][]record.IdleMerge{}
+	for _, m := range s.Adoptable() {
+		at := s.Position(m.Commit)
+		for root, used := range commits {
+			if slices.Contains(used, m.Commit) && (at < 0 || Concerns(s.Merges[at], root, nil) != Direct) {
+				adopted[root] = append(adopted[root], m)
+			}
+		}
+	}
+	return adopted
+}
