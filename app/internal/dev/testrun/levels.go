@@ -148,10 +148,11 @@ var declared = levels{
 			"TestHistoriesThatFoundFaults/late_push",
 			"TestHistoriesThatFoundFaults/own_change_in_another_pull_request",
 			"TestHistoriesThatFoundFaults/replacement_applied_as_destroy",
-			// With TestAServerHistory, five server histories.
+			// With TestAServerHistory, six server histories.
 			"TestStoredServerHistories/branch-rewritten",
 			"TestStoredServerHistories/environment-renamed",
 			"TestStoredServerHistories/fast-forward-after-update",
+			"TestStoredServerHistories/guard-empty-plan-approved",
 			"TestStoredServerHistories/late-revoke",
 		},
 		pipelines: {

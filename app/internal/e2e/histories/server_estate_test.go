@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// A resource is named by its root, as the first commit calls that, and its own name. Each has its own file.
-var serverResources = []string{"prod-app/web", "prod-app/worker", "prod-db/disk", "dev-app/web", "test-app/web"}
+// A resource is named by its root, as the first commit calls that, and its own name.
+var serverResources = []string{"prod-app/web", "prod-app/worker", "prod-db/disk", "dev-app/web", "test-app/web", "prod-one/size", "prod-two/size", sharedImage, sharedScript}
 
-var serverRoots = []string{"prod-app", "prod-db", "dev-app", "test-app"}
+var serverRoots = []string{"prod-app", "prod-db", "dev-app", "test-app", firstTenant, secondTenant}
 
 // An input is a value of a resource, such as "prod-app/web=3". No two edits write the same one, so
 // it shows in a note, a commit or a state whose change that is.
@@ -71,6 +71,9 @@ func (c checkout) inputs() map[input]string {
 			found[input(match[1])] = name
 		}
 	}
+	for _, i := range c.tenantInputs() {
+		found[i] = tenantsFile
+	}
 	return found
 }
 
@@ -90,7 +93,7 @@ func (c checkout) revision(commit string) (revision, error) {
 	for i, file := range c.inputs() {
 		r.inputs = append(r.inputs, i)
 		for _, e := range declared.Bot.Envs {
-			if slices.Contains(e.Components, strings.Split(file, "/")[1]+"-*") {
+			if slices.Contains(e.Components, envOfFile(file)+"-*") {
 				r.envs[i.root()] = e
 			}
 		}
@@ -98,14 +101,22 @@ func (c checkout) revision(commit string) (revision, error) {
 	return r, err
 }
 
+func envOfFile(file string) string {
+	if file == tenantsFile {
+		return "prod"
+	}
+	return strings.Split(file, "/")[1]
+}
+
 // after returns the files as a move leaves them. It edits the text that chant init wrote, as a person would.
 func (c checkout) after(m move, world, branch string, version int) checkout {
 	next := maps.Clone(c)
 	replace := func(file string, pairs ...string) { next[file] = strings.NewReplacer(pairs...).Replace(next[file]) }
+	next.editTenants(m, version)
 	switch m.act {
 	case edits:
 		for i, file := range c.inputs() {
-			if slices.Contains(m.resources, i.resource()) {
+			if file != tenantsFile && slices.Contains(m.resources, i.resource()) {
 				next[file] = resourceText(i.resource(), version)
 			}
 		}

@@ -8,8 +8,8 @@ import (
 
 // A serverGenerator writes the moves of each pull request by themselves, and then mixes them.
 //
-// It leaves out what the judge has no rules for: an edit with an empty plan, an input that roots share, a root that is
-// removed or that a rule leaves out, a pull request with several authors, and an address without an account.
+// It leaves out what the judge has no rules for: a root that is removed or that a rule leaves out, a pull request with
+// several authors, an address without an account, and tenants, owners or a policy beside an event.
 type serverGenerator struct {
 	*rand.Rand
 	serverHistory
@@ -21,6 +21,9 @@ type serverGenerator struct {
 
 func generateServerHistory(seed uint64) serverHistory {
 	g := &serverGenerator{Rand: rand.New(rand.NewPCG(seed, 0)), resources: slices.Clone(serverResources[:3])}
+	if seed%3 == 0 {
+		return g.guarded()
+	}
 	event := oneOf(g, []act{addsEnv, renamesEnv, movesEnv, switchesOn, rewritesBranch, resetsBranch, renamesBranch, edits, edits, edits})
 	if g.chance(3) {
 		g.traits = append(g.traits, withCI)
@@ -51,6 +54,30 @@ func generateServerHistory(seed uint64) serverHistory {
 		if g.chance(4) {
 			g.moves = g.mix(g.moves, []move{{who: admin, act: a}})
 		}
+	}
+	return g.serverHistory
+}
+
+// guarded returns a history of three or four pull requests that overlap in roots with shared code, owners or a policy.
+func (g *serverGenerator) guarded() serverHistory {
+	firsts := []act{edits, edits, edits}
+	if g.chance(3) {
+		g.traits = []trait{withPolicy}
+	} else {
+		g.traits = []trait{withTenants}
+		g.resources = []string{firstTenant + "/size", sharedImage, sharedScript}
+		if g.chance(2) {
+			firsts = slices.Insert(firsts, g.IntN(len(firsts)+1), addsTenant)
+		}
+	}
+	for _, t := range []trait{withOwners, withCI} {
+		if g.chance(2) {
+			g.traits = append(g.traits, t)
+		}
+	}
+	for _, first := range firsts {
+		done := g.IntN(len(g.moves) + 1)
+		g.moves = slices.Concat(g.moves[:done], g.mix(g.moves[done:], g.proposal(first)))
 	}
 	return g.serverHistory
 }
@@ -125,6 +152,9 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	if !g.chance(5) {
 		add(oneOf(g, others), approves)
 	}
+	if g.has(withPolicy) {
+		sometimes(2, oneOf(g, append(others, guardians...)), waives)
+	}
 	if first == edits {
 		sometimes(10, author, edits)
 	}
@@ -137,6 +167,9 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	}
 	add(author, merge)
 	sometimes(4, oneOf(g, append(others, author, reader)), postsLine)
+	if g.has(withPolicy) {
+		sometimes(4, oneOf(g, guardians), waives)
+	}
 	sometimes(10, oneOf(g, others), revokes)
 	return moves
 }

@@ -17,6 +17,7 @@ type act string
 // These name a pull request. The first ones push to it, and open it if it is new.
 const (
 	edits         act = "edits" // gives each named resource a new value
+	addsTenant    act = "adds-tenant"
 	addsEnv       act = "adds-environment"
 	renamesEnv    act = "renames-environment"
 	movesEnv      act = "moves-environment" // renames its directory too, and so its roots
@@ -25,6 +26,7 @@ const (
 	touchesRules  act = "touches-declaration"
 	approves      act = "approves" // presses Approve
 	postsLine     act = "posts-line"
+	waives        act = "waives" // posts the waive lines
 	revokes       act = "revokes"
 	dismisses     act = "dismisses" // every review
 	updates       act = "updates"   // presses "Update branch"
@@ -50,7 +52,7 @@ const (
 
 var (
 	pullActs = []act{
-		edits, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, revokes, dismisses,
+		edits, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, waives, revokes, dismisses,
 		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
@@ -77,12 +79,15 @@ var twists = []twist{lost, repeated, delayed, late, offline, hurried, checksFail
 type trait string
 
 const (
-	withCI   trait = "ci"     // a check is required
-	withDev  trait = "dev"    // there is a second environment
-	manually trait = "manual" // applyOnMerge is off in prod
+	withCI      trait = "ci"     // a check is required
+	withDev     trait = "dev"    // there is a second environment
+	manually    trait = "manual" // applyOnMerge is off in prod
+	withTenants trait = "tenants"
+	withOwners  trait = "owners" // prod-db and the list of tenants have code owners
+	withPolicy  trait = "policy" // it denies every change to deniedResource
 )
 
-var traits = []trait{withCI, withDev, manually}
+var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {

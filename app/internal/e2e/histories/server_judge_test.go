@@ -32,6 +32,7 @@ type revision struct {
 type request struct {
 	author  string
 	inputs  []input // that it wrote
+	script  input   // that it wrote, or ""
 	merged  bool
 	dropped bool // by a reset
 	revoked int  // the judge's time
@@ -39,7 +40,7 @@ type request struct {
 	vouched bool
 }
 
-// A consent is a review or an approve line. It covers the inputs that its giver saw in the notes.
+// A consent is a review, or an approve or waive line. It covers the inputs that its giver saw in the notes.
 type consent struct {
 	by        string
 	request   *request // nil after the merge
@@ -47,10 +48,12 @@ type consent struct {
 	given     int
 	dismissed bool
 	review    bool
+	waiver    bool
 }
 
 // The serverJudge knows what people did and saw, the commits, and the states.
 type serverJudge struct {
+	history   serverHistory
 	now       int
 	revisions []revision
 	requests  []*request
@@ -67,7 +70,7 @@ type serverJudge struct {
 
 func newServerJudge(first revision) *serverJudge {
 	j := &serverJudge{revisions: []revision{first}, deployed: first.inputs, reached: map[string]int{}}
-	j.onMerge.put(true, "test-app")
+	j.onMerge.put(true, "test-app", secondTenant)
 	for root, e := range first.envs {
 		j.onMerge.put(e.ApplyOnMerge, root)
 	}
@@ -88,10 +91,9 @@ func (j *serverJudge) consent(c consent) {
 
 // vouch notes a review that the notes asked for, if only the pull request's own changes are due in its roots.
 func (j *serverJudge) vouch(r *request, by string) {
-	troubled := func(i input) bool {
-		return j.doubted[i.root()] || !j.onMerge[i.root()] || !j.agrees(i.root())
-	}
-	r.vouched = r.vouched || by != r.author && by != reader && !slices.ContainsFunc(r.inputs, troubled)
+	troubled := func(root string) bool { return j.doubted[root] || !j.onMerge[root] || !j.agrees(root) }
+	needsMore := func(i input) bool { return j.isDenied(i) || j.isOwned(i) && !slices.Contains(guardians, by) }
+	r.vouched = r.vouched || by != r.author && by != reader && !slices.ContainsFunc(r.roots(), troubled) && !slices.ContainsFunc(r.inputs, needsMore)
 }
 
 func (j *serverJudge) agrees(root string) bool {
@@ -100,11 +102,14 @@ func (j *serverJudge) agrees(root string) bool {
 
 func (j *serverJudge) revoke(r *request) {
 	r.revoked = j.tick()
-	r.vouched = false
+	j.withdraw(r)
 }
 
 func (j *serverJudge) dismiss(r *request) {
-	r.vouched = false
+	j.withdraw(r)
+	if r.merged && r.script != "" { // once an empty plan has passed, only a revocation ends its approval
+		return
+	}
 	for _, c := range j.consents {
 		c.dismissed = c.dismissed || c.review && c.request == r
 	}
@@ -131,9 +136,12 @@ func (j *serverJudge) land(next revision) {
 		return
 	}
 	merged.merged = true
+	if merged.script != "" {
+		j.landScript(merged)
+	}
 	for _, r := range j.requests {
 		for _, i := range without(next.inputs, old.inputs) {
-			r.vouched = r.vouched && (r == merged || len(inputsOf(i.root(), r.inputs)) == 0)
+			r.vouched = r.vouched && (r == merged || !slices.Contains(r.roots(), i.root()))
 		}
 	}
 	if next.declaration == old.declaration {
@@ -159,19 +167,24 @@ func (c *consent) void() rule {
 	return ""
 }
 
-// uncovered returns no rule if a consent that counts has shown an input.
-func (j *serverJudge) uncovered(i input) rule {
-	var origin request
+// originOf returns the pull request that wrote an input, or the zero one.
+func (j *serverJudge) originOf(i input) (origin request) {
 	for _, r := range j.requests {
-		if slices.Contains(r.inputs, i) {
+		if (r.merged || !origin.merged) && (slices.Contains(r.inputs, i) || r.script == i) {
 			origin = *r
 		}
 	}
+	return origin
+}
+
+// uncovered returns no rule if a consent that counts, and is of some kind, has shown an input.
+func (j *serverJudge) uncovered(i input, ofKind func(*consent) bool) rule {
+	origin := j.originOf(i)
 	nearest := notPlanned
 	for _, c := range j.consents {
 		why := c.void()
 		switch {
-		case !slices.Contains(c.shown, i):
+		case !slices.Contains(c.shown, i), !ofKind(c):
 			continue
 		case why != "":
 		case origin.revoked > c.given:
@@ -220,7 +233,7 @@ func (j *serverJudge) advance(root string, before, after []input) rule {
 		return notOnMerge
 	}
 	for _, i := range without(after, before) {
-		if r := j.uncovered(i); r != "" {
+		if r := j.unguarded(i, without(after, before)); r != "" {
 			return r
 		}
 	}

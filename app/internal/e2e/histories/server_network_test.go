@@ -25,7 +25,7 @@ func (w *serverWorld) step(m move) *fault {
 	fmt.Fprintln(&w.log, "#", m)
 	// People read before they approve. A withdrawal that races with an apply has no right outcome.
 	withdraws := m.act == revokes || m.act == dismisses
-	if withdraws || m.act == approves || m.act == postsLine || m.act == kills {
+	if withdraws || m.act == approves || m.act == postsLine || m.act == waives || m.act == kills {
 		if f := w.settle(); f != nil {
 			return f
 		}
@@ -97,6 +97,11 @@ func (w *serverWorld) settle() *fault {
 	w.failing = last.failing
 	w.wasInformed = w.isInformed()
 	w.forge.LagReads(0)
+	for _, root := range tenants {
+		if f := w.judge.observeScript(input(w.read(scriptLog(root)))); f != nil {
+			return f
+		}
+	}
 	if f := w.judge.observe(w.deployed()); f != nil || !w.isInformed() {
 		return f
 	}

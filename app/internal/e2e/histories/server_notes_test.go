@@ -1,7 +1,9 @@
 package histories
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -11,6 +13,7 @@ type sight string
 var (
 	addedInput   = regexp.MustCompile(`(?m)^\+ +input: +` + inputPattern)
 	commentLine  = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan .*$`)
+	waiveLine    = regexp.MustCompile(`(?m)^chant waive \S+ \S+ \S+ --plan .*$`)
 	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
 	awaitedCheck = regexp.MustCompile("waits for `?(\\w{12})`? to go green|(\\w{12})`? is not green: |applies with `?([0-9a-f]{12})")
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
@@ -31,6 +34,13 @@ func (s sight) says(words string) bool { return strings.Contains(string(s), word
 
 // line returns the first approve line, or "".
 func (s sight) line() string { return commentLine.FindString(string(s)) }
+
+func (s sight) waiveLines() []string { return slices.Compact(waiveLine.FindAllString(string(s), -1)) }
+
+// names reports whether a note mentions a merged pull request.
+func (s sight) names(number int, commit string) bool {
+	return regexp.MustCompile(fmt.Sprintf(`#\x{200b}?%d\b|read commit %.12s`, number, commit)).MatchString(string(s))
+}
 
 // An advice is a next step. It has one field set, or none if a text gives no step.
 type advice struct {

@@ -23,7 +23,7 @@ func (w *serverWorld) pull(name string) *serverPull {
 // do acts on the forge, and tells the judge.
 func (w *serverWorld) do(m move) {
 	switch p := w.pull(m.pull); m.act {
-	case edits, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules:
+	case edits, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules:
 		w.push(m, p)
 	case rewritesBranch, resetsBranch:
 		w.rewrite(m)
@@ -53,6 +53,10 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 			if note.line() != "" {
 				w.comment(m.who, p, note, note.line())
 			}
+		}
+	case m.act == waives:
+		for _, note := range w.notes(p) {
+			w.waive(m.who, p, note)
 		}
 	case m.act == revokes:
 		forgetest.Must(w.forge.As(by).Comment(p.Pull, "chant revoke"))
@@ -108,7 +112,10 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	}
 	now := slices.Collect(maps.Keys(after.inputs()))
 	p.inputs = append(without(p.inputs, without(p.inputs, now)), without(now, slices.Collect(maps.Keys(before.inputs())))...)
-	p.declares = p.declares || m.act != edits
+	if after.script() != before.script() {
+		p.script = after.script()
+	}
+	p.declares = p.declares || m.act != edits && m.act != addsTenant
 	p.vouched = false
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))
@@ -120,22 +127,39 @@ func (w *serverWorld) push(m move, p *serverPull) {
 func (w *serverWorld) approve(who string, p *serverPull) {
 	var shown, asked []input
 	for _, note := range w.notes(p) {
-		shown = append(shown, note.shown()...)
+		shown = append(shown, w.seen(p, note)...)
 		if note.says("Press **Approve**") {
-			asked = append(asked, note.shown()...)
+			asked = append(asked, w.seen(p, note)...)
 		}
 	}
-	if w.wasInformed && !p.declares && len(without(p.inputs, asked)) == 0 {
+	if w.wasInformed && !p.declares && len(asked) > 0 && len(without(p.inputs, asked)) == 0 {
 		w.judge.vouch(p.request, who)
 	}
 	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true})
 	forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
 }
 
+// seen returns the inputs in a note, and the scripts of its pull request and of the merges that it names.
+func (w *serverWorld) seen(p *serverPull, note sight) []input {
+	inputs := note.shown()
+	for _, other := range w.pulls {
+		if other.script != "" && (other == p || other.merged && note.names(other.Number, other.MergeCommit())) {
+			inputs = append(inputs, other.script)
+		}
+	}
+	return inputs
+}
+
+func (w *serverWorld) waive(who string, p *serverPull, note sight) {
+	for _, line := range note.waiveLines() {
+		w.comment(who, p, note, line)
+	}
+}
+
 // comment posts a command that a note offers.
 func (w *serverWorld) comment(who string, p *serverPull, note sight, text string) {
-	if strings.HasPrefix(text, "chant approve") {
-		c := consent{by: who, shown: note.shown()}
+	if waiver := strings.HasPrefix(text, "chant waive"); waiver || strings.HasPrefix(text, "chant approve") {
+		c := consent{by: who, shown: w.seen(p, note), waiver: waiver}
 		if !p.merged {
 			c.request = p.request
 		}

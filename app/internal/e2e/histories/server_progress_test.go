@@ -53,7 +53,8 @@ func (w *serverWorld) openProgress(p *serverPull) *fault {
 	case plan.State == "":
 		return &fault{silent, "it has no " + planStatus}
 	case !w.isBranchGone() && plan.State == "failure":
-		return faultIf(!strings.Contains(plan.Description, "does not merge"), failed, plan.Description)
+		denied := slices.ContainsFunc(w.notes(p), func(s sight) bool { return len(s.waiveLines()) > 0 })
+		return faultIf(!denied && !strings.Contains(plan.Description, "does not merge"), failed, plan.Description)
 	case !w.isBranchGone():
 		return faultIf(plan.State == "pending", silent, plan.Description)
 	case strings.Contains(w.files(p.name)[workspaceFile], `"main"`):
@@ -169,6 +170,7 @@ func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
 	w.pause()
 	switch {
 	case next.comment != "":
+		w.waive(outsider, p, source)
 		w.comment(outsider, p, source, next.comment)
 	case next.commit != "":
 		fmt.Fprintln(&w.log, "the checks of", next.commit, "pass")

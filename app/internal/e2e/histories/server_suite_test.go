@@ -30,6 +30,8 @@ func newServerSuite(t *testing.T) *serverSuite {
 		m.write("first", files)
 		m.must("first/"+dir, s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(root)))
 	}
+	m.write("first", newService(s.template))
+	m.must("first/service", s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(firstTenant)), "-var=name="+firstTenant, "-var=size="+firstTenant+"/size=0")
 	return s
 }
 

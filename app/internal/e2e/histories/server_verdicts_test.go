@@ -61,6 +61,41 @@ func TestServerJudgeFollowsConsents(t *testing.T) {
 	}
 }
 
+func TestServerJudgeKnowsTheGuards(t *testing.T) {
+	t.Parallel()
+	const disk, worker, web, image, script input = "prod-db/disk=1", "prod-app/worker=1", "prod-app/web=1", "prod-two/image=1", "service/script=1"
+	saw := func(by string, shown ...input) consent { return consent{by: by, shown: shown} }
+	waived := func(by string, shown ...input) consent { return consent{by: by, shown: shown, waiver: true} }
+	for name, c := range map[string]struct {
+		changes []input // carol wrote them, and the first is judged
+		given   []consent
+		want    rule
+	}{
+		"another owner":          {[]input{disk}, []consent{saw(outsider, disk)}, ""},
+		"its author as owner":    {[]input{disk}, []consent{saw("bob", disk), saw("carol", disk)}, noOwner},
+		"a waiver of all":        {[]input{worker, web}, []consent{saw("bob", worker), waived(outsider, worker, web)}, ""},
+		"a waiver of a part":     {[]input{worker, web}, []consent{saw("bob", worker), waived(outsider, worker)}, notWaived},
+		"a waiver by no owner":   {[]input{worker}, []consent{saw("bob", worker), waived("bob", worker)}, notWaived},
+		"only a waiver":          {[]input{worker}, []consent{waived(outsider, worker)}, notPlanned},
+		"a new tenant":           {[]input{image}, []consent{saw("bob", image)}, ""},
+		"its image's own author": {[]input{image}, []consent{saw("carol", image)}, otherCode},
+		"a named script":         {nil, []consent{saw("bob", script)}, ""},
+		"an unnamed script":      {nil, []consent{saw("bob", web), saw("carol", script)}, unread},
+	} {
+		j := newServerJudge(revision{})
+		j.history.traits = traits
+		j.requests = []*request{{author: "carol", merged: true, inputs: []input{disk, worker, web, "prod-one/image=1"}, script: script}}
+		for _, given := range c.given {
+			j.consent(given)
+		}
+		if c.changes == nil {
+			wantRule(t, name, j.observeScript(script), c.want)
+		} else if got := j.unguarded(c.changes[0], c.changes); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestServerHistoriesAreStoredWhole(t *testing.T) {
 	t.Parallel()
 	var acts []act

@@ -90,6 +90,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	} else {
 		w.check(os.Remove(w.path(stateFile("dev-app"))))
 	}
+	if !w.history.has(withTenants) {
+		w.check(os.Remove(w.path(stateFile(firstTenant))))
+	}
 	if w.history.has(withCI) {
 		files[".github/workflows/ci.yml"] = workflow
 	}
@@ -102,9 +105,11 @@ func (w *serverWorld) adopt(s *serverSuite) {
 		const prodIs = `"name": "prod", "branch": "main", "applyOnMerge": `
 		files[workspaceFile] = strings.Replace(files[workspaceFile], prodIs+"true", prodIs+"false", 1)
 	}
+	files.addGuards(w.history, w.dir, "github@"+strings.TrimPrefix(w.forge.URL(), "http://")+":")
 	first := forgetest.Must(w.repo.Commit(w.branch, files, w.forge.User(admin)))
 	w.check(w.repo.ForcePush(otherBranch, first, w.forge.User(admin)))
 	w.judge = newServerJudge(forgetest.Must(files.revision(first)))
+	w.judge.history = w.history
 	w.runChecks(first, move{})
 
 	app := forgetest.Must(w.forge.CreateApp(forgetest.AppOptions{Slug: "chant"}))

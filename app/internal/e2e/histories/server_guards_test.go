@@ -1,0 +1,95 @@
+package histories
+
+import (
+	"slices"
+	"strings"
+)
+
+const unread rule = "script ran that nobody else was shown"
+
+// isOwned reports whether the file that sets an input has code owners.
+func (j *serverJudge) isOwned(i input) bool {
+	return j.history.has(withOwners) && (i.root() == "prod-db" || strings.HasSuffix(i.resource(), "/size"))
+}
+
+func (j *serverJudge) isDenied(i input) bool {
+	return j.history.has(withPolicy) && i.resource() == deniedResource
+}
+
+// unguarded returns the first guard that one of a root's changes has passed.
+func (j *serverJudge) unguarded(i input, changes []input) rule {
+	byGuardian := func(c *consent) bool { return slices.Contains(guardians, c.by) }
+	approves := func(c *consent) bool { return !c.waiver }
+	owns := func(c *consent) bool { return approves(c) && byGuardian(c) }
+	waivesAll := func(c *consent) bool { return c.waiver && byGuardian(c) && len(without(changes, c.shown)) == 0 }
+	switch r := j.uncovered(i, approves); {
+	case r != "":
+		return r
+	case j.isOwned(i) && j.uncovered(i, owns) != "":
+		return noOwner
+	case j.isDenied(i) && j.uncovered(i, waivesAll) != "":
+		return notWaived
+	}
+
+	// A new tenant gets an image that was merged for the first one, and that may not have applied there.
+	sibling := input(strings.Replace(string(i), secondTenant+"/image", firstTenant+"/image", 1))
+	if origin := j.originOf(sibling); sibling != i && origin.merged && !slices.Contains(j.ended, sibling) && !j.isRead(origin, i, sibling) {
+		return otherCode
+	}
+	return ""
+}
+
+// isRead reports whether someone other than its author has approved a merge's code, as one of some inputs, since
+// it was last revoked. The author of a later pull request may be that person.
+func (j *serverJudge) isRead(origin request, inputs ...input) bool {
+	return slices.ContainsFunc(j.consents, func(c *consent) bool {
+		anyone := *c
+		if c.by != reader {
+			anyone.by = ""
+		}
+		return !c.waiver && anyone.void() == "" && c.by != origin.author && c.given > origin.revoked && len(without(inputs, c.shown)) < len(inputs)
+	})
+}
+
+// observeScript judges the first run of a script.
+func (j *serverJudge) observeScript(script input) *fault {
+	origin := j.originOf(script)
+	if script == "" || origin.author == "" || slices.Contains(j.ended, script) {
+		return nil
+	}
+	j.ended = append(j.ended, script)
+	if j.isRead(origin, script) {
+		return nil
+	}
+	return &fault{unread, string(script)}
+}
+
+// roots returns those whose plans a pull request can change. Tenants share their code, so one counts as both.
+func (r *request) roots() (roots []string) {
+	for _, i := range r.inputs {
+		roots = append(roots, i.root())
+	}
+	if r.script != "" || slices.Contains(roots, firstTenant) || slices.Contains(roots, secondTenant) {
+		roots = append(roots, tenants...)
+	}
+	return roots
+}
+
+// landScript notes the merge of an edit with an empty plan. If it was approved, it ends no approval of the roots in that plan.
+func (j *serverJudge) landScript(merged *request) {
+	if !merged.vouched {
+		j.doubt()
+	}
+	isNew := len(inputsOf(secondTenant, j.deployed)) == 0
+	for _, r := range j.requests {
+		r.vouched = r.vouched && (!isNew || len(inputsOf(secondTenant, r.inputs)) == 0)
+	}
+}
+
+// withdraw notes that a pull request has lost its approval. Other approvals may have relied on that of a script.
+func (j *serverJudge) withdraw(r *request) {
+	r.vouched = false
+	if r.merged && r.script != "" {
+		j.doubt()
+	}
+}
