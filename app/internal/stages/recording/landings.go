@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -55,13 +57,45 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 	for {
 		all, err := in.landingsOn(ctx, b, env, mainline)
 		i := slices.IndexFunc(all, func(l landing) bool { return l.mayHideMerges() && !passed[l.change.ForkPoint] })
-		// A first recording may not include the fork point, and later readers would then take another way.
-		if err != nil || i < 0 || !begun {
+		if err != nil || i < 0 {
 			return all, err
 		}
-		passed[all[i].change.ForkPoint] = true
-		mainline = mainline.Through(all[i].change.ForkPoint)
+		forked := all[i].change.ForkPoint
+		passed[forked] = true
+		through := mainline.Through(forked)
+		if !begun {
+			since, err := in.belowHidden(ctx, gating.PolicyOf(b.Declaration, env), through, forked, all[0].base())
+			if err != nil {
+				return nil, err
+			}
+			if since == forked { // it would get no record, so later readers would take another way
+				continue
+			}
+			in.Since = since
+		}
+		mainline = through
 	}
+}
+
+// belowHidden returns the commit after which a first recording has to start, to include the merges that a fast-forward
+// has hidden between base and forked. It leaves out those from before the environment, and returns forked if none is left.
+func (in RecordInput) belowHidden(ctx context.Context, p gating.Policy, mainline repository.Mainline, forked, base string) (string, error) {
+	line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: repository.FirstContact})
+	at := repository.IndexOf(line, forked)
+	if err != nil || at < 0 {
+		return forked, err
+	}
+	for _, c := range line[at:] {
+		older, olderErr := in.Site.Clone.IsAncestor(ctx, c.SHA, base)
+		d, err := in.Site.Declaration(ctx, c.SHA)
+		if olderErr != nil || err != nil && failure.ForUser(err) == nil {
+			return "", errors.Join(olderErr, err)
+		}
+		if older || errors.Is(err, project.ErrNoDeclaration) || err == nil && !gating.Declares(d, p) {
+			return c.SHA, nil
+		}
+	}
+	return line[len(line)-1].SHA, nil
 }
 
 // mayHideMerges reports a fast-forward whose first parents miss the commit that the forge names as its base.
