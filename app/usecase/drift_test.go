@@ -103,6 +103,23 @@ func TestARequestedCorrection(t *testing.T) {
 			e.ends(0, "11112")
 			audited(e)
 		},
+		"ends when a check finds its roots in sync": func(e *estate) {
+			e.planner.state["b"] = "9"
+			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.planner.state["b"], e.planner.state["c"] = "1", "9"
+			e.check(e.checkDrift())
+			e.planner.state["b"] = "9"
+			e.repairs(record.RepairDone, 0)
+			e.ends(0, "11199")
+			audited(e)
+		},
+		"outlives a check that finds its drift": func(e *estate) {
+			e.planner.state["b"] = "9"
+			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.check(e.checkDrift())
+			e.repairs(record.RepairDone, 0)
+			e.ends(0, "11111")
+		},
 		"passes a frozen root that has a change": func(e *estate) {
 			e.freeze("c")
 			e.mergeApproved(1, rootC, "1", "2")

@@ -82,7 +82,7 @@ func Help(app string) string {
 		"chant freeze <env> [<root>...] --reason <text>     stop applies (approvers, administrators)",
 		"chant unfreeze <env> [<root>...]                   resume them",
 		"chant replace <env> <root> <address>...            plan a replacement (approvers)",
-		"chant correct <env> <root>                         plan a drift correction (approvers)",
+		"chant correct <env> <root>                         plan a drift correction",
 		"chant unlock <env> <root> --lock-id <id>           release a Terraform state lock (administrators)",
 		"chant unlock                                       release a stale lease (administrators)",
 		"chant unlock <id>                                  unlock roots after an interrupted apply (administrators)",

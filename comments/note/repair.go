@@ -30,7 +30,7 @@ func Repair(in Input, r RepairResult, limit int) string {
 		}
 	case r.Status == record.RepairDone && r.LockID != "":
 		outcome += " Comment " + Inline("chant apply "+r.Env+" "+r.Root) + " to retry an apply that failed."
-	case r.Status == record.RepairDone && r.Drift && len(r.Passed) == 0:
+	case r.Status == record.RepairDone && r.Drift && (r.InSync || len(r.Passed) == 0):
 		outcome = "has ended, because there is no drift."
 	case r.Status == record.RepairDone:
 	case r.Replaced && r.Drift:

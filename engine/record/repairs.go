@@ -28,6 +28,8 @@ type Repair struct {
 	Status RepairStatus `json:"status"`
 	// Replaced reports that the root has applied, so that only its dependents are left.
 	Replaced bool `json:"replaced,omitempty"`
+	// InSync reports that a drift check has found nothing left to correct. The next run ends the repair.
+	InSync bool `json:"inSync,omitempty"`
 	// Seen identifies the approvals and freezes that the last run read.
 	Seen string `json:"seen,omitempty"`
 	// Passed are the gates that opened.

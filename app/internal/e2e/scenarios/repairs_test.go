@@ -33,6 +33,8 @@ func TestFreezeComments(t *testing.T) {
 		p := w.propose("a", "second")
 		w.say(p, []remark{
 			{"bob", "chant freeze prod --reason mine", refused("not among them")},
+			{"bob", "chant replace prod c terraform_data.service", refused("not among them")},
+			{"bob", "chant correct prod c", refused("one of: a, b")}, // any writer may ask
 			{"alice", "chant freeze prod", refused("--reason")},
 			{"alice", "chant freeze prdo --reason audit", refused("one of: prod")},
 			{"alice", "chant freeze prod c --reason audit", refused("one of: a, b")},

@@ -81,8 +81,8 @@ func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error)
 	return answer{rule: string(q.cmd.Verb) + " of " + env.Name, reply: strings.Join(lines, "\n\n") + "\n"}, err
 }
 
-// repairForApprover asks for a replacement or a drift correction.
-func (q *request) repairForApprover(ctx context.Context, env repairing.Env) (answer, error) {
+// replace asks for a replacement, which only an approver may do.
+func (q *request) replace(ctx context.Context, env repairing.Env) (answer, error) {
 	if a, err := q.unlessApprover(ctx, env); err != nil || a.refused != nil {
 		return a, err
 	}

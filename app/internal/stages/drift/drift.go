@@ -97,8 +97,8 @@ func (r Result) Unchecked() []Member {
 }
 
 // Check plans every member at its last applied commit, with plan credentials. It plans without
-// the lease, so it never delays an apply; instead it refuses a result that an apply overlapped. If it finds
-// no drift, it ends the open correction.
+// the lease, so it never delays an apply; instead it refuses a result that an apply overlapped. It ends
+// the open corrections whose drift is gone.
 func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
 		return Result{}, err
@@ -108,6 +108,10 @@ func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 		return Result{}, err
 	}
 	line, err := in.checkSettled(ctx, st, before)
+	if err != nil {
+		return Result{Commit: before.roots.Commit}, err
+	}
+	requests, err := in.waitingRequests(ctx)
 	if err != nil {
 		return Result{Commit: before.roots.Commit}, err
 	}
@@ -122,17 +126,25 @@ func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
 	if !reflect.DeepEqual(after, before) {
 		return result, ErrOverlapped
 	}
-	if len(result.With(InSync)) < len(result.Members) || after.roots.Commit == "" {
-		return result, nil
+	result.Warning, err = in.endNeedless(ctx, st, result, after, requests)
+	return result, err
+}
+
+// endNeedless ends the corrections whose drift is gone. A failed write is a warning, because a check needs only read access.
+func (in Input) endNeedless(ctx context.Context, st *stage.Stage, result Result, p progress, requests []request) (warning string, _ error) {
+	open := "a requested correction"
+	err := in.endRequests(ctx, st, result.needless(requests))
+	if err == nil && len(result.With(InSync)) == len(result.Members) && p.roots.Commit != "" {
+		open = fmt.Sprint("correction ", p.corrections+1)
+		err = in.endCorrection(ctx, st, p)
 	}
-	err = in.endCorrection(ctx, st, after)
 	if _, busy := errors.AsType[*lease.Held](err); busy || errors.Is(err, ErrOverlapped) {
-		return result, ErrOverlapped
+		return "", ErrOverlapped
 	}
-	if err != nil { // a check needs only read access
-		result.Warning = fmt.Sprintf("correction %d is still open, so its approval counts if the drift returns: %s. Run chant drift with write access to the repository", after.corrections+1, st.Words(ctx, err))
+	if err != nil {
+		warning = fmt.Sprintf("%s is still open, so its approval counts if the drift returns: %s. Run chant drift with write access to the repository", open, st.Words(ctx, err))
 	}
-	return result, nil
+	return warning, nil
 }
 
 // endCorrection records the open correction, if there is one, as having nothing to apply. The lease

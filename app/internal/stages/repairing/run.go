@@ -112,6 +112,9 @@ func (r *runner) advance(ctx context.Context, held *lease.Lease) error {
 	switch {
 	case r.Status == record.RepairRunning:
 		return failure.Refusef("its apply was interrupted, so the outcome is not known; check the resources")
+	case r.InSync:
+		r.Status = record.RepairDone
+		return nil
 	case r.Expired(r.st.Now()):
 		r.Status = record.RepairExpired
 		return nil
