@@ -14,6 +14,12 @@ type CommitAuthors interface {
 	CommitAuthors(ctx context.Context, repo engine.Repo, sha string) (Authors, error)
 }
 
+// CodingAgents is implemented by forges that say who asked a coding agent for a pull request.
+type CodingAgents interface {
+	// Requester returns that person's login. It returns "" if no agent opened the pull request, or the forge does not say.
+	Requester(ctx context.Context, repo engine.Repo, change engine.Change) (string, error)
+}
+
 // Add records an address and its account. An empty login means that the account is unknown.
 func (a *Authors) Add(email, login string) {
 	email = strings.ToLower(strings.TrimSpace(email))
