@@ -187,6 +187,9 @@ func (in Input) whyNobody() string {
 	if a.Deadlock {
 		return deadlock
 	}
+	if in.blockedByAddress() {
+		return in.whyUnknown()
+	}
 	const addOne = "Add an approver to the declaration on the base branch (an administrator can waive the approval of that)"
 	only := "No one can approve this: only " + nameList(handles(a.Approvers), 10) + " may approve"
 	if a.MinApprovals > 1 {

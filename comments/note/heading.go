@@ -44,6 +44,8 @@ func nextLine(in Input) string {
 	case in.Progress != "":
 	case r.Status == report.PlanFailed:
 		next = planAgain(in)
+	case asks && len(in.unknownAuthors()) > 0:
+		next = "Identify the unknown author as shown below."
 	case asks && len(in.deniedOr(nil)) > 0:
 		next = "Change the plan, or have the denial waived as shown below."
 	case len(in.Objectors) > 0:
@@ -320,6 +322,7 @@ func notices(in Input) []string {
 		}
 	}
 	out = append(out, in.includes()...)
+	out = append(out, in.addressNotices()...)
 	if _, later := waitingAt(r); later || needsApproval(in) {
 		if why := in.whyNobody(); why != "" {
 			out = append(out, why)

@@ -43,6 +43,9 @@ func (in Input) ownMerges() string {
 	isExcluded := func(who string) bool { return slices.Contains(in.Ask.Excluded, who) }
 	var parts []string
 	for _, m := range in.Ask.Merges {
+		if len(m.Unknown()) > 0 { // see addressNotices
+			continue
+		}
 		m.Authors = in.here(slices.DeleteFunc(slices.Clone(m.Authors), func(who string) bool { return slices.Contains(m.Cleared, who) }))
 		if authors := slices.DeleteFunc(slices.Clone(m.Authors), isExcluded); len(authors) > 0 && !m.ApprovedBy(in.Report.Approval.Partial, in.Ask.MinApprovals) {
 			parts = append(parts, Inline(m.Name)+" is by "+nameList(handles(authors), 3))

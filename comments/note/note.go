@@ -98,6 +98,8 @@ type Ask struct {
 	Unenforced   []string // declared settings this version cannot enforce: nothing is approved under them
 	// SignFlags is report.SignFlags at a gate that counts only signed approvals.
 	SignFlags string
+	// Unknown are the authors' addresses that belong to no known account.
+	Unknown []string
 	// Deadlock reports that an unapproved change of the approvers has left too few of them.
 	Deadlock bool
 	// Merges each need approvers who did not write them.

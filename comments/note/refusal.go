@@ -241,9 +241,11 @@ func (r Refused) explainPerson() (what, next string) {
 		if project.RepairOf(r.Op) > 0 {
 			return "Not counted: " + nameList(handles(r.Names), 5) + " asked for this repair, and so cannot approve it.", "Ask another approver."
 		}
-		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change or of an unapproved merge in it, and authors cannot approve it.", "Ask another approver."
+		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change or of an unapproved merge in it, and authors cannot approve it.",
+			"Ask another approver. A reviewer whose suggestion was committed is a co-author; to undo that, replace the commit with one that does not name them."
 	case AuthorsUnknown:
-		return "Not counted: cannot identify the author for " + nameList(r.Names, 5) + ".", "Link these addresses to accounts, or rewrite the commits, and approve the new plan."
+		return "Not counted: cannot identify the author for " + nameList(r.Names, 5) + ".",
+			"Link each address to its account, map it in `x-bot.authors` with a separate pull request, or rewrite the commits before the merge. Then approve again."
 	case NotRecorded:
 		return "Not counted: there is no merge record yet for " + nameList(r.Names, 5) + ", so the authors are unknown.", "Merges are recorded automatically. Comment again once that is done."
 	case NoPermission:

@@ -63,6 +63,8 @@ func WithObstacles(in Input, state, description string) (newState, newDescriptio
 	policies, owners := in.lacking()
 	open := in.Report.Stage == report.Plan && in.Report.Status == report.Planned
 	switch words := in.blockedWords(); {
+	case open && needsApproval(in) && len(in.unknownAuthors()) > 0:
+		return Failure, WithHint("cannot be approved: no account for "+strings.Join(in.unknownAuthors(), ", "), "link or map it, see the note")
 	case words != "":
 		return Pending, cut(unmarked(words))
 	case !open && state != Pending:

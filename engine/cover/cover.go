@@ -78,12 +78,13 @@ func (i Included) Changed(member string) bool {
 }
 
 // ApprovedBy reports whether a quorum of the approvers, and at least one, did not write the merge.
+// Any of them could have, while an author is Unknown.
 func (i Included) ApprovedBy(approvers []string, quorum int) bool {
 	outsiders := slices.DeleteFunc(slices.Clone(approvers), func(approver string) bool {
 		same := func(author string) bool { return strings.EqualFold(author, approver) }
 		return slices.ContainsFunc(i.Authors, same) && !slices.ContainsFunc(i.Cleared, same)
 	})
-	return len(outsiders) >= max(1, quorum)
+	return len(outsiders) >= max(1, quorum) && len(i.Unknown()) == 0
 }
 
 // Name identifies the approval in messages.
@@ -194,6 +195,8 @@ func (m *Merge) objection(member string) Verdict {
 	for _, other := range m.Includes {
 		switch {
 		case !other.Changed(member):
+		case len(other.Unknown()) > 0:
+			return refuse(CodeAuthor, other.whyUnknown())
 		case other.Deployed && !other.ApprovedBy(m.Reviewers, m.Quorum):
 			return refuse(CodeAuthor, fmt.Sprintf("the plan runs the unapproved code of %s, so it also needs an approval from someone who did not write that: not %s; the author of this change may give it", other.Name, strings.Join(other.Authors, ", ")))
 		case !other.Deployed && !other.ApprovedBy(m.Approvers, m.Quorum):

@@ -99,7 +99,8 @@ func (r ReviewRule) check(principal string) Reason {
 	case r.Wrote(principal):
 		return reasonf(CodeAuthor, "%s wrote part of the change", principal).about(principal)
 	case len(r.Unresolved) > 0:
-		return reasonf(CodeUnknownAuthor, "the account of %s, who wrote part of the change, is not known, so any approver could be an author", strings.Join(r.Unresolved, ", ")).about(r.Unresolved...)
+		return reasonf(CodeUnknownAuthor, "the account of %s, who wrote part of the change, is not known, so any approver could be an author; "+
+			"link the address to its account, or map it in x-bot.authors with a separate pull request", strings.Join(r.Unresolved, ", ")).about(r.Unresolved...)
 	case len(r.Unrecorded) > 0:
 		return unrecorded(&r)
 	case r.NeedReview && !containsPrincipal(r.Reviewers, canonical(principal)):

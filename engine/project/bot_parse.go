@@ -22,7 +22,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies")
+	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies", "authors")
 	if !ok {
 		return nil
 	}
@@ -47,6 +47,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	}
 	r.checkOrder(b.Envs)
 	b.Rules = r.rules(o, b.Envs)
+	b.Authors = r.authors(o)
 	return b
 }
 
@@ -132,15 +133,20 @@ func (r *reader) judged(o object, e Env, green *Green) {
 func (r *reader) principals(o object, field string) []string {
 	var approvers []string
 	for _, who := range o.words(field, func(s string) string { return badPrincipal(strings.ToLower(s)) }) {
-		who = strings.ToLower(who)
-		if rest, gitea := strings.CutPrefix(who, "gitea@"); gitea {
-			who = "forgejo@" + rest // one adapter serves both, and names their people alike
-		}
+		who = canonicalPrincipal(who)
 		if !slices.Contains(approvers, who) {
 			approvers = append(approvers, who)
 		}
 	}
 	return approvers
+}
+
+func canonicalPrincipal(who string) string {
+	who = strings.ToLower(who)
+	if rest, gitea := strings.CutPrefix(who, "gitea@"); gitea {
+		return "forgejo@" + rest // one adapter serves both, and names their people alike
+	}
+	return who
 }
 
 func (r *reader) vars(o object) map[string]digest.Value {

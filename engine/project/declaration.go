@@ -85,6 +85,8 @@ type Bot struct {
 	GreenTagRetention time.Duration
 	// Rules are the owners and the policies.
 	Rules []Rule
+	// Authors maps lower-case commit addresses to a principal or ToolAuthor.
+	Authors map[string]string
 }
 
 // PlanPolicy says which pull requests are planned without being asked.

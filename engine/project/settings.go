@@ -15,6 +15,7 @@ type approvalSettings struct {
 	id *Identity
 	// earlier are the environments that apply first. shared are the signed gates that no environment owns.
 	earlier, shared []string
+	authors         map[string]string
 }
 
 // settingsOf returns those of an environment, and whether the declaration has it. d may be nil.
@@ -27,7 +28,7 @@ func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
 	if i < 0 {
 		return approvalSettings{}, false
 	}
-	return approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env), shared: sharedGates(d.Identity, envs)}, true
+	return approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env), shared: sharedGates(d.Identity, envs), authors: d.Authors()}, true
 }
 
 // settingsBefore is settingsOf for a declaration that precedes now. If it lacks the environment, that has its own
@@ -39,6 +40,7 @@ func (d *Declaration) settingsBefore(now approvalSettings) (_ approvalSettings, 
 	old, envs := now, d.Envs(now.Name)
 	old.id, old.shared = d.Identity, sharedGates(d.Identity, append(envs, now.Env))
 	old.RequireReview = d.ReviewRules
+	old.authors = d.Authors()
 	old.MergeApproves = now.MergeApproves && !slices.ContainsFunc(envs, func(e Env) bool { return !e.MergeApproves })
 	if !old.MergeApproves {
 		old.MinApprovals = max(1, old.MinApprovals)
@@ -103,6 +105,7 @@ var whoApproves = []setting{
 	},
 	{"identity.gates", showSigned, fewerSigned},
 	{"signers", showSigners, moreSigners},
+	{AuthorsSetting, showAuthors, moreAuthors},
 }
 
 // whenApplies are the settings that delay an approved change.

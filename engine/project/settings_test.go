@@ -15,6 +15,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 	"Identity.Attribution":    func(d *Declaration, _ *Env) { d.Identity.Attribution = "any" },
 	"Identity.Gates":          func(d *Declaration, _ *Env) { delete(d.Identity.Gates, "release") },
 	"Identity.Signers":        func(d *Declaration, _ *Env) { d.Identity.Signers[0].Key = "other" },
+	"Bot.Authors":             func(d *Declaration, _ *Env) { d.Bot.Authors = map[string]string{"a@b": ToolAuthor} },
 	"Env.Gate":                func(_ *Declaration, e *Env) { e.Gate = "unsigned" },
 	"Env.WaveGate":            func(_ *Declaration, e *Env) { e.WaveGate = "" },
 	"Env.RequireReview":       func(d *Declaration, e *Env) { d.ReviewRules, e.RequireReview = false, false },

@@ -55,7 +55,7 @@ func sameBot(a, b *Bot) bool {
 	return a.GreenOnMerge == b.GreenOnMerge && reflect.DeepEqual(a.GitLabTagPipelines, b.GitLabTagPipelines) &&
 		a.GreenTagRetention == b.GreenTagRetention && a.Tick == b.Tick && a.Plan.Drafts == b.Plan.Drafts && a.Plan.Forks == b.Plan.Forks &&
 		sameWords(a.Plan.Paths, b.Plan.Paths) && sameWords(a.Plan.TrustedBots, b.Plan.TrustedBots) && sameWords(a.Components, b.Components) &&
-		slices.EqualFunc(a.Rules, b.Rules, sameRule) && slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
+		maps.Equal(a.Authors, b.Authors) && slices.EqualFunc(a.Rules, b.Rules, sameRule) && slices.EqualFunc(byName(a.Envs), byName(b.Envs), sameEnv)
 }
 
 func sameRule(a, b Rule) bool {

@@ -144,6 +144,8 @@ type Approval struct {
 	Includes []Merge `json:"includes,omitempty"`
 	// Unreviewed are the other merges whose code that plan would run, and that have no valid approval.
 	Unreviewed []Unreviewed `json:"unreviewed,omitempty"`
+	// UnknownAuthors are the addresses without an account in the unapproved merges under a pull request's plan.
+	UnknownAuthors []string `json:"unknownAuthors,omitempty"`
 	// Missing are the owners and waivers that the plan lacks, of all its Needs.
 	Missing []gate.Need `json:"missing,omitempty"`
 	Needs   []gate.Need `json:"-"`

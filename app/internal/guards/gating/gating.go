@@ -179,7 +179,11 @@ func CurrentRule(ctx context.Context, s *repository.Site, p Policy, m record.Mer
 	if s.Forge == nil {
 		return nil, repository.ErrNoReviews
 	}
-	rule := gates.AuthorsRule(m.Authors)
+	authors, err := repository.ResolveAuthors(ctx, s, m)
+	if err != nil {
+		return nil, err
+	}
+	rule := gates.AuthorsRule(authors)
 	reviewers, err := s.CurrentReviewers(ctx, *m.PR)
 	if err != nil {
 		return nil, err

@@ -41,6 +41,11 @@ func KeyOf(m *cover.Merge) string {
 
 // Plans returns the input of the coverage test for a fresh plan, newest first.
 func (a Approvals) Plans(ctx context.Context, snap *ledger.Snapshot, fresh cover.Side) ([]cover.Merge, error) {
+	scope, err := withAccounts(ctx, a.Site, a.Scope)
+	if err != nil {
+		return nil, err
+	}
+	a.Scope = scope
 	r := planReader{Approvals: a, Records: a.records(snap)}
 	plans, err := r.read(ctx)
 	if err != nil {

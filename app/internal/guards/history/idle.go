@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -74,18 +75,22 @@ func (r Records) everRevoked(idle map[string]record.Idle) ([]record.Merge, error
 }
 
 // Unreviewed returns the merges that some roots, or all if roots is nil, have deployed without an approval.
-func (r Records) Unreviewed(roots []string) ([]cover.Included, error) {
-	idle, err := r.NotRunBelow(rootstate.Span{}, gating.Origin{})
+func (r Records) Unreviewed(ctx context.Context, site *repository.Site, roots []string) ([]cover.Included, error) {
+	idle, err := r.NotRunBelow(ctx, site, rootstate.Span{}, gating.Origin{})
 	return rootstate.Range{}.Unreviewed(idle, roots), err
 }
 
 // NotRunBelow is NotRun for the plan of a pull request, given the result of Below.
-func (r Records) NotRunBelow(below rootstate.Span, plan gating.Origin) (_ map[string]record.Idle, err error) {
+func (r Records) NotRunBelow(ctx context.Context, site *repository.Site, below rootstate.Span, plan gating.Origin) (_ map[string]record.Idle, err error) {
 	below.Idle, err = r.Idle(nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	below.Idle = below.IdleUnderNewNames(plan.Renamed)
 	below.Idle = rootstate.WithAdopted(below.Idle, below.Adopt(plan.Uses))
-	return r.NotRun(below)
+	idle, err := r.NotRun(below)
+	if err != nil {
+		return nil, err
+	}
+	return repository.ResolveIdle(ctx, site, idle)
 }

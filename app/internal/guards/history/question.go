@@ -77,6 +77,10 @@ func (a Approvals) keepsApproval(ctx context.Context, g gates.Gate, m record.Mer
 // ReviewRule completes [gates.Scope.Review] with the reviews on the forge. Without a reviewed pull request
 // nobody could have one, so none is required.
 func ReviewRule(ctx context.Context, site *repository.Site, scope gates.Scope, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	scope, err := withAccounts(ctx, site, scope)
+	if err != nil {
+		return nil, err
+	}
 	rule, afterReview := scope.Review(gateName, doc)
 	if !afterReview {
 		return rule, nil

@@ -30,7 +30,11 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	}
 	var rule *gate.ReviewRule
 	if p.ReviewRules {
-		rule = gates.AuthorsRule(m.Authors)
+		authors, err := repository.ResolveAuthors(ctx, site, *m)
+		if err != nil {
+			return false, err
+		}
+		rule = gates.AuthorsRule(authors)
 	}
 	q := gating.Query(st, p, r.Op, r.Digest)
 	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)

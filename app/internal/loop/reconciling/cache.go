@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -219,8 +220,8 @@ func (c *Cache) authors(ctx context.Context, client *repository.Client, change e
 		return known.authors, nil
 	}
 	authors, err := client.Authors(ctx, change, base)
-	if err != nil {
-		return nil, err
+	if err != nil || gates.HasUnknown(authors) { // no event tells that an address was linked
+		return authors, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

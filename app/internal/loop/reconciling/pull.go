@@ -245,7 +245,8 @@ func (r *Reconciler) addAuthors(ctx context.Context, client *repository.Client, 
 	}
 	authors, err := r.Cache.authors(ctx, client, change, base)
 	rule, who := client.ApproversOf(policy.Env, change.Number, authors)
-	ask.Excluded = slices.Concat(rule.Authors, rule.Unresolved)
+	ask.Excluded = slices.Clone(rule.Authors)
+	ask.Unknown = rule.Unresolved
 	return who, err
 }
 

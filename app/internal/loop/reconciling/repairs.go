@@ -42,11 +42,11 @@ func (q *request) repairGates(ctx context.Context) ([]openGate, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pendingGates(snap, member, policy, lines, func(context.Context, report.Line) (*gate.ReviewRule, error) {
+	return pendingGates(snap, member, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
 		if !policy.ReviewRules {
 			return nil, nil
 		}
-		return recording.RepairRule(snap, member, *repair)
+		return recording.RepairRule(ctx, q.client, snap, member, *repair)
 	})
 }
 

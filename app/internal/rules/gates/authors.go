@@ -12,7 +12,7 @@ import (
 )
 
 // UnresolvedAuthor starts, in a list of principals, an address that belongs to no known account.
-const UnresolvedAuthor = "unresolved:"
+const UnresolvedAuthor = cover.UnknownAuthor
 
 // AuthorsRule excludes the people who wrote the change and asks for no review.
 func AuthorsRule(authors []string) *gate.ReviewRule {
@@ -29,7 +29,7 @@ func AuthorsRule(authors []string) *gate.ReviewRule {
 
 // AsIncluded describes a merge as a part of a later plan.
 func AsIncluded(m record.Merge) cover.Included {
-	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: AuthorsRule(m.Authors).Authors, Members: m.Changed, Needs: m.Needs}
+	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: m.Authors, Members: m.Changed, Needs: m.Needs}
 }
 
 // Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the

@@ -66,7 +66,7 @@ func Refuse(c Closure, covered cover.Report, correction bool) (report.Refusal, s
 	case gate.CodeOtherSources, gate.CodeNoSources, gate.CodeNoOwner, gate.CodeDenied:
 		message = "Nothing was applied: " + message + "." + c.Line.Advice()
 	case gate.CodeUnknownAuthor: // no one is eligible
-		message = "No approval counts, so nothing was applied: " + c.Message + ". " + report.WithoutOutsider
+		message = "No approval counts, so nothing was applied: " + c.Message + "." + c.Line.Advice()
 	case gate.CodeAuthor:
 		message += c.Line.Advice()
 		if !correction {

@@ -47,19 +47,47 @@ func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, erro
 // Authors returns the principals who wrote a change. An address without a known account has the prefix
 // "unresolved:".
 func (s *Site) Authors(ctx context.Context, change engine.Change, base string) ([]string, error) {
+	known, err := s.pullAccounts(ctx, change, base)
+	if err != nil {
+		return nil, err
+	}
+	openers, err := s.openers(ctx, change)
+	if err != nil {
+		return nil, err
+	}
+	known.Logins = slices.Concat(known.Logins, openers)
+	return s.withMapped(ctx, change.BaseBranch, s.principals(known))
+}
+
+// openers returns the logins of the account that opened a pull request and, if that is a coding agent, of the person who asked it to.
+func (s *Site) openers(ctx context.Context, change engine.Change) ([]string, error) {
+	logins := []string{change.Author.Login}
+	agents, ok := s.Forge.(forges.CodingAgents)
+	if !ok {
+		return logins, nil
+	}
+	requester, err := agents.Requester(ctx, s.Repo, change)
+	if requester != "" {
+		logins = append(logins, requester)
+	}
+	return logins, err
+}
+
+// pullAccounts returns the accounts in a pull request's commits. With an error, it returns those that it has read.
+func (s *Site) pullAccounts(ctx context.Context, change engine.Change, base string) (forges.Authors, error) {
 	known, err := s.Forge.Authors(ctx, s.Repo, change.Number)
 	if err != nil {
-		return nil, fmt.Errorf("reading who wrote #%d: %w", change.Number, err)
+		return known, fmt.Errorf("reading who wrote #%d: %w", change.Number, err)
 	}
 	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
-		return nil, err
+		return known, err
 	}
 	commits, err := s.Clone.Commits(ctx, base, change.Head)
 	if err != nil {
-		return nil, err
+		return known, err
 	}
 	if err := s.addLowerAuthors(ctx, &known, change, commits); err != nil {
-		return nil, err
+		return known, err
 	}
 	for _, c := range commits {
 		unknown := func(p git.Person) bool { return known.ByEmail[strings.ToLower(p.Email)] == "" }
@@ -72,17 +100,13 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 		// A commit that the forge cannot show leaves its co-authors unresolved.
 		found, err := s.commitAccounts(ctx, c.SHA)
 		if err != nil && !errors.Is(err, forges.ErrNotFound) && !errors.Is(err, forges.ErrNotSupported) {
-			return nil, err
+			return known, err
 		}
 		for email, login := range found.ByEmail {
 			known.Add(email, login)
 		}
 	}
-	if known, err = s.withoutUpdaters(ctx, known, commits, base); err != nil {
-		return nil, err
-	}
-	known.Logins = append(known.Logins, change.Author.Login)
-	return s.principals(known), nil
+	return s.withoutUpdaters(ctx, known, commits, base)
 }
 
 // CommitAuthors lists the author, committer and co-authors of one commit in the form that
@@ -92,7 +116,13 @@ func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) 
 	if err != nil {
 		return nil, err
 	}
-	return s.principals(found), nil
+	authors := s.principals(found)
+	if !gates.HasUnknown(authors) {
+		return authors, nil
+	}
+	// The commit's own mapping may be unapproved, so it only adds authors.
+	b, err := s.Bound(ctx, sha)
+	return lists.Union(authors, gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance, b.Declaration))), err
 }
 
 // PushAuthors is CommitAuthors for a commit of a mainline. If that is the merge of a git pull, it returns the authors
@@ -146,6 +176,5 @@ func (s *Site) principals(authors forges.Authors) []string {
 			out = append(out, gates.UnresolvedAuthor+email)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return gates.Resolve(out, nil)
 }

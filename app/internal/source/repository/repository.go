@@ -33,6 +33,8 @@ type Client struct {
 	Bare      map[string]bool // markers of notes that did not exist at the last check
 	snap      *ledger.Snapshot
 	reviewers *[]string // cache for the pull request being reconciled
+	// resolved caches ResolveAuthors. resolvedMu guards it.
+	resolved map[string][]string
 }
 
 // Site is the earlier name of Client.

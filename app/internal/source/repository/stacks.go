@@ -35,7 +35,11 @@ func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, chang
 		for _, email := range found.Unresolved {
 			known.Add(email, "")
 		}
-		known.Logins = slices.Concat(known.Logins, found.Logins, []string{lower.Author.Login})
+		openers, err := s.openers(ctx, lower)
+		if err != nil {
+			return err
+		}
+		known.Logins = slices.Concat(known.Logins, found.Logins, openers)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -52,6 +53,9 @@ func (rn *runner) listMerges(ctx context.Context) error {
 func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	a := rn.apply
 	commits, records, err := rn.target.unapplied(snap)
+	if err == nil && a.Policy.ReviewRules {
+		records, err = repository.ResolveMerges(ctx, rn.in.Site, records)
+	}
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (a *Apply) Asked() (all []note.Asked) {
 		asked := note.Asked{Gate: g.Name, Document: g.Plan.Document, RunsCode: g.Plan.RunsCode(), Details: g.Plan.Details()}
 		if scope.ReviewRules && g.Kind == gates.Root {
 			rule := scope.RootsRule(g.Plan.Document)
-			asked.Excluded = slices.Concat(rule.Authors, rule.Unresolved)
+			asked.Excluded = slices.Clone(rule.Authors)
 			asked.Merges = rule.Merges
 		}
 		all = append(all, asked)
@@ -74,7 +74,8 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 		}
 	}
 	ask.Merges = rule.Merges
-	ask.Excluded = slices.Compact(slices.Sorted(slices.Values(slices.Concat(rule.Authors, rule.Unresolved))))
+	ask.Excluded = slices.Compact(slices.Sorted(slices.Values(rule.Authors)))
+	ask.Unknown = slices.Compact(slices.Sorted(slices.Values(rule.Unresolved)))
 	return ask
 }
 

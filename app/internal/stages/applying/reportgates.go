@@ -135,7 +135,7 @@ func whyRootsWait(g GatedPlan, rows []report.Cover) string {
 	if len(g.Missing) > 0 {
 		reasons = append(reasons, "At this gate, "+gate.WhyMissing(g.Missing).Message+".")
 	}
-	if g.Code == gate.CodeUnknownAuthor || g.Code == gate.CodeAuthor {
+	if g.Code == gate.CodeAuthor {
 		reasons = append(reasons, report.WithoutOutsider)
 	}
 	return strings.Join(reasons, " ")

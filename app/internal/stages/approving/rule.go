@@ -51,7 +51,7 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 	if r == nil {
 		return nil, err
 	}
-	return recording.RepairRule(snap, in.Member, *r)
+	return recording.RepairRule(ctx, in.Site, snap, in.Member, *r)
 }
 
 // pullRule returns the review rule of a pull request, which must be open.

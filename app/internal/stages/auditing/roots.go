@@ -74,6 +74,7 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 		}
 	}
 	for _, m := range t.carried(merges, gates.MembersOf(plan.Doc)) {
+		m.Authors = excluding(m.Authors).Authors // only the forge knows who has linked an address since
 		rule.Merges = append(rule.Merges, gates.AsIncluded(m))
 	}
 	gates.ClearAuthors(rule.Merges, rule.Carried, func(commit string) bool {

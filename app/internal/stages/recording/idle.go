@@ -50,9 +50,9 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 }
 
 // RepairRule returns the review rule for a new approval of a replacement, whose requester counts as its author.
-func RepairRule(snap *ledger.Snapshot, member string, r record.Repair) (_ *gate.ReviewRule, err error) {
+func RepairRule(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, member string, r record.Repair) (_ *gate.ReviewRule, err error) {
 	rule := gates.AuthorsRule([]string{r.By})
-	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(member), r.Env).Unreviewed(nil)
+	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(member), r.Env).Unreviewed(ctx, site, nil)
 	return rule, err
 }
 

@@ -43,7 +43,7 @@ func (q PullQuestion) below(ctx context.Context, snap *ledger.Snapshot) (b below
 	if err != nil {
 		return b, err
 	}
-	b.unreviewedRows, b.unreviewed, err = q.unreviewed(snap, base)
+	b.unreviewedRows, b.unreviewed, err = q.unreviewed(ctx, snap, base)
 	if err != nil || q.Plan.Document == nil {
 		return b, err
 	}
@@ -53,7 +53,7 @@ func (q PullQuestion) below(ctx context.Context, snap *ledger.Snapshot) (b below
 
 // included lists the unapplied merges that changed a member which the question's plan changes, newest
 // first. Under the review rule, it also returns those that need an approver who did not write them.
-func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (rows []report.Merge, unapproved []cover.Included, _ error) {
+func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (rows []report.Merge, unapproved []cover.Included, err error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	planned := func(in cover.Included) bool {
 		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
@@ -76,7 +76,12 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 			}
 		}
 		if in := gates.Unapproved(named, row.Approved != nil); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
-			unapproved, row.Authors = append(unapproved, in...), in[0].Authors
+			in[0].Authors, err = q.authorsBelow(ctx, m)
+			if err != nil {
+				return nil, nil, err
+			}
+			unapproved = append(unapproved, in...)
+			row.Authors = gates.AuthorsRule(in[0].Authors).Authors
 		}
 		rows = append(rows, row)
 	}
@@ -84,10 +89,10 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 }
 
 // unreviewed is included for the unapproved merges that a member has passed or adopts, and for those without a record.
-func (q PullQuestion) unreviewed(snap *ledger.Snapshot, base rootstate.Span) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
+func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	running := gates.Running(q.Plan.Document, origin.Nothing)
-	idle, err := q.records(snap).NotRunBelow(base, origin)
+	idle, err := q.records(snap).NotRunBelow(ctx, q.Site, base, origin)
 	for _, m := range (rootstate.Range{}).Unreviewed(idle, running) {
 		rows = append(rows, gates.UnreviewedRow(m, idle))
 		if q.Policy.ReviewRules {
@@ -109,7 +114,7 @@ func Unreviewed(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) ([]r
 	if err != nil {
 		return nil, err
 	}
-	rows, _, err := q.unreviewed(snap, base)
+	rows, _, err := q.unreviewed(ctx, snap, base)
 	return rows, err
 }
 

@@ -244,6 +244,7 @@ func ApprovalOfPull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	}
 	a.Includes = v.below.rows
 	a.Unreviewed = v.below.unreviewedRows
+	a.UnknownAuthors = v.below.unknownAuthors()
 	a.Needs = v.facts.Owners.Needs
 	a.Missing = slices.DeleteFunc(a.Missing, func(n gate.Need) bool { return n.Lapsed(q.Plan.side()) })
 	return a, nil

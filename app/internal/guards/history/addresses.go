@@ -1,0 +1,25 @@
+package history
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+)
+
+// withAccounts returns a scope in which the authors' unknown addresses have been looked up again.
+func withAccounts(ctx context.Context, site *repository.Site, scope gates.Scope) (_ gates.Scope, err error) {
+	if !scope.ReviewRules {
+		return scope, nil
+	}
+	scope.Records, err = repository.ResolveMerges(ctx, site, scope.Records)
+	if err != nil {
+		return scope, err
+	}
+	scope.Merges, err = repository.ResolveMerges(ctx, site, scope.Merges)
+	if err != nil {
+		return scope, err
+	}
+	scope.Idle, err = repository.ResolveIdle(ctx, site, scope.Idle)
+	return scope, err
+}

@@ -1,0 +1,30 @@
+package recording
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// authorsBelow returns the authors of an unapproved merge under the question's plan. Its unknown
+// addresses must not block the pull request that maps them.
+func (q PullQuestion) authorsBelow(ctx context.Context, m record.Merge) ([]string, error) {
+	authors, err := repository.ResolveAuthors(ctx, q.Site, m)
+	if gates.OnlyMapsAuthors(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
+		authors = gates.AuthorsRule(authors).Authors
+	}
+	return authors, err
+}
+
+// unknownAuthors returns the addresses without an account in the merges that need an approver.
+func (b below) unknownAuthors() (addresses []string) {
+	for _, m := range slices.Concat(b.unapproved, b.unreviewed) {
+		addresses = lists.Union(addresses, m.Unknown())
+	}
+	return addresses
+}
