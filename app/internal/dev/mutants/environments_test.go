@@ -85,7 +85,7 @@ var environments = []mutant{
 		old: "len(files) == 0", new: "len(files) >= 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
 	},
 	{
-		name: "drift: a check that finds drift ends the correction", function: "Check",
-		old: "len(result.With(InSync)) < len(result.Members)", new: "len(result.Members) < 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
+		name: "drift: a check that finds drift ends the correction", function: "endNeedless",
+		old: "len(result.With(InSync)) == len(result.Members)", new: "len(result.Members) >= 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
 	},
 }
