@@ -133,6 +133,9 @@ func (k asker) approvals() history.Approvals {
 				return gatePlan(p.Set)
 			}
 		}
+		if set := a.hotfixWith(d); set != nil {
+			return gatePlan(set)
+		}
 		return nil
 	}
 	return r

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -86,9 +87,18 @@ func (a *attempt) applyRecord(snap *ledger.Snapshot, via, timestamp string) reco
 // so that the others can be audited. Only a gate covers such a member, and the record names that.
 func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
 	var refused []string
+	var gated []*planning.PlanSet
 	for _, p := range a.RootGates {
-		if gating.Refused(snap, a.Prefix, p.Set.Document, p.Set.Shown().Hash()) {
-			refused = append(refused, gates.MembersOf(p.Set.Document)...)
+		gated = append(gated, p.Set)
+	}
+	for _, g := range a.Earlier {
+		if project.IsHotfixGate(g.Gate) {
+			gated = append(gated, a.hotfixWith(g.Digest))
+		}
+	}
+	for _, set := range gated {
+		if set != nil && gating.Refused(snap, a.Prefix, set.Document, set.Shown().Hash()) {
+			refused = append(refused, gates.MembersOf(set.Document)...)
 		}
 	}
 	if !a.byRoot() || len(refused) == 0 && gating.Withheld(a.Set.Document) == "" {

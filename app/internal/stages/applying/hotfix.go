@@ -28,6 +28,19 @@ func (a *Apply) hotfixPlan(component string) (*planning.PlanSet, error) {
 	return a.Set.Only(a.Set.WithGroups(members))
 }
 
+// hotfixWith returns the hotfixPlan that has a digest, or nil.
+func (a *Apply) hotfixWith(d digest.Digest) *planning.PlanSet {
+	if a.Set == nil {
+		return nil
+	}
+	for _, component := range a.Set.Selection.Order() {
+		if set, err := a.hotfixPlan(component); err == nil && digest.Same(set.Document.Digest, d) {
+			return set
+		}
+	}
+	return nil
+}
+
 // findHotfixes notes the members whose present plan is approved at a hotfix gate.
 func (a *attempt) findHotfixes(approved []cover.Merge) error {
 	a.hotfixes = map[string]*cover.Merge{}

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -73,6 +74,10 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		out = HandApproved{}
 		var err error
 		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
+			return nil, err
+		}
+		in.Approval.Env, err = in.offeredEnv(snap)
+		if err != nil {
 			return nil, err
 		}
 		lines, err := gating.GateLines(snap, prefix, in.Approval.Op)
@@ -170,6 +175,26 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 		return a, failure.Refusef("cannot determine the environment of %s %s; add --env, or correct the gate's name", a.Op, a.Gate)
 	}
 	return a, nil
+}
+
+// offeredEnv returns the approval's environment. A hotfix gate has no pending record, so its default is the
+// only environment that has offered the plan.
+func (in HandApproval) offeredEnv(snap *ledger.Snapshot) (string, error) {
+	a := in.Approval
+	if a.Env != "" || a.Digest.IsZero() || !project.IsHotfixGate(a.Gate) {
+		return a.Env, nil
+	}
+	plans, err := gating.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
+	var envs []string
+	for _, p := range plans {
+		if p.Op == a.Op && p.Gate == a.Gate {
+			envs = lists.Union(envs, []string{p.Env})
+		}
+	}
+	if len(envs) != 1 {
+		return "", err
+	}
+	return envs[0], err
 }
 
 // onlyEnv is the env that alone can have the gate, "" when none or several can. A wave gate may come

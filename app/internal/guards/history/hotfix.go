@@ -1,0 +1,27 @@
+package history
+
+import (
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// sideOf returns the plan of an approval at a gate. If the ledger lacks that of a hotfix, a fresh plan with the
+// same digest and sources stands in.
+func (r planReader) sideOf(approval gate.Record) (cover.Side, error) {
+	stored, err := gating.SideUnder(r.Policy.Rule(approval.Op, approval.Gate), r.snap, r.prefix, approval)
+	complete := stored.Doc != nil && stored.Sources != nil
+	if err != nil || complete || r.Unstored == nil || !project.IsHotfixGate(approval.Gate) {
+		return stored, err
+	}
+	fresh := r.Unstored(approval.PlanDigest)
+	if fresh == nil || fresh.Hash() != approval.Sources {
+		return stored, nil
+	}
+	side := fresh.Side
+	if !r.Scope.ByRoot() { // the audit can trace an unstored plan of the whole only to the main gate
+		side.Doc = nil
+	}
+	return side, nil
+}
