@@ -87,6 +87,11 @@ func waves(in Input) string {
 		for _, m := range r.In(w.Components) {
 			members.add(statusWord(m.Status), m.Member)
 		}
+		for _, name := range w.Components {
+			if w.Status == report.WaveApplied && len(r.In([]string{name})) == 0 { // an earlier apply by root finished it
+				members.add(statusWord(report.MemberApplied), name)
+			}
+		}
 		table.rows = append(table.rows, fmt.Sprintf("| %d | %s | %s | %s | %s | %s |\n",
 			w.Wave, Inline(w.Gate), waveWord(w.Status), decidedBy(w), digestCell(w.Digest), members.cell()))
 	}

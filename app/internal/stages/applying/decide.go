@@ -37,6 +37,9 @@ func (rn *runner) authorise(ctx context.Context) (err error) {
 	case rewrite != nil && a.Release == nil && len(a.Set.Members) > 0:
 		err = rn.approveRewrite(ctx, rewrite)
 	case a.byRoot():
+		if err := rn.recallWaves(ctx); err != nil {
+			return err
+		}
 		return rn.decideRoots(ctx)
 	default:
 		err = rn.approveWhole(ctx)

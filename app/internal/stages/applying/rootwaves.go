@@ -1,0 +1,140 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// recallWaves finds the rows of the gated waves that earlier applies by root have finished. Their roots are not
+// planned again.
+func (rn *runner) recallWaves(ctx context.Context) error {
+	a := rn.apply
+	if !a.gated() {
+		return nil
+	}
+	known := a.Before.Waves
+	if r := a.Stopped; r != nil && r.Apply().Op == a.Op && r.Apply().Env == a.Policy.Env.Name {
+		known = slices.Concat(known, r.Waves)
+	}
+	a.Before.Waves = slices.DeleteFunc(slices.Clone(known), func(w report.Wave) bool { return w.Status != report.WaveApplied })
+	if len(a.Ahead) == 0 {
+		return nil
+	}
+	waves, err := rn.session.AllWaves(ctx)
+	if err != nil && failure.ForUser(err) == nil { // a problem in a finished root stops no other
+		return err
+	}
+	for i, components := range waves {
+		if a.finishedWave(i+1) != nil || slices.ContainsFunc(components, a.Set.Has) {
+			continue
+		}
+		part, err := a.partThatFinished(rn.snap, components)
+		if err != nil {
+			return err
+		}
+		if part != nil {
+			a.Before.Waves = append(a.Before.Waves, a.rowOfPart(i+1, components, *part))
+		}
+	}
+	return nil
+}
+
+func (a *Apply) finishedWave(wave int) *report.Wave {
+	for _, w := range a.Before.Waves {
+		if w.Wave == wave && w.Status == report.WaveApplied {
+			return &w
+		}
+	}
+	return nil
+}
+
+// partThatFinished returns the newest partial apply of some components. It is nil if another apply has one of their roots.
+func (a *attempt) partThatFinished(snap *ledger.Snapshot, components []string) (*record.Apply, error) {
+	var members []string
+	for _, name := range components {
+		for _, step := range planning.MembersOf(cmp.Or(a.components[name], &project.Component{})) {
+			members = append(members, step.Member())
+		}
+	}
+	if slices.ContainsFunc(members, func(name string) bool { return a.Stops[name].Busy() }) {
+		return nil, nil
+	}
+	for _, commit := range a.Range {
+		parts, err := repository.ReadParts(snap, a.Prefix, a.Policy.Env.Name, commit)
+		if err != nil {
+			return nil, err
+		}
+		for _, part := range slices.Backward(parts) {
+			if len(lists.Among(part.Members, members)) > 0 {
+				return &part, nil
+			}
+		}
+	}
+	return nil, nil
+}
+
+// rowOfPart describes a wave of which only the ledger knows. Its approvers are those of the whole partial apply.
+func (a *Apply) rowOfPart(wave int, components []string, part record.Apply) report.Wave {
+	row := report.Wave{
+		Wave: wave, Op: project.OpGreen(part.Commit, a.Member), Gate: a.Policy.Env.Gate, Components: components,
+		Digest: part.Digest, Status: report.WaveApplied, Via: report.ViaMerges, ApprovedBy: part.ApprovedBy,
+	}
+	if wave > 1 {
+		row.Gate = project.WaveGate(a.Policy.Env.WaveGate, wave)
+		row.Via = report.ViaCoverage
+	}
+	return underOwnGate(row, part.Gates)
+}
+
+// underOwnGate says that a wave's gate decided it, if that is among some passed ones.
+func underOwnGate(row report.Wave, passed []record.Gate) report.Wave {
+	for _, g := range passed {
+		if g.Op == row.Op && g.Gate == row.Gate {
+			row.Via = report.ViaGate
+			row.Digest = g.Digest
+		}
+	}
+	return row
+}
+
+// waveRowByRoot is waveRow for an apply by root, where an approval at a gate covers roots as that of a merge does.
+func (a *Apply) waveRowByRoot(wave int, components []string) report.Wave {
+	row := a.waveRow(wave, components)
+	members := slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return a.State.Members[name].Wave != wave })
+	if before := a.finishedWave(wave); before != nil && (len(members) == 0 || row.Status == report.WaveApplied) {
+		return *before
+	}
+	if len(members) == 0 {
+		return report.Wave{Wave: wave, Op: row.Op, Gate: row.Gate, Components: components, Status: report.WaveNotStarted}
+	}
+	p := a.passOf(wave)
+	if wave == 1 {
+		p = &a.Pass
+	}
+	if p == nil || p.Asked != nil {
+		return row
+	}
+	row.ApprovedBy = nil
+	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
+		for _, member := range lists.Among(p.Covering[key], members) {
+			row.ApprovedBy = lists.Union(row.ApprovedBy, a.approversAt(key, member))
+		}
+	}
+	return underOwnGate(row, slices.DeleteFunc(slices.Clone(a.Earlier), func(g record.Gate) bool {
+		key := history.KeyOf(&cover.Merge{AtGate: true, Op: g.Op, Gate: g.Gate, Digest: g.Digest})
+		return len(lists.Among(p.Covering[key], members)) == 0
+	}))
+}
