@@ -30,7 +30,7 @@ func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, er
 	if err := l.confirm(ctx, at); err != nil {
 		return Written{}, err
 	}
-	if _, refused := git.Forbidden(err); l.clone.Owned() || refused && at.mustPush {
+	if _, refused := git.Forbidden(err); l.clone.Owned() || at.remoteOnly || refused && at.mustPush {
 		return Written{}, err
 	}
 	return l.keep(ctx, at, commit, err)

@@ -15,6 +15,7 @@ type state struct {
 	assumed             bool     // remote was not fetched just now
 	deletion            git.Move // to push with the next commit
 	mustPush            bool     // a commit that the remote refuses is not stored
+	remoteOnly          bool     // nor is one whose push fails for another reason
 }
 
 // assume returns the state as it was last fetched or written. If that cannot be trusted, a fetch decides.

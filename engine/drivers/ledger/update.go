@@ -19,6 +19,9 @@ type File struct {
 	// Instead is written if the remote refuses a push with this file, and accepts one without. If it
 	// has another path, both may end up on the ledger. It may be nil.
 	Instead *File
+	// RemoteOnly makes a failed push of only such files an error in a user's checkout too. A local
+	// commit would diverge from the remote with its next write.
+	RemoteOnly bool
 }
 
 // Written says what became of an Update.

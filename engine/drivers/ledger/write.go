@@ -83,6 +83,10 @@ type decision struct {
 	err     error
 }
 
+func (d decision) mayStayLocal() bool {
+	return slices.ContainsFunc(d.files, func(f File) bool { return !f.RemoteOnly })
+}
+
 // round looks, has each member decide, and writes. When it returns nil every
 // member has its outcome. An answer may rest on what a member before it is
 // about to write, so none is given out before that is written.
@@ -103,6 +107,7 @@ func (l *Ledger) round(ctx context.Context, group []*request, look func(context.
 	if len(group) == 1 {
 		at.deletion = group[0].deletion
 	}
+	at.remoteOnly = !slices.ContainsFunc(decisions, decision.mayStayLocal)
 	replaced := false
 	if len(files) > 0 {
 		if written, replaced, err = l.writeOrReplace(ctx, at, base, decisions, files, message); err != nil {
