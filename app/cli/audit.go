@@ -16,7 +16,8 @@ import (
 
 // AuditOptions are those of `chant audit`.
 type AuditOptions struct {
-	JSON bool `name:"json" help:"Print a JSON document."`
+	JSON         bool `name:"json" help:"Print a JSON document."`
+	RequireGates bool `help:"Report a gap for each fan-out, run or Op that deployed without a gate."`
 }
 
 // Audit traces every applied commit to its approvals, and fails if there is a gap.
@@ -32,6 +33,9 @@ func Audit(ctx context.Context, h *Host, o AuditOptions) error {
 	report, err := auditing.Run(ctx, c.site, current)
 	if err != nil {
 		return &ExitError{Code: Failed, Err: err}
+	}
+	if o.RequireGates {
+		report.RequireGates()
 	}
 	if o.JSON {
 		err = h.json(report)
@@ -64,6 +68,17 @@ func (h *Host) printAudit(report auditing.Report) {
 		}
 		h.sayf("%s: %s at %s", place(a.Env, a.Member, a.Commit), what, a.Timestamp)
 		h.printApprovals(slices.Concat(a.Approvals, a.Waivers))
+	}
+	for _, d := range report.Deployments {
+		var roots []string
+		for _, r := range d.Roots {
+			roots = append(roots, r.Root+": "+string(r.Outcome))
+		}
+		h.sayf("%s: %s (%s) at %s", place(d.Env, d.Member, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
+		h.printApprovals(slices.Concat(d.Approvals, d.Waivers))
+		if len(d.Ungated) > 0 {
+			h.sayf("  ungated: %s", strings.Join(d.Ungated, ", "))
+		}
 	}
 	for _, r := range report.Repairs {
 		status := string(r.Status)
@@ -98,7 +113,11 @@ func (h *Host) printAudit(report auditing.Report) {
 	for _, g := range report.Gaps {
 		h.sayf("gap: %s: %s (%s)", cmp.Or(place(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
 	}
-	h.sayf("audited: applies %d, gaps %d, ledger %s", len(report.Applies), len(report.Gaps), project.Short(report.Ledger))
+	summary := fmt.Sprintf("audited: applies %d, gaps %d, ledger %s", len(report.Applies), len(report.Gaps), project.Short(report.Ledger))
+	if n := len(report.Deployments); n > 0 {
+		summary += fmt.Sprintf("; other deployments %d", n)
+	}
+	h.sayf("%s", summary)
 }
 
 func (h *Host) printApprovals(approvals []auditing.Approval) {

@@ -27,7 +27,7 @@ import (
 type DeployOptions struct {
 	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
 	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	Forge  string `placeholder:"FORGE" help:"Forge to read the approvers' permissions from: github, gitlab or forgejo."`
+	Forge  string `placeholder:"FORGE" help:"Forge to read the authors and the approvers' permissions from: github, gitlab or forgejo."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 
 	FollowOptions

@@ -67,6 +67,7 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 		return err
 	}
 	defer d.remove()
+	deploying.AsFanOut(d.Deployment)
 	selection, err := h.selectFanOut(ctx, d, o)
 	if err != nil {
 		return err

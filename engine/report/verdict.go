@@ -22,6 +22,9 @@ func whyNoQuorum(v gate.Verdict) (Refusal, string) {
 	case gate.CodeOtherDigest:
 		return PlanChanged, v.Message
 	case gate.CodeUnenforced:
+		if len(v.Names) == 0 { // the cause is not a setting
+			return NotApproved, v.Message
+		}
 		return NotApproved, NotEnforcedMessage(v.Names)
 	case gate.CodeUnrecorded:
 		return NotApproved, "No approval counts yet, so nothing was applied: " + v.Message + ". Then run the apply again."

@@ -1,11 +1,13 @@
 package gating
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // GateAnswer is the state of a deployment's gate.
@@ -31,7 +33,11 @@ type GateAnswer struct {
 
 	earlier   digest.Digest // the document approved, where it is another one
 	revokedBy string
+	passed    *record.DeployedGate
 }
+
+// Passed returns the record of a gate that an approval opened, or nil.
+func Passed(a GateAnswer) *record.DeployedGate { return a.passed }
 
 // RevokedBy returns who revoked the approval of a closed gate, or "".
 func RevokedBy(a GateAnswer) string { return a.revokedBy }
@@ -63,6 +69,7 @@ func AnswerOf(q Question, out Outcome) GateAnswer {
 		a.Sources = q.Plan.Hash()
 	}
 	if out.Open {
+		a.passed = q.passed(out)
 		return a
 	}
 	a.Code = out.Code
@@ -78,4 +85,16 @@ func AnswerOf(q Question, out Outcome) GateAnswer {
 		a.ExpiresAt = out.Pending.ExpiresAt
 	}
 	return a
+}
+
+func (q Question) passed(out Outcome) *record.DeployedGate {
+	rule := cmp.Or(q.review, &gate.ReviewRule{})
+	g := &record.DeployedGate{
+		Gate: record.Gate{Op: q.Query.Op, Gate: q.Query.Gate, Digest: cmp.Or(out.Earlier, q.Query.Digest), Sources: out.Basis.Sources},
+		At:   q.Query.Now.UTC(), ApprovedBy: out.ApprovedBy(), Authors: rule.Authors,
+	}
+	for _, m := range rule.Merges {
+		g.Merges = append(g.Merges, record.DeployedMerge{Commit: m.Commit, Authors: m.Authors, Changed: m.Members})
+	}
+	return g
 }

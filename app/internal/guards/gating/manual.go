@@ -2,22 +2,25 @@ package gating
 
 import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // NoReviewsRule closes every manual gate under the review rule.
 const NoReviewsRule = "requireReview, as there is no pull request whose reviews could count"
 
-// ManualGates are the gates of a run that has no pull request: promote, fan-out and run.
+// ManualGates are the gates of a run that has no pull request: a release, a fan-out, a run or an Op.
 type ManualGates struct {
 	*stage.Stage
-	Site   *repository.Site
-	Member string
-	Policy Policy
-	Binds  *project.Declaration // the trusted declaration
+	Site    *repository.Site
+	Member  string
+	Policy  Policy
+	Binds   *project.Declaration // the trusted declaration
+	Authors gates.Deployment     // needed under the review rule
 }
 
 // Question applies the environment's approvers, and every rule declared for the gate.
@@ -25,15 +28,24 @@ func (m ManualGates) Question(op, name string, d digest.Digest, description stri
 	p := m.Policy
 	p.Refuse, p.Identity = p.Env.Unsupported(), m.Binds.Identity
 	rule := p.Rule(op, name)
-	if p.ReviewRules {
-		p.Refuse = append(p.Refuse, NoReviewsRule)
+	if m.Authors.Unknown != "" {
+		p.Refuse = append(p.Refuse, "requireReview")
 	}
 	p.Env.Gate, p.Env.WaveGate = name, ""
 	q := Query(m.Stage, p, op, d)
 	q.Rule = rule
-	who := m.Site.Approvers(p.Env, nil)
+	review := m.review()
+	who := m.Site.Approvers(p.Env, review)
 	repository.WithoutOwners(who)
-	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: who, Description: description}
+	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: who, Description: description, review: review, unknownAuthors: m.Authors.Unknown}
+}
+
+// review returns the review rule for some roots, or for all. It is nil if the rule is off.
+func (m ManualGates) review(roots ...string) *gate.ReviewRule {
+	if !m.Policy.ReviewRules {
+		return nil
+	}
+	return m.Authors.Rule(roots...)
 }
 
 // Composition returns the question at a component's gate about its declaration and sources, when there is no plan yet.

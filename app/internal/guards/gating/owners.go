@@ -121,7 +121,9 @@ func Objections(snap *ledger.Snapshot, prefix, hash string, shown Shown) []gate.
 func (m ManualGates) Owners(component, commit string, plan cover.Side) Question {
 	member := plan.Doc.Members[0].Member
 	q := m.Question(component, gates.OwnersName(member), plan.Doc.Digest, "owners and policies of "+member)
-	q.Plan, q.Approvers = &gate.Plan{Side: plan, Nothing: map[string]bool{}}, m.Site.Approvers(m.Policy.Env, nil)
+	q.Plan = &gate.Plan{Side: plan, Nothing: map[string]bool{}}
+	q.review = m.review(member)
+	q.Approvers = m.Site.Approvers(m.Policy.Env, q.review)
 	repository.SetPlanned(q.Approvers, func() (string, error) { return commit, nil })
 	return q
 }

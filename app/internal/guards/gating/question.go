@@ -32,6 +32,10 @@ type Question struct {
 	Members []string
 	// Optional only stores the plan, so that it can be approved. Nobody is asked to, and nothing is decided.
 	Optional bool
+
+	// Only ManualGates set these.
+	review         *gate.ReviewRule
+	unknownAuthors string
 }
 
 // About names the plan that the digest is of. An approval then has to match its sources.
@@ -112,6 +116,10 @@ func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcom
 	if q.Optional {
 		return waitingFiles(snap, prefix, q.Query, gate.Verdict{}, q.Plan)
 	}
+	if q.unknownAuthors != "" {
+		out.Reason = gate.Reason{Code: gate.CodeUnenforced, Message: q.unknownAuthors}
+		return nil, nil
+	}
 	facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
 	if err != nil {
 		return nil, err
@@ -122,6 +130,9 @@ func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcom
 		out.Difference = explainMismatch(snap, prefix, v, *q.Plan)
 	}
 	files, err := waitingFiles(snap, prefix, q.Query, v, q.Plan)
+	if err == nil && !v.Open && q.review != nil {
+		files, err = q.appendAuthors(files, snap, prefix)
+	}
 	if err != nil || !v.ByDigest.NeedsPending {
 		return files, err
 	}

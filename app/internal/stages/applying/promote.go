@@ -11,10 +11,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -45,7 +48,7 @@ func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, err
 		case in.DryRun:
 			return p.openRelease(ctx)
 		}
-		return p.do(ctx, p.openRelease, p.traceRelease, p.readAttempts, p.decide, p.refuseRevoked, p.execute, p.record)
+		return p.do(ctx, p.openRelease, p.readAuthors, p.traceRelease, p.readAttempts, p.decide, p.refuseRevoked, p.execute, p.record)
 	})
 	return a, err
 }
@@ -55,6 +58,8 @@ type promoter struct {
 	runner
 
 	head string
+	// ofMerges is the policy before the release's own gate replaced the environment's.
+	ofMerges gating.Policy
 	// onMerge are the approved plans that a green apply would have. They do not authorise a release.
 	onMerge []cover.Merge
 }
@@ -76,6 +81,7 @@ func (p *promoter) findRelease(ctx context.Context) error {
 	case t.Commit != p.head:
 		return failure.Refusef("%s is to be released, but %s is checked out; check out %s", project.Short(t.Commit), project.Short(p.head), t.Commit)
 	}
+	p.ofMerges = t.Policy
 	t.Policy, err = releasePolicy(t.Policy, in.Gate)
 	if err != nil {
 		return err
@@ -157,8 +163,68 @@ func (p *promoter) openRelease(ctx context.Context) (err error) {
 	}
 	a.setMerges(commits, records)
 	a.heldBefore()
+	if err := p.checkMerges(ctx); err != nil {
+		return err
+	}
 	a.printRelease(p.session)
 	return nil
+}
+
+// checkMerges marks the merges whose approval was revoked, or is no longer valid for another reason.
+func (p *promoter) checkMerges(ctx context.Context) error {
+	a := p.apply
+	snap, err := p.in.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	revoked, err := a.records(snap).Revocations(a.Merges)
+	if err != nil {
+		return err
+	}
+	for _, m := range a.Merges {
+		if by := revoked[m.Commit].By; by != "" {
+			a.setInvalid(m, "the approval was revoked by "+by)
+		} else if m.Approved != nil {
+			err = errors.Join(err, p.checkMerge(ctx, snap, m))
+		}
+	}
+	return err
+}
+
+func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m record.Merge) (err error) {
+	a := p.apply
+	v := gate.Verdict{Reason: gate.Reason{Code: gate.CodeReviewUnchecked}}
+	if p.canCheck(p.ofMerges) {
+		v, err = history.CheckMerge(ctx, p.in.Site, snap, a.Prefix, p.ofMerges, m)
+	}
+	switch {
+	case err != nil, v.Open:
+	case v.Code == gate.CodeReviewUnchecked:
+		a.Warnings = lists.Union(a.Warnings, []string{"the approvals of the merges were checked only for revocations; add --forge to check them in full"})
+	default:
+		a.setInvalid(m, v.Message)
+	}
+	return err
+}
+
+// canCheck is false if the approvals of merges depend on a forge, and there is none.
+func (p *promoter) canCheck(policy gating.Policy) bool {
+	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.commit, p.in.Member), policy.Env.Gate).Signed()
+	return p.in.Site.Forge != nil || !needsForge
+}
+
+// readAuthors gives the gates what they need under the review rule.
+func (p *promoter) readAuthors(ctx context.Context) (err error) {
+	a := p.apply
+	upstream := p.session.UpstreamOf(a.Set.Selection.Order())
+	for name := range a.Set.Members { // a removed root has no component
+		upstream[name] = a.Upstream[name]
+	}
+	a.Release.gates.Authors, err = recording.Deployment{
+		Site: p.in.Site, Member: a.Member, Policy: p.ofMerges, Commit: a.commit, Base: a.base, Upstream: upstream, Release: true,
+		Warn: func(text string) { a.Warnings = lists.Union(a.Warnings, []string{text}) },
+	}.Authors(ctx)
+	return err
 }
 
 // traceRelease reads the history that a green apply of the commit would have.
@@ -172,8 +238,7 @@ func (p *promoter) traceRelease(ctx context.Context) error {
 	t.earlier = nil
 	t.Policy.Env.ByRoot = true // so that the commit's own gates count
 	scope, err := ScopeOf(snap, t)
-	needsForge := t.Policy.ReviewRules || t.Policy.Rule(project.OpGreen(t.Commit, in.Member), t.Policy.Env.Gate).Signed()
-	if err == nil && (in.Site.Forge != nil || !needsForge) {
+	if err == nil && p.canCheck(t.Policy) {
 		p.onMerge, err = history.Approvals{Stage: p.Stage, Site: in.Site, Policy: t.Policy, Scope: scope}.Plans(ctx, snap, cover.Side{})
 	}
 	if err != nil {

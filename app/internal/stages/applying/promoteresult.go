@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -38,7 +39,7 @@ func (a *Apply) ShutGates() (all []Shut) {
 		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
 		all = append(all, Shut{Set: g.Plan, GateAnswer: gating.GateAnswer{
 			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Member: a.Member, Digest: g.Digest, Reason: reason, Code: g.Code,
-			Sources: g.Plan.Side().Hash(), SignFlags: gating.SignFlags(a.approvalRule(g.Op, g.Name)),
+			Sources: g.Plan.Side().Hash(), SignFlags: gating.SignFlags(a.approvalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
 		}})
 	}
 	return all
@@ -61,6 +62,8 @@ func (a *Apply) printRelease(session *planning.Session) {
 		switch {
 		case m.PR == nil:
 			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
+		case m.Invalid != "":
+			session.Progress(fmt.Sprintf("  %s, #%d, not approved: %s", project.Short(m.Commit), *m.PR, m.Invalid))
 		case len(m.ApprovedBy) > 0:
 			session.Progress(fmt.Sprintf("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", ")))
 		default:

@@ -28,8 +28,9 @@ type Report struct {
 	Freezes []Freeze `json:"freezes,omitempty"`
 	Repairs []Repair `json:"repairs,omitempty"`
 
-	Redactions []Redaction `json:"redactions,omitempty"`
-	Rewrites   []Rewrite   `json:"rewrites,omitempty"`
+	Deployments []Deployment `json:"deployments,omitempty"`
+	Redactions  []Redaction  `json:"redactions,omitempty"`
+	Rewrites    []Rewrite    `json:"rewrites,omitempty"`
 }
 
 // Apply is one applied commit.
@@ -83,6 +84,7 @@ const (
 	codeMissing    = "missing-record"
 	codeOffBranch  = "not-on-branch"
 	codeUncovered  = "uncovered"
+	codeUngated    = "ungated"
 )
 
 var errNoLedger = failure.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
@@ -99,7 +101,7 @@ type auditor struct {
 // Run audits every apply on the clone's copy of the ledger. current gives the environments' branches.
 func Run(ctx context.Context, site *repository.Site, current *project.Declaration) (Report, error) {
 	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
-		return errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx))
+		return errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx), e.checkDeployments(ctx))
 	})
 	if err != nil {
 		return Report{}, err
@@ -149,11 +151,12 @@ func (a *auditor) project(member string, visit func(*environment) error) error {
 	parts, partsErr := a.snap.List(prefix + "_partial-applies")
 	holds, holdsErr := a.snap.List(prefix + "_holds")
 	runs, runsErr := a.snap.List(prefix + "_changes")
-	if err := errors.Join(runsErr, dirsErr, filesErr, partsErr, holdsErr); err != nil {
+	deployments, deploymentsErr := a.snap.List(prefix + "_deployments")
+	if err := errors.Join(deploymentsErr, runsErr, dirsErr, filesErr, partsErr, holdsErr); err != nil {
 		return err
 	}
 	var envs []string
-	for _, dir := range slices.Concat(dirs, parts, runs) {
+	for _, dir := range slices.Concat(dirs, parts, runs, deployments) {
 		envs = append(envs, strings.TrimSuffix(dir, "/"))
 	}
 	for _, file := range slices.Concat(files, holds) {

@@ -53,6 +53,13 @@ func Changes(ctx context.Context, site *repository.Site, current *project.Declar
 			return err
 		}
 		older, err := e.inferChanges(ctx, runs)
+		if err != nil {
+			return err
+		}
+		deployments, err := e.readDeployments()
+		for _, d := range deployments {
+			runs = append(runs, d.Changes())
+		}
 		h.Changes = append(h.Changes, f.selectFrom(e.member, slices.Concat(older, runs))...)
 		return err
 	})

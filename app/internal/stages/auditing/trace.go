@@ -227,11 +227,14 @@ func (t *tracer) checkEarlierGate(g record.Gate, commit string, merges []record.
 
 // decideAt decides a gate of an apply, whose plan includes merges.
 func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (gate.Verdict, error) {
+	if !project.OfChange(g.Op) {
+		return t.decide(q, gate.Facts{Sources: g.Sources}, t.releaseRule(g, merges))
+	}
 	rule, err := t.reviewRule(g, merges)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	covers := t.isRootsGate(g) || project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.member)
+	covers := t.isRootsGate(g) || g.Op != project.OpGreen(t.record.Commit, t.member)
 	return t.decide(q, gate.Facts{Sources: g.Sources, Owners: gate.Owners{ByMember: covers}}, rule)
 }
 

@@ -4,12 +4,14 @@ package deploying
 import (
 	"context"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -44,7 +46,10 @@ type Deployment struct {
 	session *planning.Session // open for planning while the lease is held
 	own     *pullEnv          // nil for a declared environment
 	op      *project.Op       // nil unless in.Op names one
+	command string            // for the ledger
+	base    string            // of SelectChanged
 	warned  []string
+	warnMu  sync.Mutex
 	eventMu sync.Mutex // held while an event is emitted
 
 	// These are set while the lease is held.
@@ -52,6 +57,9 @@ type Deployment struct {
 	applier *planning.Session
 	outputs *planning.Outputs
 	plans   *planning.Incremental
+	log     *auditLog
+	// gates reads the authors when the first gate is reached.
+	gates func() (gating.ManualGates, error)
 }
 
 // OpenDeployment reads what the commit declares. Nothing runs yet.
@@ -94,7 +102,7 @@ func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy g
 	if err != nil {
 		return nil, err
 	}
-	d := &Deployment{in: in, policy: policy, session: session, op: op}
+	d := &Deployment{in: in, policy: policy, session: session, op: op, command: strings.TrimSpace("run " + in.Op)}
 	return d, graph.Validate(d.Components())
 }
 
@@ -104,8 +112,13 @@ func (d *Deployment) Components() []*project.Component { return d.session.Input(
 // AppliesOnMerge reports whether merges deploy to the environment too.
 func (d *Deployment) AppliesOnMerge() bool { return d.policy.Env.ApplyOnMerge }
 
+// AsFanOut makes the ledger list a deployment as a fan-out instead of a run.
+func AsFanOut(d *Deployment) { d.command = FanOutOp }
+
 // SelectChanged selects what the commit changes since base, as a pull request's plan does.
 func (d *Deployment) SelectChanged(ctx context.Context, base string) (graph.Selection, error) {
+	AsFanOut(d)
+	d.base = base
 	return d.selectBetween(ctx, base, d.in.Commit, nil)
 }
 
@@ -116,6 +129,8 @@ func (d *Deployment) selectBetween(ctx context.Context, base, head string, paths
 }
 
 func (d *Deployment) warnOnce(warnings []string) {
+	d.warnMu.Lock()
+	defer d.warnMu.Unlock()
 	for _, warning := range lists.Without(warnings, d.warned) {
 		d.session.Progress("warning: " + warning)
 	}
@@ -136,6 +151,7 @@ func (d *Deployment) Deploy(ctx context.Context, do func() error) error {
 		if err := d.begin(ctx, held); err != nil {
 			return err
 		}
+		defer d.log.write(context.WithoutCancel(ctx))
 		return do()
 	})
 }
@@ -159,12 +175,20 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 	}
 	session.Block(locked)
 	d.lease, d.session, d.outputs = held, session, session.Outputs()
+	d.log = newAuditLog(d)
 	d.plans = session.Incremental(d.outputs)
 	return nil
 }
 
-func (d *Deployment) gates() gating.ManualGates {
-	return gating.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds}
+// prepareGates sets the roots that the gates are about, each with those that it depends on.
+func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]string) {
+	d.gates = sync.OnceValues(func() (gating.ManualGates, error) {
+		authors, err := recording.Deployment{
+			Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
+			Warn: func(text string) { d.warnOnce([]string{text}) },
+		}.Authors(ctx)
+		return gating.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
+	})
 }
 
 func (d *Deployment) memo() recovery.Memo {

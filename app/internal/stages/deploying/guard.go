@@ -79,7 +79,12 @@ func (j *job) checkOwners(ctx context.Context, t *executor.Task) (bool, error) {
 	if err != nil || set == nil {
 		return err == nil, err
 	}
-	answer, err := j.gates().Owners(t.Component.Name, j.in.Commit, set.Side()).Answer(ctx)
+	gates, err := j.gates()
+	if err != nil {
+		return false, err
+	}
+	answer, err := gates.Owners(t.Component.Name, j.in.Commit, set.Side()).Answer(ctx)
+	j.log.pass(t.StepRef, answer)
 	if err != nil || answer.Approved {
 		return answer.Approved, err
 	}

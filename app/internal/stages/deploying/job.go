@@ -27,6 +27,7 @@ type job struct {
 	planned *planning.PlanSet
 	// passed returns the gate of the fan-out or of its wave, if one had to open.
 	passed func() gating.Question
+	opened gating.GateAnswer // its answer
 	save   func() error
 
 	answers map[int]gating.GateAnswer // by index of the gate
@@ -46,6 +47,7 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 	config := run.Config{Waves: [][]string{nil}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}}
 	tasks := map[string]*executor.Task{}
 	for _, step := range steps {
+		j.log.pass(step, j.opened)
 		unit := step.Unit()
 		if step.IsGate() || tasks[unit.Member] != nil {
 			unit.Member += "#" + strconv.Itoa(step.Index)
@@ -83,6 +85,7 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 	j.halted = state.Halted != ""
 	var all []finished
 	for _, name := range state.Order {
+		j.log.end(tasks[name].StepRef, state.Members[name])
 		all = append(all, finished{tasks[name], state.Members[name]})
 	}
 	return all, err
@@ -97,7 +100,11 @@ func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error
 		}
 		answer := gating.GateAnswer{Approved: true, Reason: "a pull request environment has no gates"}
 		if j.own == nil {
-			q, err := j.gates().Composition(g.Component, g.Step().Gate, j.source)
+			gates, err := j.gates()
+			if err != nil {
+				return false, err
+			}
+			q, err := gates.Composition(g.Component, g.Step().Gate, j.source)
 			if err != nil {
 				return false, err
 			}
@@ -105,7 +112,9 @@ func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error
 				return false, err
 			}
 		}
-		if j.answers[step.Index] = answer; !answer.Approved {
+		j.log.pass(step, answer)
+		j.answers[step.Index] = answer
+		if !answer.Approved {
 			j.closed.Store(&answer)
 			return false, nil
 		}
@@ -123,6 +132,7 @@ func (j *job) admit(ctx context.Context, t *executor.Task) error {
 	if !t.Component.Verifies(t.Step()) {
 		j.applied.Store(true)
 	}
+	j.log.start(ctx, t)
 	return nil
 }
 

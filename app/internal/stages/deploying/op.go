@@ -113,6 +113,7 @@ func RunOp(ctx context.Context, d *Deployment, host OpHost) (OpResult, error) {
 		return OpResult{}, err
 	}
 	err := d.Deploy(ctx, func() error {
+		d.prepareGates(ctx, r.roots())
 		err := r.execute(ctx)
 		if err != nil {
 			r.result.Status = fanout.Fail
@@ -225,6 +226,9 @@ func (r *opRun) sumUp() {
 			if closed := s.job.closed.Load(); closed != nil {
 				s.answer, r.result.Gate = *closed, closed
 			}
+		}
+		if s.job != nil {
+			r.log.end(s.task.StepRef, s.state)
 		}
 		all.Add(s.state, s.task.Took, s.answer.Reason)
 		switch {

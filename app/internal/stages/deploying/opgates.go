@@ -37,9 +37,24 @@ func (r *opRun) gatesOpen(ctx context.Context, ref planning.StepRef) (bool, erro
 			if open, err := r.ask(ctx, i); err != nil || !open {
 				return false, err
 			}
+			r.log.pass(ref, earlier.answer)
 		}
 	}
 	return s.job.gatesOpen(ctx, ref)
+}
+
+// roots returns those that the Op plans, for prepareGates. An Op without any has its own name.
+func (r *opRun) roots() map[string][]string {
+	roots := map[string][]string{}
+	for _, s := range r.steps {
+		if s.Kind == project.OpTerraformPlan {
+			roots[s.Member] = nil
+		}
+	}
+	if len(roots) == 0 {
+		roots[r.op.Name] = nil
+	}
+	return roots
 }
 
 // ask decides a gate of the Op. One whose plans change nothing is open.
@@ -76,7 +91,11 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	if side.Doc = s.document; from.Kind == project.OpTerraformPlan {
 		bound = *from.part.Member.PlanDigest
 	}
-	q := r.gates().Question(r.op.Name, s.Gate.Name, bound, "").AtStep(s.Gate).About(side, nothing)
+	gates, err := r.gates()
+	if err != nil {
+		return false, err
+	}
+	q := gates.Question(r.op.Name, s.Gate.Name, bound, "").AtStep(s.Gate).About(side, nothing)
 	if q.Plan.Holes = holes; q.Description == "" {
 		q.Description = r.op.Overview
 	}

@@ -43,6 +43,7 @@ type rollout struct {
 	refused  map[string]compose.Refusal // fallback reasons
 	// passed returns the gate that let the current wave start. It is nil if there is none.
 	passed func() gating.Question
+	opened gating.GateAnswer // its answer
 
 	mu        sync.Mutex // guards the fields below and the run
 	result    executor.Rollout
@@ -67,6 +68,7 @@ func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (executor.Rol
 		r.emit(run.Event{Type: "run-start", Waves: r.composed})
 	} else {
 		err = d.Deploy(ctx, func() error {
+			d.prepareGates(ctx, d.session.UpstreamOf(in.Run.Plan.Order()))
 			if err := r.waves(ctx); err != nil {
 				return err
 			}
@@ -160,7 +162,7 @@ func (r *rollout) start(planned *planning.PlanSet, components ...string) (*job, 
 		steps = append(steps, planning.StepsOf(r.session.Components()[name])...)
 	}
 	r.running = lists.Union(r.running, components)
-	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, passed: r.passed, save: r.save, answers: map[int]gating.GateAnswer{}}, steps
+	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, passed: r.passed, opened: r.opened, save: r.save, answers: map[int]gating.GateAnswer{}}, steps
 }
 
 func (r *rollout) runComponent(ctx context.Context, name string, planned *planning.PlanSet) error {
@@ -260,10 +262,15 @@ func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	if r.in.Gate == "" {
 		return true, nil
 	}
+	gates, err := r.gates()
+	if err != nil {
+		return false, err
+	}
 	plan := r.in.Run.Plan
 	what := fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", "))
-	r.passed = func() gating.Question { return r.gates().Question(FanOutOp, r.in.Gate, plan.Digest, what) }
+	r.passed = func() gating.Question { return gates.Question(FanOutOp, r.in.Gate, plan.Digest, what) }
 	answer, err := r.passed().Answer(ctx)
+	r.opened = answer
 	if err == nil && !answer.Approved {
 		r.result.Gate, err = &answer, r.save()
 	}

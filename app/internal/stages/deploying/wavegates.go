@@ -37,16 +37,23 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 		return true, r.save()
 	}
 	wave.Digest = w.Digest.String()
-	if r.passed = nil; !set.NothingDue() {
+	r.passed = nil
+	r.opened = gating.GateAnswer{}
+	if !set.NothingDue() {
+		gates, err := r.gates()
+		if err != nil {
+			return false, err
+		}
 		what := fmt.Sprintf("wave %d of %d: %s", k, len(r.in.Run.Plan.Waves), strings.Join(due, ", "))
 		side, nothing := set.Side(), set.Nothing()
 		r.passed = func() gating.Question {
-			return r.gates().Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
+			return gates.Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
 		}
 		answer, err := r.passed().Answer(ctx)
 		if err != nil {
 			return false, err
 		}
+		r.opened = answer
 		wave.ApprovedBy, wave.Approved = answer.ApprovedBy, answer.Other
 		if !answer.Approved {
 			wave.Status = fanout.WaveGated

@@ -1,0 +1,20 @@
+package approving
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// deploymentRule excludes the authors that the last run found at the gate of a release, a fan-out, a run or an Op.
+func (in HandApproval) deploymentRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil || !in.policy(a).ReviewRules {
+		return nil, err
+	}
+	authors, err := gating.WaitingAuthors(snap, project.LedgerPrefix(in.Member), gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	return gates.AuthorsRule(authors), err
+}

@@ -1,0 +1,160 @@
+package deploying
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// auditLog records a deployment on the ledger. It is safe for concurrent use.
+type auditLog struct {
+	d              *Deployment
+	token, started string
+
+	mu     sync.Mutex
+	passed map[planning.StepRef][]record.DeployedGate
+	steps  []*loggedStep
+	// deployed are the roots that are now at the deployment's commit.
+	deployed []string
+}
+
+type loggedStep struct {
+	ref       planning.StepRef
+	gates     []record.DeployedGate
+	resources []record.ResourceChange
+	// outcome is empty if a guard stopped the step after all.
+	outcome record.Outcome
+}
+
+func newAuditLog(d *Deployment) *auditLog {
+	return &auditLog{d: d, token: d.session.NewID(), started: gate.Timestamp(d.session.Now()), passed: map[planning.StepRef][]record.DeployedGate{}}
+}
+
+// pass notes a gate in front of a step, if an approval has opened it.
+func (l *auditLog) pass(step planning.StepRef, answer gating.GateAnswer) {
+	g := gating.Passed(answer)
+	if g == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.passed[step] = slices.DeleteFunc(l.passed[step], func(old record.DeployedGate) bool { return old.Op == g.Op && old.Gate.Gate == g.Gate.Gate })
+	l.passed[step] = append(l.passed[step], *g)
+}
+
+// start records that a step is about to change something.
+func (l *auditLog) start(ctx context.Context, t *executor.Task) {
+	if t.Set.Nothing()[t.Member()] { // only others in its group have changes
+		return
+	}
+	l.mu.Lock()
+	l.steps = append(l.steps, &loggedStep{ref: t.StepRef, gates: slices.Clone(l.passed[t.StepRef]), resources: changesOf(t), outcome: record.OutcomeUnknown})
+	l.mu.Unlock()
+	l.write(ctx)
+}
+
+func changesOf(t *executor.Task) (all []record.ResourceChange) {
+	for _, m := range t.Set.Members[t.Member()].Planned.Details.Moved {
+		all = append(all, record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)})
+	}
+	for _, e := range t.Set.Document.EntriesOf(t.Member()) {
+		all = append(all, applying.ChangesOf(e)...)
+	}
+	return all
+}
+
+// end notes how a step ended, for the next write.
+func (l *auditLog) end(step planning.StepRef, state *run.MemberState) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	// Code that has neither run nor been approved still needs its approvers in the next deployment.
+	reached := state.Status == run.Applied || state.Status == run.NoChanges && len(l.passed[step]) > 0
+	if reached && !step.IsGate() {
+		l.deployed = append(l.deployed, step.Member())
+	}
+	delete(l.passed, step)
+	for _, s := range l.steps {
+		if s.ref == step && s.outcome == record.OutcomeUnknown {
+			s.outcome = outcomeOf(state)
+		}
+	}
+}
+
+func outcomeOf(state *run.MemberState) record.Outcome {
+	switch {
+	case state.Status == run.Applied:
+		return record.OutcomeApplied
+	case state.Status == run.Failed && !state.Moved:
+		return record.OutcomeFailed
+	case state.Status == run.Unknown, state.Status == run.Running:
+		return record.OutcomeUnknown
+	}
+	return ""
+}
+
+// write stores what has happened so far. A failure is only a warning, because deploying needs no right to push
+// the ledger. A pull request's environment has records of its own.
+func (l *auditLog) write(ctx context.Context) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.d.own != nil || len(l.steps)+len(l.deployed) == 0 {
+		return
+	}
+	if _, err := l.d.in.Site.Ledger.UpdateFetched(ctx, "Deployment record", l.files); err != nil {
+		l.d.warnOnce([]string{"this deployment could not be recorded, so chant audit may not show all of it: " + redact.Text(err.Error())})
+	}
+}
+
+func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
+	in := l.d.in
+	prefix := project.LedgerPrefix(in.Member)
+	if len(l.steps) > 0 {
+		files = append(files, ledger.File{Path: record.DeploymentPath(prefix, in.Env, in.Commit, l.token), Content: l.record().JSON(), RemoteOnly: true})
+	}
+	if len(l.deployed) == 0 {
+		return files, nil
+	}
+	env, envErr := repository.ReadDeployed(snap, prefix, in.Env)
+	last, lastErr := repository.ReadLastDeployments(snap, prefix, in.Env)
+	for _, root := range l.deployed {
+		last.Roots[root] = record.LastDeployment{Commit: in.Commit, Applied: env.Commits().At(root)}
+	}
+	return append(files, ledger.File{Path: record.LastDeploymentsPath(prefix, in.Env), Content: last.JSON(), RemoteOnly: true}), errors.Join(envErr, lastErr)
+}
+
+func (l *auditLog) record() record.Deployment {
+	in := l.d.in
+	r := record.Deployment{Env: in.Env, Commit: in.Commit, Timestamp: l.started, Command: l.d.command, Rules: in.Binds.Commit, Steps: []record.DeployedStep{}}
+	for _, s := range l.steps {
+		if s.outcome == "" {
+			continue
+		}
+		step := record.DeployedStep{Root: s.ref.Member(), Outcome: s.outcome, Resources: s.resources}
+		for _, g := range s.gates {
+			i := slices.IndexFunc(r.Gates, func(known record.DeployedGate) bool {
+				return known.Gate == g.Gate && slices.Equal(known.ApprovedBy, g.ApprovedBy)
+			})
+			if i < 0 {
+				i = len(r.Gates)
+				r.Gates = append(r.Gates, g)
+			}
+			step.Gates = append(step.Gates, i)
+		}
+		r.Steps = append(r.Steps, step)
+	}
+	return r
+}

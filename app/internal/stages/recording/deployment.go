@@ -1,0 +1,282 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// Deployment is a commit that a release, a fan-out, a run or an Op deploys.
+type Deployment struct {
+	Site   *repository.Site
+	Member string
+	Policy gating.Policy
+	Commit string
+	// Base is the command's, for roots that have deployed nothing. It may be empty.
+	Base string
+	// Upstream has an entry for each of the deployment's roots, with those that it depends on or reads.
+	Upstream map[string][]string
+	// Release counts from the last apply or release, whatever was deployed since, as its plan does.
+	Release bool
+	// Op counts every commit, because merge records say nothing about an Op's file and its own roots.
+	Op   bool
+	Warn func(text string)
+}
+
+// unknownAuthorsError closes the gates instead of failing the run.
+type unknownAuthorsError struct{ reason string }
+
+func (e unknownAuthorsError) Error() string {
+	return "the review rule needs the authors of the change, but " + e.reason
+}
+
+// Authors reads who wrote the deployment's merges. The forge names those of a commit that has no record.
+// It reads nothing without the review rule.
+func (d Deployment) Authors(ctx context.Context) (gates.Deployment, error) {
+	if !d.Policy.ReviewRules {
+		return gates.Deployment{}, nil
+	}
+	r := &deploymentReader{Deployment: d, prefix: project.LedgerPrefix(d.Member), merges: map[string]record.Merge{}, ranges: map[string][]record.Merge{}}
+	found, err := r.read(ctx)
+	if unknown, ok := errors.AsType[unknownAuthorsError](err); ok {
+		return gates.Deployment{Unknown: unknown.Error()}, nil
+	}
+	return found, err
+}
+
+type deploymentReader struct {
+	Deployment
+
+	snap    *ledger.Snapshot
+	prefix  string
+	merges  map[string]record.Merge   // by commit
+	ranges  map[string][]record.Merge // by deployed commit
+	undone  []string
+	fetched string // the branch
+}
+
+func (r *deploymentReader) read(ctx context.Context) (d gates.Deployment, err error) {
+	if r.Site.Forge == nil {
+		return d, unknownAuthorsError{"there is no forge to name them; run this again with --forge"}
+	}
+	r.snap, err = r.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return d, err
+	}
+	env, envErr := repository.ReadEnv(r.snap, r.prefix, r.Policy.Env.Name)
+	last, lastErr := repository.ReadLastDeployments(r.snap, r.prefix, r.Policy.Env.Name)
+	head, headErr := r.since(ctx, "")
+	if err := errors.Join(envErr, lastErr, headErr); err != nil {
+		return d, err
+	}
+	d.Head = head[0]
+	d.Carried = map[string][]record.Merge{}
+	for _, root := range slices.Sorted(maps.Keys(r.Upstream)) {
+		d.Carried[root], err = r.carried(ctx, root, r.deployed(ctx, env.Commits().At(root), last.Roots[root]))
+		if err != nil {
+			return d, err
+		}
+	}
+	d.Unreviewed = rootstate.Range{}.Unreviewed(env.States.Idle, nil)
+	d.Approved, err = r.approved(ctx)
+	return d, err
+}
+
+// deployed returns the commits that a root's merges are counted from. "" stands for the head alone.
+func (r *deploymentReader) deployed(ctx context.Context, applied string, last record.LastDeployment) []string {
+	from := r.Base
+	if applied != "" && r.fetch(ctx, applied) {
+		from = applied
+	}
+	switch {
+	case last.Commit == "" || last.Applied != applied || !r.fetch(ctx, last.Commit):
+		return []string{from}
+	case r.Release:
+		return []string{from, last.Commit}
+	}
+	return []string{last.Commit}
+}
+
+// fetch reports whether a deployed commit still exists. One that was never pushed must not close the gates for good.
+func (r *deploymentReader) fetch(ctx context.Context, commit string) bool {
+	if _, read := r.ranges[commit]; read {
+		return true
+	}
+	if _, err := r.Site.Clone.Resolve(ctx, commit+"^{commit}"); err == nil {
+		return true
+	}
+	if err := r.Site.Clone.FetchCommit(ctx, commit, commit, "refs/chant/deployed"); !errors.Is(err, git.ErrUnknownRevision) {
+		return true // after any other error, reading the commit fails
+	}
+	r.Warn("the deployed commit " + project.Short(commit) + " is not on the remote, so the review rule cannot count its authors")
+	return false
+}
+
+func (r *deploymentReader) carried(ctx context.Context, root string, deployed []string) (carried []record.Merge, _ error) {
+	for _, from := range deployed {
+		merges, err := r.since(ctx, from)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range merges {
+			if r.Op || rootstate.Concerns(m, root, r.Upstream[root]) > rootstate.Unconcerned {
+				carried = append(carried, m)
+			}
+		}
+	}
+	return carried, nil
+}
+
+// since returns the merges that the deployment adds to a commit, and those of it that it undoes.
+func (r *deploymentReader) since(ctx context.Context, from string) ([]record.Merge, error) {
+	if from == "" {
+		return r.walk(ctx, r.Commit, git.Walk{Max: 1})
+	}
+	if merges, read := r.ranges[from]; read {
+		return merges, nil
+	}
+	added, addedErr := r.walk(ctx, r.Commit, git.Walk{Stop: from})
+	undone, undoneErr := r.walk(ctx, from, git.Walk{Stop: r.Commit})
+	for _, m := range undone {
+		r.undone = append(r.undone, m.Commit)
+	}
+	added = rootstate.WithNewNames(added, nil, rootstate.Range{}.HasApplied)
+	r.ranges[from] = slices.Concat(added, undone)
+	return r.ranges[from], cmp.Or(addedErr, undoneErr)
+}
+
+func (r *deploymentReader) walk(ctx context.Context, tip string, w git.Walk) (merges []record.Merge, _ error) {
+	line, err := repository.MainlineOf(r.Site, r.snap, r.Policy.Env.Name, r.Member).Walk(ctx, tip, w)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range line {
+		m, read := r.merges[c.SHA]
+		if !read {
+			m, err = r.mergeAt(ctx, c)
+			if err != nil {
+				return nil, err
+			}
+			r.merges[c.SHA] = m
+		}
+		if len(merges) == 0 || merges[len(merges)-1].Commit != m.PartOf {
+			merges = append(merges, m)
+		}
+	}
+	return merges, nil
+}
+
+// mergeAt returns a commit's record, or one that may concern every root.
+func (r *deploymentReader) mergeAt(ctx context.Context, c git.Commit) (record.Merge, error) {
+	stored, err := repository.ReadMerge(r.snap, r.prefix, r.Policy.Env.Name, c.SHA)
+	if err != nil {
+		return record.Merge{}, err
+	}
+	m := *cmp.Or(stored, &record.Merge{Commit: c.SHA, Status: string(report.Planned)})
+	if m.PartOf != "" { // only the last commit of its merge was planned
+		m.Status = string(report.Planned)
+	}
+	if len(m.Authors) > 0 {
+		return m, nil
+	}
+	return r.withAuthors(ctx, m, c)
+}
+
+// withAuthors asks the forge for the authors of a commit's pull request, or else of the commits that it adds.
+func (r *deploymentReader) withAuthors(ctx context.Context, m record.Merge, c git.Commit) (record.Merge, error) {
+	branch, err := r.branch(ctx)
+	if err != nil {
+		return m, err
+	}
+	landed, err := r.Site.Clone.IsAncestor(ctx, c.SHA, r.Site.BranchRef(branch))
+	if err != nil {
+		return m, err
+	}
+	if !landed {
+		m.Authors, err = r.commitAuthors(ctx, c)
+		return m, err
+	}
+	change, merged, err := mergedBy(ctx, r.Site, c.SHA, branch)
+	if err != nil {
+		return m, err
+	}
+	if merged {
+		m.PR = &change.Number
+		m.Authors, err = r.Site.Authors(ctx, change, c.Parent)
+		return m, err
+	}
+	authors, err := r.commitAuthors(ctx, c)
+	m.Authors = gates.AuthorsRule(authors).Authors // as in the record of a direct push
+	return m, err
+}
+
+// branch fetches the environment's branch once, and returns its name.
+func (r *deploymentReader) branch(ctx context.Context) (string, error) {
+	if r.fetched != "" {
+		return r.fetched, nil
+	}
+	r.fetched = r.Policy.Env.Branch
+	if r.fetched == "" {
+		_, info, err := r.Site.Forge.Repository(ctx, r.Site.Repo)
+		if err != nil {
+			return "", err
+		}
+		r.fetched = info.DefaultBranch
+	}
+	return r.fetched, r.Site.FetchBranch(ctx, r.fetched)
+}
+
+func (r *deploymentReader) commitAuthors(ctx context.Context, top git.Commit) (authors []string, err error) {
+	commits := []git.Commit{top}
+	if len(top.Parents) > 1 {
+		commits, err = r.Site.Clone.Commits(ctx, top.Parent, top.SHA)
+		if err != nil {
+			return nil, err
+		}
+	}
+	for _, c := range commits {
+		own, err := r.Site.CommitAuthors(ctx, c.SHA)
+		switch {
+		case errors.Is(err, forges.ErrNotFound):
+			return nil, unknownAuthorsError{"the forge does not have commit " + project.Short(c.SHA) + "; push it to any branch, and run this again"}
+		case errors.Is(err, forges.ErrNotSupported):
+			return nil, unknownAuthorsError{"this forge cannot name those of " + project.Short(c.SHA) + ", which no pull request merged"}
+		case err != nil:
+			return nil, err
+		}
+		authors = lists.Union(authors, own)
+	}
+	return authors, nil
+}
+
+// approved returns [gates.Deployment.Approved].
+func (r *deploymentReader) approved(ctx context.Context) (commits []string, _ error) {
+	for commit, m := range r.merges {
+		if m.Approved == nil || len(m.Uncovered) > 0 || len(gates.Unapproved(m, true)) > 0 || slices.Contains(r.undone, commit) {
+			continue
+		}
+		v, err := history.CheckMerge(ctx, r.Site, r.snap, r.prefix, r.Policy, m)
+		if err != nil {
+			return nil, err
+		}
+		if v.Open && len(v.Lacks) == 0 {
+			commits = append(commits, commit)
+		}
+	}
+	return commits, nil
+}
