@@ -46,8 +46,9 @@ type DeployedGate struct {
 type DeployedMerge struct {
 	Commit  string   `json:"commit"`
 	Authors []string `json:"authors"`
-	// Changed is that of its merge record, if it has one.
+	// Changed and Needs are those of its merge record, if it has one.
 	Changed []string `json:"changed,omitempty"`
+	Needs   []string `json:"needs,omitzero"`
 }
 
 // DeploymentPath returns the ledger path of a deployment.

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -94,7 +95,7 @@ func (q Question) passed(out Outcome) *record.DeployedGate {
 		At:   q.Query.Now.UTC(), ApprovedBy: out.ApprovedBy(), Authors: rule.Authors,
 	}
 	for _, m := range rule.Merges {
-		g.Merges = append(g.Merges, record.DeployedMerge{Commit: m.Commit, Authors: m.Authors, Changed: m.Members})
+		g.Merges = append(g.Merges, record.DeployedMerge{Commit: m.Commit, Authors: lists.Without(m.Authors, m.Cleared), Changed: m.Members, Needs: m.Needs})
 	}
 	return g
 }

@@ -10,9 +10,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// NoReviewsRule closes every manual gate under the review rule.
-const NoReviewsRule = "requireReview, as there is no pull request whose reviews could count"
-
 // ManualGates are the gates of a run that has no pull request: a release, a fan-out, a run or an Op.
 type ManualGates struct {
 	*stage.Stage

@@ -199,7 +199,7 @@ func (r planReader) ofGates(ctx context.Context, position int) (plans []cover.Me
 		seen[key] = true
 		v, err := r.checkGate(ctx, position, l)
 		if err == nil && v.Open && r.only == nil {
-			plan.Side, err = gating.SideUnder(r.Policy.Rule(l.Op, l.Gate), r.snap, r.prefix, *v.Basis)
+			plan.Side, err = r.sideOf(*v.Basis)
 		}
 		if err != nil {
 			return nil, err

@@ -8,7 +8,7 @@ import (
 )
 
 // sideOf returns the plan of an approval at a gate. If the ledger lacks that of a hotfix, a fresh plan with the
-// same digest and sources stands in.
+// same digest and sources is used.
 func (r planReader) sideOf(approval gate.Record) (cover.Side, error) {
 	stored, err := gating.SideUnder(r.Policy.Rule(approval.Op, approval.Gate), r.snap, r.prefix, approval)
 	complete := stored.Doc != nil && stored.Sources != nil

@@ -13,7 +13,7 @@ import (
 type Deployment struct {
 	// Carried has, by root, the merges that the deployment adds or undoes.
 	Carried map[string][]record.Merge
-	// Head stands in for the merges of roots that carry none.
+	// Head replaces the merges of roots that carry none.
 	Head record.Merge
 	// Approved has the commits of the merges that are only added, and whose own approval is valid.
 	Approved []string
@@ -23,13 +23,13 @@ type Deployment struct {
 	Unknown string
 }
 
-// Rule returns the review rule of a gate for some roots, or for all if none is given. It is [Scope.RootsRule],
-// except that an approved merge needs no second approver who did not write it.
+// Rule returns the review rule of a gate for some roots, or for all if none is given. It is [Scope.RootsRule].
 func (d Deployment) Rule(roots ...string) *gate.ReviewRule {
 	if len(roots) == 0 {
 		roots = slices.Sorted(maps.Keys(d.Carried))
 	}
 	var s Scope
+	carried := map[string][]string{}
 	seen := map[string]bool{}
 	for _, root := range roots {
 		for _, m := range d.Carried[root] {
@@ -37,13 +37,14 @@ func (d Deployment) Rule(roots ...string) *gate.ReviewRule {
 				s.Merges = append(s.Merges, m)
 			}
 			seen[m.Commit] = true
+			carried[root] = append(carried[root], m.Commit)
 		}
 	}
 	if len(s.Merges) == 0 {
 		s.Merges = []record.Merge{d.Head}
 	}
 	rule := s.RootsRule(nil)
-	rule.Merges = slices.DeleteFunc(rule.Merges, func(m cover.Included) bool { return slices.Contains(d.Approved, m.Commit) })
+	ClearAuthors(rule.Merges, carried, func(commit string) bool { return slices.Contains(d.Approved, commit) })
 	for _, m := range d.Unreviewed {
 		if slices.ContainsFunc(roots, m.Changed) {
 			rule.Unreviewed = append(rule.Unreviewed, m)

@@ -91,17 +91,17 @@ func (s *Site) resolveAgain(ctx context.Context, m record.Merge) ([]string, erro
 	for address, login := range found.ByEmail {
 		linked[address] = s.Repo.Instance.Principal(login)
 	}
-	return s.withMapped(ctx, cmp.Or(change.BaseBranch, s.DefaultBranch), gates.Resolve(m.Authors, linked))
+	return WithMapped(ctx, s, cmp.Or(change.BaseBranch, s.DefaultBranch), gates.Resolve(m.Authors, linked))
 }
 
-// withMapped resolves addresses by the entries of x-bot.authors that are approved on a branch.
-func (s *Site) withMapped(ctx context.Context, branch string, authors []string) ([]string, error) {
+// WithMapped resolves addresses by the entries of x-bot.authors that are approved on a branch.
+func WithMapped(ctx context.Context, s *Client, branch string, authors []string) ([]string, error) {
 	if !gates.HasUnknown(authors) || branch == "" {
 		return authors, nil
 	}
 	b, _, err := s.BoundNow(ctx, branch)
 	if errors.Is(err, ErrGone) && branch != s.DefaultBranch { // it may have been renamed
-		return s.withMapped(ctx, s.DefaultBranch, authors)
+		return WithMapped(ctx, s, s.DefaultBranch, authors)
 	}
 	if err != nil || len(b.Authors()) == 0 {
 		return authors, err

@@ -56,7 +56,7 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 		return nil, err
 	}
 	known.Logins = slices.Concat(known.Logins, openers)
-	return s.withMapped(ctx, change.BaseBranch, s.principals(known))
+	return WithMapped(ctx, s, change.BaseBranch, s.principals(known))
 }
 
 // openers returns the logins of the account that opened a pull request and, if that is a coding agent, of the person who asked it to.

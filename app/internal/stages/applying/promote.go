@@ -177,7 +177,7 @@ func (p *promoter) checkMerges(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	revoked, err := a.records(snap).Revocations(a.Merges)
+	revoked, err := a.records(snap).Revocations(a.Merges, nil)
 	if err != nil {
 		return err
 	}

@@ -147,6 +147,10 @@ func (a *Apply) waveRows() (rows []report.Wave) {
 		return nil
 	}
 	for i, components := range a.Report.Selection.Waves {
+		if a.byRoot() {
+			rows = append(rows, a.waveRowByRoot(i+1, components))
+			continue
+		}
 		row := a.waveRow(i+1, components)
 		before := slices.IndexFunc(a.Before.Waves, func(w report.Wave) bool { return w.Wave == row.Wave })
 		if before >= 0 && (row.Wave < a.OnlyWave || row.Status == report.WaveApplied && a.Before.Waves[before].Status == report.WaveApplied) {

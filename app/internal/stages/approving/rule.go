@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -27,10 +26,10 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	number, _, ofPull := project.PullOf(a.Op)
 	ofGreen := strings.HasPrefix(a.Op, "green-")
 	switch {
-	case env.RequireReview && !ofPull && !ofGreen:
-		return nil, &failure.Refusal{Message: report.NotEnforcedMessage([]string{gating.NoReviewsRule})}
 	case in.Site.Forge == nil, ofGreen && project.DriftOf(a.Gate) > 0:
 		return nil, nil
+	case !ofPull && !ofGreen:
+		return in.deploymentRule(ctx, a)
 	case project.RepairOf(a.Op) > 0:
 		return in.repairRule(ctx, a)
 	case ofPull:

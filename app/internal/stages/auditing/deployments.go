@@ -111,7 +111,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 func (t *tracer) checkDeployedGate(g record.DeployedGate) error {
 	rule := excluding(g.Authors)
 	for _, m := range g.Merges {
-		rule.Merges = append(rule.Merges, gates.AsIncluded(record.Merge{Commit: m.Commit, Authors: m.Authors, Changed: m.Changed}))
+		rule.Merges = append(rule.Merges, gates.AsIncluded(record.Merge{Commit: m.Commit, Authors: m.Authors, Changed: m.Changed, Needs: m.Needs}))
 	}
 	q := gate.Query{Op: g.Op, Gate: g.Gate.Gate, Env: t.name, Digest: g.Digest, Rule: t.policy.Rule(g.Op, g.Gate.Gate)}
 	v, err := t.decide(q, gate.Facts{Sources: g.Sources}, rule)

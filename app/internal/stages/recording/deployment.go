@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -92,12 +93,31 @@ func (r *deploymentReader) read(ctx context.Context) (d gates.Deployment, err er
 			return d, err
 		}
 	}
-	d.Unreviewed = rootstate.Range{}.Unreviewed(env.States.Idle, nil)
+	d.Unreviewed, err = r.unreviewed(ctx, env.States.Idle, d.Carried)
+	if err != nil {
+		return d, err
+	}
 	d.Approved, err = r.approved(ctx)
 	return d, err
 }
 
-// deployed returns the commits that a root's merges are counted from. "" stands for the head alone.
+// unreviewed returns the unapproved merges that roots have passed with an empty plan, or adopt in those that they carry.
+func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]record.Idle, carried map[string][]record.Merge) ([]cover.Included, error) {
+	adopted := map[string][]record.IdleMerge{}
+	for root, merges := range carried {
+		for _, m := range merges {
+			adopted[root] = append(adopted[root], m.Adopted[root]...)
+		}
+	}
+	idle, err := history.In(r.snap, r.prefix, r.Policy.Env.Name).NotRun(rootstate.Span{Idle: rootstate.WithAdopted(idle, adopted)})
+	if err != nil {
+		return nil, err
+	}
+	idle, err = repository.ResolveIdle(ctx, r.Site, idle)
+	return rootstate.Range{}.Unreviewed(idle, nil), err
+}
+
+// deployed returns the commits that a root's merges are counted from. "" means the head alone.
 func (r *deploymentReader) deployed(ctx context.Context, applied string, last record.LastDeployment) []string {
 	from := r.Base
 	if applied != "" && r.fetch(ctx, applied) {
@@ -192,7 +212,8 @@ func (r *deploymentReader) mergeAt(ctx context.Context, c git.Commit) (record.Me
 		m.Status = string(report.Planned)
 	}
 	if len(m.Authors) > 0 {
-		return m, nil
+		m.Authors, err = repository.ResolveAuthors(ctx, r.Site, m)
+		return m, err
 	}
 	return r.withAuthors(ctx, m, c)
 }
@@ -208,7 +229,11 @@ func (r *deploymentReader) withAuthors(ctx context.Context, m record.Merge, c gi
 		return m, err
 	}
 	if !landed {
-		m.Authors, err = r.commitAuthors(ctx, c)
+		authors, err := r.commitAuthors(ctx, c)
+		if err != nil {
+			return m, err
+		}
+		m.Authors, err = repository.WithMapped(ctx, r.Site, branch, authors)
 		return m, err
 	}
 	change, merged, err := mergedBy(ctx, r.Site, c.SHA, branch)
@@ -267,7 +292,7 @@ func (r *deploymentReader) commitAuthors(ctx context.Context, top git.Commit) (a
 // approved returns [gates.Deployment.Approved].
 func (r *deploymentReader) approved(ctx context.Context) (commits []string, _ error) {
 	for commit, m := range r.merges {
-		if m.Approved == nil || len(m.Uncovered) > 0 || len(gates.Unapproved(m, true)) > 0 || slices.Contains(r.undone, commit) {
+		if !gates.WhollyApproved(m) || slices.Contains(r.undone, commit) {
 			continue
 		}
 		v, err := history.CheckMerge(ctx, r.Site, r.snap, r.prefix, r.Policy, m)
