@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
@@ -121,8 +122,10 @@ func (q *request) runRevocations(ctx context.Context, at place) (out []approving
 		for _, g := range slices.Backward(applying.ClosedGates(a)) {
 			out = append(out, q.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 		}
-		for _, g := range a.Opened() {
-			out = append(out, q.revocation(at.Member, a.Op, g.Gate, at.Env.Name))
+		for _, g := range applying.Gates(a) {
+			if g.State == gates.Open && g.Kind != gates.Root { // Earlier has the gates that roots rely on
+				out = append(out, q.revocation(at.Member, g.Op, g.Name, at.Env.Name))
+			}
 		}
 		for _, g := range a.Earlier {
 			out = append(out, q.revocation(at.Member, g.Op, g.Gate, at.Env.Name))

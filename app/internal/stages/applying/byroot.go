@@ -13,8 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// byRoot reports whether members advance separately. A release or a correction applies as a whole.
-func (a *Apply) byRoot() bool { return a.Policy.Env.ByRoot && a.Release == nil && a.Correction == nil }
+func (a *Apply) byRoot() bool { return gates.Scope{Env: a.Policy.Env, Path: a.path()}.ByRoot() }
 
 // decideRoots authorises the members that are covered, and stops each other one with its dependents.
 func (rn *runner) decideRoots(ctx context.Context) (err error) {
