@@ -25,6 +25,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -69,6 +70,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	}
 	defer control.stop()
 	steps = w.holdSteps(steps, site, job, control)
+	steps = w.cancelSteps(steps, site.Repo, seat)
 	start := time.Now()
 	done, journal, err := w.apply(steps, site, a, seat, control)
 	var held *lease.Held
@@ -214,7 +216,9 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 		return nil, nil, err
 	}
 	if a.asked() {
-		if err := applying.EndHolds(ctx, site, a.Member, a.Env, a.scope()); err != nil {
+		scope := a.scope()
+		scope.AskedAt = gate.Timestamp(s.job.CreatedAt)
+		if err := applying.EndHolds(ctx, site, a.Member, a.Env, scope); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -11,7 +11,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -85,6 +87,23 @@ func (c *control) poll(ctx context.Context, db *store.DB, job *rivertype.JobRow)
 		c.signal.Cancel(request.By)
 	}
 	return err
+}
+
+// cancelSteps returns a context in which each step of a job's run can be cancelled by itself.
+func (w *applyWorker) cancelSteps(steps context.Context, repo engine.Repo, s *seat) context.Context {
+	o := runctl.From(steps)
+	o.AwaitCancel = func(ctx context.Context, step string) string {
+		s.mu.Lock()
+		run := s.run
+		s.mu.Unlock()
+		for time.Sleep(cancelPoll); ctx.Err() == nil; time.Sleep(cancelPoll) {
+			if by, _ := reconciling.StepCancelledBy(ctx, w.Reconciler, repo, run, step); by != "" { // the next poll retries
+				return by
+			}
+		}
+		return ""
+	}
+	return runctl.With(steps, o)
 }
 
 // interruptApplies interrupts what an earlier server process started in a run's directory.

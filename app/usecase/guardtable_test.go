@@ -29,27 +29,35 @@ type cell struct {
 	meanwhile  func()
 }
 
-// guards close themselves in a cell. The control closes none.
+// guards close themselves in a cell. The control and the met rule change close none.
 var guards = map[string]func(c *cell){
-	"control":        func(*cell) {},
-	"freeze":         func(c *cell) { c.meanwhile = func() { c.freeze("c") } },
-	"owners":         func(c *cell) { c.bot = `"owners": [{"name": "o", "roots": ["c"], "approvers": ["github:carol"]}], ` },
-	"policies":       func(c *cell) { c.bot, c.planner.denied = `"policies": [{"name": "p", "command": "true"}], `, "c" },
-	"approval":       func(c *cell) { c.unapproved = true },
-	"passed gate":    func(c *cell) { c.meanwhile = func() { c.revokeIfGiven(c.ofRun) } },
-	"component gate": func(c *cell) { c.meanwhile = func() { c.revokeIfGiven(c.ofComponent) } },
-	"green":          func(c *cell) { c.meanwhile = func() { c.git("update-ref", "refs/tags/ci/revoked/"+c.tip, c.tip) } },
-	"after":          func(c *cell) { c.env, c.inDev = `, "after": "dev"`, true },
+	"control":         func(*cell) {},
+	"freeze":          func(c *cell) { c.meanwhile = func() { c.freeze("c") } },
+	"owners":          func(c *cell) { c.bot = `"owners": [{"name": "o", "roots": ["c"], "approvers": ["github:carol"]}], ` },
+	"policies":        func(c *cell) { c.bot, c.planner.denied = `"policies": [{"name": "p", "command": "true"}], `, "c" },
+	"approval":        func(c *cell) { c.unapproved = true },
+	"passed gate":     func(c *cell) { c.meanwhile = func() { c.revokeIfGiven(c.ofRun) } },
+	"component gate":  func(c *cell) { c.meanwhile = func() { c.revokeIfGiven(c.ofComponent) } },
+	"green":           func(c *cell) { c.meanwhile = func() { c.git("update-ref", "refs/tags/ci/revoked/"+c.tip, c.tip) } },
+	"after":           func(c *cell) { c.env, c.inDev = `, "after": "dev"`, true },
+	"rule change":     func(c *cell) { c.meanwhile = func() { c.pushApprovers("carol") } },
+	"met rule change": func(c *cell) { c.meanwhile = func() { c.pushApprovers("alice") } },
+	"revert":          func(c *cell) { c.meanwhile = func() { c.push(rootC, "2", "1") } },
 	"revoked request": func(c *cell) {
 		c.meanwhile = func() { c.revokeAt(gate.Act{Op: "pr-1", Gate: "pr-apply", Env: "prod", By: "github:alice"}) }
 	},
 }
 
+func (c *cell) pushApprovers(login string) {
+	c.push(workspaceFile, `"name": "prod"`, `"name": "prod", "approvers": ["github:`+login+`"]`)
+}
+
 // Why a guard does not apply to a path.
 var (
-	ofDeployed  = map[string]string{"after": "its commit is deployed already", "revoked request": "it carries no merge"}
+	ofDeployed  = map[string]string{"after": "its commit is deployed already", "revoked request": "it carries no merge", "revert": "it carries no merge"}
 	ofAnyCommit = map[string]string{
 		"green": "it deploys any commit", "after": "it deploys any commit", "revoked request": "approvals of merges do not authorise it",
+		"revert": "it deploys any commit", "rule change": "it follows no branch, and has the rules that it started with",
 	}
 )
 
@@ -68,28 +76,28 @@ type applyingPath struct {
 
 const (
 	ofEveryPath  = "freeze, owners, policies, approval, component gate"
-	ofGreenApply = ofEveryPath + ", passed gate, green, after, revoked request"
+	ofGreenApply = ofEveryPath + ", passed gate, green, after, revoked request, rule change, revert"
 )
 
 var applyingPaths = map[string]applyingPath{
 	"apply":         {stops: ofGreenApply, prepare: func(c *cell) attempt { c.mergeChange(""); return c.greenApply }},
 	"apply by root": {stops: ofGreenApply, prepare: func(c *cell) attempt { c.mergeChange(`, "applyBy": "root"`); return c.greenApply }},
 	"promote": {
-		stops: ofEveryPath + ", passed gate, green, revoked request", exempt: map[string]string{"after": "a person chooses when to promote"},
+		stops: ofEveryPath + ", passed gate, green, revoked request, rule change, revert", exempt: map[string]string{"after": "a person chooses when to promote"},
 		prepare: func(c *cell) attempt { c.mergeChange(""); return c.promote },
 	},
-	"drift correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"drift correction": {stops: ofEveryPath + ", passed gate, green, rule change", exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
 		return func() (bool, *GateAnswer) {
 			return c.outcome(c.tryApply(ApplyInput{Env: "prod", Correct: []string{"c"}}))
 		}
 	}},
-	"replacement": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"replacement": {stops: ofEveryPath + ", passed gate, green, rule change", exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		return c.repair(record.Repair{Replace: []string{"a.c"}})
 	}},
-	"requested correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"requested correction": {stops: ofEveryPath + ", passed gate, green, rule change", exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
 		return c.repair(record.Repair{Drift: true})
@@ -112,7 +120,7 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 	t.Parallel()
 	for name, path := range applyingPaths {
 		for guard, closeGuard := range guards {
-			stops, exempt := slices.Contains(strings.Split(path.stops, ", "), guard), path.exempt[guard] != "" || guard == "control"
+			stops, exempt := slices.Contains(strings.Split(path.stops, ", "), guard), path.exempt[guard] != "" || guard == "control" || guard == "met rule change"
 			if stops == exempt {
 				t.Errorf("%s must either be stopped by the guard %q, or say why not", name, guard)
 				continue

@@ -100,7 +100,7 @@ func hotfixBlock(r report.Report) string {
 }
 
 func waitsOutside(c record.Cause) bool {
-	return slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable, record.Interrupted, record.Applying, record.Queued}, c)
+	return slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable, record.Interrupted, record.Applying, record.Queued, record.Reverted}, c)
 }
 
 // bullets is a list of the first few lines, with a blank line after it.
@@ -127,6 +127,9 @@ func stoppedWords(r report.Report) string {
 	}
 	if n := causes[record.After]; n > 0 {
 		parts = append(parts, plural(n, "root")+" waiting for an earlier environment")
+	}
+	if n := causes[record.Reverted]; n > 0 {
+		parts = append(parts, plural(n, "root")+" reverted by a later commit")
 	}
 	return strings.Join(parts, ", ")
 }

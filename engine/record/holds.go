@@ -61,6 +61,8 @@ const (
 	Applying Cause = "applying"
 	// Queued means that the member reads one that is Applying, or is read by it.
 	Queued Cause = "queued"
+	// Reverted means that the commit in By, which the apply does not include, undoes a change to the member.
+	Reverted Cause = "reverted"
 )
 
 // Lost reports whether the member waits for a person to check a step whose end nobody saw.
@@ -81,6 +83,8 @@ type Hold struct {
 	States map[string]string `json:"states,omitempty"`
 	// Covers maps the other members of the frozen components to one of Members.
 	Covers map[string]string `json:"covers,omitempty"`
+	// Merge is the commit of a cancelled pull request. The hold stops only the applies that include it.
+	Merge string `json:"merge,omitempty"`
 }
 
 // Has reports whether the hold is on a member.
@@ -95,7 +99,7 @@ func (h Hold) Has(member string) bool {
 type Stop struct {
 	Cause Cause `json:"cause"`
 	// By is the component of a Dependency, the member that a Queued one waits for, the environment of After,
-	// or who froze the member.
+	// the commit of Reverted, or who froze or cancelled the member.
 	By string `json:"by,omitempty"`
 	// Merges are the commits that the earlier environment must apply. Until ends the wait after that.
 	Merges []string  `json:"merges,omitempty"`
@@ -134,6 +138,8 @@ func (s Stop) String() string {
 		return fmt.Sprintf("is still in the apply of %.12s", s.Started)
 	case Queued:
 		return "waits until " + s.By + " has applied"
+	case Reverted:
+		return "has a change that " + s.By + " undoes, and waits until that commit or a later one is green"
 	case NotStarted:
 	}
 	return "has not started"

@@ -118,6 +118,26 @@ func TestACancelSparesTheApplyOfAnotherPullRequest(t *testing.T) {
 	s.awaitPull(hotfix, "failure", "")
 	s.retry(hotfix, hotfix)
 	s.finish(hotfix, "db-1", "web-1", "web-1")
+
+	// The freeze puts both pull requests in one apply.
+	s.set("hold", "db-2")
+	s.set("hold", "web-2")
+	must(s.Forge.As(s.Alice).Comment(slow.Pull, "chant freeze prod --reason test"))(t)
+	slow = s.ship("db-2")
+	hotfix = s.ship("web-2")
+	s.awaitPull(hotfix, "pending", "frozen")
+	s.watch.Busy = true
+	must(s.Forge.As(s.Alice).Comment(slow.Pull, "chant unfreeze prod"))(t)
+	s.awaitEvent("start db-2")
+	s.awaitEvent("start web-2")
+	must(s.Forge.As(s.Alice).Comment(hotfix.Pull, "chant cancel"))(t)
+	s.release("db-2")
+	s.awaitPull(slow, "success", "applied")
+	s.awaitPull(hotfix, "failure", "cancelled")
+	s.release("web-2")
+	s.watch.Busy = false
+	s.retry(hotfix, hotfix)
+	s.finish(hotfix, "db-1", "web-1", "web-1", "db-2", "web-2", "web-2")
 }
 
 // retry approves the replacement of a change's tainted resource, at the commit of the last change.

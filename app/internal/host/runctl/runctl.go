@@ -44,6 +44,8 @@ type Options struct {
 	// Held is asked before each step of an apply that includes some pull requests. It may wait, and
 	// returns why no step may start, or "".
 	Held func(ctx context.Context, pulls []int) (string, error)
+	// AwaitCancel waits until someone cancels one step of an apply, and returns who. It returns "" when ctx ends.
+	AwaitCancel func(ctx context.Context, step string) (by string)
 }
 
 type optionsKey struct{}
@@ -78,9 +80,9 @@ func NewSignal(ctx context.Context) *Signal {
 }
 
 // Cancel triggers the signal with the message "cancelled by " + by. The first call wins.
-func (s *Signal) Cancel(by string) {
-	s.cancel(engine.Tell(fmt.Errorf("%w by %s", ErrCancelled, by)))
-}
+func (s *Signal) Cancel(by string) { s.cancel(cancelledBy(by)) }
+
+func cancelledBy(by string) error { return engine.Tell(fmt.Errorf("%w by %s", ErrCancelled, by)) }
 
 // OnCancel calls f in a goroutine when the signal is triggered, unless stop is called first.
 func (s *Signal) OnCancel(f func()) (stop func() bool) { return context.AfterFunc(s.ctx, f) }
@@ -116,6 +118,13 @@ func Begin(ctx context.Context, phase Phase, name string) (context.Context, *Ste
 	}
 	if err := Cancelled(ctx); err != nil {
 		cancel(err) // OnCancel is asynchronous
+	}
+	if phase == Apply && o.AwaitCancel != nil {
+		go func(ctx context.Context) {
+			if by := o.AwaitCancel(ctx, name); by != "" {
+				cancel(cancelledBy(by))
+			}
+		}(ctx)
 	}
 	if timeout.After > 0 {
 		c := startClock(timeout.After, func() {

@@ -28,12 +28,16 @@ type Canceller interface {
 	CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error
 }
 
-const ruleNothingToCancel = "nothing to cancel"
+const (
+	ruleCancel          = "cancel on command"
+	ruleNothingToCancel = "nothing to cancel"
+)
 
 // clockSkew is how far the forge's clock may be behind the server's.
 const clockSkew = time.Minute
 
-// cancel cancels the plan of an unmerged pull request, or else the applies that `chant apply` would retry.
+// cancel cancels the plan of an unmerged pull request, or by root the unfinished roots of a merged one,
+// or else the branch's applies.
 func (q *request) cancel(ctx context.Context) (answer, error) {
 	which := CancelFilter{Branch: q.branch}
 	if q.change.Number != 0 && q.change.State != engine.Merged {
@@ -41,6 +45,13 @@ func (q *request) cancel(ctx context.Context) (answer, error) {
 	}
 	which.Before = q.comment.CreatedAt.Add(clockSkew) // a comment that is read late must not cancel later work
 	return q.onlyStored(note.CancelInCI, func() (answer, error) {
+		own, err := q.findUnfinished(ctx)
+		if err != nil {
+			return answer{}, err
+		}
+		if slices.ContainsFunc(own, func(u unfinished) bool { return u.at.Env.ByRoot }) {
+			return q.cancelRoots(ctx, which, own)
+		}
 		filters, err := q.ownApplies(ctx, which)
 		if err != nil {
 			return answer{}, err
@@ -79,5 +90,5 @@ func (q *request) cancelJobs(ctx context.Context, filters ...CancelFilter) (_ an
 	if err != nil || len(names) == 0 {
 		return answer{rule: ruleNothingToCancel, reply: "Nothing to cancel: no plan or apply was queued or running.\n"}, err
 	}
-	return answer{rule: "cancel on command", reply: "Cancelling: " + note.Inline(strings.Join(names, ", ")) + ". The status shows the result.\n"}, nil
+	return answer{rule: ruleCancel, reply: "Cancelling: " + note.Inline(strings.Join(names, ", ")) + ". The status shows the result.\n"}, nil
 }

@@ -34,6 +34,8 @@ type Apply struct {
 	Histories map[string]History
 	// Busy includes the result of [Env.Busy]. Those roots are in Plans, but were not planned.
 	Busy Stops
+	// Reverted has the roots with a change that a newer commit undoes.
+	Reverted Stops
 }
 
 // Plan is the facts about one root's plan.
@@ -82,7 +84,8 @@ func (a Apply) unused(root string, approved []cover.Merge) (plans []cover.Merge)
 		}
 		p.Includes = slices.DeleteFunc(slices.Clone(p.Includes), func(in cover.Included) bool { return !in.Deployed && a.HasApplied(root, in.Commit) })
 		p.Attempted = started >= 0 && started <= slices.Index(a.Commits, p.Commit)
-		if hold.Cause != "" && p.Timestamp <= hold.Timestamp {
+		cancelled := hold.Merge == p.Commit && !p.AtGate // an approval by merge can be recorded after the cancel
+		if hold.Cause != "" && (p.Timestamp <= hold.Timestamp || cancelled) {
 			p.Held = map[string]string{root: a.describe(hold)}
 		} else if why := a.voided(p, root); why != "" {
 			p.Held = map[string]string{root: why}
@@ -102,7 +105,7 @@ func (a Apply) describe(hold record.Hold) string {
 // HoldOn returns the hold that stops a root's older approvals, or the zero Hold.
 func (a Apply) HoldOn(root string) record.Hold {
 	for _, h := range slices.Backward(a.Holds.Holds) {
-		if h.Cause != record.Frozen && h.Has(root) && (h.Source == "" || h.Source == a.Plans[root].Source) {
+		if h.Cause != record.Frozen && h.Has(root) && a.isHeldBy(h, root) && (h.Source == "" || h.Source == a.Plans[root].Source) {
 			return h
 		}
 	}

@@ -132,7 +132,7 @@ func TestAnApplyThatHasHandedOverStartsOnlyItsOwnRoots(t *testing.T) {
 	env := Env{Attempt: &record.Attempt{Commit: "c2", Token: "new", Beside: map[string]record.Reservation{"old": {Commit: "c1", Members: []string{"db"}}}}}
 	passed := Checked("")
 	guardOf := func(root string) Guard {
-		return env.MayStart(Step{Path: GreenApply, Roots: []string{root}, Commit: "c1", Token: "old", Line: []string{"c2", "c1"}, Green: passed, Approvals: passed, Gates: passed}).Guard
+		return env.MayStart(Step{Path: GreenApply, Roots: []string{root}, Commit: "c1", Token: "old", Line: []string{"c2", "c1"}, Green: passed, Approvals: passed, Wanted: passed, Gates: passed, Rules: passed}).Guard
 	}
 	if db, web := guardOf("db"), guardOf("web"); db != "" || web != Attempt {
 		t.Errorf("db is refused by %q and web by %q, want only web", db, web)

@@ -13,11 +13,11 @@ import (
 // Stops says by root why it may not start, or did not finish. A root that is not listed has no reason.
 type Stops map[string]record.Stop
 
-// Waits returns the stops that no approval ends: freezes, earlier environments and lost steps.
+// Waits returns the stops that no approval ends: freezes, earlier environments, reverts and lost steps.
 func (s Stops) Waits() Stops {
 	waits := maps.Clone(s)
 	maps.DeleteFunc(waits, func(_ string, stop record.Stop) bool {
-		return stop.Cause != record.Frozen && stop.Cause != record.After && !stop.Cause.Lost()
+		return stop.Cause != record.Frozen && stop.Cause != record.After && stop.Cause != record.Reverted && !stop.Cause.Lost()
 	})
 	return waits
 }
@@ -61,13 +61,16 @@ func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop 
 	return record.Stop{}
 }
 
-// wait returns the freeze, the lost step or the earlier environment that a root waits for, or the zero Stop.
+// wait returns the freeze, the lost step, the revert or the earlier environment that a root waits for, or the zero Stop.
 func (a Apply) wait(root string, now time.Time) record.Stop {
 	p, h := a.Plans[root], a.Histories[root]
 	if freeze := a.Holds.Freeze(root); freeze != nil && p.Runs {
 		return record.Stop{Cause: record.Frozen, By: freeze.By}
 	}
 	if stop := a.lost(root); stop.Cause != "" {
+		return stop
+	}
+	if stop := a.Reverted[root]; stop.Cause != "" && p.Runs {
 		return stop
 	}
 	if a.Path != GreenApply || p.Hotfix {

@@ -138,7 +138,7 @@ func (e *Env) recordRun(a Apply, end End, left Stops) {
 		h.Commit, h.Seen = "", nil
 	}
 	if end.Retry {
-		e.Retry(Scope{All: true})
+		e.Retry(Scope{All: true, AskedAt: end.StartedAt})
 	}
 }
 
@@ -146,6 +146,7 @@ func (e *Env) recordRun(a Apply, end End, left Stops) {
 // those that the run has cancelled, failed or sent to a round.
 func (e *Env) recordStops(a Apply, end End, left Stops, own func(root string) bool) {
 	h := &e.Holds
+	later := e.takeHolds(func(hold record.Hold) bool { return hold.Merge != "" && !slices.Contains(a.Commits, hold.Merge) })
 	others, left := maps.Clone(h.Stopped), maps.Clone(left)
 	maps.DeleteFunc(others, func(root string, _ record.Stop) bool { return own(root) })
 	maps.DeleteFunc(left, func(root string, _ record.Stop) bool { return !own(root) })
@@ -160,11 +161,14 @@ func (e *Env) recordStops(a Apply, end End, left Stops, own func(root string) bo
 		}
 	}
 	for _, root := range slices.Sorted(maps.Keys(left)) {
-		if hold, held := a.newHold(root, left[root].Cause, end); held {
+		if _, cancelled := a.cancelOf(root, *h); cancelled {
+			h.Stopped[root] = asCancelled(left[root])
+		} else if hold, held := a.newHold(root, left[root].Cause, end); held {
 			h.Release(hold.Members, record.Cancelled, record.Failed, record.ReadChanged)
 			h.Add(hold)
 		}
 	}
+	h.Holds = append(h.Holds, later...)
 }
 
 // newHold returns the hold that the run puts on a root's older approvals, if any.

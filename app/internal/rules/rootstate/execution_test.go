@@ -222,7 +222,7 @@ func (x *execution) crash() bool {
 
 func (x *execution) stepFacts(roots []string) Step {
 	passed := Checked("")
-	step := Step{Path: GreenApply, Roots: roots, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Gates: passed}
+	step := Step{Path: GreenApply, Roots: roots, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Wanted: passed, Gates: passed, Rules: passed}
 	if !x.commit.green {
 		step.Green = Checked("not green")
 	}

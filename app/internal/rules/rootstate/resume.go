@@ -20,15 +20,19 @@ type Request struct {
 type Scope struct {
 	All   bool
 	Roots []string
+	// AskedAt is the timestamp of a request that had to wait. It does not resume a pull request that was cancelled since.
+	AskedAt string
 }
 
 // Retry ends the holds after a cancel or a failure, because a person has asked for an apply.
 func (e *Env) Retry(s Scope) {
+	later := e.takeHolds(func(h record.Hold) bool { return h.Merge != "" && s.AskedAt != "" && h.Timestamp > s.AskedAt })
 	if s.All {
 		e.Holds.Release(nil, record.Cancelled, record.Failed)
 	} else if len(s.Roots) > 0 {
 		e.Holds.Release(s.Roots, record.Cancelled, record.Failed)
 	}
+	e.Holds.Holds = append(e.Holds.Holds, later...)
 }
 
 // Resumption is the answer to a Request.
@@ -69,7 +73,7 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 			out.Waits[root] = record.Stop{Cause: record.Dependency, By: held[0]}
 		} else if freeze := e.Holds.Freeze(root); freeze != nil {
 			out.Waits[root] = record.Stop{Cause: record.Frozen, By: freeze.By}
-		} else if stop.Cause == record.After || StateOf(stop.Cause) == Waiting && !stop.Cause.Lost() {
+		} else if stop.Cause == record.After || stop.Cause == record.Reverted || StateOf(stop.Cause) == Waiting && !stop.Cause.Lost() {
 			out.Waits[root] = stop
 		}
 	}

@@ -30,6 +30,8 @@ const (
 	Freezes   Guard = "freezes"   // no root is frozen
 	Approvals Guard = "approvals" // the approvals that let the run start are still valid
 	Gates     Guard = "gates"     // the gates in front of the step are open, and its owners and policies allow it
+	Wanted    Guard = "wanted"    // no change of the step has been cancelled, or undone on the branch
+	Rules     Guard = "rules"     // the rules at the branch's tip are met too
 )
 
 // Effect is what a refusal does to a run.
@@ -38,7 +40,7 @@ type Effect int
 // The effects.
 const (
 	Halt Effect = iota + 1 // no further step starts
-	Hold                   // the step waits at its gate, and so do its dependents
+	Hold                   // the step waits, and so do its dependents
 	Fail                   // the step fails
 )
 
@@ -57,7 +59,7 @@ func rulesOf(path Path) []rule {
 	case PullEnv:
 		return []rule{{Gates, Fail}}
 	default:
-		return []rule{{Green, Halt}, {Attempt, Halt}, {Freezes, Halt}, {Approvals, Halt}, {Gates, Hold}}
+		return []rule{{Green, Halt}, {Attempt, Halt}, {Freezes, Halt}, {Approvals, Halt}, {Wanted, Hold}, {Gates, Hold}, {Rules, Halt}}
 	}
 }
 
@@ -80,7 +82,10 @@ type Step struct {
 	Commit, Token string
 	Line          []string
 
-	Green, Approvals, Gates Check
+	// ByRoot reports that other roots may continue without this step.
+	ByRoot bool
+
+	Green, Approvals, Wanted, Gates, Rules Check
 }
 
 // Refusal says why a step may not start. The zero value lets it start.
@@ -95,6 +100,9 @@ type Refusal struct {
 func (e Env) MayStart(s Step) Refusal {
 	for _, r := range rulesOf(s.Path) {
 		if c := e.check(r.guard, s); !c.passed {
+			if r.guard == Wanted && !s.ByRoot {
+				r.effect = Halt
+			}
 			return Refusal{Guard: r.guard, Effect: r.effect, Message: cmp.Or(c.reason, fmt.Sprintf("the guard %q was not checked; this is a fault in chant, so please report it", r.guard))}
 		}
 	}
@@ -111,6 +119,10 @@ func (e Env) check(guard Guard, s Step) Check {
 		return e.checkFreezes(s)
 	case Approvals:
 		return s.Approvals
+	case Wanted:
+		return s.Wanted
+	case Rules:
+		return s.Rules
 	default:
 		return s.Gates
 	}

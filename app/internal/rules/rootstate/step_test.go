@@ -15,18 +15,20 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 		Freezes:   func(e *Env, _ *Step) { e.Holds.Add(record.Hold{Cause: record.Frozen, Members: []string{"app"}}) },
 		Approvals: func(_ *Env, s *Step) { s.Approvals = Checked("revoked") },
 		Gates:     func(_ *Env, s *Step) { s.Gates = Checked("closed") },
+		Wanted:    func(_ *Env, s *Step) { s.Wanted = Checked("reverted") },
+		Rules:     func(_ *Env, s *Step) { s.Rules = Checked("stricter") },
 	}
 	for path, effects := range map[Path]map[Guard]Effect{
-		GreenApply: {Green: Halt, Attempt: Halt, Freezes: Halt, Approvals: Halt, Gates: Hold},
-		Promote:    {Green: Halt, Attempt: Halt, Freezes: Halt, Approvals: Halt, Gates: Hold},
-		Correction: {Green: Halt, Attempt: Halt, Freezes: Halt, Approvals: Halt, Gates: Hold},
-		Manual:     {Green: ignored, Attempt: ignored, Freezes: Fail, Approvals: Halt, Gates: Hold},
-		PullEnv:    {Green: ignored, Attempt: ignored, Freezes: ignored, Approvals: ignored, Gates: Fail},
+		GreenApply: {Green: Halt, Attempt: Halt, Freezes: Halt, Approvals: Halt, Gates: Hold, Wanted: Halt, Rules: Halt},
+		Promote:    {Green: Halt, Attempt: Halt, Freezes: Halt, Approvals: Halt, Gates: Hold, Wanted: Halt, Rules: Halt},
+		Correction: {Green: Halt, Attempt: Halt, Freezes: Halt, Approvals: Halt, Gates: Hold, Wanted: Halt, Rules: Halt},
+		Manual:     {Green: ignored, Attempt: ignored, Freezes: Fail, Approvals: Halt, Gates: Hold, Wanted: ignored, Rules: ignored},
+		PullEnv:    {Green: ignored, Attempt: ignored, Freezes: ignored, Approvals: ignored, Gates: Fail, Wanted: ignored, Rules: ignored},
 	} {
 		for guard, edit := range violate {
 			env := Env{Attempt: &record.Attempt{Commit: "c1", Token: "mine"}}
 			passed := Checked("")
-			step := Step{Path: path, Roots: []string{"net", "app"}, Commit: "c1", Token: "mine", Line: []string{"c1"}, Green: passed, Approvals: passed, Gates: passed}
+			step := Step{Path: path, Roots: []string{"net", "app"}, Commit: "c1", Token: "mine", Line: []string{"c1"}, Green: passed, Approvals: passed, Wanted: passed, Gates: passed, Rules: passed}
 			if got := env.MayStart(step); got != (Refusal{}) {
 				t.Fatalf("%s: refused without a reason: %+v", path, got)
 			}

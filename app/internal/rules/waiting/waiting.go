@@ -66,6 +66,8 @@ func (r Run) Reason() Reason {
 		return Frozen
 	case slices.Contains(r.Stops, record.After):
 		return Earlier
+	case slices.Contains(r.Stops, record.Reverted):
+		return Checks
 	case slices.Contains(r.Stops, record.Applying), slices.Contains(r.Stops, record.Queued):
 		return Applying
 	case len(r.Stops) == 0, slices.Contains(r.Stops, record.NotApproved), slices.Contains(r.Stops, record.ReadChanged):

@@ -34,6 +34,9 @@ type attempt struct {
 	past       history.Roots
 	revoked    map[string]rootstate.Revocation
 	hotfixes   map[string]*cover.Merge
+	// reverted has the members with a change that is undone at the commit revertedAt.
+	reverted   rootstate.Stops
+	revertedAt string
 	// decided has every member that may not start, also if the apply is a whole.
 	decided rootstate.Stops
 	machine stage.Machine

@@ -59,7 +59,7 @@ func (a *attempt) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now 
 		mark, markErr := repository.ReadMark(snap, t.Prefix, env.Name)
 		a.Retry, err = !env.Due(news, mark).Requested, errors.Join(err, markErr)
 	}
-	env.Retry(rootstate.Scope{All: a.Retry})
+	env.Retry(rootstate.Scope{All: a.Retry, AskedAt: a.StartedAt})
 	env.Follow(a.identities)
 	a.Holds = env.Holds
 	return err

@@ -32,6 +32,7 @@ type execution struct {
 	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
 	lease   *lease.Lease
 	line    []git.Commit
+	tip     branchTip
 	// notRun has the members of the current pass whose code does not run.
 	notRun map[string]bool
 	// uncovered has the plans that wait for a pass. It is nil with gated waves, which have no rounds.
@@ -121,6 +122,7 @@ func (rn *runner) execute(ctx context.Context) error {
 		return err
 	}
 	err = ex.passes(ctx)
+	a.failStopped()
 	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {
 		a.cancel(cancelled.Error())
@@ -142,23 +144,35 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 	if err := ex.fetch(ctx, len(tasks) == 0); err != nil {
 		return refusal, err
 	}
-	snap, snapErr := site.Ledger.Fetched(ctx)
+	snap, err := site.Ledger.Fetched(ctx)
+	if err != nil {
+		return refusal, err
+	}
+	if err := ex.readTip(ctx, snap); err != nil {
+		return refusal, err
+	}
 	notGreen, err := ex.stillGreen(ctx)
-	if err := errors.Join(snapErr, err); err != nil {
+	if err != nil {
 		return refusal, err
 	}
 	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
 	env.Follow(a.identities)
 	step := rootstate.Step{
-		Path: a.path(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
+		Path: a.path(), ByRoot: a.byRoot(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Approvals {
 		var invalid string
 		invalid, err = ex.checkPass(ctx, snap)
 		step.Approvals = rootstate.Checked(invalid)
 	}
+	if err == nil && env.MayStart(step).Guard == rootstate.Wanted {
+		step.Wanted, err = ex.checkWanted(ctx, env, tasks)
+	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Gates {
 		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.StepRef) })
+	}
+	if err == nil && env.MayStart(step).Guard == rootstate.Rules {
+		step.Rules, err = ex.checkRules(ctx, snap)
 	}
 	return env.MayStart(step), err
 }
@@ -199,13 +213,6 @@ func (ex *execution) unfinished() []string {
 // stillGreen rereads the fetched tags and the checks, because a commit can be revoked during an apply.
 func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	a, site := ex.apply, ex.in.Site
-	tip, err := site.Clone.Resolve(ctx, site.BranchRef(a.Branch))
-	if err == nil && (len(ex.line) == 0 || ex.line[0].SHA != tip) { // a long history is slow to read for each step
-		err = ex.readLine(ctx)
-	}
-	if err != nil {
-		return "", err
-	}
 	counting, err := repository.CountOne(ctx, site, ex.line, a.State.Commit)
 	if err != nil {
 		return "", err
@@ -213,12 +220,5 @@ func (ex *execution) stillGreen(ctx context.Context) (string, error) {
 	if !counting.Green[a.State.Commit] {
 		return notGreen(a.State.Commit, a.Branch, counting), nil
 	}
-	declaration, err := site.Declaration(ctx, ex.line[0].SHA)
-	if err != nil {
-		if problem := failure.ForUser(err); problem != nil {
-			return fmt.Sprintf("the declaration on %s can't be read any more: %v", a.Branch, problem), nil
-		}
-		return "", err
-	}
-	return recheckGreen(ctx, site, a.State.Commit, declaration)
+	return recheckGreen(ctx, site, a.State.Commit, ex.tip.declaration)
 }

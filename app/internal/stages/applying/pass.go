@@ -159,7 +159,12 @@ func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (stri
 	if revoked, err := ex.apply.revokedSince(snap, ex.unfinished()); err != nil || revoked != "" {
 		return revoked, err
 	}
-	return ex.asker().checkApprovals(ctx, snap, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
+	return ex.checkPassBy(ctx, ex.asker(), snap)
+}
+
+// checkPassBy decides the gates and merges that the pass relies on, by the rules of k.
+func (ex *execution) checkPassBy(ctx context.Context, k asker, snap *ledger.Snapshot) (string, error) {
+	return k.checkApprovals(ctx, snap, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
 	})
 }

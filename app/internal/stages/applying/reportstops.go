@@ -36,7 +36,7 @@ func (a *Apply) reportStops() string {
 		if stop.Cause == record.Interrupted {
 			row.Reason += fmt.Sprintf("; check what it has done, then comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
 		}
-		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency}, stop.Cause) || stop.Cause.Lost() || stop.Busy() {
+		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Reverted, record.Dependency}, stop.Cause) || stop.Cause.Lost() || stop.Busy() {
 			sentences = append(sentences, m.Member+" "+row.Reason+"."+mayExistSentence(m.MayExist))
 		}
 	}

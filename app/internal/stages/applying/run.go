@@ -24,7 +24,7 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	rn := &runner{Stage: st, in: in}
 	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
 		rn.lease = held
-		if err := rn.do(ctx, rn.updateLedger, rn.findTarget, rn.plan, rn.readHistory, rn.decide); err != nil {
+		if err := rn.do(ctx, rn.updateLedger, rn.findTarget, rn.plan, rn.readHistory, rn.readNewer, rn.decide); err != nil {
 			return rn.discard(err)
 		}
 		if err := storeMark(ctx, in, rn.mark); err != nil {

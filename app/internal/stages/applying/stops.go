@@ -26,7 +26,7 @@ func (a *attempt) stopMembers(now time.Time) {
 	}
 }
 
-// holdStopped takes the stopped members out of the run. A failed one blocks its dependents.
+// holdStopped takes the stopped members out of the run.
 func (a *attempt) holdStopped() error {
 	for _, name := range a.State.Order {
 		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
@@ -35,17 +35,25 @@ func (a *attempt) holdStopped() error {
 			}
 		}
 	}
+	a.failStopped()
+	return nil
+}
+
+// failStopped fails the held members that have failed before or are cancelled, which blocks their dependents.
+func (a *attempt) failStopped() {
 	facts := a.facts()
 	for _, name := range a.State.Order {
-		switch a.Stops[name].Cause {
-		case record.PlanFailed:
+		stop := a.Stops[name]
+		switch {
+		case stop.Cause == record.PlanFailed:
 			a.Passes().FailHeld(name, a.Set.Members[name].Error)
-		case record.Failed, record.Cancelled:
+		case stop.Cause == record.Cancelled && (stop.By != "" || facts.HoldOn(name).Merge != ""):
+			by := cmp.Or(stop.By, facts.HoldOn(name).By)
+			a.Passes().FailHeld(name, "its change was cancelled by "+by+"; it applies when you ask for an apply, or approve a new plan")
+		case stop.Cause == record.Failed || stop.Cause == record.Cancelled:
 			hold := facts.HoldOn(name)
 			a.Passes().FailHeld(name, strings.TrimSpace(fmt.Sprintf("its apply at %s %s; it is tried again when you ask for an apply, or when its inputs change\n\n%s",
-				project.Short(a.Stops[name].Started), cmp.Or(hold.Reason, "failed"), a.Errors[name])))
-		default:
+				project.Short(stop.Started), cmp.Or(hold.Reason, "failed"), a.Errors[name])))
 		}
 	}
-	return nil
 }

@@ -1,0 +1,84 @@
+package history
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Later is the input for finding the changes of an apply that newer commits undo.
+type Later struct {
+	Clone   *git.Clone
+	Project Project
+	Range   rootstate.Range
+	// Line is the branch's mainline, newest first. What is undone at Since already does not count.
+	Line  []git.Commit
+	Since string
+}
+
+// Reverted returns the stops of those roots that carry a change which the branch's tip no longer has.
+func (l Later) Reverted(ctx context.Context, roots []string) (rootstate.Stops, error) {
+	stops := rootstate.Stops{}
+	newer := repository.IndexOf(l.Line, l.Since)
+	if newer <= 0 {
+		return stops, nil
+	}
+	e := newEdits(l.Clone, l.Project)
+	for _, m := range l.Range.Merges {
+		if i := repository.IndexOf(l.Line, m.Commit); m.Base == "" && i >= 0 { // it has no record
+			m.Base = l.Line[i].Parent
+		}
+		undone := l.undoneFiles(ctx, e, m)
+		for _, root := range roots {
+			if len(undone) == 0 || l.Range.HasApplied(root, m.Commit) {
+				continue
+			}
+			files := lists.Among(undone, e.changeTo(ctx, m, root))
+			if len(files) == 0 {
+				continue
+			}
+			intact := sort.Search(newer, func(i int) bool { return len(e.Restored(ctx, m, l.Line[i].SHA, files)) == 0 })
+			stops[root] = record.Stop{Cause: record.Reverted, By: project.Short(l.Line[max(0, intact-1)].SHA)}
+		}
+	}
+	return stops, e.Err
+}
+
+// undoneFiles returns the files in which the newer commits have undone a merge's edit.
+func (l Later) undoneFiles(ctx context.Context, e *edits, m record.Merge) []string {
+	if m.Base == "" {
+		return nil
+	}
+	tip := l.Line[0].SHA
+	edited := e.Between(ctx, l.Since, tip)
+	files := e.Restored(ctx, m, tip, lists.Among(e.Between(ctx, m.Base, m.Commit), edited))
+	if len(files) == 0 {
+		return nil
+	}
+	files = lists.Without(files, e.Restored(ctx, m, l.Since, files))
+	before, err := l.Clone.ObjectIDs(ctx, l.Since, edited...)
+	e.note(err)
+	after, err := l.Clone.ObjectIDs(ctx, tip, edited...)
+	e.note(err)
+	contents := slices.Collect(maps.Values(after))
+	moved := func(file string) bool { return after[file] == "" && slices.Contains(contents, before[file]) }
+	return slices.DeleteFunc(files, moved)
+}
+
+// changeTo returns the files through which a merge changed a root. Roots share the declarations, so those
+// count only if no other file explains the change.
+func (e *edits) changeTo(ctx context.Context, m record.Merge, root string) []string {
+	files := e.Files(ctx, m, root)
+	if len(files) == 0 && slices.Contains(m.Changed, root) {
+		return e.Declarations(ctx, m)
+	}
+	return files
+}
