@@ -12,6 +12,20 @@ type States struct {
 	Idle map[string]Idle `json:"idle,omitempty"`
 	// Rewrite is set from a rewrite of the branch until every root has applied it.
 	Rewrite *Rewrite `json:"rewrite,omitempty"`
+	// Left has the states whose roots a rule no longer declares, by a hash of their location.
+	Left map[string]LeftState `json:"left,omitempty"`
+	// Missed has, by merge commit, the roots that were left out before they applied it.
+	Missed map[string][]string `json:"missed,omitempty"`
+}
+
+// LeftState is a state that stays in its environment although no root has it.
+type LeftState struct {
+	// Root is the name that it had at Commit, and Envs are its environments there.
+	Root   string   `json:"root"`
+	Commit string   `json:"commit"`
+	Envs   []string `json:"envs,omitempty"`
+	// Successor is a root that has the state again, and has yet to apply.
+	Successor string `json:"successor,omitempty"`
 }
 
 // Idle is the merges that a root has passed with an empty plan since it last applied changes.
@@ -71,6 +85,9 @@ func ParseStates(data []byte) (s States, err error) {
 	}
 	if s.Rewrite != nil {
 		err = errors.Join(err, s.Rewrite.check())
+	}
+	for state, left := range s.Left {
+		err = errors.Join(err, sha("left."+state+".commit", left.Commit))
 	}
 	for root, idle := range s.Idle {
 		for _, m := range idle.Merges {

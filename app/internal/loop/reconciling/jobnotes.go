@@ -104,6 +104,9 @@ func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Clien
 	}
 	m, recordErr := mergeRecord(ctx, client, change, whole)
 	v, err := r.runStory(ctx, client, whole.at, whole.ended.Policy, Run{Apply: whole.ended, Status: RunEnded}, m)
+	if err == nil {
+		v, err = withLeftOut(ctx, client, v, m)
+	}
 	if err != nil {
 		return fmt.Errorf("the note of #%d is not updated: %w", number, errors.Join(recordErr, err))
 	}

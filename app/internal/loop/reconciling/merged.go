@@ -162,6 +162,9 @@ func (m *merge) view(ctx context.Context) (view, error) {
 	if err == nil && !displaced {
 		v, err = m.render(ctx)
 	}
+	if err == nil {
+		v, err = withLeftOut(ctx, m.client, v, m.record)
+	}
 	if err == nil && v.runID == 0 && !m.facts.ByJob && v.note.Progress != "" {
 		v, err = m.addPlan(ctx, v)
 	}

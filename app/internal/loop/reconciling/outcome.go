@@ -38,9 +38,9 @@ func supersededView(at place, commit string) view {
 	return v
 }
 
-// isFinal reports whether a merged pull request was shown with each change applied or superseded.
+// isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
 func isFinal(s PullState) bool {
-	return s.finished() && (strings.HasPrefix(s.Status, "applied") || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
+	return s.finished() && (strings.HasPrefix(s.Status, "applied") || strings.HasPrefix(s.Status, leftOut) || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
 }
 
 // IsSuperseded reports whether later merges undid a pull request before it applied. A state that an

@@ -123,9 +123,11 @@ func (e *Env) After(a Apply, end End) {
 	case end.Record != nil:
 		e.Applied = end.Record
 		e.States.Rewrite = nil
+		e.releaseLeft(a, finished)
 		e.recordIdle(a, end, finished)
 	case a.ByRoot && end.Results != nil:
 		e.advance(a, finished)
+		e.releaseLeft(a, finished)
 		e.recordIdle(a, end, finished)
 		e.settle(a, end)
 	}

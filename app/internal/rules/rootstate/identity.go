@@ -108,7 +108,7 @@ func joinIdle(merges, more []record.IdleMerge) []record.IdleMerge {
 	return merges
 }
 
-// Inherit takes over, once, the freezes and unrun code of an environment whose states this one gets.
+// Inherit takes over, once, the freezes, unrun code and left-out states of an environment whose states this one gets.
 func (e *Env) Inherit(former Env) {
 	if slices.Contains(e.Holds.Inherited, former.Name) {
 		return
@@ -119,4 +119,8 @@ func (e *Env) Inherit(former Env) {
 	maps.Copy(idle, former.States.Idle)
 	maps.Copy(idle, e.States.Idle)
 	e.States.Idle = idle
+	left := map[string]record.LeftState{}
+	maps.Copy(left, former.States.Left)
+	maps.Copy(left, e.States.Left)
+	e.States.Left = left
 }

@@ -60,7 +60,11 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	a.Open = a.Set.LockIDs()
 	a.Members = rn.session.Members()
 	a.Upstream = rn.session.Upstream(a.Set)
-	if err := errors.Join(a.followRoots(ctx, rn.in, rn.session), a.leaveOutFrozen()); err != nil {
+	left, err := rn.findLeftOut(ctx)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(a.followRoots(ctx, rn.in, rn.session, left), a.leaveOutFrozen()); err != nil {
 		return err
 	}
 	if err := a.reportPlan(); err != nil {

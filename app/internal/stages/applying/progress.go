@@ -25,9 +25,9 @@ func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 	return repository.EnvUpdate(a.Prefix, a.Policy.Env.Name, edit)
 }
 
-// followRoots brings the records up to date with renamed roots and environments. It stores them at once, so
-// that notes and other runs know the new names too.
-func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *planning.Session) error {
+// followRoots brings the records up to date with renamed or left-out roots, and renamed environments. It stores
+// them at once, so that notes and other runs know the new names too.
+func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
 	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		for _, name := range session.Former() {
 			former, err := repository.ReadEnv(snap, a.Prefix, name)
@@ -41,6 +41,7 @@ func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *plann
 			a.Correction.Idle = env.States.Idle
 		} else {
 			a.States.Idle = env.States.Idle
+			env.KeepLeft(left, a.identities)
 		}
 		return nil, nil
 	})
@@ -51,7 +52,7 @@ func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *plann
 	if files, err := follow(snap); err != nil || len(files) == 0 || in.DryRun {
 		return err
 	}
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "Renamed roots", follow))
+	return repository.Pushed(in.Site.Ledger.Update(ctx, "Renamed or left-out roots", follow))
 }
 
 // claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run
@@ -134,6 +135,9 @@ func (a *attempt) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end root
 	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
 	if env.After(facts, end); a.byRoot() {
 		part, err = a.partFiles(snap, finished, behind, end.EndedAt)
+	}
+	if end.Cancelled == "" {
+		a.reportCancelledSteps(env.Holds.Stopped)
 	}
 	at := ended
 	if len(end.Reserved) > 0 {

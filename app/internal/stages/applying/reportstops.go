@@ -43,6 +43,17 @@ func (a *Apply) reportStops() string {
 	return strings.Join(sentences, " ")
 }
 
+// reportCancelledSteps tells the steps that a pull request's cancel has interrupted from those that failed.
+func (a *Apply) reportCancelledSteps(recorded map[string]record.Stop) {
+	for i, m := range a.Report.Members {
+		state := a.Passes().Member(m.Member)
+		if stop := recorded[m.Member]; stop.Cause == record.Cancelled && state != nil && state.Status == run.Failed {
+			a.Report.Members[i].Cause = stop.Cause
+			a.Report.Members[i].Reason = stop.String()
+		}
+	}
+}
+
 // notStarted is the message of a whole that a stop has ended.
 func (a *Apply) notStarted() string {
 	for _, stop := range a.Stops {

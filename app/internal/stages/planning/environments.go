@@ -148,6 +148,11 @@ func (s *scope) findMoves(ctx context.Context, in PlanInput) error {
 		if err != nil {
 			return err
 		}
+		states, err := repository.ReadStates(snap, project.LedgerPrefix(in.Project.Member), owner.Name)
+		if err != nil {
+			return err
+		}
+		s.movesOfLeft(owner.Name, states.States.Left)
 		roots, byCommit := env.Commits(), map[string][]*project.Component{}
 		for _, c := range s.project.Components {
 			for _, ref := range MembersOf(c)[:min(1, len(MembersOf(c)))] {
@@ -236,11 +241,16 @@ func (s *scope) movesFrom(owner project.Env, before *scanned, components []*proj
 			case owner.Name == s.env.Name && (len(gained) > 0 || !s.env.Deploys(c)):
 				s.move(c, root, owner.Name)
 			case slices.Contains(gained, s.env.Name):
-				s.skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.env.Name, owner.Name)
-				s.exclude(c, s.skipped[c.Name])
+				s.awaitMove(c, owner.Name)
 			}
 		}
 	}
+}
+
+// awaitMove excludes a component whose state this environment is to get from another.
+func (s *scope) awaitMove(c *project.Component, owner string) {
+	s.skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.env.Name, owner)
+	s.exclude(c, s.skipped[c.Name])
 }
 
 // move selects a component, so that this environment approves the move of its state.

@@ -20,7 +20,6 @@ func (s *Session) Identities() (all []rootstate.Identity) {
 	return all
 }
 
-// stateHash is stored on the ledger, so its form must not change.
 func (s *Session) stateHash(ref StepRef) string {
 	scope, root := s.in.scope, ref.Step().RootOf()
 	if r := scope.removals[root]; r != nil {
@@ -29,7 +28,11 @@ func (s *Session) stateHash(ref StepRef) string {
 	if scope.roots[root] == nil {
 		return ""
 	}
-	id := scope.stateOf(root)
+	return scope.stateOf(root).hash()
+}
+
+// hash is stored on the ledger, so its form must not change.
+func (id stateID) hash() string {
 	return rootstate.ShortHash(fmt.Sprintf("%s %q", id.location.ID(), id.settings))
 }
 

@@ -52,6 +52,9 @@ func (s *scope) inheritFrom(ctx context.Context, in PlanInput, snap *ledger.Snap
 			return err
 		}
 	}
+	if err == nil {
+		err = s.inheritLeft(ctx, in, snap, former, gained)
+	}
 	roots := records.Commits()
 	for _, commit := range lists.Union([]string{roots.Commit}, slices.Sorted(maps.Values(roots.Ahead))) {
 		if err == nil {

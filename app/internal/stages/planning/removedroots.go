@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // removal is a root that is no longer declared. A component of its own destroys its resources,
@@ -165,6 +166,9 @@ func (s *Session) remove(ctx context.Context, before *scanned, t trail, destroye
 		return false, err
 	} else if why != "" {
 		now.notices = append(now.notices, why)
+		if slices.Contains(owners, s.in.Env.Name) {
+			now.left[before.stateOf(name).hash()] = record.LeftState{Root: t.name, Commit: before.checkout.Commit, Envs: owners}
+		}
 		return true, nil
 	}
 	if t.at != before {

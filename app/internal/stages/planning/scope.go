@@ -18,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // scanned is a project of one checkout, with a scan of each of its roots.
@@ -155,7 +156,9 @@ type scope struct {
 	notices  []string
 	// leftDirs are the directories of the roots that an edit of the rules leaves in place.
 	leftDirs []string
-	anchors  anchors
+	// left has the states of those roots, and of the ones that moved out of the rules, by hash.
+	left    map[string]record.LeftState
+	anchors anchors
 	// renamed has the new names of the roots that a pull request or a merge renames.
 	renamed map[string]string
 	// earlier and sessions cache other commits.
@@ -189,7 +192,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		components: map[string]*project.Component{}, unordered: map[string][]string{}, secretReaders: map[string]bool{},
 		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
-		reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
+		left: map[string]record.LeftState{}, reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
 	}
 	for _, c := range in.Project.Components {
 		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()

@@ -41,7 +41,11 @@ func (s *scanned) accountsFor() func(dir string) bool {
 
 // undeclared returns the directories of some files that have a backend or a unit, and that nothing accounts for.
 func (s *scanned) undeclared(files []string) ([]string, error) {
-	accounted, found, seen := s.accountsFor(), map[string]bool{}, map[string]bool{}
+	return s.deployable(files, s.accountsFor())
+}
+
+func (s *scanned) deployable(files []string, accounted func(dir string) bool) ([]string, error) {
+	found, seen := map[string]bool{}, map[string]bool{}
 	for _, file := range files {
 		if dir := path.Dir(file); path.Base(file) != tfscan.StackFile && (seen[dir] || accounted(dir)) {
 			continue

@@ -1,0 +1,56 @@
+package rootstate
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// LeftOut is what a commit says about the roots that its rules no longer declare.
+type LeftOut struct {
+	// States are those that it leaves out since the last apply.
+	States map[string]record.LeftState
+	// Missed has an entry, which may be empty, for each merge of the apply.
+	Missed   map[string][]string
+	Abandons func(root string) bool
+}
+
+// KeepLeft updates the records of the roots that are left out. roots are those that the commit has.
+func (e *Env) KeepLeft(now LeftOut, roots []Identity) {
+	states := map[string]record.LeftState{}
+	maps.Copy(states, e.States.Left)
+	maps.Copy(states, now.States)
+	for state, left := range states {
+		left.Successor = ""
+		if i := slices.IndexFunc(roots, func(root Identity) bool { return root.State == state }); i >= 0 {
+			left.Successor = roots[i].Name
+		}
+		states[state] = left
+		if left.Successor == "" && now.Abandons(left.Root) {
+			delete(states, state)
+		}
+	}
+	e.States.Left = states
+
+	missed := map[string][]string{}
+	maps.Copy(missed, e.States.Missed)
+	maps.Copy(missed, now.Missed)
+	maps.DeleteFunc(missed, func(_ string, roots []string) bool { return len(roots) == 0 })
+	e.States.Missed = missed
+}
+
+// releaseLeft ends the records of the states that a root has applied again.
+func (e *Env) releaseLeft(a Apply, finished func(root string) bool) {
+	maps.DeleteFunc(e.States.Left, func(_ string, left record.LeftState) bool {
+		return slices.Contains(a.Roots, left.Successor) && finished(left.Successor)
+	})
+}
+
+// HasRun reports whether a root has applied a merge of a range, or is doing so. Applying as a whole, it may
+// have without advancing.
+func (e Env) HasRun(r Range, name, merge string) bool {
+	root := e.Root(name)
+	started := root.State.Started == merge || older(r.Commits, merge, root.State.Started)
+	return r.HasApplied(name, merge) || started && (root.Stop.Cause == "" || root.Stop.Cause == record.Applying)
+}

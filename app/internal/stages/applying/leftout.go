@@ -1,0 +1,71 @@
+package applying
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// findLeftOut finds the roots that the rules leave out, and warns of the merges that they miss.
+func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
+	a := rn.apply
+	left := rootstate.LeftOut{States: planning.LeftStates(rn.session), Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}
+	for _, m := range a.Merges {
+		roots, err := rn.missedRoots(ctx, m)
+		if err != nil {
+			return left, err
+		}
+		left.Missed[m.Commit] = roots
+		for _, root := range roots {
+			notice := fmt.Sprintf("root %s is left out by the rules, so it misses the change of %s; to make that change, declare the root again", root, rootstate.MergeName(m))
+			a.Set.Warnings = append(a.Set.Warnings, notice)
+			a.Set.StateChanges = append(a.Set.StateChanges, notice)
+		}
+	}
+	return left, nil
+}
+
+// missedRoots returns the roots of a merge that were left out after it, or between its approval and the merge.
+func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, error) {
+	a := rn.apply
+	t := &rn.target
+	gone := func(roots []string) []string {
+		return slices.DeleteFunc(lists.Without(roots, a.Members), func(root string) bool {
+			return root == project.RulesMember || t.records.HasRun(rootstate.Range{Commits: a.Range, Ahead: a.Ahead}, root, m.Commit)
+		})
+	}
+	missed, err := planning.LeftOut(ctx, rn.session, m, m.Commit, gone(m.Changed))
+	if err != nil || m.PR == nil {
+		return missed, err
+	}
+	approval, err := t.lastApproval(m)
+	if err != nil || digest.Same(approval.PlanDigest, m.Digest) || repository.IndexOf(t.line, approval.Base) < 0 {
+		return missed, err
+	}
+	approved := gates.MembersOf(gating.ApprovedDocument(t.snap, t.Prefix, approval))
+	earlier, err := planning.LeftOut(ctx, rn.session, m, approval.Base, gone(approved))
+	return lists.Union(missed, earlier), err
+}
+
+// lastApproval returns the newest approval of a merged pull request, or the zero Record.
+func (t *Target) lastApproval(m record.Merge) (gate.Record, error) {
+	lines, err := gating.GateLines(t.snap, t.Prefix, m.Op)
+	for _, l := range slices.Backward(lines) {
+		if l.IsResolution() && l.Gate == m.Gate && cmp.Or(l.Environment, m.Env) == m.Env {
+			return l, nil
+		}
+	}
+	return gate.Record{}, err
+}
