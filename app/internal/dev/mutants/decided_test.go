@@ -26,7 +26,7 @@ var decided = []mutant{
 	},
 	{
 		name: "apply: a green tag is believed before a step", function: "stillGreen",
-		old: "return recheckGreen(ctx, site, a.State.Commit, declaration)", new: "_ = declaration; return \"\", nil", killers: "./app/internal/stages/applying", run: "TestFailedCheckOverridesGreenTag",
+		old: "return recheckGreen(ctx, site, a.State.Commit, ex.tip.declaration)", new: "return \"\", nil", killers: "./app/internal/stages/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: what an unfinished one changed is forgotten", function: "changes",

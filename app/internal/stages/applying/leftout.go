@@ -54,8 +54,12 @@ func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, er
 	if err != nil || digest.Same(approval.PlanDigest, m.Digest) || repository.IndexOf(t.line, approval.Base) < 0 {
 		return missed, err
 	}
-	approved := gates.MembersOf(gating.ApprovedDocument(t.snap, t.Prefix, approval))
-	earlier, err := planning.LeftOut(ctx, rn.session, m, approval.Base, gone(approved))
+	approved := gating.ApprovedDocument(t.snap, t.Prefix, approval)
+	if approved == nil { // as after a comment that a CI job read
+		earlier, err := planning.LeftOutByFiles(ctx, rn.session, m, approval.Base)
+		return lists.Union(missed, gone(earlier)), err
+	}
+	earlier, err := planning.LeftOut(ctx, rn.session, m, approval.Base, gone(gates.MembersOf(approved)))
 	return lists.Union(missed, earlier), err
 }
 

@@ -45,6 +45,10 @@ func TestFailedCheckOverridesGreenTag(t *testing.T) {
 				t.Errorf("where it begins: %q, %v; want %q", found.Refusal, err, want)
 			}
 			ex := &execution{Stage: st, in: ApplyInput{Site: site}, apply: restore(&Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}})}
+			ex.apply.commit = sha
+			if err := ex.readTip(t.Context(), nil); err != nil {
+				t.Fatal(err)
+			}
 			reason, err := ex.stillGreen(t.Context())
 			if err != nil || (reason == "") != (want == "") || !strings.Contains(reason, want) {
 				t.Errorf("before a step: %q, %v; want %q", reason, err, want)

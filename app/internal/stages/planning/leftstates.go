@@ -47,6 +47,30 @@ func (s *scope) inheritLeft(ctx context.Context, in PlanInput, snap *ledger.Snap
 	return err
 }
 
+// LeftOutByFiles is LeftOut for a merge whose approved plan is not stored. It names a new root by its directory.
+func LeftOutByFiles(ctx context.Context, s *Session, m record.Merge, since string) ([]string, error) {
+	in := s.in
+	before, err := in.scanIf(ctx, since, in.scope.declares)
+	if before == nil {
+		return nil, err
+	}
+	files, err := in.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	if err != nil {
+		return nil, err
+	}
+	touched := slices.DeleteFunc(in.scope.dropped(before), func(name string) bool {
+		return !before.roots[name].Inputs.Touched(files) || !in.Env.Deploys(before.componentOf(name))
+	})
+	left, err := LeftOut(ctx, s, m, since, touched)
+	if err != nil || !before.project.HasRootRules() || slices.ContainsFunc(files, project.IsDeclaration) { // it may exclude what it adds
+		return left, err
+	}
+	known := before.accountsFor()
+	used := in.scope.usedDirs()
+	added, err := in.scope.deployable(files, func(dir string) bool { return used[dir] || known(dir) })
+	return append(left, added...), err
+}
+
 // LeftOut returns those of some roots that a merge changes, and that the rules have left out since a commit of the branch.
 func LeftOut(ctx context.Context, s *Session, m record.Merge, since string, roots []string) (left []string, _ error) {
 	in := s.in
