@@ -18,6 +18,7 @@ import (
 type Later struct {
 	Clone   *git.Clone
 	Project Project
+	Env     string
 	Range   rootstate.Range
 	// Line is the branch's mainline, newest first. What is undone at Since already does not count.
 	Line  []git.Commit
@@ -31,22 +32,29 @@ func (l Later) Reverted(ctx context.Context, roots []string) (rootstate.Stops, e
 	if newer <= 0 {
 		return stops, nil
 	}
-	e := newEdits(l.Clone, l.Project)
+	e := newEdits(l.Clone, l.Project, l.Env)
 	for _, m := range l.Range.Merges {
 		if i := repository.IndexOf(l.Line, m.Commit); m.Base == "" && i >= 0 { // it has no record
 			m.Base = l.Line[i].Parent
 		}
 		undone := l.undoneFiles(ctx, e, m)
 		for _, root := range roots {
-			if len(undone) == 0 || l.Range.HasApplied(root, m.Commit) {
+			if m.Base == "" || l.Range.HasApplied(root, m.Commit) {
 				continue
 			}
-			files := lists.Among(undone, e.changeTo(ctx, m, root))
-			if len(files) == 0 {
+			var files []string
+			if len(undone) > 0 {
+				files = lists.Among(undone, e.Files(ctx, m, root))
+			}
+			isIntact := func(i int) bool {
+				at := l.Line[i].SHA
+				return (len(files) == 0 || len(e.Restored(ctx, m, at, files)) == 0) && !l.undoesSettings(ctx, e, m, root, at)
+			}
+			if isIntact(0) {
 				continue
 			}
-			intact := sort.Search(newer, func(i int) bool { return len(e.Restored(ctx, m, l.Line[i].SHA, files)) == 0 })
-			stops[root] = record.Stop{Cause: record.Reverted, By: project.Short(l.Line[max(0, intact-1)].SHA)}
+			intact := sort.Search(newer, isIntact)
+			stops[root] = record.Stop{Cause: record.Reverted, By: project.Short(l.Line[intact-1].SHA)}
 		}
 	}
 	return stops, e.Err
@@ -73,12 +81,14 @@ func (l Later) undoneFiles(ctx context.Context, e *edits, m record.Merge) []stri
 	return slices.DeleteFunc(files, moved)
 }
 
-// changeTo returns the files through which a merge changed a root. Roots share the declarations, so those
-// count only if no other file explains the change.
-func (e *edits) changeTo(ctx context.Context, m record.Merge, root string) []string {
-	files := e.Files(ctx, m, root)
-	if len(files) == 0 && slices.Contains(m.Changed, root) {
-		return e.Declarations(ctx, m)
+// undoesSettings reports whether a newer commit restores a setting that a merge changed, or removes the root that it added.
+func (l Later) undoesSettings(ctx context.Context, e *edits, m record.Merge, root, at string) bool {
+	newer := record.Merge{Base: l.Since, Commit: at}
+	if len(e.Declarations(ctx, newer)) == 0 || len(e.Declarations(ctx, m)) == 0 {
+		return false
 	}
-	return files
+	edit := e.Settings(ctx, m, l.Env, root)
+	later := e.Settings(ctx, newer, l.Env, root)
+	removed := edit.Before == nil && later.After == nil
+	return removed || len(edit.RestoredBy(later)) > 0
 }

@@ -20,6 +20,7 @@ func (a *attempt) findReverted(ctx context.Context, session *planning.Session, l
 		return nil
 	}
 	later := history.Later{Clone: session.Input().Site.Clone, Project: planning.Declared{Session: session}, Range: a.span().Range, Line: line, Since: a.commit}
+	later.Env = a.Policy.Env.Name
 	if a.Release != nil {
 		later.Since = a.Policy.Env.DeclaredAt
 	}
