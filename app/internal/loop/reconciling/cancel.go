@@ -79,14 +79,19 @@ func (q *request) ownApplies(ctx context.Context, all CancelFilter) (filters []C
 	return filters, err
 }
 
-func (q *request) cancelJobs(ctx context.Context, filters ...CancelFilter) (_ answer, err error) {
-	var names []string
+// requestCancel cancels some jobs, and describes them.
+func (q *request) requestCancel(ctx context.Context, filters ...CancelFilter) (names []string, err error) {
 	jobs, can := q.Queue.(Canceller)
 	for i := 0; can && err == nil && i < len(filters); i++ {
 		var more []string
 		more, err = jobs.Cancel(ctx, q.client.Repo, filters[i], q.principal())
 		names = append(names, more...)
 	}
+	return names, err
+}
+
+func (q *request) cancelJobs(ctx context.Context, filters ...CancelFilter) (answer, error) {
+	names, err := q.requestCancel(ctx, filters...)
 	if err != nil || len(names) == 0 {
 		return answer{rule: ruleNothingToCancel, reply: "Nothing to cancel: no plan or apply was queued or running.\n"}, err
 	}

@@ -75,12 +75,20 @@ func (q *request) changedRoots(ctx context.Context, at place, merge string) ([]s
 	return planning.OriginOf(plan.Shown).Changed, err
 }
 
-// cancelRoots stops a pull request's roots and nothing else. Where an environment applies as a whole, that takes its apply.
+// cancelRoots stops a pull request's roots and nothing else. Where an environment applies as a whole, it cancels the jobs.
 func (q *request) cancelRoots(ctx context.Context, which CancelFilter, all []unfinished) (answer, error) {
 	var names, shared []string
 	for _, u := range all {
 		which.Env = u.at.Env.Name
 		which.Member = &u.at.Member
+		if !u.at.Env.ByRoot {
+			jobs, err := q.requestCancel(ctx, which)
+			if err != nil {
+				return answer{}, err
+			}
+			names = append(names, jobs...)
+			continue
+		}
 		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, q.principal(), gate.Timestamp(q.Now())) }
 		holdErr := repository.EditHolds(ctx, q.client, "Pull request cancelled", project.LedgerPrefix(u.at.Member), u.at.Env.Name, hold)
 		// In this order, a step either is running by now or finds the hold.
@@ -108,9 +116,9 @@ func (q *request) interrupt(ctx context.Context, which CancelFilter, u unfinishe
 			continue
 		}
 		open := applying.Reserved(run.Apply)
-		if !u.at.Env.ByRoot || len(open) > 0 && len(lists.Without(open, u.roots)) == 0 {
+		if len(open) > 0 && len(lists.Without(open, u.roots)) == 0 {
 			which.Run = run.ID
-			_, cancelErr := q.cancelJobs(ctx, which)
+			_, cancelErr := q.requestCancel(ctx, which)
 			err = errors.Join(err, cancelErr)
 			continue
 		}
