@@ -2,10 +2,10 @@ package gates
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -22,10 +22,11 @@ var assistants = []string{
 	"openhands@all-hands.dev",
 }
 
+// copilot matches the addresses of GitHub's Copilot, which appear on other forges too.
+var copilot = regexp.MustCompile(`^(\d+\+)?copilot@users\.noreply\.github\.com$`)
+
 func isAssistant(address string) bool {
-	// Copilot uses its github.com addresses on other forges too.
-	login, _ := engine.Instance{Kind: engine.GitHub, Host: "github.com"}.LoginOfEmail(address)
-	return login == "copilot" || slices.Contains(assistants, address)
+	return copilot.MatchString(address) || slices.Contains(assistants, address)
 }
 
 // HasUnknown reports whether some authors include an address without a known account.
@@ -53,10 +54,10 @@ func Resolve(authors []string, owners map[string]string) []string {
 
 // MappedAuthors returns the entries of x-bot.authors on which a declaration agrees with the earlier ones that
 // still hold. It leaves out accounts of other forges, which would exclude no approver.
-func MappedAuthors(forge engine.Instance, d *project.Declaration, held ...*project.Declaration) map[string]string {
+func MappedAuthors(loginOf func(principal string) (login string, ours bool), d *project.Declaration, held ...*project.Declaration) map[string]string {
 	owners := maps.Clone(d.Authors())
 	maps.DeleteFunc(owners, func(address, who string) bool {
-		_, ours := forge.Login(who)
+		_, ours := loginOf(who)
 		differs := func(earlier *project.Declaration) bool { return earlier.Authors()[address] != who }
 		return !ours && who != project.ToolAuthor || slices.ContainsFunc(held, differs)
 	})

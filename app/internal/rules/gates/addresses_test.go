@@ -16,7 +16,7 @@ func TestResolve(t *testing.T) {
 	}
 	tip := declared(map[string]string{"al@x": "github:al", "ci@x": "tool", "far@x": "gitlab:al", "moved@x": "tool", "new@x": "tool"})
 	held := declared(map[string]string{"al@x": "github:al", "ci@x": "tool", "far@x": "gitlab:al", "moved@x": "github:al"})
-	owners := MappedAuthors(engine.Instance{Kind: engine.GitHub, Host: "github.com"}, tip, held)
+	owners := MappedAuthors(engine.Instance{Kind: engine.GitHub, Host: "github.com"}.Login, tip, held)
 	for address, want := range map[string]string{
 		"al@x":                               "github:al",
 		"ci@x":                               "",

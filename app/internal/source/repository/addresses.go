@@ -110,7 +110,7 @@ func WithMapped(ctx context.Context, s *Client, branch string, authors []string)
 	if err != nil {
 		return nil, err
 	}
-	return gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance, b.Declaration, held...)), nil
+	return gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance.Login, b.Declaration, held...)), nil
 }
 
 // heldOnBranch returns the earlier declarations that still hold in any environment of a branch.

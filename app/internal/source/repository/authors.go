@@ -122,7 +122,7 @@ func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) 
 	}
 	// The commit's own mapping may be unapproved, so it only adds authors.
 	b, err := s.Bound(ctx, sha)
-	return lists.Union(authors, gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance, b.Declaration))), err
+	return lists.Union(authors, gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance.Login, b.Declaration))), err
 }
 
 // PushAuthors is CommitAuthors for a commit of a mainline. If that is the merge of a git pull, it returns the authors

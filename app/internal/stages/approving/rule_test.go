@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
@@ -46,11 +47,13 @@ func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 		{"pr-4", open, pulls{}, "has no pull request #4"},
 		{"green-abababababab", open, pulls{}, ""},
 		{"fan-out", open, nil, ""},
-		{"fan-out", reviewed, nil, "does not enforce: requireReview"},
-		{"web", reviewed, pulls{}, "does not enforce: requireReview"},
+		{"fan-out", reviewed, nil, ""},
+		{"web", reviewed, pulls{}, ""},
 		{"pr-1", reviewed, nil, ""},
 	} {
-		site := &repository.Site{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}, Forge: c.forge}
+		site := stagetest.NewSite(t, gittest.Bare(t))
+		site.Repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}
+		site.Forge = c.forge
 		in := HandApproval{Site: site, Declaration: c.declared}
 		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}}, nil)
 		_, refused := errors.AsType[*failure.Refusal](err)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/uuid"
@@ -83,7 +84,7 @@ func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: ownKeys{}, NewID: uuid.NewString}
+	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: ownKeys{}, NewID: uuid.NewString, Now: time.Now}
 	d, err := openPullEnv(t.Context(), st, PullEnvInput{Site: site, Number: 12, Head: base, BaseTip: base, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
