@@ -68,19 +68,24 @@ type Project interface {
 type edits struct {
 	Err error
 
-	code    Code
-	env     string
-	clone   *git.Clone
-	inputs  map[string]*tfscan.Inputs
-	changed map[[2]string][]string
-	layout  map[[2]string]bool
-	sums    map[[2]string]uint64
-	replays map[[3]string]string
+	code     Code
+	env      string
+	clone    *git.Clone
+	inputs   map[string]*tfscan.Inputs
+	files    map[editKey][]string
+	settings map[editKey]rootstate.SettingsEdit
+	changed  map[[2]string][]string
+	layout   map[[2]string]bool
+	sums     map[[2]string]uint64
+	replays  map[[3]string]string
 }
+
+// editKey identifies a cached answer. Finding reverts asks about every pair of a member's merges.
+type editKey struct{ from, to, env, member string }
 
 func newEdits(clone *git.Clone, code Code, env string) *edits {
 	return &edits{
-		code: code, env: env, clone: clone, inputs: code.Inputs(),
+		code: code, env: env, clone: clone, inputs: code.Inputs(), files: map[editKey][]string{}, settings: map[editKey]rootstate.SettingsEdit{},
 		changed: map[[2]string][]string{}, layout: map[[2]string]bool{}, sums: map[[2]string]uint64{}, replays: map[[3]string]string{},
 	}
 }
@@ -102,9 +107,11 @@ func (e *edits) Between(ctx context.Context, from, to string) []string {
 // Files returns the inputs of some members whose code a merge changed.
 func (e *edits) Files(ctx context.Context, m record.Merge, members ...string) (files []string) {
 	for _, name := range members {
-		if inputs := e.inputs[name]; inputs != nil {
-			files = lists.Union(files, e.codeIn(ctx, m, inputs))
+		key := editKey{from: m.Base, to: m.Commit, member: name}
+		if _, known := e.files[key]; !known && e.inputs[name] != nil {
+			e.files[key] = e.codeIn(ctx, m, e.inputs[name])
 		}
+		files = lists.Union(files, e.files[key])
 	}
 	return files
 }
@@ -127,6 +134,14 @@ func (e *edits) Declarations(ctx context.Context, m record.Merge) []string {
 // Settings returns what a merge did to those of a member in an environment. Where they cannot be expanded,
 // the text of the changed declarations takes their place.
 func (e *edits) Settings(ctx context.Context, m record.Merge, env, member string) rootstate.SettingsEdit {
+	key := editKey{from: m.Base, to: m.Commit, env: env, member: member}
+	if _, known := e.settings[key]; !known {
+		e.settings[key] = e.readSettings(ctx, m, env, member)
+	}
+	return e.settings[key]
+}
+
+func (e *edits) readSettings(ctx context.Context, m record.Merge, env, member string) rootstate.SettingsEdit {
 	files := e.Declarations(ctx, m)
 	if len(files) == 0 {
 		return rootstate.SettingsEdit{}
