@@ -224,6 +224,19 @@ func (c *checkout) atBase(ctx context.Context) (*project.Declaration, error) {
 	return nil, errors.New("the checkout has no commit yet; commit chant.workspace.json first")
 }
 
+// trustedBranch returns the remote's branch that atBase reads, or "" if that reads a local one.
+func (c *checkout) trustedBranch(ctx context.Context) string {
+	if c.site.Clone.Remote() == "" {
+		return ""
+	}
+	for _, branch := range []string{cmp.Or(c.site.Clone.RemoteHead(ctx), "main"), "main", "master"} {
+		if _, err := c.site.Clone.Resolve(ctx, c.site.BranchRef(branch)); err == nil {
+			return branch
+		}
+	}
+	return ""
+}
+
 // member finds the workspace member the working directory is in, and holds a
 // --member against it.
 func (c *checkout) member(d *project.Declaration, flag string) (string, error) {

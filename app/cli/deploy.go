@@ -94,6 +94,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 		d.remove()
 		return nil, err
 	}
+	deploying.FollowRules(d.Deployment, c.trustedBranch(ctx))
 	return d, nil
 }
 

@@ -43,6 +43,11 @@ var guards = map[string]func(c *cell){
 	"rule change":     func(c *cell) { c.meanwhile = func() { c.pushApprovers("carol") } },
 	"met rule change": func(c *cell) { c.meanwhile = func() { c.pushApprovers("alice") } },
 	"revert":          func(c *cell) { c.meanwhile = func() { c.push(rootC, "2", "1") } },
+	"new owner": func(c *cell) {
+		c.meanwhile = func() {
+			c.push(workspaceFile, `"envs"`, `"owners": [{"name": "o", "approvers": ["github:carol"]}], "envs"`)
+		}
+	},
 	"revoked request": func(c *cell) {
 		c.meanwhile = func() { c.revokeAt(gate.Act{Op: "pr-1", Gate: "pr-apply", Env: "prod", By: "github:alice"}) }
 	},
@@ -57,7 +62,7 @@ var (
 	ofDeployed  = map[string]string{"after": "its commit is deployed already", "revoked request": "it carries no merge", "revert": "it carries no merge"}
 	ofAnyCommit = map[string]string{
 		"green": "it deploys any commit", "after": "it deploys any commit", "revoked request": "approvals of merges do not authorise it",
-		"revert": "it deploys any commit", "rule change": "it follows no branch, and has the rules that it started with",
+		"revert": "it deploys any commit",
 	}
 )
 
@@ -75,29 +80,29 @@ type applyingPath struct {
 }
 
 const (
-	ofEveryPath  = "freeze, owners, policies, approval, component gate"
-	ofGreenApply = ofEveryPath + ", passed gate, green, after, revoked request, rule change, revert"
+	ofEveryPath  = "freeze, owners, policies, approval, component gate, rule change, new owner"
+	ofGreenApply = ofEveryPath + ", passed gate, green, after, revoked request, revert"
 )
 
 var applyingPaths = map[string]applyingPath{
 	"apply":         {stops: ofGreenApply, prepare: func(c *cell) attempt { c.mergeChange(""); return c.greenApply }},
 	"apply by root": {stops: ofGreenApply, prepare: func(c *cell) attempt { c.mergeChange(`, "applyBy": "root"`); return c.greenApply }},
 	"promote": {
-		stops: ofEveryPath + ", passed gate, green, revoked request, rule change, revert", exempt: map[string]string{"after": "a person chooses when to promote"},
+		stops: ofEveryPath + ", passed gate, green, revoked request, revert", exempt: map[string]string{"after": "a person chooses when to promote"},
 		prepare: func(c *cell) attempt { c.mergeChange(""); return c.promote },
 	},
-	"drift correction": {stops: ofEveryPath + ", passed gate, green, rule change", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"drift correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
 		return func() (bool, *GateAnswer) {
 			return c.outcome(c.tryApply(ApplyInput{Env: "prod", Correct: []string{"c"}}))
 		}
 	}},
-	"replacement": {stops: ofEveryPath + ", passed gate, green, rule change", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"replacement": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		return c.repair(record.Repair{Replace: []string{"a.c"}})
 	}},
-	"requested correction": {stops: ofEveryPath + ", passed gate, green, rule change", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"requested correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
 		return c.repair(record.Repair{Drift: true})
@@ -113,6 +118,7 @@ var applyingPaths = map[string]applyingPath{
 	"op": {stops: ofEveryPath + ", passed gate", exempt: ofAnyCommit, prepare: (*cell).op},
 	"pr-env": {stops: "policies", prepare: (*cell).pullEnv, exempt: with(ofAnyCommit, map[string]string{
 		"freeze": "it has states of its own", "owners": "it has no gates", "approval": "it has no gates", "passed gate": "it has no gates", "component gate": "it has no gates",
+		"rule change": "it has no gates", "new owner": "it has no gates",
 	})},
 }
 
@@ -218,6 +224,7 @@ func (c *cell) openDeployment(op string) *deploying.Deployment {
 	c.check(err)
 	d, err := deploying.OpenDeployment(c.t.Context(), c.inner(), DeployInput{Site: site, Commit: c.tip, Env: "prod", Op: op, Binds: binds, Dir: c.t.TempDir()})
 	c.check(err)
+	deploying.FollowRules(d, "main")
 	return d
 }
 

@@ -48,6 +48,7 @@ type Deployment struct {
 	op      *project.Op       // nil unless in.Op names one
 	command string            // for the ledger
 	base    string            // of SelectChanged
+	tip     trustedTip
 	warned  []string
 	warnMu  sync.Mutex
 	eventMu sync.Mutex // held while an event is emitted
@@ -182,13 +183,17 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 
 // prepareGates sets the roots that the gates are about, each with those that it depends on.
 func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]string) {
-	d.gates = sync.OnceValues(func() (gating.ManualGates, error) {
+	own := sync.OnceValues(func() (gating.ManualGates, error) {
 		authors, err := recording.Deployment{
 			Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
 			Warn: func(text string) { d.warnOnce([]string{text}) },
 		}.Authors(ctx)
 		return gating.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
 	})
+	d.gates = func() (gating.ManualGates, error) {
+		gates, err := own()
+		return d.tip.beside(gates), err
+	}
 }
 
 func (d *Deployment) memo() recovery.Memo {

@@ -17,11 +17,16 @@ import (
 // gatesFunc checks the gates in front of a step.
 type gatesFunc = func(context.Context, planning.StepRef) (bool, error)
 
-// mayStart is the [executor.Guard] of a job. It reads the ledger again, so that a freeze or a revocation
-// also stops a deployment that is running.
+// mayStart is the [executor.Guard] of a job. It reads the ledger and the rules again, so that a freeze, a
+// revocation or a stricter rule also stops a deployment that is running.
 func (j *job) mayStart(ctx context.Context, tasks []*executor.Task, gatesOpen gatesFunc) (rootstate.Refusal, error) {
 	if j.own != nil {
 		return rootstate.Env{}.MayStart(rootstate.Step{Path: rootstate.PullEnv, Gates: checkPolicies(tasks)}), nil
+	}
+	if len(tasks) > 0 {
+		if err := j.readTip(ctx); err != nil {
+			return rootstate.Refusal{}, err
+		}
 	}
 	env, approvals, err := j.readLedger(ctx, len(tasks) > 0)
 	step := rootstate.Step{Path: rootstate.Manual, Approvals: approvals}
@@ -30,7 +35,7 @@ func (j *job) mayStart(ctx context.Context, tasks []*executor.Task, gatesOpen ga
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Gates {
 		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) {
-			if open, err := gatesOpen(ctx, t.StepRef); err != nil || !open {
+			if open, err := gatesOpen(ctx, t.StepRef); err != nil || !open || !j.meetsTip(t) {
 				return false, err
 			}
 			return j.checkOwners(ctx, t)

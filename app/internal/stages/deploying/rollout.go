@@ -268,7 +268,7 @@ func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	}
 	plan := r.in.Run.Plan
 	what := fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", "))
-	r.passed = func() gating.Question { return gates.Question(FanOutOp, r.in.Gate, plan.Digest, what) }
+	r.passed = func() gating.Question { return r.tip.beside(gates).Question(FanOutOp, r.in.Gate, plan.Digest, what) }
 	answer, err := r.passed().Answer(ctx)
 	r.opened = answer
 	if err == nil && !answer.Approved {

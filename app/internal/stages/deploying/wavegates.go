@@ -47,7 +47,7 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 		what := fmt.Sprintf("wave %d of %d: %s", k, len(r.in.Run.Plan.Waves), strings.Join(due, ", "))
 		side, nothing := set.Side(), set.Nothing()
 		r.passed = func() gating.Question {
-			return gates.Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
+			return r.tip.beside(gates).Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
 		}
 		answer, err := r.passed().Answer(ctx)
 		if err != nil {

@@ -1,0 +1,109 @@
+package deploying
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// trustedTip follows the branch that a deployment's rules come from. It is safe for concurrent use.
+type trustedTip struct {
+	mu     sync.Mutex
+	branch string
+	// declaration is the newest valid one that has been fetched, or nil for the deployment's own.
+	declaration *project.Declaration
+	stricter    gates.Stricter
+}
+
+// FollowRules makes the rules at the tip of a remote branch hold beside those that a deployment started with.
+func FollowRules(d *Deployment, branch string) { d.tip.branch = branch }
+
+// readTip fetches that branch. A failure to fetch is a warning, because a deployment may run without a remote.
+func (d *Deployment) readTip(ctx context.Context) error {
+	tip := &d.tip
+	site := d.in.Site
+	if tip.branch == "" {
+		return nil
+	}
+	tip.mu.Lock()
+	defer tip.mu.Unlock()
+	ref := site.BranchRef(tip.branch)
+	if err := site.Clone.Fetch(ctx, "+refs/heads/"+tip.branch+":"+ref); err != nil {
+		d.warnOnce([]string{"branch " + tip.branch + " could not be fetched, so a change to its rules does not stop this run"})
+	}
+	commit, err := site.Clone.Resolve(ctx, ref)
+	if err != nil || commit == cmp.Or(tip.declaration, d.in.Binds).Commit {
+		return err
+	}
+	declaration, err := site.Declaration(ctx, commit)
+	if failure.ForUser(err) != nil { // an invalid one adds no rules
+		return nil
+	} else if err != nil {
+		return err
+	}
+	own, ownErr := d.rulesAt(ctx, d.in.Binds.Commit)
+	later, laterErr := d.rulesAt(ctx, commit)
+	if err := errors.Join(ownErr, laterErr); err != nil {
+		return err
+	}
+	tip.declaration = declaration
+	tip.stricter = gates.Compare(own, later)
+	return nil
+}
+
+func (d *Deployment) rulesAt(ctx context.Context, commit string) (project.RuleSet, error) {
+	snap, err := d.in.Site.Ledger.Offline(ctx)
+	if err != nil {
+		return project.RuleSet{}, err
+	}
+	rules, err := repository.ReadRules(ctx, d.in.Site, snap, project.Env{Name: d.in.Env, DeclaredAt: commit}, d.in.Member)
+	if err != nil {
+		return project.RuleSet{}, err
+	}
+	return rules.Rulebook[0], nil
+}
+
+// beside adds the tip's rules to some gates, if they only change which approvals count.
+func (t *trustedTip) beside(g gating.ManualGates) gating.ManualGates {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.stricter.Any() && t.stricter.NeedsPlan(nil) == "" {
+		g.Policy = gating.Beside(g.Policy, t.declaration)
+		g.Binds = new(*g.Binds)
+		g.Binds.Identity = g.Policy.Identity
+	}
+	return g
+}
+
+// needsPlan says why some roots must be planned again under the tip's rules, or returns "".
+func (t *trustedTip) needsPlan(roots []string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rule := t.stricter.NeedsPlan(roots)
+	if rule == "" {
+		return ""
+	}
+	return fmt.Sprintf("the rules at %s are stricter, and %q needs a new plan; run the same command again", project.Short(t.declaration.Commit), rule)
+}
+
+// meetsTip closes the job if the tip has a rule that a step's plan was not checked by. A rollback cannot wait.
+func (j *job) meetsTip(t *executor.Task) bool {
+	why := j.tip.needsPlan(append(t.Component.Roots(), t.Member()))
+	if why == "" || t.IsRollback() {
+		return true
+	}
+	j.closed.CompareAndSwap(nil, &gating.GateAnswer{
+		Op: t.Component.Name, Gate: project.RulesMember, Env: j.in.Env, Member: j.in.Member, Code: gate.CodeUnenforced, Reason: why, Shut: true,
+	})
+	return false
+}
