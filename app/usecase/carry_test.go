@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -48,6 +49,7 @@ func TestARootCarriesWhatItBeginsToUse(t *testing.T) {
 			e.ends(3, "11121")
 			e.check(e.approveRoot("bob", "", a))
 			e.ends(0, "11122")
+			e.contains(fmt.Sprintf("%+v", e.audit().Applies), "Approver:github:bob")
 			e.mergeApproved(3, rootC, "2", "3")
 			e.ends(0, "11123")
 		},

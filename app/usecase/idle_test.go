@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -40,6 +41,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			}
 			e.approveAndMerge(2)
 			e.ends(0, "11121")
+			e.contains(fmt.Sprintf("%+v", e.audit().Applies), "Approver:github:alice")
 			e.namesIdle(3, "b = 2", "b = 3", false)
 		},
 		"its author cannot approve a correction alone": func(e *estate) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -129,6 +130,9 @@ func (in Input) toApprove(what string, line report.Line) string {
 	}
 	if in.Report.Green != nil && len(in.Ask.Excluded) > 1 {
 		then += " " + report.WithoutOutsider
+	}
+	if a := in.Report.Approval; a.Code == gate.CodeAuthor && len(a.Unreviewed) > 0 {
+		then += " For the unreviewed code alone, an author of this change may post the approve line."
 	}
 	ask := in.Ask
 	ask.Review = ask.Review && !in.ByReview // the review is the approval

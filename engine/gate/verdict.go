@@ -71,12 +71,17 @@ type Verdict struct {
 	unmet  []Need // Missing, with those of idle members
 	quorum int
 	joint  bool // see cover.Pull
+	// unreviewed reports that the plan runs unreviewed code, for which Reviewers count.
+	unreviewed bool
 }
 
 // ApprovedBy returns the approvers that opened the gate: the newest if one is enough, otherwise all.
 func (v Verdict) ApprovedBy() []string {
 	if !v.Open {
 		return nil
+	}
+	if v.unreviewed {
+		return v.withOwners(slices.Clone(v.Reviewers))
 	}
 	if v.quorum > 1 || v.joint {
 		return v.withOwners(Names(v.Counted))
@@ -107,6 +112,7 @@ func Decide(q Query, f Facts) Verdict {
 
 func (q Query) verdict(f Facts) Verdict {
 	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint || len(q.merges) > 1}
+	v.unreviewed = len(q.deployed) > 0 || slices.ContainsFunc(f.Owners.Below, func(m cover.Included) bool { return m.Deployed })
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval
 	d := q.undecided(f.Lines)

@@ -176,6 +176,7 @@ func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
 	plan.Base = v.Basis.Base
 	if plan.AtGate {
 		plan.Base = plan.Commit
+		plan.Approvers = lists.Union(plan.Approvers, lists.Among(v.Reviewers, v.ApprovedBy()))
 	}
 	plan.Applied = AppliedUnder(r.snap, r.prefix, r.Policy, *v.Basis, plan.Base, plan.Commit)
 	if i := slices.Index(r.Scope.Commits, plan.Base); i >= 0 {

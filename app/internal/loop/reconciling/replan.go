@@ -96,6 +96,14 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 	if last, _, err := r.Poster.Posts.Post(ctx, client.Repo, target); err != nil || last.Hash == state {
 		return err
 	}
+	if err := r.raisePullsInto(ctx, client, branch); err != nil {
+		return err
+	}
+	return r.Poster.Posts.SavePost(ctx, client.Repo, target, posting.Post{Hash: state})
+}
+
+// raisePullsInto reconciles the known pull requests that are open against a branch.
+func (r *Reconciler) raisePullsInto(ctx context.Context, client *repository.Client, branch string) error {
 	open, err := client.Forge.OpenChanges(ctx, client.Repo)
 	for i := 0; i < len(open) && err == nil; i++ {
 		var known int64
@@ -103,10 +111,7 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 			err = r.raise(ctx, client.Repo, PullOf(open[i].Number))
 		}
 	}
-	if err != nil {
-		return err
-	}
-	return r.Poster.Posts.SavePost(ctx, client.Repo, target, posting.Post{Hash: state})
+	return err
 }
 
 const ledgerTipTarget = "ledger-tip"

@@ -55,7 +55,10 @@ func (q *request) revoke(ctx context.Context) (answer, error) {
 	if err := repository.Pushed(approving.Revoke(ctx, q.Stage, q.client, acts...)); err != nil {
 		return a, err
 	}
-	return a, q.raiseAffected(ctx)
+	if err := q.raiseAffected(ctx); err != nil || q.Job != nil || q.change.State != engine.Merged {
+		return a, err
+	}
+	return a, q.raisePullsInto(ctx, q.client, q.branch) // their approvals may rely on this one
 }
 
 func (q *request) revocation(member, op, gateName, env string) approving.Revocation {

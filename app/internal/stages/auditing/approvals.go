@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/signing"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -118,6 +119,13 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 	var all []gate.Endorsement
 	for _, r := range v.Counted {
 		all = append(all, gate.Endorsement{Record: r})
+	}
+	// An author of the change may have approved the unreviewed code of someone else.
+	authors := lists.Among(lists.Without(v.Reviewers, gate.Names(v.Counted)), t.record.ApprovedBy)
+	for _, r := range t.gates[q.Op].approvals[q.Digest.Hex()] {
+		if r.Gate == q.Gate && r.Waives == "" && slices.Contains(authors, r.ResolvedBy) {
+			all = append(all, gate.Endorsement{Record: r})
+		}
 	}
 	for _, r := range append(all, v.Endorsed...) {
 		if member := r.Need.Member; isPart(t.record) && member != "" && member != project.RulesMember && !slices.Contains(t.members, member) {

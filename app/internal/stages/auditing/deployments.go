@@ -100,7 +100,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 		return err
 	}
 	for _, g := range d.Gates {
-		t.record = record.Apply{Commit: d.Commit, Base: d.Commit, Timestamp: gate.Timestamp(g.At)}
+		t.record = record.Apply{Commit: d.Commit, Base: d.Commit, Timestamp: gate.Timestamp(g.At), ApprovedBy: g.ApprovedBy}
 		if err := t.checkDeployedGate(g); err != nil {
 			return err
 		}

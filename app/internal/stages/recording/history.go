@@ -152,7 +152,7 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 			to = o.edit.Commit
 		}
 	}
-	tr.cause = ChangedFiles(unapproved, "on the base branch without a valid approval", from, to)
+	tr.cause = ChangedFiles(unapproved, "on the base branch without a valid approval for this root", from, to)
 	return tr, nil
 }
 
