@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -34,6 +35,8 @@ func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 	t.Parallel()
 	open := &project.Declaration{}
 	reviewed := &project.Declaration{ReviewRules: true}
+	plan, err := digest.Parse("sha256:" + strings.Repeat("ab", 32))
+	stagetest.Must(t, err)
 	for _, c := range []struct {
 		op       string
 		declared *project.Declaration
@@ -55,7 +58,8 @@ func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 		site.Repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}
 		site.Forge = c.forge
 		in := HandApproval{Site: site, Declaration: c.declared}
-		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}}, nil)
+		approval := gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}, Digest: plan}
+		err := allowed(t.Context(), &stage.Stage{}, in, approval, nil)
 		_, refused := errors.AsType[*failure.Refusal](err)
 		if refused != (c.want != "") || err != nil && (!refused || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s, review rule %v, forge %v: %v, want %q", c.op, c.declared.ReviewRules, c.forge != nil, err, c.want)

@@ -62,7 +62,7 @@ func rolledOut(t *testing.T, instance *planning.Instance) (*rollout, *grouping) 
 	t.Helper()
 	remote, driver := gittest.Bare(t), &grouping{}
 	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: stagetest.Readers(t, "auto", "net", "app net", "data net", "web app")})
-	in := DeployInput{Site: stagetest.NewSite(t, remote), Commit: commit, Env: "prod", Dir: t.TempDir()}
+	in := DeployInput{Site: stagetest.NewSite(t, remote), Commit: commit, Env: "prod", Binds: &project.Declaration{Commit: commit}, Dir: t.TempDir()}
 	stagetest.Must(t, in.Site.FetchBranch(t.Context(), "main"))
 	checkout, err := in.Site.Checkout(t.Context(), commit, filepath.Join(in.Dir, "tree"))
 	stagetest.Must(t, err)
