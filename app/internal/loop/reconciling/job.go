@@ -88,8 +88,11 @@ func (r *Reconciler) JobPull(ctx context.Context, client *repository.Client, cha
 		over = t.Commit != "" && t.Refusal == "" && applying.Includes(t, change.MergeCommit)
 	}
 	if over {
-		comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
-		return thread{Reconciler: r, client: client, change: change, comments: comments, onlyEnv: true}.read(ctx, err)
+		revocable, err := r.revocablePulls(ctx, client)
+		if err != nil {
+			return err
+		}
+		return r.readFinished(ctx, client, change, slices.Contains(revocable, change.Number))
 	}
 	if err := r.readPull(ctx, client, change, nil); err != nil || change.State != engine.Open {
 		return err
@@ -143,7 +146,11 @@ func (StageComments) ReadPull(ctx context.Context, st *stage.Stage, in recording
 
 // ReadGreen implements applying.CommentReader.
 func (StageComments) ReadGreen(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) error {
-	return silentJob(st, t.Policy.Env, in.Member, in.Progress).readGreen(ctx, in.Site, t)
+	r := silentJob(st, t.Policy.Env, in.Member, in.Progress)
+	if err := r.readRevocable(ctx, in.Site); err != nil {
+		return err
+	}
+	return r.readGreen(ctx, in.Site, t)
 }
 
 func silentJob(st *stage.Stage, env project.Env, member string, progress func(string)) *Reconciler {

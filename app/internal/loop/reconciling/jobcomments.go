@@ -36,11 +36,43 @@ type thread struct {
 	// onlyEnv limits it to the commands about an environment, and to the revocations since a repair was requested.
 	onlyEnv     bool
 	repairSince time.Time
+	// revocable adds every revocation to those, because the pull request's code has not run.
+	revocable bool
 }
 
 func (r *Reconciler) readPull(ctx context.Context, client *repository.Client, change engine.Change, greenOps []string) error {
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
 	return thread{Reconciler: r, client: client, change: change, comments: comments, greenOps: greenOps}.read(ctx, err)
+}
+
+// readFinished reads the commands that still matter on a pull request that is closed, or whose merge is green.
+func (r *Reconciler) readFinished(ctx context.Context, client *repository.Client, change engine.Change, revocable bool) error {
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
+	return thread{Reconciler: r, client: client, change: change, comments: comments, onlyEnv: true, revocable: revocable}.read(ctx, err)
+}
+
+func (r *Reconciler) revocablePulls(ctx context.Context, client *repository.Client) ([]int, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	env, err := repository.ReadStates(snap, project.LedgerPrefix(r.Job.Member), r.Job.Env)
+	return env.RevocablePulls(), err
+}
+
+// readRevocable reads the pull requests that had an empty plan, because an apply may be the first to run their code.
+func (r *Reconciler) readRevocable(ctx context.Context, client *repository.Client) error {
+	numbers, err := r.revocablePulls(ctx, client)
+	for _, number := range numbers {
+		change, err := client.Forge.Change(ctx, client.Repo, number)
+		if err == nil {
+			err = r.readFinished(ctx, client, change, true)
+		}
+		if err != nil && !errors.Is(err, forges.ErrNotFound) {
+			return err
+		}
+	}
+	return err
 }
 
 // readGreen reads the comments on the pull requests of a green commit, on the commit, and on earlier
@@ -181,9 +213,10 @@ func isGateCommand(cmd command.Command) bool {
 func (t thread) concerns(q *request, cmd command.Command) bool {
 	own := q.places[0].Env
 	hasGate := func(at place) bool { return cmd.Gate != "" && at.Env.Gate == project.BaseGate(cmd.Gate) }
-	revokesRepair := cmd.Verb == command.Revoke && !t.repairSince.IsZero() && !q.comment.CreatedAt.Before(t.repairSince)
+	duringRepair := !t.repairSince.IsZero() && !q.comment.CreatedAt.Before(t.repairSince)
+	revokes := cmd.Verb == command.Revoke && (t.revocable || duringRepair)
 	switch {
-	case t.onlyEnv && !aboutEnv(cmd) && !revokesRepair && cmd.Verb != "" && cmd.Verb != command.Apply:
+	case t.onlyEnv && !aboutEnv(cmd) && !revokes && cmd.Verb != "" && cmd.Verb != command.Apply:
 		return false
 	case own.InCI() && cmd.Verb != command.Revoke: // the server answers, and what it refused must not count here
 		return false

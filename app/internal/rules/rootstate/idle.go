@@ -122,3 +122,16 @@ func WithRevoked(idle record.Idle, revoked []record.Merge) record.Idle {
 	}
 	return idle
 }
+
+// RevocablePulls returns the approved pull requests that some root has deployed and not run, sorted.
+func (e Env) RevocablePulls() (numbers []int) {
+	for _, idle := range e.States.Idle {
+		for _, m := range idle.Merges {
+			if m.PR != 0 && !m.Unreviewed {
+				numbers = append(numbers, m.PR)
+			}
+		}
+	}
+	slices.Sort(numbers)
+	return slices.Compact(numbers)
+}
