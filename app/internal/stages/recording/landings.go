@@ -8,9 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -64,7 +62,7 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 		passed[forked] = true
 		through := mainline.Through(forked)
 		if !begun {
-			since, err := in.belowHidden(ctx, gating.PolicyOf(b.Declaration, env), through, forked, all[0].base())
+			since, err := in.belowHidden(ctx, env.Name, through, forked, all[0].base())
 			if err != nil {
 				return nil, err
 			}
@@ -79,7 +77,7 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 
 // belowHidden returns the commit after which a first recording has to start, to include the merges that a fast-forward
 // has hidden between base and forked. It leaves out those from before the environment, and returns forked if none is left.
-func (in RecordInput) belowHidden(ctx context.Context, p gating.Policy, mainline repository.Mainline, forked, base string) (string, error) {
+func (in RecordInput) belowHidden(ctx context.Context, env string, mainline repository.Mainline, forked, base string) (string, error) {
 	line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: repository.FirstContact})
 	at := repository.IndexOf(line, forked)
 	if err != nil || at < 0 {
@@ -87,11 +85,11 @@ func (in RecordInput) belowHidden(ctx context.Context, p gating.Policy, mainline
 	}
 	for _, c := range line[at:] {
 		older, olderErr := in.Site.Clone.IsAncestor(ctx, c.SHA, base)
-		d, err := in.Site.Declaration(ctx, c.SHA)
-		if olderErr != nil || err != nil && failure.ForUser(err) == nil {
-			return "", errors.Join(olderErr, err)
+		predates, err := repository.Predates(ctx, in.Site, c.SHA, env)
+		if err := errors.Join(olderErr, err); err != nil {
+			return "", err
 		}
-		if older || errors.Is(err, project.ErrNoDeclaration) || err == nil && !gating.Declares(d, p) {
+		if older || predates {
 			return c.SHA, nil
 		}
 	}
