@@ -39,7 +39,7 @@ func (s sight) waiveLines() []string { return slices.Compact(waiveLine.FindAllSt
 
 // names reports whether a note mentions a merged pull request.
 func (s sight) names(number int, commit string) bool {
-	return regexp.MustCompile(fmt.Sprintf(`#\x{200b}?%d\b|read commit %.12s`, number, commit)).MatchString(string(s))
+	return regexp.MustCompile(fmt.Sprintf(`#\x{200b}?%d\b|read commit \x60?%.12s`, number, commit)).MatchString(string(s))
 }
 
 // An advice is a next step. It has one field set, or none if a text gives no step.

@@ -105,11 +105,33 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan gating.O
 		}
 	}
 	span.Records = records
-	if env.Base() != "" || len(records) > 0 { // otherwise the commits may be from before chant
-		span.Unrecorded = aboveRecords(line, span)
-	}
 	span.Merges = rootstate.WithNewNames(records, plan.Renamed, span.HasApplied)
-	return span, nil
+	if env.Base() == "" && len(records) == 0 {
+		line, err = r.awaitingFirstRecord(ctx, site, line)
+	}
+	span.Unrecorded = aboveRecords(line, span)
+	return span, err
+}
+
+// awaitingFirstRecord returns the commits of a line that are newer than the environment and than the last green commit.
+// Older code counts as reviewed.
+func (r Records) awaitingFirstRecord(ctx context.Context, site *repository.Site, line []git.Commit) ([]git.Commit, error) {
+	if len(line) < 2 {
+		return nil, nil
+	}
+	green, err := repository.LastGreen(ctx, site, line)
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range line {
+		if c.SHA == green || c.Parent == "" {
+			return line[:i], nil
+		}
+		if predates, err := repository.Predates(ctx, site, c.Parent, r.env); err != nil || predates {
+			return line[:i], err
+		}
+	}
+	return line, nil
 }
 
 func aboveRecords(line []git.Commit, span rootstate.Span) (commits []record.Merge) {
