@@ -126,6 +126,8 @@ func (q Query) verdict(f Facts) Verdict {
 		case reason.Code == "":
 			eligible = append(eligible, r)
 			continue
+		case !b.void && slices.ContainsFunc(eligible, b.repeatedBy): // Forgejo dismisses the first of two reviews
+			continue
 		case q.matches(*r) && !b.void:
 			refused = firstReason(refused, reason)
 		case reason.Code == CodeRevoked && (q.matches(*r) || len(v.Rejected) == 0):
@@ -156,6 +158,11 @@ func (q Query) verdict(f Facts) Verdict {
 	}
 	v.checkNeeds(q, f, ballots)
 	return v
+}
+
+// repeatedBy reports whether another approval is by the same person, and for the same plan.
+func (b ballot) repeatedBy(other *Record) bool {
+	return canonical(other.ResolvedBy) == canonical(b.ResolvedBy) && sameSubject(*other, *b.Record)
 }
 
 // ballots checks each approval of the gate, newest first.

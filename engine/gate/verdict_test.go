@@ -85,6 +85,7 @@ func TestCountedApprovalsAreByDistinctPeopleForOnePlan(t *testing.T) {
 	first := f.Lines[0]
 	second := with(first, func(r *Record) { r.ResolvedBy = ben })
 	stale := with(second, func(r *Record) { r.Sources = "other" })
+	dismissed := with(first, func(r *Record) { r.Note = ReviewNote("6") })
 	for name, tt := range map[string]struct {
 		lines    []Record
 		code     Code
@@ -94,6 +95,8 @@ func TestCountedApprovalsAreByDistinctPeopleForOnePlan(t *testing.T) {
 		"none":                      {code: CodeNotApproved},
 		"two people":                {lines: []Record{first, second}, counted: []string{ben, ann}},
 		"one person twice":          {lines: []Record{first, first}, counted: []string{ann}},
+		"after a dismissed review":  {lines: []Record{dismissed, first}, counted: []string{ann}},
+		"after another's dismissal": {lines: []Record{dismissed, second}, counted: []string{ben}, rejected: []Code{CodeReviewWithdrawn}},
 		"older, for other sources":  {lines: []Record{stale, first}, counted: []string{ann}, rejected: []Code{CodeSuperseded}},
 		"newer, for other sources":  {lines: []Record{first, stale}, code: CodeOtherSources, rejected: []Code{CodeOtherSources, CodeSuperseded}},
 		"newer, for another digest": {lines: []Record{first, with(second, func(r *Record) { r.PlanDigest = plan(t, "b") })}, counted: []string{ann}, rejected: []Code{CodeOtherDigest}},
