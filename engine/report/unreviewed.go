@@ -19,6 +19,9 @@ type Unreviewed struct {
 	Unrecorded bool `json:"unrecorded,omitempty"`
 }
 
+// UnreviewedAdvice ends an [Unreviewed.Warning].
+const UnreviewedAdvice = " before you approve"
+
 // Warning tells an approver to read the merge.
 func (u Unreviewed) Warning() string {
 	members := strings.Join(u.Members, ", ")
@@ -29,7 +32,7 @@ func (u Unreviewed) Warning() string {
 	case u.Adopted:
 		what = "changed code that is new to " + members + ", and has no valid approval"
 	}
-	return fmt.Sprintf("%s %s; its code runs with this plan, so read commit %s before you approve", u.Name, what, project.Short(u.Commit))
+	return fmt.Sprintf("%s %s; its code runs with this plan, so read commit %s", u.Name, what, project.Short(u.Commit)) + UnreviewedAdvice
 }
 
 // SetApproval sets the approval of a pull request's plan, and warns about its unreviewed merges.

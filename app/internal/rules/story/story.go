@@ -218,12 +218,16 @@ func (t teller) finished(ran bool) Story {
 	if r.Green != nil {
 		r.Green.Hotfixes = nil
 	}
-	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool {
-		return strings.HasSuffix(w, rootstate.ApproveUntried) || strings.HasSuffix(w, report.DestroyOrderAdvice)
-	})
+	r.Warnings = slices.DeleteFunc(r.Warnings, isAdvice)
 	s := t.finish(r, ran)
 	s.Others = t.others.onlyShares()
 	return s
+}
+
+// isAdvice reports whether a warning matters only before the apply.
+func isAdvice(warning string) bool {
+	endings := []string{rootstate.ApproveUntried, report.DestroyOrderAdvice, report.UnreviewedAdvice}
+	return slices.ContainsFunc(endings, func(end string) bool { return strings.HasSuffix(warning, end) })
 }
 
 func (t teller) unfinished(left []report.Member) Story {

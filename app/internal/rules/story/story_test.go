@@ -301,7 +301,7 @@ func TestAFinishedStoryAsksForNoApproval(t *testing.T) {
 	t.Parallel()
 	r := history("app: app.x=1")
 	run := runOf(t, r, "app.x=1", nil)
-	run.Report.Warnings = []string{"app: it was reverted in dev" + rootstate.ApproveUntried, "app: no lock file"}
+	run.Report.Warnings = []string{"app: it was reverted in dev" + rootstate.ApproveUntried, report.Unreviewed{Name: "#7"}.Warning(), "app: no lock file"}
 	if got := Tell(Past{Merge: r.Merges[0]}, run).Report.Warnings; !slices.Equal(got, []string{"app: no lock file"}) {
 		t.Errorf("got %q", got)
 	}
