@@ -81,7 +81,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 		in.Op = what.Op
 	}
 	if o.ProgressJSON {
-		in.Progress = nil
+		in.Progress = h.onlyWarnings
 	} else {
 		in.Show = func(doc *changeset.Document) {
 			for _, line := range changeLines(doc, t.env) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -158,6 +159,13 @@ func (h *Host) follow(ctx context.Context, o FollowOptions, b reports.Run) *foll
 		go f.posts.run(context.WithoutCancel(ctx))
 	}
 	return f
+}
+
+// onlyWarnings replaces progress under --progress-json, for commands that have no report for their warnings.
+func (h *Host) onlyWarnings(line string) {
+	if strings.HasPrefix(line, "warning: ") {
+		h.progress(line)
+	}
 }
 
 // postTime is how long one post may take, and with it the end of a command.

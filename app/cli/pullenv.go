@@ -98,8 +98,9 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	defer remove()
 	f := h.follow(ctx, o.FollowOptions, reports.Run{Repo: c.name(), Env: pullenv.Name(o.PR), Commit: cmp.Or(in.Head, in.BaseTip), Stage: "run"})
 	defer f.wait()
-	if in.Follow = f.deployed; o.ProgressJSON {
-		in.Progress = nil
+	in.Follow = f.deployed
+	if o.ProgressJSON {
+		in.Progress = h.onlyWarnings
 	}
 	if o.Destroy {
 		end, err := deploying.DestroyPullEnv(ctx, st, in)
