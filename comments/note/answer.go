@@ -81,7 +81,7 @@ func Help(app string) string {
 		"chant explain [<member>]                           explain the current status",
 		"chant freeze <env> [<root>...] --reason <text>     stop applies (approvers, administrators)",
 		"chant unfreeze <env> [<root>...]                   resume them",
-		"chant replace <env> <root> <address>...            plan a replacement (approvers)",
+		"chant replace <env> <root> <address>...            plan a replacement",
 		"chant correct <env> <root>                         plan a drift correction",
 		"chant unlock <env> <root> --lock-id <id>           release a Terraform state lock (administrators)",
 		"chant unlock                                       release a stale lease (administrators)",

@@ -201,6 +201,8 @@ func (in Input) whyNobody() string {
 	}
 	switch {
 	case !a.tooFew(nil):
+	case in.repair:
+		return only + ", and whoever asked for this repair cannot. Have someone with write permission who is not an approver ask for it."
 	case in.Report.Green != nil:
 		return only + ", and authors cannot. " + addOne + ". " + report.WithoutOutsider
 	default:

@@ -22,19 +22,24 @@ func (w *world) frozen(env string, want map[string]bool) {
 	}
 }
 
+// onlyAliceApproves pushes a list of approvers in place of "minApprovals": 1.
+func (w *world) onlyAliceApproves() {
+	approvers := `"approvers": ["github@` + strings.TrimPrefix(w.forge.URL(), "http://") + `:alice"]`
+	declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"minApprovals": 1`, approvers, 1)
+	forgetest.Must(w.repo.Commit("main", map[string]string{"chant.workspace.json": declared}, w.forge.User("alice")))
+}
+
 func TestFreezeComments(t *testing.T) {
 	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "minApprovals": 1`})
-		approvers := `"approvers": ["github@` + strings.TrimPrefix(w.forge.URL(), "http://") + `:alice"]`
-		declared := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), `"minApprovals": 1`, approvers, 1)
-		forgetest.Must(w.repo.Commit("main", map[string]string{"chant.workspace.json": declared}, w.forge.User("alice")))
+		w.onlyAliceApproves()
 		w.react = hosts[host](w)
 		p := w.propose("a", "second")
 		w.say(p, []remark{
 			{"bob", "chant freeze prod --reason mine", refused("not among them")},
-			{"bob", "chant replace prod c terraform_data.service", refused("not among them")},
 			{"bob", "chant correct prod c", refused("one of: a, b")}, // any writer may ask
+			{"bob", "chant replace prod c terraform_data.service", refused("one of: a, b")},
 			{"alice", "chant freeze prod", refused("--reason")},
 			{"alice", "chant freeze prdo --reason audit", refused("one of: prod")},
 			{"alice", "chant freeze prod c --reason audit", refused("one of: a, b")},
@@ -95,5 +100,23 @@ func TestRepairComments(t *testing.T) {
 		if applies := string(forgetest.Must(os.ReadFile(w.state("a") + ".applies"))); applies != "\"first\"\n" {
 			t.Errorf("a applied %q, want one replacement", applies)
 		}
+	})
+}
+
+func TestAReplacementWithOneApprover(t *testing.T) {
+	onHosts(t, "server", func(t *testing.T, host string) {
+		t.Helper()
+		w := newWorld(t, host, []string{`"prod", "applyBy": "root", "requireReview": true, "minApprovals": 1`})
+		w.onlyAliceApproves()
+		w.react = hosts[host](w)
+		w.merge(w.open(w.forge.User("bob"), "first", map[string]string{"NOTES.md": "text"})) // a repair needs a green commit
+		p := w.open(w.forge.User("bob"), "docs", map[string]string{"README.md": "text"})
+		const replace = "chant replace prod a terraform_data.service"
+		w.say(p, remark{"alice", replace, counted("Queued")})
+		w.repaired(p, 1, "who is not an approver ask for it")
+		w.say(p, remark{"bob", replace, counted("Queued")})
+		line := w.repaired(p, 2, "1 to replace")
+		w.say(p, remark{"bob", line, refused("not among them")}, remark{"alice", line, counted("")})
+		w.repaired(p, 2, "is done.")
 	})
 }

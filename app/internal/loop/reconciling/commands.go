@@ -44,10 +44,8 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 		return q.as(ctx, reconcile.Writer, q.inEnv(q.freeze))
 	case command.Grant:
 		return q.as(ctx, reconcile.Writer, q.grant)
-	case command.Correct:
+	case command.Correct, command.Replace:
 		return q.as(ctx, reconcile.Writer, q.inEnv(q.repair))
-	case command.Replace:
-		return q.as(ctx, reconcile.Writer, q.inEnv(q.replace))
 	case command.Unlock:
 		if q.cmd.LockID != "" {
 			return q.as(ctx, reconcile.Administrator, q.inEnv(q.repair))

@@ -40,15 +40,6 @@ func (q *request) inEnv(run func(context.Context, repairing.Env) (answer, error)
 	}
 }
 
-// unlessApprover returns a refusal if the comment's author may not approve in an environment.
-func (q *request) unlessApprover(ctx context.Context, env repairing.Env) (answer, error) {
-	reason, err := repository.CheckApprover(ctx, q.client.Approvers(env.Env, nil), q.principal())
-	if err != nil || reason.Code == "" {
-		return answer{}, err
-	}
-	return refusal(replyTo(reason), note.Refused{Names: reason.Names, Forge: q.client.Repo.Instance}), nil
-}
-
 // commentLine identifies the command on the ledger.
 func (q *request) commentLine() string {
 	return fmt.Sprintf("%s-%d-%d", q.comment.Ref.Kind, q.comment.Ref.ID, q.cmd.Line)
@@ -60,7 +51,11 @@ func (q *request) unlessFreezer(ctx context.Context, env repairing.Env) (answer,
 	if err != nil || permission == forges.Admin {
 		return answer{}, err
 	}
-	return q.unlessApprover(ctx, env)
+	reason, err := repository.CheckApprover(ctx, q.client.Approvers(env.Env, nil), q.principal())
+	if err != nil || reason.Code == "" {
+		return answer{}, err
+	}
+	return refusal(replyTo(reason), note.Refused{Names: reason.Names, Forge: q.client.Repo.Instance}), nil
 }
 
 // freeze freezes or unfreezes.
@@ -79,14 +74,6 @@ func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error)
 		q.Job.Unfroze = true
 	}
 	return answer{rule: string(q.cmd.Verb) + " of " + env.Name, reply: strings.Join(lines, "\n\n") + "\n"}, err
-}
-
-// replace asks for a replacement, which only an approver may do.
-func (q *request) replace(ctx context.Context, env repairing.Env) (answer, error) {
-	if a, err := q.unlessApprover(ctx, env); err != nil || a.refused != nil {
-		return a, err
-	}
-	return q.repair(ctx, env)
 }
 
 // repair stores a request for the apply job, which alone has the credentials.
