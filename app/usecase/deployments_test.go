@@ -130,6 +130,37 @@ func TestAuthorsOfADeployment(t *testing.T) {
 	}
 }
 
+func TestAMergeIsRevokedDuringADeployment(t *testing.T) {
+	t.Parallel()
+	fanOutOfBoth := func(c *cell) *GateAnswer {
+		d := c.openDeployment("")
+		selection, err := d.SelectChanged(c.t.Context(), c.git("rev-parse", c.tip+"~2"))
+		c.check(err)
+		return waitsAt(c.rollOutOf(d, selection, RolloutInput{Gate: "ship"}))
+	}
+	for name, command := range map[string]func(*cell) *GateAnswer{"release": releaseAt("ship", ""), "fan-out": fanOutOfBoth} {
+		c := gateRow{approved: true, component: cAfterB}.prepare(t)
+		c.edit(2, rootB, "= 2", "= 3")
+		c.alicesMerge()
+		c.check(c.approveFrom(c.site(), "bob", command(c))) // bob wrote #1, which alice approved
+		c.Drivers = queuedPlanner{c.planner, func() { c.revoke("pr-1") }}
+		command(c)
+		if state := c.planner.state; state["b"] != "3" || state["c"] != "1" {
+			t.Errorf("%s: got %v, want only b applied", name, state)
+		}
+	}
+}
+
+func TestAFanOutNamesUnreviewedCodeBeforeAnyApproval(t *testing.T) {
+	t.Parallel()
+	c := gateRow{approved: true}.prepare(t)
+	c.mergeUnapproved(2, estateTF, "runs reviewed", "runs other")
+	c.applyAt(c.tip)
+	c.mergeUnapproved(3, estateTF, "x = 1", "x = 2")
+	fanOut(RolloutInput{Gate: "ship"})(c)
+	c.contains(strings.Join(c.said, "\n"), "warning: #2 changed app with nothing to apply, and has no valid approval")
+}
+
 func TestDeploymentsAreAudited(t *testing.T) {
 	t.Parallel()
 	c := gateRow{component: gatedComponent}.prepare(t)
@@ -203,6 +234,7 @@ func TestADeploymentRunsWithoutItsRecord(t *testing.T) {
 	c := gateRow{}.prepare(t)
 	gittest.Hook(t, c.remote, "pre-receive", "! grep -q "+ledger.Branch)
 	c.opensWith(runC, "2")
+	c.contains(strings.Join(c.said, "\n"), "warning: this deployment could not be recorded")
 	if recorded := c.audit().Deployments; len(recorded) > 0 {
 		t.Errorf("recorded: %+v", recorded)
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
@@ -222,7 +223,14 @@ func (c *cell) openDeployment(op string) *deploying.Deployment {
 	c.check(site.FetchBranch(c.t.Context(), "main"))
 	binds, err := site.Declaration(c.t.Context(), c.tip)
 	c.check(err)
-	d, err := deploying.OpenDeployment(c.t.Context(), c.inner(), DeployInput{Site: site, Commit: c.tip, Env: "prod", Op: op, Binds: binds, Dir: c.t.TempDir()})
+	in := DeployInput{Site: site, Commit: c.tip, Env: "prod", Op: op, Binds: binds, Dir: c.t.TempDir()}
+	var mu sync.Mutex
+	in.Progress = func(line string) {
+		mu.Lock()
+		defer mu.Unlock()
+		c.said = append(c.said, line)
+	}
+	d, err := deploying.OpenDeployment(c.t.Context(), c.inner(), in)
 	c.check(err)
 	deploying.FollowRules(d, "main")
 	return d

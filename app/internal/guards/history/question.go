@@ -17,7 +17,8 @@ import (
 // Question returns the query and the approvers of a gate. doc is the plan at the gate, or nil if it is not known.
 func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Document) (gating.Question, error) {
 	if a.Release != nil {
-		return a.Release.Question(g.Op, g.Name, g.Digest, ""), nil
+		release, err := AfterRevocations(ctx, *a.Release)
+		return release.Question(g.Op, g.Name, g.Digest, ""), err
 	}
 	q := gating.Query(a.Stage, a.Policy, g.Op, g.Digest)
 	q.Gate = g.Name

@@ -2,12 +2,15 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -53,4 +56,19 @@ func (r Records) revokedAfter(scope gates.Scope, position int, approval gate.Rec
 		}
 	}
 	return "", nil
+}
+
+// AfterRevocations returns the gates of a deployment without the approvals of merges that the last fetch of the
+// ledger shows as revoked. Their authors then no longer count.
+func AfterRevocations(ctx context.Context, g gating.ManualGates) (gating.ManualGates, error) {
+	if len(g.Authors.Approved) == 0 {
+		return g, nil
+	}
+	snap, err := g.Site.Ledger.Offline(ctx)
+	if err != nil {
+		return g, err
+	}
+	revoked, err := In(snap, project.LedgerPrefix(g.Member), g.Policy.Env.Name).Revocations(g.Authors.Approved, nil)
+	g.Authors.Approved = slices.DeleteFunc(slices.Clone(g.Authors.Approved), func(m record.Merge) bool { return revoked[m.Commit].By != "" })
+	return g, err
 }

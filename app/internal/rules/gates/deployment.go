@@ -15,8 +15,8 @@ type Deployment struct {
 	Carried map[string][]record.Merge
 	// Head replaces the merges of roots that carry none.
 	Head record.Merge
-	// Approved has the commits of the merges that are only added, and whose own approval is valid.
-	Approved []string
+	// Approved are the merges that are only added, and whose own approval is valid.
+	Approved []record.Merge
 	// Unreviewed are the merges that the roots have passed with an empty plan and without an approval.
 	Unreviewed []cover.Included
 	// Unknown says why the authors are not known, and what to do. No gate opens then.
@@ -44,11 +44,15 @@ func (d Deployment) Rule(roots ...string) *gate.ReviewRule {
 		s.Merges = []record.Merge{d.Head}
 	}
 	rule := s.RootsRule(nil)
-	ClearAuthors(rule.Merges, carried, func(commit string) bool { return slices.Contains(d.Approved, commit) })
+	ClearAuthors(rule.Merges, carried, d.isApproved)
 	for _, m := range d.Unreviewed {
 		if slices.ContainsFunc(roots, m.Changed) {
 			rule.Unreviewed = append(rule.Unreviewed, m)
 		}
 	}
 	return rule
+}
+
+func (d Deployment) isApproved(commit string) bool {
+	return slices.ContainsFunc(d.Approved, func(m record.Merge) bool { return m.Commit == commit })
 }

@@ -82,9 +82,14 @@ func (k asker) question(ctx context.Context, approvals history.Approvals, r requ
 		query := gate.Query{Op: r.Op, Gate: r.Name, Env: a.Policy.Env.Name, Digest: r.Digest}
 		return gating.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
 	case r.Kind == gates.Owners:
-		return a.Release.gates.Owners(r.Component, a.commit, r.Plan.Side()), nil
+		release, err := history.AfterRevocations(ctx, a.Release.gates)
+		return release.Owners(r.Component, a.commit, r.Plan.Side()), err
 	case r.Kind == gates.Component && len(r.members) == 0: // a component of a release that has nothing but gates
-		return a.Release.gates.Composition(r.step.Component, r.step.Step().Gate, a.Release.Sources[r.Component])
+		release, err := history.AfterRevocations(ctx, a.Release.gates)
+		if err != nil {
+			return gating.Question{}, err
+		}
+		return release.Composition(r.step.Component, r.step.Step().Gate, a.Release.Sources[r.Component])
 	}
 	q, err := approvals.Question(ctx, r.Gate, r.Plan.Document)
 	q.Plan = gatePlan(r.Plan)

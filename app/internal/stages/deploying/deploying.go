@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -59,7 +60,7 @@ type Deployment struct {
 	outputs *planning.Outputs
 	plans   *planning.Incremental
 	log     *auditLog
-	// gates reads the authors when the first gate is reached.
+	// gates reads the authors when the first gate is reached. Each call adds the newer rules and revocations.
 	gates func() (gating.ManualGates, error)
 }
 
@@ -192,7 +193,10 @@ func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]str
 	})
 	d.gates = func() (gating.ManualGates, error) {
 		gates, err := own()
-		return d.tip.beside(gates), err
+		if err != nil {
+			return gates, err
+		}
+		return history.AfterRevocations(ctx, d.tip.beside(gates))
 	}
 }
 

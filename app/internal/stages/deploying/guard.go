@@ -59,7 +59,11 @@ func (j *job) readLedger(ctx context.Context, forStep bool) (env rootstate.Env, 
 	if err != nil || j.passed == nil {
 		return env, rootstate.Checked(""), err
 	}
-	q := j.passed()
+	gates, err := j.gates()
+	if err != nil {
+		return env, rootstate.Checked(""), err
+	}
+	q := j.passed(gates)
 	v, err := gating.Decide(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
 	if !v.Open {
 		return env, rootstate.Checked(fmt.Sprintf("the approval at %s %s is no longer valid", q.Query.Op, q.Query.Gate)), err

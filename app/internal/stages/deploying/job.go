@@ -26,7 +26,7 @@ type job struct {
 	// it starts.
 	planned *planning.PlanSet
 	// passed returns the gate of the fan-out or of its wave, if one had to open.
-	passed func() gating.Question
+	passed func(gating.ManualGates) gating.Question
 	opened gating.GateAnswer // its answer
 	save   func() error
 

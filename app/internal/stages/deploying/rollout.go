@@ -42,7 +42,7 @@ type rollout struct {
 	composed [][]string                 // the waves, each group as one
 	refused  map[string]compose.Refusal // fallback reasons
 	// passed returns the gate that let the current wave start. It is nil if there is none.
-	passed func() gating.Question
+	passed func(gating.ManualGates) gating.Question
 	opened gating.GateAnswer // its answer
 
 	mu        sync.Mutex // guards the fields below and the run
@@ -268,8 +268,10 @@ func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	}
 	plan := r.in.Run.Plan
 	what := fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", "))
-	r.passed = func() gating.Question { return r.tip.beside(gates).Question(FanOutOp, r.in.Gate, plan.Digest, what) }
-	answer, err := r.passed().Answer(ctx)
+	r.passed = func(now gating.ManualGates) gating.Question {
+		return now.Question(FanOutOp, r.in.Gate, plan.Digest, what)
+	}
+	answer, err := r.passed(gates).Answer(ctx)
 	r.opened = answer
 	if err == nil && !answer.Approved {
 		r.result.Gate, err = &answer, r.save()

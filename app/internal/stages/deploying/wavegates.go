@@ -46,10 +46,10 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 		}
 		what := fmt.Sprintf("wave %d of %d: %s", k, len(r.in.Run.Plan.Waves), strings.Join(due, ", "))
 		side, nothing := set.Side(), set.Nothing()
-		r.passed = func() gating.Question {
-			return r.tip.beside(gates).Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
+		r.passed = func(now gating.ManualGates) gating.Question {
+			return now.Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
 		}
-		answer, err := r.passed().Answer(ctx)
+		answer, err := r.passed(gates).Answer(ctx)
 		if err != nil {
 			return false, err
 		}

@@ -114,6 +114,11 @@ func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]recor
 		return nil, err
 	}
 	idle, err = repository.ResolveIdle(ctx, r.Site, idle)
+	if !r.Release { // the plan of a release has these warnings
+		for _, m := range (rootstate.Range{}).Unreviewed(idle, slices.Sorted(maps.Keys(r.Upstream))) {
+			r.Warn(gates.UnreviewedRow(m, idle).Warning())
+		}
+	}
 	return rootstate.Range{}.Unreviewed(idle, nil), err
 }
 
@@ -290,7 +295,7 @@ func (r *deploymentReader) commitAuthors(ctx context.Context, top git.Commit) (a
 }
 
 // approved returns [gates.Deployment.Approved].
-func (r *deploymentReader) approved(ctx context.Context) (commits []string, _ error) {
+func (r *deploymentReader) approved(ctx context.Context) (merges []record.Merge, _ error) {
 	for commit, m := range r.merges {
 		if !gates.WhollyApproved(m) || slices.Contains(r.undone, commit) {
 			continue
@@ -300,8 +305,8 @@ func (r *deploymentReader) approved(ctx context.Context) (commits []string, _ er
 			return nil, err
 		}
 		if v.Open && len(v.Lacks) == 0 {
-			commits = append(commits, commit)
+			merges = append(merges, m)
 		}
 	}
-	return commits, nil
+	return merges, nil
 }
