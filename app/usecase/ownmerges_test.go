@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -74,6 +75,7 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 			e.merge(1)
 			e.edit(2, estateTF, "y = 1", "y = 2")
 			e.edit(2, rootB, "1", "2")
+			e.contains(fmt.Sprint(e.plan(2).Report.Approval.Missing), "who did not write #1")
 			e.check(e.approvePull("carol", 2))
 			e.approveAndMerge(2)
 			e.check(e.approveRoot("dave", "", e.ends(3, "11121")))
@@ -96,6 +98,28 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 			e.opensWith("21111", "bob", "carol")
 		},
 	})
+}
+
+func TestAPullRequestNamesTheOwnersThatAnEarlierMergeLacks(t *testing.T) {
+	t.Parallel()
+	e := newEstateByRoot(t, "", "b", "c")
+	e.addCodeOwners("/roots/app/text.tf @carol\n")
+	e.edit(1, "roots/app/text.tf", "text =", "other =")
+	e.edit(1, rootB, "1", "2")
+	e.mergeUnapproved(1, estateTF, "x = 1", "x = 2")
+	missing := func(number int) []gate.Need { return e.plan(number).Report.Approval.Includes[0].Missing }
+
+	e.edit(2, estateTF, "y = 1", "y = 2")
+	e.contains(fmt.Sprint(missing(2)), "app needs the approval of 1 of @carol")
+	e.edit(3, rootB, "2", "3")
+	e.edit(4, "roots/app/text.tf", "other =", "third =")
+	if otherRoot, sameOwner := missing(3), missing(4); len(otherRoot)+len(sameOwner) > 0 {
+		t.Errorf("for another root: %v; with the same owner: %v", otherRoot, sameOwner)
+	}
+
+	e.check(e.approvePull("carol", 2))
+	e.approveAndMerge(2)
+	e.opensWith("22121", "carol")
 }
 
 func TestSettingsBelongToTheOwnersOfTheirFile(t *testing.T) {

@@ -56,6 +56,9 @@ func nextLine(in Input) string {
 		next = "Review, then approve as shown below."
 	case r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && !needsApproval(in):
 		next = "Merge when ready. " + follows(in)
+		if in.awaitsEarlierOwners() {
+			next = "Have the owners named below approve the earlier merge. If you merge first, the apply waits for them."
+		}
 	}
 	if next == "" {
 		return ""

@@ -33,8 +33,19 @@ func (in Input) includes() []string {
 		if len(m.Authors) > 0 && !(cover.Included{Authors: m.Authors}).ApprovedBy(slices.Concat(a.ApprovedBy, a.Partial), quorum) {
 			lines = append(lines, in.mergeName(m)+" needs an approver of this plan who did not write it: not "+nameList(handles(m.Authors), 10)+".")
 		}
+		for _, n := range m.Missing[:min(len(m.Missing), 3)] {
+			owners := nameList(handles(in.here(n.Owners)), 10)
+			lines = append(lines, fmt.Sprintf("%s still needs %d of %s for %s", in.mergeName(m), n.Count, owners, Inline(n.Member))+ownGate)
+		}
 	}
 	return lines
+}
+
+const ownGate = ", at its own gate. Approving this plan does not replace that."
+
+// awaitsEarlierOwners reports whether the code owners of an included merge must approve before the plan can apply.
+func (in Input) awaitsEarlierOwners() bool {
+	return in.earlierOwners || slices.ContainsFunc(in.Report.Approval.Includes, func(m report.Merge) bool { return len(m.Missing) > 0 })
 }
 
 // ownMerges names the authors who may approve at a gate, but not for their own merge. It leaves out the

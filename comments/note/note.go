@@ -75,6 +75,9 @@ type Input struct {
 	whole  *report.Report // with the inherited changes
 	byJob  bool           // a later job may replace the approval
 	repair bool           // the apply has no merges
+
+	// earlierOwners is awaitsEarlierOwners for a note that is restated without its plan.
+	earlierOwners bool
 }
 
 // Asked is the plan that the gate of a round or a wave binds.

@@ -47,6 +47,7 @@ func Restate(body string, in Input) string {
 	text := strings.ReplaceAll(body, "\r\n", "\n") // as an edit in a browser leaves it
 	before, block, marked := strings.Cut(text, "\n"+in.approvalPrefix())
 	in.ApplyOnMerge = in.ApplyOnMerge || strings.Contains(block, onMerge+" -->\n") || strings.Contains(block, onMergeBefore)
+	in.earlierOwners = strings.Contains(before, ownGate+"\n")
 	open, end := in.approvalMarks()
 	_, after, ended := strings.Cut(text+"\n", "\n"+end)
 	hidden, rest, titled := strings.Cut(before, "\n### ")

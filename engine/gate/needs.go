@@ -29,7 +29,7 @@ type Need struct {
 	Idle bool `json:"idle,omitempty"`
 	// Given are the people who count so far.
 	Given []string `json:"given,omitempty"`
-	// NotBy names a merge that too many of them wrote.
+	// NotBy names a merge whose authors are not enough to meet the need.
 	NotBy string `json:"notBy,omitempty"`
 	// NoForge reports that the members of its teams could not be read.
 	NoForge bool `json:"noForge,omitempty"`

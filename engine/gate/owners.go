@@ -107,6 +107,8 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 		enough := len(given) >= max(1, n.Count)
 		if enough {
 			n.NotBy = q.wroteTooMuch(f, n, subjects)
+		} else if !n.Denied {
+			n.NotBy = n.writtenByOwner(f.Owners.Below)
 		}
 		if overridden || enough && n.NotBy == "" {
 			met = append(met, given...)

@@ -75,3 +75,15 @@ func (q Query) ownersOfOthers(f Facts, n Need, subjects []Record) []string {
 	given, _ := q.endorsements(f, n, q.endorsers(f), subjects)
 	return endorsersOf(given)
 }
+
+// writtenByOwner names the first of some merges that had a need and that one of its owners wrote, or returns "".
+// A note can then say who counts before anyone approves.
+func (n Need) writtenByOwner(merges []cover.Included) string {
+	isOwner := func(author string) bool { return Account{}.Listed(author, n.Owners) }
+	for _, m := range merges {
+		if m.Changed(n.Member) && n.isOf(m) && slices.ContainsFunc(m.Authors, isOwner) {
+			return m.Name
+		}
+	}
+	return ""
+}

@@ -81,6 +81,8 @@ type Merge struct {
 	Adopted map[string][]IdleMerge `json:"adopted,omitempty"`
 	// Needs has the keys of the owners and waivers that the commit's own plan needed. It is nil if they are not known.
 	Needs []string `json:"needs,omitzero"`
+	// OwnedInputs has, by root, the changed inputs that need other code owners than the root does.
+	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
 	// Own is nil if the merge's changes are not listed.
 	Own OwnChanges `json:"own,omitzero"`
 }

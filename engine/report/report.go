@@ -229,6 +229,8 @@ type Merge struct {
 	Invalid string `json:"invalid,omitempty"`
 	// Authors is set under the review rule, if the merge needs an approver who is not one of them.
 	Authors []string `json:"authors,omitempty"`
+	// Missing are the code owners that the merge lacks, and that the pull request above it does not ask for.
+	Missing []gate.Need `json:"missing,omitempty"`
 }
 
 // CoverStatus says whether a member may apply without an approval of its own.

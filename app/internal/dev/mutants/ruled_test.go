@@ -16,7 +16,7 @@ var ruled = []mutant{
 	{name: "dev may roll a setting back", function: "inSettings", old: "len(restored) > 0", new: "false", killers: "./app/usecase", run: "TestSettingsThatAnEarlierEnvironmentDrops"},
 	{name: "a merge approves in any environment", function: "ineligible", old: "!q.Rule.MergeApproves", new: "false", killers: "./engine/gate"},
 	{name: "a changed file needs no owner", function: "needsOf", old: "p.ChangedInputs(m.Member)", new: "nil", killers: "./engine/gate"},
-	{name: "a later merge stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Equal(asked.Owners, n.Owners)", new: "true", killers: "./app/internal/rules/rootstate"},
+	{name: "a later merge stands in for the owner of a file", function: "AsksFor", old: "slices.Equal(asked.Owners, n.Owners)", new: "true", killers: "./app/internal/rules/rootstate"},
 	{name: "an earlier gate stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Index(r.Commits, p.Commit) > at", new: "false", killers: "./app/internal/rules/rootstate"},
 	{name: "a file loses its owner unasked", function: "fileChanges", old: "hasRule(ofLaterFiles, r)", new: "true", killers: "./engine/drivers/declare"},
 	{name: "conftest's settings are no part of a policy", function: "loadConftest", old: "[]string{file}", new: `[]string{""}`, killers: "./engine/drivers/declare"},

@@ -254,6 +254,7 @@ var declared = levels{
 			"TestScenarios/a_hotfix_below_a_frozen_root/job",
 			"TestScenarios/a_revert_before_the_apply/poller",
 			// Long variants of scenarios that CI plays.
+			"TestAReplacementWithOneApprover",
 			"TestEnvironmentsChange/a_renamed_environment_takes_over_what_has_not_applied",
 			"TestEnvironmentsChange/a_reused_name_keeps_its_last_rules",
 			"TestEnvironmentsChange/an_added_environment_plans_roots_that_are_older_than_it",
@@ -333,9 +334,12 @@ var declared = levels{
 			// Variants of rules that the guard table, a scenario or another test checks in CI.
 			"TestACheckIsRenamedWithItsComponent",
 			"TestAComponentGateNeedsItsOwnApprovalAfterTheMerge",
+			"TestAFanOutNamesUnreviewedCodeBeforeAnyApproval",
 			"TestAFreezeStopsAWholeCommit",
 			"TestAGreenGateReplacesARevokedApprovalOfTheFirstWave",
 			"TestAHotfixGoesAheadOfEarlierEnvironments",
+			"TestAMergeIsRevokedDuringADeployment",
+			"TestAPullRequestNamesTheOwnersThatAnEarlierMergeLacks",
 			"TestARevertStopsAWholeApply",
 			"TestARevocationOutweighsEarlierApprovals",
 			"TestARunResumesWhenItsGuardsOpen",

@@ -47,6 +47,8 @@ var ruleScenarios = []struct {
 		later := w.propose("a", "third") // its plan shows the first change too
 		w.say(later, remark{"dba", w.line(later, "prod", "pr-2"), counted("")})
 		w.noted(later, "prod", ": approved by `dba`")
+		w.noted(later, "prod", "#1 still needs 1 of `@sec` for `a`")
+		w.noted(later, "prod", "**Next:** Have the owners named below approve")
 		w.merge(later)
 		line := w.line(p, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:12])
 		w.say(p, remark{"dba", line, counted("")})

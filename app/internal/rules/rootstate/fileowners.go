@@ -54,9 +54,7 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 			if !p.AtGate && p.Commit == c.Merge.Commit {
 				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root] != ""
 			}
-			return p.AtGate || (passed || slices.Contains(p.OnTopOf, c.Merge.Commit)) && slices.ContainsFunc(needsOf(c.Root, p.ChangedInputs(name)), func(asked gate.Need) bool {
-				return asked.Count >= n.Count && slices.Equal(asked.Owners, n.Owners)
-			})
+			return p.AtGate || (passed || slices.Contains(p.OnTopOf, c.Merge.Commit)) && AsksFor(needsOf(c.Root, p.ChangedInputs(name)), n)
 		}
 		if slices.ContainsFunc(plans, met) {
 			continue
@@ -69,6 +67,11 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 			}
 		}
 	}
+}
+
+// AsksFor reports whether one of some needs asks for as many of the same owners as n does.
+func AsksFor(needs []gate.Need, n gate.Need) bool {
+	return slices.ContainsFunc(needs, func(asked gate.Need) bool { return asked.Count >= n.Count && slices.Equal(asked.Owners, n.Owners) })
 }
 
 // nameAt returns the name that a root had at a commit of the range.

@@ -57,6 +57,7 @@ func renamed(m record.Merge, name func(string) string) record.Merge {
 	m.Changed, m.Reviewed = renameAll(m.Changed, name), renameAll(m.Reviewed, name)
 	m.Sources, m.ApprovedSources, m.SameCode = renameKeys(m.Sources, name), renameKeys(m.ApprovedSources, name), renameKeys(m.SameCode, name)
 	m.Adopted = renameKeys(m.Adopted, name)
+	m.OwnedInputs = renameKeys(m.OwnedInputs, name)
 	if m.Own != nil {
 		m.Own = renameKeys(m.Own, name)
 	}
@@ -70,7 +71,7 @@ func renameAll(roots []string, name func(string) string) (names []string) {
 	return names
 }
 
-func renameKeys[V string | record.SameCode | map[string]string | []record.IdleMerge](byRoot map[string]V, name func(string) string) map[string]V {
+func renameKeys[V string | []string | record.SameCode | map[string]string | []record.IdleMerge](byRoot map[string]V, name func(string) string) map[string]V {
 	byName := make(map[string]V, len(byRoot))
 	for root, v := range byRoot {
 		byName[name(root)] = v

@@ -74,14 +74,20 @@ func (r *recording) addAdopted(ctx context.Context, snap *ledger.Snapshot, m *re
 
 // addNeeds lists the owners and waivers that a commit's plan needs, so that later gates ask no others about it.
 func (r *recording) addNeeds(ctx context.Context, snap *ledger.Snapshot, m *record.Merge, d draftRecord) error {
-	if !r.policy.ReviewRules || d.plan.Document == nil || d.plan.Status == string(report.PlanFailed) {
+	if d.plan.Document == nil || d.plan.Status == string(report.PlanFailed) {
+		return nil
+	}
+	plan := d.plan.gatePlan()
+	hasCodeOwners := func(root string) bool { return len(plan.ChangedInputs(root)) > 0 }
+	if !r.policy.ReviewRules && !slices.ContainsFunc(gates.MembersOf(plan.Doc), hasCodeOwners) {
 		return nil
 	}
 	who := r.question(d).Who
 	repository.SetPlanned(who, func() (string, error) { return m.Commit, nil })
 	rules, _, err := repository.OwnerRules(ctx, who, snap, m.Member)
-	if len(rules) > 0 {
-		m.Needs = gate.NeedKeys(d.plan.gatePlan().Needs(rules))
+	m.OwnedInputs = gates.OwnedInputs(plan, rules)
+	if r.policy.ReviewRules && len(rules) > 0 {
+		m.Needs = gate.NeedKeys(plan.Needs(rules))
 	}
 	return err
 }

@@ -83,9 +83,28 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 			unapproved = append(unapproved, in...)
 			row.Authors = gates.AuthorsRule(in[0].Authors).Authors
 		}
+		row.Missing, err = q.unaskedOwners(ctx, snap, base, named, row.Approved != nil)
+		if err != nil {
+			return nil, nil, err
+		}
 		rows = append(rows, row)
 	}
 	return rows, unapproved, nil
+}
+
+// unaskedOwners returns [report.Merge.Missing] for an included merge, given whether its approval is valid.
+func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, m record.Merge, valid bool) (needs []gate.Need, _ error) {
+	unapproved := gates.Unapproved(m, valid)
+	if q.Who == nil || len(m.OwnedInputs) == 0 || len(unapproved) == 0 {
+		return nil, nil
+	}
+	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Member)
+	for _, root := range gates.Running(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
+		if unapproved[0].Changed(root) && !base.HasApplied(root, m.Commit) {
+			needs = append(needs, gates.UnaskedOwners(q.Plan.gatePlan(), rules, root, m.OwnedInputs[root])...)
+		}
+	}
+	return needs, err
 }
 
 // unreviewed is included for the unapproved merges that a member has passed or adopts, and for those without a record.
