@@ -2,8 +2,10 @@ package terraform
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -11,8 +13,9 @@ import (
 // promptFile declares a variable without a value while a lock is being taken. The answer "exit" is not a
 // valid list, so the plan that asks for it ends before it runs anything.
 const (
-	promptFile = "chant_hold.tf"
-	promptText = "variable \"chant_hold\" {\n  type = list(string)\n}\n"
+	promptVariable = "chant_hold"
+	promptFile     = promptVariable + ".tf"
+	promptText     = "variable \"" + promptVariable + "\" {\n  type = list(string)\n}\n"
 )
 
 // holdsByPrompt reports whether the console may take no lock, as in Terraform 1.15. It is known to in 1.11.
@@ -22,7 +25,7 @@ func (w *workdir) holdsByPrompt() bool { return w.since("terraform", 12) }
 // asks for a variable.
 func (w *workdir) holdCall() ([]string, error) {
 	if w.holdsByPrompt() {
-		args := append([]string{"plan", "-no-color", "-input=true", "-lock=true", "-refresh=false"}, w.earlyVars...)
+		args := slices.Concat([]string{"plan", "-no-color", "-input=true", "-lock=true", "-refresh=false"}, w.earlyVars, w.placeholders())
 		return args, replaceFile(w.tree, filepath.Join(w.rel, promptFile), []byte(promptText))
 	}
 	args := []string{"console", "-no-color"}
@@ -33,6 +36,17 @@ func (w *workdir) holdCall() ([]string, error) {
 	return args, err
 }
 
+// placeholders gives every other variable a value, so that the plan asks only once. Terraform can fail to read its
+// input for a prompt that directly follows another, and would then hold the lock forever.
+func (w *workdir) placeholders() (flags []string) {
+	for _, name := range slices.Sorted(maps.Keys(w.config.Variables)) {
+		if name != promptVariable && !slices.Contains(w.config.Const, name) { // the others are never evaluated
+			flags = append(flags, "-var="+name+"=null")
+		}
+	}
+	return flags
+}
+
 // holdFiller is input that the command reads without ending.
 func (w *workdir) holdFiller() string {
 	if w.holdsByPrompt() {
@@ -41,8 +55,8 @@ func (w *workdir) holdFiller() string {
 	return "\n"
 }
 
-// sayExit answers until the pipe is closed at either end. A plan asks for every variable without a value,
-// and drops what it has read ahead after each.
+// sayExit answers until the pipe is closed at either end. A plan that an earlier release started may ask
+// several times, and drops what it has read ahead after each answer.
 func sayExit(pipe *os.File) {
 	for {
 		if _, err := pipe.WriteString("exit\n"); err != nil && !errors.Is(err, syscall.EAGAIN) {
