@@ -202,7 +202,7 @@ func (in Input) whyNobody() string {
 	switch {
 	case !a.tooFew(nil):
 	case in.repair:
-		return only + ", and whoever asked for this repair cannot. Have someone with write permission who is not an approver ask for it."
+		return only + ", and nobody can approve their own request. Ask a colleague to post the same command. They need write permission, and must not be an approver."
 	case in.Report.Green != nil:
 		return only + ", and authors cannot. " + addOne + ". " + report.WithoutOutsider
 	default:

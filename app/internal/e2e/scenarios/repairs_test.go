@@ -113,7 +113,7 @@ func TestAReplacementWithOneApprover(t *testing.T) {
 		p := w.open(w.forge.User("bob"), "docs", map[string]string{"README.md": "text"})
 		const replace = "chant replace prod a terraform_data.service"
 		w.say(p, remark{"alice", replace, counted("Queued")})
-		w.repaired(p, 1, "who is not an approver ask for it")
+		w.repaired(p, 1, "Ask a colleague to post the same command")
 		w.say(p, remark{"bob", replace, counted("Queued")})
 		line := w.repaired(p, 2, "1 to replace")
 		w.say(p, remark{"bob", line, refused("not among them")}, remark{"alice", line, counted("")})
