@@ -21,11 +21,14 @@ type binary struct {
 	flags     []string
 }
 
-// build compiles the tests of a package into dir. overlay may be empty.
-func build(ctx context.Context, pkg string, slow bool, overlay, dir string) (binary, error) {
+// build compiles the tests of a package into dir. on is the variable that turns a mutant on, or empty.
+func build(ctx context.Context, pkg string, slow bool, overlay, on, dir string) (binary, error) {
 	b := binary{pkg: pkg, file: filepath.Join(dir, filepath.Base(pkg)+".test")}
-	// Compiling the mutant and its importers takes longer than most killers, so it is not optimised.
-	args := []string{"test", "-c", "-o", b.file, "-overlay=" + overlay, "-vet=off", "-ldflags=-s -w", "-gcflags=./...=-N -l -dwarf=false"}
+	link := "-ldflags=-s -w"
+	if on != "" {
+		link += " -X " + on + "=on"
+	}
+	args := []string{"test", "-c", "-o", b.file, "-overlay=" + overlay, "-vet=off", link}
 	if slow {
 		args = append(args, "-tags=e2e")
 	}

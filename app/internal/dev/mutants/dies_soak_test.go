@@ -3,12 +3,11 @@
 package mutants
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -25,12 +24,19 @@ func TestMain(m *testing.M) {
 
 func TestEveryMutantDies(t *testing.T) {
 	t.Parallel()
-	j := &judge{t: t}
-	for _, m := range selected(t, os.Getenv) {
+	chosen := selected(t, os.Getenv)
+	// With all mutants in the overlay, every selection uses the same cached packages.
+	all := mutants()
+	var mutations []mutation
+	for _, m := range all {
+		mutations = append(mutations, m.mutate(t))
+	}
+	code := writeOverlay(t, mutations)
+	j := &judge{t: t, overlay: code.file}
+	for _, m := range chosen {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
-			path, text := m.mutate(t)
-			killer, err := j.killer(m, overlay(t, path, text))
+			killer, err := j.killer(m, code.switches[slices.Index(all, m)], t.TempDir())
 			if err != nil {
 				t.Fatalf("%q became %q: %v", m.old, m.new, err)
 			}
@@ -38,29 +44,4 @@ func TestEveryMutantDies(t *testing.T) {
 			t.Log("killed by", killer)
 		})
 	}
-}
-
-// overlay has the toolchain read text in place of a file.
-func overlay(t *testing.T, path, text string) string {
-	t.Helper()
-	file, err := filepath.Abs(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	broken := filepath.Join(dir, "broken.go")
-	replace, err := json.Marshal(map[string]map[string]string{"Replace": {file: broken}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	for path, data := range map[string][]byte{
-		broken:  []byte(text),
-		overlay: replace,
-	} {
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return overlay
 }

@@ -1,5 +1,5 @@
 // Package mutants breaks one safety rule at a time and expects a test to fail. The compiler
-// reads the broken file from an overlay, so the tree is not changed.
+// reads all mutants from an overlay, so the tree is not changed, and the linker turns one on.
 //
 // A mutant dies if a test that it names fails twice with it and passes without it.
 // make quick checks that each mutant still finds its code, and make soak-mutants runs them.

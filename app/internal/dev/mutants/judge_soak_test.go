@@ -5,7 +5,6 @@ package mutants
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,18 +20,24 @@ var (
 	errFlaky    = errors.New("it failed only once with the mutant")
 )
 
-// judge decides whether mutants die. They share its builds and runs of the unchanged code.
+// judge decides whether mutants die. They share its builds and runs without a mutant.
 type judge struct {
-	t      *testing.T
-	builds memo[binary]
-	runs   memo[result]
+	t         *testing.T
+	overlay   string
+	compiling sync.Mutex // two go commands would compile the same packages twice
+	builds    memo[binary]
+	runs      memo[result]
 }
 
-// killer returns a test that the mutant names, that fails twice with the overlay, and that passes
+// killer returns a test that the mutant names, that fails twice with the mutant, and that passes
 // without it. A failed build, a hang or a crash outside a test is no kill.
-func (j *judge) killer(m mutant, overlay string) (string, error) {
+func (j *judge) killer(m mutant, on, dir string) (string, error) {
 	for pkg := range strings.FieldsSeq(m.killers) {
-		mutated, err := build(j.t.Context(), pkg, m.slow, overlay, filepath.Dir(overlay))
+		unchanged, err := j.unchanged(pkg, m.slow)
+		if err != nil {
+			return "", err
+		}
+		mutated, err := build(j.t.Context(), pkg, m.slow, j.overlay, on, dir)
 		if err != nil {
 			return "", err
 		}
@@ -40,15 +45,23 @@ func (j *judge) killer(m mutant, overlay string) (string, error) {
 		if first.err == nil {
 			continue
 		}
-		test, err := j.confirm(m, mutated, first)
+		test, err := j.confirm(m, unchanged, mutated, first)
 		return pkg + " " + test, err
 	}
 	return "", errSurvives
 }
 
+func (j *judge) unchanged(pkg string, slow bool) (binary, error) {
+	return j.builds.get(fmt.Sprint(pkg, slow), func() (binary, error) {
+		j.compiling.Lock()
+		defer j.compiling.Unlock()
+		return build(j.t.Context(), pkg, slow, j.overlay, "", j.t.TempDir())
+	})
+}
+
 var rapidSeed = regexp.MustCompile(`-rapid\.seed=\d+`)
 
-func (j *judge) confirm(m mutant, mutated binary, first result) (string, error) {
+func (j *judge) confirm(m mutant, unchanged, mutated binary, first result) (string, error) {
 	named := len(strings.Split(m.run, "/"))
 	// A subtest ends before its parent, so this is the narrowest test that failed.
 	i := slices.IndexFunc(first.failed, func(test string) bool { return len(strings.Split(test, "/")) >= named })
@@ -56,12 +69,6 @@ func (j *judge) confirm(m mutant, mutated binary, first result) (string, error) 
 		return "", fmt.Errorf("%w: %w\n%s", errNoTest, first.err, first.output[""])
 	}
 	seed := rapidSeed.FindAllString(string(first.output[first.failed[i]]), 1)
-	unchanged, err := j.builds.get(fmt.Sprint(mutated.pkg, m.slow), func() (binary, error) {
-		return build(j.t.Context(), mutated.pkg, m.slow, "", j.t.TempDir())
-	})
-	if err != nil {
-		return "", err
-	}
 	// A subtest that needs its siblings can only run with its parent.
 	for path := strings.Split(first.failed[i], "/"); ; path = path[:len(path)-1] {
 		test, only := strings.Join(path, "/"), exactly(path)

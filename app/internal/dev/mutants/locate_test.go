@@ -15,10 +15,21 @@ import (
 	"testing"
 )
 
-// function is the position of one function in the source of its file.
+// function is one function or variable in the source of its file.
 type function struct {
 	path, source string
-	start, end   int
+	node         ast.Node
+}
+
+// offset returns the index of pos in its source. Each file is the first of its own file set.
+func offset(pos token.Pos) int { return int(pos) - 1 }
+
+func (f function) textOf(n ast.Node) string { return f.source[offset(n.Pos()):offset(n.End())] }
+
+// mutation is a function and the text that replaces it.
+type mutation struct {
+	function
+	text string
 }
 
 // functions indexes the product's functions, methods and package variables by name.
@@ -57,32 +68,40 @@ func addFunctions(index map[string][]function, path string) error {
 		default:
 			return true
 		}
-		index[name] = append(index[name], function{path, text, int(n.Pos() - file.FileStart), int(n.End() - file.FileStart)})
+		index[name] = append(index[name], function{path, text, n})
 		return false
 	})
 	return nil
 }
 
-// mutate returns the file that has the mutant's code, and its text with that code replaced.
-func (m mutant) mutate(t *testing.T) (path, text string) {
+// mutate applies the mutant to the product's code.
+func (m mutant) mutate(t *testing.T) mutation {
 	t.Helper()
 	index, err := functions()
 	if err != nil {
 		t.Fatal(err)
 	}
+	return m.mutateIn(t, index)
+}
+
+func (m mutant) mutateIn(t *testing.T, index map[string][]function) mutation {
+	t.Helper()
 	code := regexp.MustCompile(strings.Join(strings.Fields(regexp.QuoteMeta(m.old)), `(?:\s|//.*\n)+`))
-	var found []string
+	var paths []string
+	var found mutation
 	for _, f := range index[m.function] {
-		for _, at := range code.FindAllStringIndex(f.source[f.start:f.end], -1) {
-			found = append(found, f.path)
-			text = f.source[:f.start+at[0]] + strings.TrimSpace(m.new) + f.source[f.start+at[1]:]
+		text := f.textOf(f.node)
+		for _, at := range code.FindAllStringIndex(text, -1) {
+			paths = append(paths, f.path)
+			found = mutation{f, text[:at[0]] + strings.TrimSpace(m.new) + text[at[1]:]}
 		}
 	}
-	if len(found) != 1 {
-		t.Fatalf("%q must occur once in %s; found in %q", m.old, m.function, found)
+	if len(paths) != 1 {
+		t.Fatalf("%q must occur once in %s; found in %q", m.old, m.function, paths)
 	}
-	if _, err := parser.ParseFile(token.NewFileSet(), found[0], text, parser.SkipObjectResolution); err != nil {
+	file := found.source[:offset(found.node.Pos())] + found.text + found.source[offset(found.node.End()):]
+	if _, err := parser.ParseFile(token.NewFileSet(), found.path, file, parser.SkipObjectResolution); err != nil {
 		t.Fatalf("the mutant is not valid Go: %v", err)
 	}
-	return found[0], text
+	return found
 }

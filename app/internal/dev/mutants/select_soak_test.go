@@ -17,7 +17,7 @@ func selected(t *testing.T, getenv func(string) string) []mutant {
 	all := mutants()
 	if dirs := strings.Fields(getenv("MUTANTS_IN")); len(dirs) > 0 {
 		all = slices.DeleteFunc(all, func(m mutant) bool {
-			file, _ := m.mutate(t)
+			file := m.mutate(t).path
 			return !slices.ContainsFunc(dirs, func(dir string) bool {
 				return strings.HasPrefix(file+"/", filepath.Join(root, strings.TrimSuffix(dir, "..."))+"/")
 			})
@@ -29,7 +29,7 @@ func selected(t *testing.T, getenv func(string) string) []mutant {
 	if commit := getenv("MUTANTS_SINCE"); commit != "" {
 		changed := changedPackages(t, commit)
 		all = slices.DeleteFunc(all, func(m mutant) bool {
-			file, _ := m.mutate(t)
+			file := m.mutate(t).path
 			return !changed[filepath.Dir(file)] && !slices.ContainsFunc(strings.Fields(m.killers), func(pkg string) bool {
 				return changed[filepath.Join(root, pkg)]
 			})

@@ -37,3 +37,5 @@ func TestCrashes(*testing.T) {
 func TestAlwaysFails(t *testing.T) { failIf(t, true) }
 
 func TestFailsOnce(t *testing.T) { failIf(t, mutated && os.Mkdir(os.Args[0]+".failed", 0o700) == nil) }
+
+func TestSum(t *testing.T) { failIf(t, sum("", 1, 2, 3) != 6) }
