@@ -96,6 +96,10 @@ func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, bran
 		}
 		errs = append(errs, err)
 	}
+	// Earlier merges must be updated even if no apply starts.
+	if queue, can := r.Queue.(UnappliedRaiser); can && greentag.DecidesForEarlier(judged) {
+		errs = append(errs, queue.RaiseUnapplied(ctx, client.Repo))
+	}
 	if slices.ContainsFunc(judged, func(j greentag.Judged) bool { return j.Tag != nil }) {
 		errs = append(errs, r.raise(ctx, client.Repo, BranchOf(branch)))
 	}
