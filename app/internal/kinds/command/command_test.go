@@ -49,3 +49,10 @@ func TestRun(t *testing.T) {
 		})
 	}
 }
+
+func TestAHostWithoutASandboxRunsNoCommand(t *testing.T) {
+	t.Parallel()
+	if err := Run(t.Context(), kinds.Runtime{}, Call{}, nil); err == nil || !strings.Contains(err.Error(), "needs a sandbox") {
+		t.Errorf("got %v", err)
+	}
+}
