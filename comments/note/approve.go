@@ -148,13 +148,13 @@ func (in Input) toApprove(what string, line report.Line) string {
 		if _, hash, given := strings.Cut(in.Ask.SignFlags, " --sources "); given {
 			line.Sources = hash
 		}
-		return "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + who + then + "\n" + in.needsList(line.Command())
+		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + who + then + "\n" + in.needsList(line.Command())
 	}
 	how := "comment"
 	if in.Ask.Review && in.Report.Stage == report.Plan {
 		how = "first give an approving review, then comment"
 	}
-	comment := "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n"
+	comment := in.alsoApproved(line) + "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n"
 	if in.ByReview {
 		return who + then + "\n" + in.needsList(line.Comment()) + "\n<details><summary>Approve by comment</summary>\n\n" + comment + "</details>\n\n"
 	}

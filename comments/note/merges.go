@@ -41,6 +41,15 @@ func (in Input) includes() []string {
 	return lines
 }
 
+// alsoApproved is a paragraph that names the other merges that a line approves, or "".
+func (in Input) alsoApproved(line report.Line) string {
+	merges := in.Story.AlsoApproved[line.Gate]
+	if len(merges) == 0 {
+		return ""
+	}
+	return "Approving this plan also approves the code of " + in.mergeList(merges) + ". Read that code first, because a plan does not show every edit.\n\n"
+}
+
 const ownGate = ", at its own gate. Approving this plan does not replace that."
 
 // awaitsEarlierOwners reports whether the code owners of an included merge must approve before the plan can apply.

@@ -26,6 +26,8 @@ type Story struct {
 	// waits for nothing else.
 	Blockers    []Blocker
 	OnlyBlocked bool
+	// AlsoApproved has, for each gate, the other merges that lack an approval and would get one there.
+	AlsoApproved map[string][]report.Merge
 	// Settled are own changes that the report lacks.
 	Settled []Settled
 	// Merged is set after the merge, and Final once the note will not change again.

@@ -129,3 +129,25 @@ func TestAGateMentionsWhoCanOpenIt(t *testing.T) {
 		}
 	}
 }
+
+func TestALineNamesTheOtherMergesThatItApproves(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*Input){
+		"the whole plan": func(*Input) {},
+		"a signed line":  func(in *Input) { in.Ask.SignFlags = " --sign" },
+		"the gate of roots": func(in *Input) {
+			in.Report.Status = report.Waiting
+			in.Report.Rounds = []report.Round{{Gate: in.Report.Gate, Digest: in.Report.Digest, Roots: true, Status: report.WaveWaiting}}
+		},
+	} {
+		in := greenApply(t)
+		in.Story = Story{Merged: true, AlsoApproved: map[string][]report.Merge{in.Report.Gate: {{PR: new(77)}}, "another": {{PR: new(88)}}}}
+		change(&in)
+		for _, body := range []string{Render(in, 65_536), Short(in, 2000)} {
+			above, _, found := strings.Cut(body, "chant approve")
+			if !found || !strings.Contains(above, "also approves the code of #77") || strings.Contains(body, "#88") {
+				t.Errorf("%s: the note is\n%s", name, body)
+			}
+		}
+	}
+}

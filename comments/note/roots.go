@@ -177,7 +177,7 @@ func rootsBlock(in Input) string {
 	start := b.Len()
 	for i, gate := range each {
 		if !all.Roots && b.Len()-start <= room {
-			b.WriteString(in.askedPlan(gate.Line()))
+			b.WriteString(in.askedPlan(gate.Line()) + in.alsoApproved(gate.Line()))
 		}
 		if b.Len()-start > room {
 			fmt.Fprintf(&b, "The lines of %s more are on the run page and in the report.\n\n", plural(len(each)-i, "root"))

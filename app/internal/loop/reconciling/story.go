@@ -105,6 +105,10 @@ func readPast(ctx context.Context, client *repository.Client, at place, m record
 
 func noteStory(s story.Story) note.Story {
 	told := note.Story{Inherited: inheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
+	told.AlsoApproved = map[string][]report.Merge{}
+	for name, merges := range s.AlsoApproved {
+		told.AlsoApproved[name] = mergeRows(merges)
+	}
 	for _, b := range s.Blockers {
 		told.Blockers = append(told.Blockers, note.Blocker{Root: b.Root, Merges: mergeRows(b.Merges), Stop: b.Stop})
 	}

@@ -39,6 +39,8 @@ type Story struct {
 	Blockers []Blocker
 	// OnlyBlocked reports that no own root has a reason of its own to wait.
 	OnlyBlocked bool
+	// AlsoApproved has, for each gate, the other merges that lack an approval and would get one there.
+	AlsoApproved map[string][]record.Merge
 }
 
 // Blocker is another merge's root that keeps a pull request from applying.
@@ -241,6 +243,7 @@ func (t teller) unfinished(left []report.Member) Story {
 	}
 	r := &s.Report
 	r.Rounds = roundsOf(r.Rounds, lists.Union(slices.DeleteFunc(names(r.Members), t.others.HasRoot), s.Gated))
+	s.AlsoApproved = t.alsoApproved(*r)
 	if r.Green != nil {
 		r.Green = new(*r.Green)
 		r.Green.Hotfixes = slices.DeleteFunc(slices.Clone(r.Green.Hotfixes), func(h report.Hotfix) bool {

@@ -1,0 +1,43 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// alsoApproved returns [Story.AlsoApproved]. The plan's changes do not name all of those merges,
+// because an edit such as that of a provisioner changes no resource.
+func (t teller) alsoApproved(r report.Report) map[string][]record.Merge {
+	all := t.unapprovedIn(names(r.Members))
+	byGate := map[string][]record.Merge{r.Gate: all}
+	for _, wave := range r.Waves {
+		byGate[wave.Gate] = all
+	}
+	for _, round := range r.Rounds {
+		var roots []string
+		for _, m := range round.Members {
+			roots = append(roots, m.Member)
+		}
+		byGate[round.Gate] = t.unapprovedIn(roots)
+	}
+	return byGate
+}
+
+// unapprovedIn returns the other merges that some roots carry without a valid approval.
+func (t teller) unapprovedIn(roots []string) (merges []record.Merge) {
+	for _, m := range t.run.Merges {
+		if len(gates.Unapproved(m, t.isApproved(m))) > 0 && t.run.Carries(m, roots...) {
+			merges = append(merges, m)
+		}
+	}
+	return t.without(merges)
+}
+
+// isApproved reports whether the run found the approval of a merge still valid.
+func (t teller) isApproved(m record.Merge) bool {
+	green := t.run.Report.Green
+	return green != nil && slices.ContainsFunc(green.Merges, func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil })
+}
