@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -95,4 +98,41 @@ func TestACheckIsRenamedWithItsComponent(t *testing.T) {
 	if got := e.merge(1).Renamed; len(got) != 1 || got["b-verify"] != "bb-verify" {
 		e.t.Errorf("the record has %v", got)
 	}
+}
+
+// withCommands lets an estate run command steps.
+type withCommands struct {
+	stage.Drivers
+	sandbox exec.Wall
+}
+
+func (d withCommands) Runtime(stage.CredentialKind) kinds.Runtime {
+	return kinds.Runtime{Sandbox: d.sandbox}
+}
+
+func TestProdWaitsForARenamedCheck(t *testing.T) {
+	t.Parallel()
+	const file, check = "b.component.json", `"verify":[{"phase":"Check","steps":[{"kind":"command","run":"true"}]}],`
+	rename := func(e *estate) {
+		e.push(file, `"name"`, check+`"name"`)
+		e.mergeForBoth(1, "1", "2")
+		e.mergeUnapproved(2, file, `"name":"b"`, `"name":"bb"`)
+	}
+	runInOrder(t, []string{"root"}, map[string]func(*estate){
+		"and needs no new approval": func(e *estate) {
+			sandbox, err := exec.DetectWall(e.t.Context(), "none")
+			e.check(err)
+			e.Drivers = withCommands{e.Drivers, sandbox}
+			rename(e)
+			e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
+			e.shipToDev()
+			e.anHourLater()
+			e.ends(0, "11122")
+		},
+		"unless it is then removed": func(e *estate) {
+			rename(e)
+			e.mergeUnapproved(3, file, check, "")
+			e.contains(e.ends(3, "11111").Report.Message, "#3 removed b-verify in dev")
+		},
+	})
 }

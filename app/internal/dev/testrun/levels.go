@@ -349,6 +349,7 @@ var declared = levels{
 			"TestApproveWithoutReport",
 			"TestFirstRecordingLosesNoMerge",
 			"TestJobsReadComments",
+			"TestProdWaitsForARenamedCheck",
 			"TestReplacements",
 			"TestRevertsDuringARun",
 			"TestRulesThatChangeDuringARun",

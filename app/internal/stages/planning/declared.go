@@ -55,6 +55,8 @@ func (d Declared) Lost(ctx context.Context, env, member, from, to string) (lost,
 	}
 	if before.roots[member] != nil {
 		member = cmp.Or(after.rootWith(member, before.stateOf(member)), member)
+	} else if _, found := after.member(member); !found {
+		member = cmp.Or(after.renamedSince(before)[member], member)
 	}
 	_, has := after.enabled(env, member)
 	return !has, ref.Step().IsCommand(), nil
