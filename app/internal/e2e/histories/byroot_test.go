@@ -60,9 +60,12 @@ func (j *judge) separately(o outcome) *fault {
 	return nil
 }
 
-// isAwaited reports whether a plan at an apply's gate has a root that the last job left behind.
+// isAwaited reports whether a plan at an apply's gate has a root or a check that the last job left behind.
 func (j *judge) isAwaited(s showing) bool {
-	return s.pull == nil && s.path == greenApply && slices.ContainsFunc(roots, func(root string) bool {
+	if s.pull != nil || s.path != greenApply {
+		return false
+	}
+	return s.env == dev && j.checkDue || slices.ContainsFunc(roots, func(root string) bool {
 		_, shown := s.plans[root]
 		return shown && (j.jobs[s.env].ran == 0 || j.behind[root])
 	})

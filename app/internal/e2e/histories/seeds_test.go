@@ -33,6 +33,8 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 		"root held by another root's author": 1798618677,
 		"another's rename in a plan":         1798679975,
 		"trial disabled before the merge":    1798679897,
+		"failed check renamed":               5138,
+		"approval of a failed check":         5048,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
