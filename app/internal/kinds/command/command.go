@@ -38,7 +38,7 @@ type Call struct {
 // Run returns an *engine.Told if the command fails.
 func Run(ctx context.Context, rt kinds.Runtime, c Call, sink engine.Sink) error {
 	if rt.Sandbox == nil {
-		return errors.New("a command step needs a sandbox, and this program configured none; use the chant command or server")
+		return engine.Tell(errors.New("a command step needs a sandbox, and this program configured none; use the chant command or server"))
 	}
 	scratch, err := os.MkdirTemp("", "chant-command-")
 	if err != nil {
