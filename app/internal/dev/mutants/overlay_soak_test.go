@@ -84,7 +84,6 @@ func (m mutation) behind(name string) []insertion {
 	}
 }
 
-
 // arguments passes a function's parameters on, with zero values for those that have no name.
 func (f function) arguments(params *ast.FieldList) []string {
 	var args []string
