@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
@@ -110,6 +111,12 @@ func (d withCommands) Runtime(stage.CredentialKind) kinds.Runtime {
 	return kinds.Runtime{Sandbox: d.sandbox}
 }
 
+func (e *estate) allowCommands() {
+	sandbox, err := exec.DetectWall(e.t.Context(), "none")
+	e.check(err)
+	e.Drivers = withCommands{e.Drivers, sandbox}
+}
+
 func TestProdWaitsForARenamedCheck(t *testing.T) {
 	t.Parallel()
 	const file, check = "b.component.json", `"verify":[{"phase":"Check","steps":[{"kind":"command","run":"true"}]}],`
@@ -120,14 +127,25 @@ func TestProdWaitsForARenamedCheck(t *testing.T) {
 	}
 	runInOrder(t, []string{"root"}, map[string]func(*estate){
 		"and needs no new approval": func(e *estate) {
-			sandbox, err := exec.DetectWall(e.t.Context(), "none")
-			e.check(err)
-			e.Drivers = withCommands{e.Drivers, sandbox}
+			e.allowCommands()
 			rename(e)
 			e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
 			e.shipToDev()
 			e.anHourLater()
 			e.ends(0, "11122")
+		},
+		"that fails after its root has applied": func(e *estate) {
+			e.allowCommands()
+			e.push(file, `"name"`, strings.Replace(check, "true", "false", 1)+`"name"`)
+			e.mergeForBoth(1, "1", "2")
+			e.check(e.approveAs("alice", e.applyIn("dev", report.Refused)))
+			e.applyIn("dev", report.Failed)
+			e.mergeUnapproved(2, file, `"name":"b"`, `"name":"bb"`)
+			e.contains(e.ends(3, "11121").Report.Message, "c waits for dev")
+			e.check(e.approveAs("alice", e.applyIn("dev", report.Refused)))
+			e.applyIn("dev", report.Failed)
+			e.anHourLater()
+			e.contains(e.ends(3, "11121").Report.Message, "c waits for dev")
 		},
 		"unless it is then removed": func(e *estate) {
 			rename(e)
