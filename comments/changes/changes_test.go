@@ -2,6 +2,7 @@ package changes
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,15 +36,16 @@ func TestOneChangedLineOfAYAMLListIsTheOnlyLineShownChanged(t *testing.T) {
 	before := digest.StringOf("rules:\n- a\n- b\n- c\n- d\n- e\n- f\n- g\n- h\n")
 	after := digest.StringOf("rules:\n- a\n- b\n- c\n- d\n- E\n- f\n- g\n- h\n")
 	got := text(Attribute(changeset.Attribute{Path: "content", Before: before, After: after}))
-	want := `  content:
-      … 3 unchanged lines
-      - c
-      - d
--     - e
-+     - E
-      - f
-      - g
-      - h
+	want := `  content: <<-EOT
+    … 3 unchanged lines
+    - c
+    - d
+-   - e
++   - E
+    - f
+    - g
+    - h
+  EOT
 `
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -77,7 +79,7 @@ func TestEachKindOfAttributeReads(t *testing.T) {
 		"unknown":   {changeset.Attribute{Path: "arn", Before: value(t, `"a"`), Unknown: true}, "- arn: \"a\"\n+ arn: (known after apply)\n"},
 		"sensitive": {changeset.Attribute{Path: "x", Sensitive: true}, "! x: (sensitive value)\n"},
 		"named":     {changeset.Attribute{Path: "db_password", After: value(t, `"hunter2"`)}, "! db_password: (redacted)\n"},
-		"nested":    {changeset.Attribute{Path: "env", After: value(t, `[{"name":"DB_PASSWORD","value":"hunter2"},{"apiKey":"hunter2"}]`)}, "  env:\n+     [\n+       {\n+         \"name\": \"DB_PASSWORD\",\n+         \"value\": \"(redacted)\",\n+       },\n+       {\n+         \"apiKey\": \"(redacted)\",\n+       },\n+     ]\n"},
+		"nested":    {changeset.Attribute{Path: "env", After: value(t, `[{"name":"DB_PASSWORD","value":"hunter2"},{"apiKey":"hunter2"}]`)}, "+ env: [\n+   {\"name\": \"DB_PASSWORD\", \"value\": \"(redacted)\"}\n+   {\"apiKey\": \"(redacted)\"}\n+ ]\n"},
 		"short":     {changeset.Attribute{Path: "m", After: value(t, `{"token":"hunter2"}`)}, "+ m: {\"token\": \"(redacted)\"}\n"},
 	} {
 		if diff := cmp.Diff(c.want, text(Attribute(c.a))); diff != "" {
@@ -91,22 +93,18 @@ func TestADifferenceLeadsFromOneTextToTheOther(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		side := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b", "c", "- x"}), 0, 12)
 		before, after := side.Draw(t, "before"), side.Draw(t, "after")
-		var gone, come, kept []string
-		for _, l := range middle(before, after) {
-			switch l.Op {
-			case Removed:
-				gone = append(gone, l.Text)
-			case Added:
-				come = append(come, l.Text)
-			default:
-				kept = append(kept, l.Text)
+		var was, is []string
+		edits := matchItems(lineNodes(before, before), lineNodes(after, after))
+		for _, e := range edits {
+			if e.before != nil {
+				was = append(was, e.before.text)
+			}
+			if e.after != nil {
+				is = append(is, e.after.text)
 			}
 		}
-		if len(gone)+len(kept) != len(before) || len(come)+len(kept) != len(after) {
-			t.Fatalf("%v to %v: -%v +%v =%v", before, after, gone, come, kept)
-		}
-		if len(before) == len(after) && cmp.Equal(before, after) && len(gone) > 0 {
-			t.Fatalf("equal texts differ: %v", gone)
+		if !slices.Equal(was, before) || !slices.Equal(is, after) || slices.Equal(before, after) == slices.ContainsFunc(edits, edit.changes) {
+			t.Fatalf("%v to %v became %v to %v", before, after, was, is)
 		}
 	})
 }

@@ -2,111 +2,161 @@ package changes
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
 )
 
-const (
-	context  = 2         // unchanged lines kept on each side of a change
-	maxTable = 1_000_000 // cells of the comparison; beyond it both sides are shown whole
-)
+const context = 2 // unchanged lines or short elements on each side of a change
 
-// Compare is the line difference of two texts: every changed line, with a little
-// of what stands around it.
+// Compare is the line difference of two texts: every changed line, and a few around it.
 func Compare(before, after []string) []Line {
-	head := 0
-	for head < len(before) && head < len(after) && before[head] == after[head] {
-		head++
+	var p printer
+	p.sequence(place{}, matchItems(lineNodes(before, before), lineNodes(after, after)), "line")
+	if p.omittedLines > 0 {
+		return append(p.lines, Line{Hidden, "… " + plural(p.omittedLines, "more line")})
 	}
-	tail := 0
-	for tail < len(before)-head && tail < len(after)-head && before[len(before)-1-tail] == after[len(after)-1-tail] {
-		tail++
-	}
-	var lines []Line
-	for _, l := range before[:head] {
-		lines = append(lines, Line{Same, l})
-	}
-	lines = append(lines, middle(before[head:len(before)-tail], after[head:len(after)-tail])...)
-	for _, l := range before[len(before)-tail:] {
-		lines = append(lines, Line{Same, l})
-	}
-	return bound(fold(lines))
+	return p.lines
 }
 
-// middle compares by longest common subsequence.
-func middle(a, b []string) []Line {
-	var lines []Line
-	if len(a)*len(b) > maxTable {
-		for _, l := range a {
-			lines = append(lines, Line{Removed, l})
-		}
-		for _, l := range b {
-			lines = append(lines, Line{Added, l})
-		}
-		return lines
+func (p *printer) attribute(at place, before, after *node) {
+	switch {
+	case before.hash == after.hash:
+		p.whole(Same, at, after)
+	case before.kind == unset:
+		p.whole(Added, at, after)
+	case after.kind == unset:
+		p.whole(Removed, at, before)
+	default:
+		p.change(at, before, after)
 	}
-	common := make([][]int32, len(a)+1) // of a[i:] and b[j:]
-	for i := range common {
-		common[i] = make([]int32, len(b)+1)
+}
+
+// change prints two values that differ. One may be nil.
+func (p *printer) change(at place, before, after *node) {
+	if before == nil || after == nil {
+		p.whole(Removed, at, before)
+		p.whole(Added, at, after)
+		return
 	}
-	for i := range slices.Backward(a) {
-		for j := len(b) - 1; j >= 0; j-- {
-			if a[i] == b[j] {
-				common[i][j] = common[i+1][j+1] + 1
-			} else {
-				common[i][j] = max(common[i+1][j], common[i][j+1])
-			}
-		}
+	if remark := subtleChange(before, after); remark != "" {
+		at = at.remarking(remark)
 	}
-	i, j := 0, 0
-	for i < len(a) || j < len(b) {
+	switch {
+	case sameShape(before, after):
+		p.structure(at, before, after)
+	case before.kind == scalar && after.kind == scalar && before.text == after.text:
+		p.line(Hidden, at.remarking("the hidden part changes"), after.text, 1)
+	default:
+		p.whole(Removed, place{depth: at.depth, label: at.label}, before)
+		p.whole(Added, at, after)
+	}
+}
+
+func sameShape(a, b *node) bool {
+	return a.kind == b.kind && a.isJSON() == b.isJSON() && len(a.items) > 0 && len(b.items) > 0
+}
+
+func sameItems(a, b *node) bool {
+	return a.kind == b.kind && slices.Equal(a.keys, b.keys) && slices.Equal(hashes(a.items), hashes(b.items))
+}
+
+// subtleChange describes a change that is hard to see in its lines.
+func subtleChange(before, after *node) string {
+	const whitespace = "only whitespace changes"
+	was, is := strings.Fields(before.source), strings.Fields(after.source)
+	sameJSON := before.isJSON() && after.isJSON() && sameItems(before, after)
+	switch {
+	case sameJSON && strings.Join(was, "") == strings.Join(is, ""):
+		return whitespace
+	case sameJSON:
+		return "only the formatting of the JSON changes"
+	case len(was) > 0 && slices.Equal(was, is) && before.source != after.source:
+		return whitespace
+	case !sameShape(before, after):
+		return ""
+	case before.kind == multiline && strings.HasSuffix(before.source, "\n") != strings.HasSuffix(after.source, "\n"):
+		return "the final newline changes too"
+	case before.kind == list && reordered(before.items, after.items):
+		return "only the order changes"
+	}
+	return ""
+}
+
+func (p *printer) structure(at place, before, after *node) {
+	opening, closing := after.brackets()
+	if sameItems(before, after) { // the remark says what changes
+		p.line(Hidden, at, opening+" … "+closing, 1)
+		return
+	}
+	p.line(Same, at, opening, 0)
+	if after.kind == object {
+		p.fields(at, before, after)
+	} else {
+		p.sequence(place{depth: at.depth + 1, inElement: true}, matchItems(before.items, after.items), after.itemNoun())
+	}
+	p.line(Same, place{depth: at.depth}, closing, 0)
+}
+
+// identifying matches the keys that say what an object is, or whom and what it allows.
+var identifying = regexp.MustCompile(`(?i)^(s?id|key|kind|type|effect|(not_?)?(action|principal|resource)s?|conditions?|verbs|roles?|members?|identifiers|` +
+	`protocol|direction|access|priority|hosts?|path|image|security_groups)$|(name|namespace|(^|_)ports?|(?-i:Ports?)|cidr_blocks?|ranges?|prefix(es)?)$`)
+
+func (p *printer) fields(at place, before, after *node) {
+	keys := slices.Concat(before.keys, after.keys)
+	slices.SortFunc(keys, digest.Compare)
+	others, omitted := 0, 0
+	for _, key := range slices.Compact(keys) {
+		was, is := before.field(key), after.field(key)
 		switch {
-		case i < len(a) && j < len(b) && a[i] == b[j]:
-			lines = append(lines, Line{Same, a[i]})
-			i, j = i+1, j+1
-		case j == len(b) || i < len(a) && common[i+1][j] >= common[i][j+1]:
-			lines = append(lines, Line{Removed, a[i]})
-			i++
+		case was == nil || is == nil || was.hash != is.hash:
+			p.change(at.field(key), was, is)
+		case is.isEmpty():
+			omitted++
+		case identifying.MatchString(key) && (at.inElement || len(after.keys) <= 3*maxItems):
+			p.whole(Same, at.field(key), is)
+		case at.inElement && others < maxItems && is.isShort():
+			others++
+			p.whole(Same, at.field(key), is)
 		default:
-			lines = append(lines, Line{Added, b[j]})
-			j++
+			omitted++
 		}
 	}
-	return lines
+	p.count(Same, at.inner(), omitted, "unchanged field")
 }
 
-// fold replaces long stretches without change by their number of lines.
-func fold(lines []Line) []Line {
-	keep := make([]bool, len(lines))
-	for i, l := range lines {
-		if l.Op == Same {
+func (n *node) isShort() bool {
+	_, fits := n.inline(oneLine)
+	return fits || len(n.items) == 0 && len(n.text) <= 4*oneLine
+}
+
+func (p *printer) sequence(at place, edits []edit, noun string) {
+	var skipped []*node
+	flush := func() {
+		if len(skipped) == 1 && skipped[0].isShort() {
+			p.whole(Same, at, skipped[0])
+		} else {
+			p.count(Same, at, len(skipped), "unchanged "+noun)
+		}
+		skipped = skipped[:0]
+	}
+	for i, e := range edits {
+		near := slices.ContainsFunc(edits[max(0, i-context):min(len(edits), i+context+1)], edit.changes)
+		if !e.changes() && (!near || !e.after.isShort()) {
+			skipped = append(skipped, e.after)
 			continue
 		}
-		for j := max(0, i-context); j <= min(len(lines)-1, i+context); j++ {
-			keep[j] = true
+		flush()
+		switch {
+		case !e.changes():
+			p.whole(Same, at, e.after)
+		case e.moved:
+			p.change(at.remarking(fmt.Sprintf("moves from index %d to %d", e.Old, e.New)), e.before, e.after)
+		default:
+			p.change(at, e.before, e.after)
 		}
 	}
-	var out []Line
-	for i := 0; i < len(lines); i++ {
-		start := i
-		for i < len(lines) && !keep[i] {
-			i++
-		}
-		if skipped := i - start; skipped > 1 {
-			out = append(out, Line{Same, fmt.Sprintf("… %d unchanged lines", skipped)})
-		} else if skipped == 1 {
-			out = append(out, lines[start])
-		}
-		if i < len(lines) {
-			out = append(out, lines[i])
-		}
-	}
-	return out
-}
-
-func bound(lines []Line) []Line {
-	if len(lines) <= maxLines {
-		return lines
-	}
-	rest := len(lines) - maxLines
-	return append(lines[:maxLines:maxLines], Line{Hidden, fmt.Sprintf("… %d more lines", rest)})
+	flush()
 }
