@@ -32,6 +32,11 @@ func AsIncluded(m record.Merge) cover.Included {
 	return cover.Included{Name: rootstate.MergeName(m), Commit: m.Commit, Authors: m.Authors, Members: m.Changed, Needs: m.Needs}
 }
 
+// FoundApproved reports whether an apply found the approval of a merge still valid.
+func FoundApproved(r report.Report, m record.Merge) bool {
+	return r.Green != nil && slices.ContainsFunc(r.Green.Merges, func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil })
+}
+
 // Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
 // approval in its record.
 func Unapproved(m record.Merge, valid bool) []cover.Included {

@@ -1,8 +1,6 @@
 package story
 
 import (
-	"slices"
-
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -29,15 +27,9 @@ func (t teller) alsoApproved(r report.Report) map[string][]record.Merge {
 // unapprovedIn returns the other merges that some roots carry without a valid approval.
 func (t teller) unapprovedIn(roots []string) (merges []record.Merge) {
 	for _, m := range t.run.Merges {
-		if len(gates.Unapproved(m, t.isApproved(m))) > 0 && t.run.Carries(m, roots...) {
+		if len(gates.Unapproved(m, gates.FoundApproved(t.run.Report, m))) > 0 && t.run.Carries(m, roots...) {
 			merges = append(merges, m)
 		}
 	}
 	return t.without(merges)
-}
-
-// isApproved reports whether the run found the approval of a merge still valid.
-func (t teller) isApproved(m record.Merge) bool {
-	green := t.run.Report.Green
-	return green != nil && slices.ContainsFunc(green.Merges, func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil })
 }

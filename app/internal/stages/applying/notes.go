@@ -88,9 +88,6 @@ func (a *Apply) changes(member string) bool {
 // shownScope has the approvals of merges as the apply found them.
 func (a *Apply) shownScope() gates.Scope {
 	scope := restore(a).scope()
-	scope.Approved = func(m record.Merge) bool {
-		valid := func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil }
-		return a.Report.Green != nil && slices.ContainsFunc(a.Report.Green.Merges, valid)
-	}
+	scope.Approved = func(m record.Merge) bool { return gates.FoundApproved(a.Report, m) }
 	return scope
 }
