@@ -15,7 +15,9 @@ import (
 func (r Report) JSON() ([]byte, error) {
 	details := map[string]Details{}
 	for member, d := range r.Details {
-		if d.Causes = nil; !d.Empty() {
+		d.Causes = nil
+		d.Resources = nil
+		if !d.Empty() {
 			details[member] = d
 		}
 	}

@@ -16,8 +16,9 @@ type Details struct {
 	Volatile  []string  `json:"volatile,omitempty"`
 	Unmatched []string  `json:"unmatchedVolatile,omitempty"`
 	Findings  []Finding `json:"findings,omitempty"`
-	// Causes are by address. They are stored for notes, and left out of report files.
-	Causes map[string]Cause `json:"causes,omitempty"`
+	// Causes and Resources are by address. They are stored for notes, and left out of report files.
+	Causes    map[string]Cause    `json:"causes,omitempty"`
+	Resources map[string]Resource `json:"resources,omitempty"`
 }
 
 // OutputChange is a root output that is created, updated or deleted. A sensitive one has no values.
@@ -51,6 +52,7 @@ type FailedCheck struct {
 func DetailsOf(plan digest.Value, volatile []string) Details {
 	d := Details{Outputs: outputChanges(plan), FailedChecks: failedChecks(plan), Volatile: volatile, Unmatched: unmatched(plan, volatile)}
 	d.Partial, d.Causes, d.Actions = partialValues(plan, d.Outputs), causes(plan), actions(plan)
+	d.Resources = resources(plan)
 	changes := plan.Get("resource_changes")
 	for i := range changes.Len() {
 		resource := changes.At(i)

@@ -87,8 +87,9 @@ func TestPartialValues(t *testing.T) {
 	plan := planFrom(t, `{"resource_changes":[
 		{"address":"a.b","change":{"actions":["create"],"after":{"known":{"k":1},"tags":{"At":"now","Team":"x"}},"after_unknown":{"id":true,"known":{}}}},
 		{"address":"data.a.b","change":{"actions":["read"],"after":{"block":{"k":1}},"after_unknown":{"block":{"id":true}}}}]}`)
-	wantDetails(t, plan, `{}`)
-	wantDetails(t, Volatile(plan, []string{"a.b.tags"}), `{}`)
+	const read = `"resources":{"data.a.b":{"action":"read","values":{"block":{"after":{"id":null,"k":1},"unknown":{"id":true,"k":false}}}}}}`
+	wantDetails(t, plan, `{`+read)
+	wantDetails(t, Volatile(plan, []string{"a.b.tags"}), `{`+read)
 	wantDetails(t, Volatile(plan, []string{"a.b.tags.At"}),
-		`{"partial":[{"address":"a.b","path":"tags","after":{"At":null,"Team":"x"},"unknown":{"At":true}}]}`)
+		`{"partial":[{"address":"a.b","path":"tags","after":{"At":null,"Team":"x"},"unknown":{"At":true}}],`+read)
 }

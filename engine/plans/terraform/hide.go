@@ -1,13 +1,15 @@
 package terraform
 
-import "github.com/chant-bot/chant/engine/digest"
+import (
+	"github.com/chant-bot/chant/engine/digest"
+)
 
 // HideWhere marks the attributes and outputs sensitive whose old or new value is secret.
 func HideWhere(plan digest.Value, secret func(digest.Value) bool) digest.Value {
 	changes := plan.Get("resource_changes")
 	resources := make([]digest.Value, changes.Len())
 	for i := range resources {
-		change := changes.At(i).Get("change")
+		change := markUnmarked(changes.At(i).Get("change"), secret)
 		for _, side := range []string{"before", "after"} {
 			for _, key := range change.Get(side).Keys() {
 				if !marksOf(change).hide(key) && secret(change.Get(side).Get(key)) {
@@ -29,4 +31,17 @@ func HideWhere(plan digest.Value, secret func(digest.Value) bool) digest.Value {
 	}
 	plan = hideArguments(plan, secret)
 	return replaced(replaced(plan, "resource_changes", digest.ArrayOf(resources...)), "output_changes", outputs)
+}
+
+// markUnmarked finds the partly sensitive attributes whose other parts have a secret too.
+func markUnmarked(change digest.Value, secret func(digest.Value) bool) digest.Value {
+	for _, key := range unionKeys(change.Get("before"), change.Get("after")) {
+		if !marksOf(change).hide(key) {
+			continue
+		}
+		if v := maskedValue(change, key); secret(v.Before) || secret(v.After) {
+			change = replaced(change, unmarkedSecret, replaced(change.Get(unmarkedSecret), key, digest.BoolOf(true)))
+		}
+	}
+	return change
 }

@@ -11,10 +11,14 @@ import (
 // stateOnly are the prefixes of the types whose objects exist nowhere but in a state.
 var stateOnly = []string{"terraform_data", "null_", "random_", "time_", "tls_"}
 
+func isStateOnly(kind string) bool {
+	return slices.ContainsFunc(stateOnly, func(prefix string) bool { return strings.HasPrefix(kind, prefix) })
+}
+
 func (s *Stored) addCandidate(resource digest.Value) {
 	kind := textOf(resource, "type")
 	switch action, _, _ := actionOf(resource.Get("change").Get("actions")); {
-	case slices.ContainsFunc(stateOnly, func(prefix string) bool { return strings.HasPrefix(kind, prefix) }):
+	case isStateOnly(kind):
 	case action == changeset.Create:
 		s.creates = append(s.creates, resource)
 	case action == changeset.Delete:
